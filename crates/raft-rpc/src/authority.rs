@@ -27,7 +27,7 @@ pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
                 repaired.extend_from_slice(&block[copied..field]);
                 // A literal field without indexing, with the name of the static entry.
                 repaired.push(0x01);
-                put_text(b"-", &mut repaired);
+                put_literal(b"-", &mut repaired);
                 copied = reader.at;
             }
             continue;
@@ -41,14 +41,14 @@ pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
         let name_index = reader.number(if is_added_to_table { 6 } else { 4 })?;
         let is_authority = match name_index {
             // Without an index, the name follows as a string.
-            0 => reader.text()?.is(b":authority"),
+            0 => reader.literal()?.is(b":authority"),
             index => index == AUTHORITY,
         };
         let value_at = reader.at;
-        let value = reader.text()?;
+        let value = reader.literal()?;
         if is_authority && let Some(valid) = replacement_for(&value.decode()?) {
             repaired.extend_from_slice(&block[copied..value_at]);
-            put_text(&valid, &mut repaired);
+            put_literal(&valid, &mut repaired);
             copied = reader.at;
         }
     }
@@ -73,9 +73,9 @@ fn replacement_for(authority: &[u8]) -> Option<Vec<u8>> {
 }
 
 /// Appends a string without compression.
-fn put_text(text: &[u8], out: &mut Vec<u8>) {
+fn put_literal(literal: &[u8], out: &mut Vec<u8>) {
     let prefix_max = 0x7f;
-    let mut length = text.len();
+    let mut length = literal.len();
     if length < prefix_max {
         out.push(u8::try_from(length).expect("the value fits in seven bits"));
     } else {
@@ -87,7 +87,7 @@ fn put_text(text: &[u8], out: &mut Vec<u8>) {
         }
         out.push(u8::try_from(length).expect("the value fits in seven bits"));
     }
-    out.extend_from_slice(text);
+    out.extend_from_slice(literal);
 }
 
 struct Reader<'a> {
@@ -96,7 +96,7 @@ struct Reader<'a> {
 }
 
 /// A string as it is encoded in the block.
-struct Text<'a> {
+struct Literal<'a> {
     bytes: &'a [u8],
     is_compressed: bool,
 }
@@ -119,12 +119,12 @@ impl<'a> Reader<'a> {
         None
     }
 
-    fn text(&mut self) -> Option<Text<'a>> {
+    fn literal(&mut self) -> Option<Literal<'a>> {
         let is_compressed = self.block.get(self.at)? & 0x80 != 0;
         let length = self.number(7)?;
         let bytes = self.block.get(self.at..self.at.checked_add(length)?)?;
         self.at += length;
-        Some(Text { bytes, is_compressed })
+        Some(Literal { bytes, is_compressed })
     }
 
     fn byte(&mut self) -> Option<u8> {
@@ -134,12 +134,12 @@ impl<'a> Reader<'a> {
     }
 }
 
-impl Text<'_> {
-    fn is(&self, text: &[u8]) -> bool {
+impl Literal<'_> {
+    fn is(&self, literal: &[u8]) -> bool {
         if self.is_compressed {
-            self.decode().is_some_and(|decoded| decoded == text)
+            self.decode().is_some_and(|decoded| decoded == literal)
         } else {
-            self.bytes == text
+            self.bytes == literal
         }
     }
 
@@ -161,7 +161,7 @@ const SYMBOLS: &[u8; 95] = b"012aceiost %-./3456789=A_bdfghlmnpru:BCDEFGHIJKLMNO
     &*,;XZ!\"()?'+|#>\0$@[]~^}<`{";
 
 /// The EOS symbol, whose code is only used for padding.
-const END_OF_TEXT: usize = 256;
+const EOS: usize = 256;
 
 /// Decodes the canonical Huffman code of HPACK. A symbol that is not valid in an authority becomes
 /// 0xff.
@@ -185,7 +185,7 @@ fn decompress(bytes: &[u8]) -> Option<Vec<u8>> {
         let count = *CODES.get(length)?;
         if code < first + count {
             let symbol = usize::try_from(shorter + code - first).ok()?;
-            if symbol == END_OF_TEXT {
+            if symbol == EOS {
                 return None;
             }
             decoded.push(SYMBOLS.get(symbol).copied().unwrap_or(0xff));
@@ -210,7 +210,7 @@ mod tests {
 
     fn field(first: u8, value: &[u8]) -> Vec<u8> {
         let mut block = vec![first];
-        put_text(value, &mut block);
+        put_literal(value, &mut block);
         block
     }
 
@@ -220,7 +220,7 @@ mod tests {
         let repaired = repair(&block)?;
         assert_eq!((repaired[0], repaired[1], repaired.last()), (0x83, NEW_ENTRY, Some(&0x86)));
         let mut reader = Reader { block: &repaired, at: 2 };
-        let value = reader.text().unwrap().decode().unwrap();
+        let value = reader.literal().unwrap().decode().unwrap();
         assert_eq!(reader.at, repaired.len() - 1);
         Some(value)
     }
@@ -264,9 +264,9 @@ mod tests {
 
     /// The examples of RFC 7541, C.4, and paths as compressed by gRPC's C library.
     #[test]
-    fn compressed_texts_are_read() {
-        let text = [0xf1, 0xe3, 0xc2, 0xe5, 0xf2, 0x3a, 0x6b, 0xa0, 0xab, 0x90, 0xf4, 0xff];
-        assert_eq!(decompress(&text).unwrap(), b"www.example.com");
+    fn huffman_literals_are_decoded() {
+        let literal = [0xf1, 0xe3, 0xc2, 0xe5, 0xf2, 0x3a, 0x6b, 0xa0, 0xab, 0x90, 0xf4, 0xff];
+        assert_eq!(decompress(&literal).unwrap(), b"www.example.com");
         assert_eq!(decompress(&[0xa8, 0xeb, 0x10, 0x64, 0x9c, 0xbf]).unwrap(), b"no-cache");
         assert_eq!(decompress(&[]).unwrap(), b"");
         assert_eq!(decompress(&[0xff]), None, "padding of a whole byte");

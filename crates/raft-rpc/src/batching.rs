@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn writes_leave_at_the_end_of_their_turn() {
+    async fn writes_are_flushed_at_the_end_of_the_turn() {
         let (near, mut far) = duplex(100);
         let mut socket = BatchingSocket::new(near);
         in_turns(socket.clone(), async {
@@ -210,15 +210,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_slow_reader_gets_all_bytes_in_their_order() {
+    async fn slow_reader_receives_all_bytes_in_order() {
         let lengths = [1, COPIED_MAX, COPIED_MAX, 9, COPIED_MAX + 1, 3 * BATCH_MAX, 5000];
-        let pieces: Vec<Vec<u8>> =
+        let chunks: Vec<Vec<u8>> =
             (0..).zip(lengths).map(|(byte, length)| vec![byte; length]).collect();
         let (near, mut far) = duplex(1000);
         let mut socket = BatchingSocket::new(near);
         let writing = in_turns(socket.clone(), async {
-            for piece in &pieces {
-                socket.write_all(piece).await.unwrap();
+            for chunk in &chunks {
+                socket.write_all(chunk).await.unwrap();
                 socket.flush().await.unwrap();
                 assert!(socket.batch().unsent.len() <= BATCH_MAX);
             }
@@ -226,7 +226,7 @@ mod tests {
         });
         let mut received = Vec::new();
         tokio::join!(writing, far.read_to_end(&mut received)).1.unwrap();
-        assert!(received == pieces.concat());
+        assert!(received == chunks.concat());
     }
 
     #[tokio::test]

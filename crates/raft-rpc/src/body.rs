@@ -22,7 +22,7 @@ pub struct Disconnected;
 pub struct Incoming {
     stream: RecvStream,
     /// Whether all data has arrived, so that only trailers can follow.
-    data_is_over: bool,
+    is_data_done: bool,
     /// Data that was already read from the stream.
     read: Option<Bytes>,
 }
@@ -31,7 +31,7 @@ impl Incoming {
     /// The body of this stream. Internal.
     #[doc(hidden)]
     pub fn new(stream: RecvStream) -> Self {
-        Self { stream, data_is_over: false, read: None }
+        Self { stream, is_data_done: false, read: None }
     }
 
     /// The body of a stream whose only message was already read. Internal.
@@ -39,7 +39,7 @@ impl Incoming {
     pub fn of_message(stream: RecvStream, message: &[u8]) -> Self {
         let mut read = BytesMut::new();
         frame::put_with(message.len(), &mut read, |out| out.extend_from_slice(message));
-        Self { stream, data_is_over: true, read: Some(read.freeze()) }
+        Self { stream, is_data_done: true, read: Some(read.freeze()) }
     }
 }
 
@@ -54,11 +54,11 @@ impl Body for Incoming {
         if let Some(read) = self.read.take() {
             return Poll::Ready(Some(Ok(Frame::data(read))));
         }
-        if !self.data_is_over {
+        if !self.is_data_done {
             if let Some(data) = ready!(poll_data(&mut self.stream, context)) {
                 return Poll::Ready(Some(data.map(Frame::data)));
             }
-            self.data_is_over = true;
+            self.is_data_done = true;
         }
         let trailers = ready!(self.stream.poll_trailers(context));
         Poll::Ready(trailers.transpose().map(|trailers| trailers.map(Frame::trailers)))
@@ -75,12 +75,12 @@ pub(crate) fn poll_data(
     stream: &mut RecvStream,
     context: &mut Context<'_>,
 ) -> Poll<Option<Result<Bytes, h2::Error>>> {
-    let piece = ready!(stream.poll_data(context));
-    if let Some(Ok(piece)) = &piece {
+    let chunk = ready!(stream.poll_data(context));
+    if let Some(Ok(chunk)) = &chunk {
         // Ignore errors: the stream has closed, which the next call reports.
-        drop(stream.flow_control().release_capacity(piece.len()));
+        drop(stream.flow_control().release_capacity(chunk.len()));
     }
-    Poll::Ready(piece)
+    Poll::Ready(chunk)
 }
 
 /// Sends a body, subject to flow control. Each chunk reserves memory from `response_budget`, if

@@ -58,7 +58,7 @@ pub enum Loss {
 /// A notification from the stream's task to a caller.
 #[derive(Debug)]
 enum Notice {
-    Answer(Result<Bytes, Loss>),
+    Response(Result<Bytes, Loss>),
     /// The deadline has passed. The response will arrive on this channel.
     Late(oneshot::Receiver<Notice>),
 }
@@ -113,7 +113,7 @@ impl<M: Message + 'static> CallStream<M> {
     /// a new stream to avoid head-of-line blocking. The old stream is reset once no caller is left,
     /// and the server then drops the requests that it has not started.
     pub fn call(&self, request: M) -> StreamedCall<M> {
-        self.begin(request, None)
+        self.start(request, None)
     }
 
     /// Makes a call, and waits for its response until `deadline`. On timeout, returns the still
@@ -123,17 +123,17 @@ impl<M: Message + 'static> CallStream<M> {
         request: M,
         deadline: Instant,
     ) -> Result<Result<Bytes, Loss>, StreamedCall<M>> {
-        let mut call = self.begin(request, Some(deadline));
-        let answer = if call.queue.runtime == Handle::current().id() {
+        let mut call = self.start(request, Some(deadline));
+        let response = if call.queue.runtime == Handle::current().id() {
             poll_fn(|context| call.poll_notice(context)).await
         } else {
             // The stream's timer belongs to another runtime, which may not be running.
             Box::pin(timeout_at(deadline, &mut call)).await.ok()
         };
-        answer.ok_or(call)
+        response.ok_or(call)
     }
 
-    fn begin(&self, request: M, deadline: Option<Instant>) -> StreamedCall<M> {
+    fn start(&self, request: M, deadline: Option<Instant>) -> StreamedCall<M> {
         let (notices, notice) = oneshot::channel();
         let caller = Caller { notices, deadline };
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
@@ -178,7 +178,7 @@ impl<M> StreamedCall<M> {
     /// Returns the response, or `None` when the deadline has passed.
     fn poll_notice(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Loss>>> {
         Poll::Ready(match ready!(Pin::new(&mut self.notice).poll(context)) {
-            Ok(Notice::Answer(answer)) => Some(answer),
+            Ok(Notice::Response(response)) => Some(response),
             Ok(Notice::Late(next)) => {
                 self.notice = next;
                 None
@@ -194,8 +194,8 @@ impl<M> Future for StreamedCall<M> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         loop {
-            if let Some(answer) = ready!(self.poll_notice(context)) {
-                return Poll::Ready(answer);
+            if let Some(response) = ready!(self.poll_notice(context)) {
+                return Poll::Ready(response);
             }
         }
     }
@@ -203,24 +203,24 @@ impl<M> Future for StreamedCall<M> {
 
 impl<M> Drop for StreamedCall<M> {
     fn drop(&mut self) {
-        let is_unanswered =
+        let is_pending =
             matches!(self.notice.try_recv(), Ok(Notice::Late(_)) | Err(TryRecvError::Empty));
         let mut state = self.queue.lock();
         state.callers -= 1;
         // Later calls must not wait behind a cancelled call, so they get a new stream.
-        if is_unanswered {
+        if is_pending {
             state.is_closed = true;
         }
-        if state.is_over() {
+        if state.is_finished() {
             state.wake();
         }
     }
 }
 
 impl Caller {
-    fn answer(self, answer: Result<Bytes, Loss>) {
+    fn deliver(self, response: Result<Bytes, Loss>) {
         // A caller that has given up does not receive its response.
-        drop(self.notices.send(Notice::Answer(answer)));
+        drop(self.notices.send(Notice::Response(response)));
     }
 
     /// Notifies the caller if its deadline has passed. Otherwise returns the deadline.
@@ -240,7 +240,7 @@ impl<M> Queue<M> {
 }
 
 impl<M> QueueState<M> {
-    fn is_over(&self) -> bool {
+    fn is_finished(&self) -> bool {
         self.is_closed && self.callers == 0
     }
 
@@ -267,7 +267,7 @@ impl<M: Message> Sender<M> {
                 Loss::Broken(status)
             }
         };
-        self.end(&loss);
+        self.fail_all(&loss);
     }
 
     /// Notifies the callers whose deadlines have passed. The task wakes at the next deadline, and
@@ -297,7 +297,7 @@ impl<M: Message> Sender<M> {
             let Poll::Ready(message) = stream.poll_message(context) else {
                 return self.send(stream, context);
             };
-            if let Err(loss) = self.answer(message) {
+            if let Err(loss) = self.deliver(message) {
                 return Poll::Ready(loss);
             }
         }
@@ -310,7 +310,7 @@ impl<M: Message> Sender<M> {
     fn send(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> Poll<Loss> {
         loop {
             let mut state = self.queue.lock();
-            if state.is_over() {
+            if state.is_finished() {
                 return Poll::Ready(Loss::Broken(Status::cancelled("no caller is left")));
             }
             while stream.unsent() < UNSENT_MAX
@@ -332,7 +332,7 @@ impl<M: Message> Sender<M> {
     }
 
     /// Delivers a response to the oldest in-flight call.
-    fn answer(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
+    fn deliver(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
         let broken = |why: &str| Loss::Broken(Status::internal(why));
         let message = message.ok_or(Loss::NotSent)?.map_err(|status| match status.code() {
             // One response is too large. All in-flight calls receive this error, and `OutOfRange`
@@ -344,19 +344,19 @@ impl<M: Message> Sender<M> {
             .waiting
             .pop_front()
             .ok_or_else(|| broken("received a response without a request"))?;
-        next.answer(Ok(message));
+        next.deliver(Ok(message));
         Ok(())
     }
 }
 
 impl<M> Sender<M> {
     /// Fails all calls. Queued calls were never sent, which dropping their channels signals.
-    fn end(&mut self, loss: &Loss) {
+    fn fail_all(&mut self, loss: &Loss) {
         let mut state = self.queue.lock();
         state.is_closed = true;
         state.unsent.clear();
         for caller in self.waiting.drain(..) {
-            caller.answer(Err(loss.clone()));
+            caller.deliver(Err(loss.clone()));
         }
     }
 }
@@ -364,6 +364,6 @@ impl<M> Sender<M> {
 /// Runtime shutdown drops the task, and a caller may be waiting on another runtime.
 impl<M> Drop for Sender<M> {
     fn drop(&mut self) {
-        self.end(&Loss::Broken(Status::cancelled("the stream's task has terminated")));
+        self.fail_all(&Loss::Broken(Status::cancelled("the stream's task has terminated")));
     }
 }

@@ -39,7 +39,7 @@ pub struct Channel {
 #[derive(Debug)]
 struct ChannelState {
     /// Whether the connection was closed because a keepalive ping timed out.
-    silent: Arc<AtomicBool>,
+    timed_out: Arc<AtomicBool>,
     /// The task of the connection, and the tasks that send bodies and streams.
     tasks: Mutex<JoinSet<()>>,
     token: OnceLock<SharedToken>,
@@ -111,7 +111,7 @@ impl Channel {
     where
         T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
-        Self::begin(socket, Scheme::HTTP, authority, options).await
+        Self::handshake(socket, Scheme::HTTP, authority, options).await
     }
 
     /// Like [`Channel::open`], on a TLS connection.
@@ -124,10 +124,10 @@ impl Channel {
     where
         T: AsyncRead + AsyncWrite + Send + Unpin + 'static,
     {
-        Self::begin(socket, Scheme::HTTPS, authority, options).await
+        Self::handshake(socket, Scheme::HTTPS, authority, options).await
     }
 
-    async fn begin<T>(
+    async fn handshake<T>(
         socket: T,
         scheme: Scheme,
         authority: Authority,
@@ -147,14 +147,14 @@ impl Channel {
             .enable_push(false)
             .handshake(socket.clone())
             .await?;
-        let silent = Arc::new(AtomicBool::new(false));
+        let timed_out = Arc::new(AtomicBool::new(false));
         let pinger = connection
             .ping_pong()
             .map(|pings| Pinger::new(pings, options.keepalive, socket.progress()));
         let mut tasks = JoinSet::new();
-        tasks.spawn(drive(connection, socket, pinger, Arc::clone(&silent)));
+        tasks.spawn(drive(connection, socket, pinger, Arc::clone(&timed_out)));
         let shared =
-            Arc::new(ChannelState { silent, tasks: Mutex::new(tasks), token: OnceLock::new() });
+            Arc::new(ChannelState { timed_out, tasks: Mutex::new(tasks), token: OnceLock::new() });
         Ok(Self { requests, scheme, authority, shared })
     }
 
@@ -181,15 +181,15 @@ impl Channel {
         frame::put(message, &mut body);
         let mut requests = self.ready().await?;
         let request = self.request(path);
-        let (answer, mut stream) =
+        let (response, mut stream) =
             requests.send_request(request, false).map_err(|error| self.lost(error))?;
         stream.send_data(body.freeze(), true).map_err(|error| self.lost(error))?;
 
-        let (head, mut body) = answer.await.map_err(|error| self.lost(error))?.into_parts();
+        let (head, mut body) = response.await.map_err(|error| self.lost(error))?.into_parts();
         check_head(&head)?;
         let mut assembly = Assembly::default();
-        while let Some(piece) = poll_fn(|context| poll_data(&mut body, context)).await {
-            assembly.add(piece.map_err(|error| self.lost(error))?, bytes_max)?;
+        while let Some(chunk) = poll_fn(|context| poll_data(&mut body, context)).await {
+            assembly.add(chunk.map_err(|error| self.lost(error))?, bytes_max)?;
         }
         let trailers = body.trailers().await.map_err(|error| self.lost(error))?;
         check_end(trailers.as_ref())?;
@@ -212,8 +212,8 @@ impl Channel {
     ) -> Result<BidiStream, Status> {
         let mut requests = self.ready().await?;
         let sent = requests.send_request(self.request(path), false);
-        let (answer, outward) = sent.map_err(|error| self.lost(error))?;
-        Ok(BidiStream::calling(self.clone(), answer, outward, bytes_max))
+        let (response, outbound) = sent.map_err(|error| self.lost(error))?;
+        Ok(BidiStream::calling(self.clone(), response, outbound, bytes_max))
     }
 
     /// Attaches this token to all subsequent calls, whenever it is set. Internal.
@@ -250,7 +250,7 @@ impl Channel {
         let mut requests = self.requests.clone();
         match poll_fn(|context| requests.poll_ready(context)).await {
             Ok(()) => Ok(requests),
-            Err(_) if self.is_silent() => Err(Broken::Silent),
+            Err(_) if self.has_timed_out() => Err(Broken::Silent),
             Err(error) => Err(Broken::NotSent(error)),
         }
     }
@@ -260,11 +260,11 @@ impl Channel {
             return Broken::NotSent(error);
         }
         // If the server reset only the stream, the connection may still work.
-        if self.is_silent() && !error.is_reset() { Broken::Silent } else { Broken::Lost(error) }
+        if self.has_timed_out() && !error.is_reset() { Broken::Silent } else { Broken::Lost(error) }
     }
 
-    fn is_silent(&self) -> bool {
-        self.shared.silent.load(Ordering::Acquire)
+    fn has_timed_out(&self) -> bool {
+        self.shared.timed_out.load(Ordering::Acquire)
     }
 
     fn uri(&self, path: PathAndQuery) -> Uri {
@@ -292,14 +292,14 @@ impl Channel {
         head.version = Version::HTTP_2;
         self.add_token(&mut head.headers);
         let mut requests = self.ready().await?;
-        let is_over = http_body::Body::is_end_stream(&body);
-        let sent = requests.send_request(Request::from_parts(head, ()), is_over);
-        let (answer, mut stream) = sent.map_err(|error| self.lost(error))?;
-        if !is_over {
+        let is_finished = http_body::Body::is_end_stream(&body);
+        let sent = requests.send_request(Request::from_parts(head, ()), is_finished);
+        let (response, mut stream) = sent.map_err(|error| self.lost(error))?;
+        if !is_finished {
             self.spawn(async move { pump(body, &mut stream, None).await });
         }
-        let answer = answer.await.map_err(|error| self.lost(error))?;
-        Ok(answer.map(Incoming::new))
+        let response = response.await.map_err(|error| self.lost(error))?;
+        Ok(response.map(Incoming::new))
     }
 }
 
@@ -323,12 +323,12 @@ async fn drive<T>(
     mut connection: h2::client::Connection<BatchingSocket<T>, Bytes>,
     socket: BatchingSocket<T>,
     mut pinger: Option<Pinger>,
-    silent: Arc<AtomicBool>,
+    timed_out: Arc<AtomicBool>,
 ) where
     T: AsyncRead + AsyncWrite + Unpin,
 {
-    let silence = poll_fn(|context| match &mut pinger {
-        Some(pinger) => pinger.poll_silence(context),
+    let timeout = poll_fn(|context| match &mut pinger {
+        Some(pinger) => pinger.poll_timeout(context),
         None => Poll::Pending,
     });
     let connection = poll_fn(move |context| {
@@ -337,8 +337,8 @@ async fn drive<T>(
     tokio::select! {
         biased;
         // The result is ignored, because every aborted call gets the error itself.
-        _ended = connection => (),
-        () = silence => silent.store(true, Ordering::Release),
+        _outcome = connection => (),
+        () = timeout => timed_out.store(true, Ordering::Release),
     }
 }
 

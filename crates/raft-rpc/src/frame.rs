@@ -55,14 +55,14 @@ impl Assembly {
 
     /// Adds the next chunk. Returns an error as soon as the message is known to be invalid or too
     /// large.
-    pub(crate) fn add(&mut self, piece: Bytes, max: usize) -> Result<(), Status> {
+    pub(crate) fn add(&mut self, chunk: Bytes, max: usize) -> Result<(), Status> {
         if self.first.is_empty() {
-            self.first = piece;
+            self.first = chunk;
         } else {
             if self.rest.is_empty() {
-                self.rest = message_buffer(&self.first, piece.len());
+                self.rest = message_buffer(&self.first, chunk.len());
             }
-            self.rest.extend_from_slice(&piece);
+            self.rest.extend_from_slice(&chunk);
         }
         let head = if self.rest.is_empty() { &self.first[..] } else { &self.rest[..] };
         match framed_len(head, max, self.decompress.is_some())? {
@@ -82,12 +82,12 @@ impl Assembly {
             return Ok(None);
         }
         if body.len() < PREFIX {
-            return Err(cut_short());
+            return Err(truncated());
         }
         let is_compressed = body.get_u8() == COMPRESSED;
         let length = body.get_u32() as usize;
         if body.len() != length {
-            return Err(cut_short());
+            return Err(truncated());
         }
         match self.decompress {
             Some(decompress) if is_compressed => decompress(&body, max).map(Some),
@@ -115,15 +115,15 @@ impl StreamDecoder {
     }
 
     /// Adds the next chunk.
-    pub(crate) fn add(&mut self, piece: Bytes) {
+    pub(crate) fn add(&mut self, chunk: Bytes) {
         if self.is_empty() {
-            self.one = piece;
+            self.one = chunk;
             return;
         }
         if self.several.is_empty() {
-            self.several = message_buffer(&std::mem::take(&mut self.one), piece.len());
+            self.several = message_buffer(&std::mem::take(&mut self.one), chunk.len());
         }
-        self.several.extend_from_slice(&piece);
+        self.several.extend_from_slice(&chunk);
     }
 
     /// Returns the next message, or `None` if it is incomplete. Returns an error as soon as the
@@ -202,14 +202,14 @@ pub(crate) fn with_standard_code(status: Status) -> Status {
 }
 
 /// The error for a truncated body.
-pub(crate) fn cut_short() -> Status {
+pub(crate) fn truncated() -> Status {
     Status::internal("the body ended in the middle of a message")
 }
 
 /// Returns the trailers with the status of a call.
-pub(crate) fn end(ended: Result<(), Status>) -> HeaderMap {
+pub(crate) fn end(outcome: Result<(), Status>) -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
-    match ended {
+    match outcome {
         Ok(()) => drop(trailers.insert(GRPC_STATUS, OK)),
         // If the status message is not a valid header value, send only the code.
         Err(status) => {
@@ -226,10 +226,10 @@ pub(crate) fn end(ended: Result<(), Status>) -> HeaderMap {
 mod tests {
     use super::*;
 
-    fn assembled(pieces: &[&[u8]], max: usize) -> Result<Option<Bytes>, Code> {
+    fn assembled(chunks: &[&[u8]], max: usize) -> Result<Option<Bytes>, Code> {
         let mut assembly = Assembly::default();
-        for piece in pieces {
-            assembly.add(Bytes::copy_from_slice(piece), max).map_err(|status| status.code())?;
+        for chunk in chunks {
+            assembly.add(Bytes::copy_from_slice(chunk), max).map_err(|status| status.code())?;
         }
         assembly.finish(max).map_err(|status| status.code())
     }
@@ -251,11 +251,11 @@ mod tests {
         assert_eq!(assembled(&[&[1, 0, 0, 0, 0]], 9), Err(Code::Internal));
     }
 
-    fn streamed(pieces: &[&[u8]], max: usize) -> Result<(Vec<Bytes>, bool), Code> {
+    fn streamed(chunks: &[&[u8]], max: usize) -> Result<(Vec<Bytes>, bool), Code> {
         let mut stream = StreamDecoder::default();
         let mut messages = Vec::new();
-        for piece in pieces {
-            stream.add(Bytes::copy_from_slice(piece));
+        for chunk in chunks {
+            stream.add(Bytes::copy_from_slice(chunk));
             while let Some(message) = stream.next(max).map_err(|status| status.code())? {
                 messages.push(message);
             }
@@ -270,8 +270,8 @@ mod tests {
         let messages: Vec<Bytes> = vec!["abc".into(), "".into(), "d".into()];
         for cut in 0..body.len() {
             for other in cut..body.len() {
-                let pieces = [&body[..cut], &body[cut..other], &body[other..]];
-                assert_eq!(streamed(&pieces, 3), Ok((messages.clone(), true)), "{cut}, {other}");
+                let chunks = [&body[..cut], &body[cut..other], &body[other..]];
+                assert_eq!(streamed(&chunks, 3), Ok((messages.clone(), true)), "{cut}, {other}");
             }
         }
         let bytes: Vec<&[u8]> = body.chunks(1).collect();

@@ -54,7 +54,7 @@ impl Pinger {
     }
 
     /// Ready when a ping times out or the connection has closed.
-    pub(crate) fn poll_silence(&mut self, context: &mut Context<'_>) -> Poll<()> {
+    pub(crate) fn poll_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
             if self.awaits_pong {
                 match self.pings.poll_pong(context) {
@@ -98,25 +98,25 @@ mod tests {
     use super::*;
 
     /// Fires the current timer, and returns whether the connection has then timed out.
-    async fn is_silent_at_time_limit(pinger: &mut Pinger) -> bool {
+    async fn times_out_when_fired(pinger: &mut Pinger) -> bool {
         pinger.next.as_mut().reset(Instant::now());
         pinger.next.as_mut().await;
-        pinger.poll_silence(&mut Context::from_waker(Waker::noop())).is_ready()
+        pinger.poll_timeout(&mut Context::from_waker(Waker::noop())).is_ready()
     }
 
     #[tokio::test]
-    async fn connection_with_progress_outlasts_a_late_answer() {
+    async fn connection_with_progress_survives_a_late_ack() {
         let (near, _far) = tokio::io::duplex(1024);
         let (_requests, mut connection) = h2::client::handshake(near).await.unwrap();
         let hour = Duration::from_hours(1);
         let settings = KeepAlive { interval: hour, patience: hour };
         let progress = Progress::default();
         let mut pinger = Pinger::new(connection.ping_pong().unwrap(), settings, progress.clone());
-        assert!(!is_silent_at_time_limit(&mut pinger).await, "the first timer only sends a ping");
+        assert!(!times_out_when_fired(&mut pinger).await, "the first timer only sends a ping");
         for _ in 0..3 {
             progress.note();
-            assert!(!is_silent_at_time_limit(&mut pinger).await);
+            assert!(!times_out_when_fired(&mut pinger).await);
         }
-        assert!(is_silent_at_time_limit(&mut pinger).await);
+        assert!(times_out_when_fired(&mut pinger).await);
     }
 }

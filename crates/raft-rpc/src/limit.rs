@@ -23,8 +23,8 @@ pub struct LimitedSemaphore {
 
 impl Limit {
     /// Creates a limit computed by this function, which must be cheap.
-    pub fn new(present: impl Fn() -> usize + Send + Sync + 'static) -> Self {
-        Self(Arc::new(present))
+    pub fn new(current: impl Fn() -> usize + Send + Sync + 'static) -> Self {
+        Self(Arc::new(current))
     }
 
     /// The current value.

@@ -96,8 +96,8 @@ mod tests {
         let sent: Vec<u8> = (0..400_000_u32).map(|number| (number % 251) as u8).collect();
         let (mut near, far) = duplex(200_000);
         let writing = async {
-            for piece in sent.chunks(70_001) {
-                near.write_all(piece).await.unwrap();
+            for chunk in sent.chunks(70_001) {
+                near.write_all(chunk).await.unwrap();
                 tokio::task::yield_now().await;
             }
             drop(near);

@@ -157,7 +157,7 @@ pub trait Handler: Send + Unpin + 'static {
     fn answer(
         &self,
         method: Self::Method,
-        ended: Option<Self::Ended>,
+        outcome: Option<Self::Ended>,
         out: &mut BytesMut,
     ) -> Result<(), Status>;
 
@@ -276,8 +276,8 @@ pub async fn serve_with_changing_options<I, T, D>(
     let mut connections = JoinSet::new();
     let mut queues: BTreeMap<Id, Arc<CompletionQueue<D::Ended>>> = BTreeMap::new();
     let mut stopping = false;
-    let present = options.clone();
-    let memory = Limit::new(move || present().unfinished_bytes_max);
+    let current = options.clone();
+    let memory = Limit::new(move || current().unfinished_bytes_max);
     let budget = Budget::new(memory.clone());
     let response_budgets = ResponseBudgets::new(memory);
 
@@ -286,16 +286,16 @@ pub async fn serve_with_changing_options<I, T, D>(
             () = &mut stop, if !stopping => {
                 stopping = true;
                 for queue in queues.values() {
-                    queue.leave();
+                    queue.start_draining();
                 }
             }
             Some(()) = renewals.next(), if !stopping => {
                 for queue in queues.values() {
-                    queue.leave();
+                    queue.start_draining();
                 }
             }
-            Some(ended) = connections.join_next_with_id() => {
-                let id = ended.map_or_else(|error| error.id(), |(id, ())| id);
+            Some(outcome) = connections.join_next_with_id() => {
+                let id = outcome.map_or_else(|error| error.id(), |(id, ())| id);
                 queues.remove(&id);
             }
             next = poll_fn(|context| incoming.as_mut().poll_next(context)), if !stopping => {

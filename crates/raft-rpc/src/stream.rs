@@ -22,11 +22,11 @@ use crate::message_check::MessageCheck;
 /// Dropping the stream terminates the call for both ends.
 #[derive(Debug)]
 pub struct BidiStream {
-    inward: Inward,
+    inbound: Inbound,
     decoder: StreamDecoder,
     /// The maximum size of a received message.
     bytes_max: usize,
-    outward: SendStream<Bytes>,
+    outbound: SendStream<Bytes>,
     /// Messages that were added and have not been sent yet.
     buffer: BytesMut,
     sending: Bytes,
@@ -53,13 +53,13 @@ pub struct Caller {
 
 /// The state of the receive half.
 #[derive(Debug)]
-enum Inward {
+enum Inbound {
     /// The response headers have not arrived.
     Head(ResponseFuture),
     Body(RecvStream),
     /// All messages have arrived, and the status is pending.
     Trailers(RecvStream),
-    Over,
+    Finished,
 }
 
 /// A function that handles a bidirectional stream to completion.
@@ -87,25 +87,25 @@ impl StreamHandler {
 impl BidiStream {
     pub(crate) fn calling(
         channel: Channel,
-        answer: ResponseFuture,
-        outward: SendStream<Bytes>,
+        response: ResponseFuture,
+        outbound: SendStream<Bytes>,
         bytes_max: usize,
     ) -> Self {
-        Self::new(Inward::Head(answer), outward, bytes_max, Some(channel))
+        Self::new(Inbound::Head(response), outbound, bytes_max, Some(channel))
     }
 
     /// Server only: creates the stream for a call. Internal.
     #[doc(hidden)]
     pub fn serving(
         body: RecvStream,
-        outward: SendStream<Bytes>,
+        outbound: SendStream<Bytes>,
         bytes_max: usize,
         share: Share,
         response_budget: ResponseBudget,
         caller: Caller,
     ) -> Self {
         let decoder = StreamDecoder::new(share, caller.decompress);
-        let stream = Self::new(Inward::Body(body), outward, bytes_max, None);
+        let stream = Self::new(Inbound::Body(body), outbound, bytes_max, None);
         Self {
             decoder,
             expects_tonic_code: caller.is_ours,
@@ -116,16 +116,16 @@ impl BidiStream {
     }
 
     fn new(
-        inward: Inward,
-        outward: SendStream<Bytes>,
+        inbound: Inbound,
+        outbound: SendStream<Bytes>,
         bytes_max: usize,
         channel: Option<Channel>,
     ) -> Self {
         Self {
-            inward,
+            inbound,
             decoder: StreamDecoder::default(),
             bytes_max,
-            outward,
+            outbound,
             buffer: BytesMut::new(),
             sending: Bytes::new(),
             channel,
@@ -149,37 +149,38 @@ impl BidiStream {
                 }
                 Err(status) => return self.fail(status),
             }
-            match &mut self.inward {
-                Inward::Over => return Poll::Ready(None),
-                Inward::Head(answer) => match ready!(Pin::new(answer).poll(context)) {
-                    Err(error) => return self.break_off(error),
-                    Ok(answer) => {
-                        let (head, body) = answer.into_parts();
+            match &mut self.inbound {
+                Inbound::Finished => return Poll::Ready(None),
+                Inbound::Head(response) => match ready!(Pin::new(response).poll(context)) {
+                    Err(error) => return self.abort(error),
+                    Ok(response) => {
+                        let (head, body) = response.into_parts();
                         if let Err(status) = client::check_head(&head) {
                             return self.fail(status);
                         }
-                        self.inward = Inward::Body(body);
+                        self.inbound = Inbound::Body(body);
                     }
                 },
-                Inward::Body(body) => match ready!(poll_data(body, context)) {
-                    Some(Ok(piece)) => self.decoder.add(piece),
-                    Some(Err(error)) => return self.break_off(error),
-                    None if !self.decoder.is_empty() => return self.fail(frame::cut_short()),
+                Inbound::Body(body) => match ready!(poll_data(body, context)) {
+                    Some(Ok(chunk)) => self.decoder.add(chunk),
+                    Some(Err(error)) => return self.abort(error),
+                    None if !self.decoder.is_empty() => return self.fail(frame::truncated()),
                     None => {
                         // Only a response ends with trailers.
                         let is_client = self.channel.is_some();
-                        self.inward = match std::mem::replace(&mut self.inward, Inward::Over) {
-                            Inward::Body(body) if is_client => Inward::Trailers(body),
-                            _ => Inward::Over,
+                        self.inbound = match std::mem::replace(&mut self.inbound, Inbound::Finished)
+                        {
+                            Inbound::Body(body) if is_client => Inbound::Trailers(body),
+                            _ => Inbound::Finished,
                         };
                     }
                 },
-                Inward::Trailers(body) => {
+                Inbound::Trailers(body) => {
                     let trailers = match ready!(body.poll_trailers(context)) {
                         Ok(trailers) => trailers,
-                        Err(error) => return self.break_off(error),
+                        Err(error) => return self.abort(error),
                     };
-                    self.inward = Inward::Over;
+                    self.inbound = Inbound::Finished;
                     if let Err(status) = client::check_end(trailers.as_ref()) {
                         return self.fail(status);
                     }
@@ -194,7 +195,7 @@ impl BidiStream {
     }
 
     fn fail<T>(&mut self, status: Status) -> Poll<Option<Result<T, Status>>> {
-        self.inward = Inward::Over;
+        self.inbound = Inbound::Finished;
         self.decoder = StreamDecoder::default();
         Poll::Ready(Some(Err(if self.expects_tonic_code {
             status
@@ -203,7 +204,7 @@ impl BidiStream {
         })))
     }
 
-    fn break_off<T>(&mut self, error: h2::Error) -> Poll<Option<Result<T, Status>>> {
+    fn abort<T>(&mut self, error: h2::Error) -> Poll<Option<Result<T, Status>>> {
         let status = match &self.channel {
             Some(channel) => channel.lost(error).into(),
             None => Status::from_error(Box::new(error)),
@@ -220,7 +221,7 @@ impl BidiStream {
     /// Ready when the other end has cancelled the call. Internal.
     #[doc(hidden)]
     pub fn poll_reset(&mut self, context: &mut Context<'_>) -> Poll<()> {
-        self.outward.poll_reset(context).map(drop)
+        self.outbound.poll_reset(context).map(drop)
     }
 
     /// Adds a message to the buffer. The next flush sends it.
@@ -259,7 +260,7 @@ impl BidiStream {
                 self.sending = self.buffer.split().freeze();
             }
             if let Err(Disconnected) =
-                ready!(poll_send(&mut self.sending, &mut self.outward, context))
+                ready!(poll_send(&mut self.sending, &mut self.outbound, context))
             {
                 self.sending.clear();
                 self.buffer.clear();
@@ -276,13 +277,13 @@ impl BidiStream {
     /// Client only: half-closes the stream. Call this after a flush.
     pub fn close(&mut self) {
         // Ignore errors: the other end has closed the stream.
-        drop(self.outward.send_data(Bytes::new(), true));
+        drop(self.outbound.send_data(Bytes::new(), true));
     }
 
     /// Server only: sends the buffered messages and then the final status.
-    pub async fn finish(mut self, ended: Result<(), Status>) {
+    pub async fn finish(mut self, outcome: Result<(), Status>) {
         if self.flush().await.is_ok() {
-            drop(self.outward.send_trailers(frame::end(ended)));
+            drop(self.outbound.send_trailers(frame::end(outcome)));
         }
     }
 }

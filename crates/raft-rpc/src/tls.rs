@@ -126,7 +126,7 @@ impl Credentials {
                 let why = "the file contains no CA certificate, so no node would be trusted";
                 return Err(CredentialsError::Authorities(why.to_owned()));
             }
-            Some(Err(error)) => Some(messages::of_handshake(&error).cause().into()),
+            Some(Err(error)) => Some(messages::handshake_error(&error).cause().into()),
         };
 
         let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
@@ -384,7 +384,7 @@ impl Parts {
 
 fn dns_names(certificate: &CertificateDer<'_>) -> Result<Vec<String>, String> {
     let parsed = webpki::EndEntityCert::try_from(certificate);
-    let parsed = parsed.map_err(|error| messages::of_path_error(&error))?;
+    let parsed = parsed.map_err(|error| messages::describe_path_error(&error))?;
     Ok(parsed.valid_dns_names().map(str::to_ascii_lowercase).collect())
 }
 

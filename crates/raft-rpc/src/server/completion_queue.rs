@@ -16,7 +16,7 @@ pub(crate) struct CompletionQueue<E> {
     /// Whether the connection has closed.
     closed: AtomicBool,
     /// Whether the connection must close once its calls complete.
-    leaving: AtomicBool,
+    draining: AtomicBool,
     /// The slots of pending calls that the client has cancelled.
     cancelled: Mutex<BTreeSet<usize>>,
     /// Whether `cancelled` contains any slots.
@@ -38,7 +38,7 @@ impl<E> Default for CompletionQueue<E> {
             results: Mutex::default(),
             waker: AtomicWaker::new(),
             closed: AtomicBool::new(false),
-            leaving: AtomicBool::new(false),
+            draining: AtomicBool::new(false),
             cancelled: Mutex::default(),
             any_cancelled: AtomicBool::new(false),
         }
@@ -89,13 +89,13 @@ impl<E> CompletionQueue<E> {
     }
 
     /// Requests a graceful shutdown of the connection.
-    pub(super) fn leave(&self) {
-        self.leaving.store(true, Ordering::Release);
+    pub(super) fn start_draining(&self) {
+        self.draining.store(true, Ordering::Release);
         self.waker.wake();
     }
 
-    pub(super) fn is_leaving(&self) -> bool {
-        self.leaving.load(Ordering::Acquire)
+    pub(super) fn is_draining(&self) -> bool {
+        self.draining.load(Ordering::Acquire)
     }
 
     /// Marks the connection as closed.
@@ -105,12 +105,12 @@ impl<E> CompletionQueue<E> {
         drop(std::mem::take(&mut *self.lock()));
     }
 
-    fn push(&self, slot: usize, ended: Option<E>) {
+    fn push(&self, slot: usize, outcome: Option<E>) {
         if self.closed.load(Ordering::Acquire) {
             return;
         }
         let mut results = self.lock();
-        results.push((slot, ended));
+        results.push((slot, outcome));
         let first = results.len() == 1;
         drop(results);
         if first {
@@ -125,9 +125,9 @@ impl<E> CompletionQueue<E> {
 
 impl<E> Responder<E> {
     /// Reports the result of the call.
-    pub fn tell(mut self, ended: E) {
+    pub fn tell(mut self, outcome: E) {
         if let Some(queue) = self.queue.take() {
-            queue.push(self.slot, Some(ended));
+            queue.push(self.slot, Some(outcome));
         }
     }
 

@@ -27,12 +27,12 @@ use tonic::service::Routes;
 
 use super::completion_queue::CompletionQueue;
 use super::fallback;
-use super::fallback::{out_of_time, refuse};
+use super::fallback::{deadline_exceeded, reject};
 use super::frame_filter::{CancelledStreams, FrameFilter};
 use super::http_handler::HttpService;
-use super::ping_answer::PingAnswerDelay;
+use super::ping_answer::PingAckDelay;
 use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
-use super::unary_handler::ReadyAnswer;
+use super::unary_handler::ReadyResponse;
 use super::wakeups::{FutureSet, PartWaker};
 use super::{Handler, Options, http1};
 use crate::batching::BatchingSocket;
@@ -63,12 +63,12 @@ pub(super) struct Connection<T, D: Handler> {
     slow: FutureSet<Option<Step<D>>>,
     slow_waker: PartWaker,
     /// The calls of [`super::UnaryHandler`]s.
-    answering: FutureSet<Option<ReadyAnswer>>,
+    in_flight: FutureSet<Option<ReadyResponse>>,
     /// Their responses that have not been sent yet.
-    answered: VecDeque<ReadyAnswer>,
+    completed: VecDeque<ReadyResponse>,
     pinger: Option<Pinger>,
     /// When the server sent GOAWAY.
-    leaving_since: Option<Instant>,
+    draining_since: Option<Instant>,
     /// The buffer in which responses are encoded.
     out: BytesMut,
     /// Results that are waiting to be sent.
@@ -119,10 +119,10 @@ const ACCEPTED_MAX: usize = 128;
 
 /// The soft limit on responses per turn. The client can process the first responses while the
 /// server encodes the rest. With a single batch, each side would wait for the other.
-const ANSWERED_MAX: usize = 48;
+const RESPONSES_MAX: usize = 48;
 
 /// A response up to this size is sent immediately. A larger one waits for flow control.
-const SENT_AT_ONCE_BYTES_MAX: usize = 16 << 10;
+const SMALL_RESPONSE_BYTES_MAX: usize = 16 << 10;
 
 /// The size of the memory blocks in which responses are encoded.
 const OUT_BYTES: usize = 8 << 10;
@@ -132,7 +132,7 @@ pub(super) const HEADERS_MAX: u32 = 16 << 10;
 
 /// How long a connection accepts new calls after GOAWAY. HTTP/2 alone would accept them until the
 /// client acknowledges the shutdown, so a client could keep using revoked permissions.
-const LEAVING_MAX: Duration = Duration::from_millis(500);
+const DRAIN_TIMEOUT: Duration = Duration::from_millis(500);
 
 const GRPC: HeaderValue = HeaderValue::from_static("application/grpc");
 
@@ -199,15 +199,15 @@ where
             calls: Slab::new(),
             slow: FutureSet::new(),
             slow_waker: PartWaker::new(),
-            answering: FutureSet::new(),
-            answered: VecDeque::new(),
+            in_flight: FutureSet::new(),
+            completed: VecDeque::new(),
             pinger,
-            leaving_since: None,
+            draining_since: None,
             out: BytesMut::new(),
             results: Vec::new(),
         };
 
-        let mut ping_answer = PingAnswerDelay::new();
+        let mut ping_answer = PingAckDelay::new();
         let mut turn = |context: &mut Context<'_>| {
             let polled = connection.poll(context);
             ping_answer.end_turn(&batching, polled.is_pending() && connection.has_calls(), context);
@@ -221,15 +221,15 @@ where
         self.queue.register(context.waker());
         self.http_waker.mute(context.waker());
         self.slow_waker.mute(context.waker());
-        if self.leaving_since.is_none() && self.queue.is_leaving() {
-            self.leaving_since = Some(Instant::now());
+        if self.draining_since.is_none() && self.queue.is_draining() {
+            self.draining_since = Some(Instant::now());
             self.http.graceful_shutdown();
         }
 
-        self.answer_results();
-        self.poll_answering(context);
-        for answered in self.answered.drain(..ANSWERED_MAX.min(self.answered.len())) {
-            if let Some(sending) = answered.send() {
+        self.send_results();
+        self.poll_in_flight(context);
+        for completed in self.completed.drain(..RESPONSES_MAX.min(self.completed.len())) {
+            if let Some(sending) = completed.send() {
                 let sending = until_evicted(sending, self.handler.answer_eviction());
                 self.slow.push(Box::pin(sending.map(|()| None)));
             }
@@ -248,9 +248,9 @@ where
         }
         // Start new calls immediately, so that their writes reach the disk while more responses are
         // being sent.
-        self.poll_answering(context);
-        let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_used_up();
-        if has_more_calls || !self.answered.is_empty() || !self.results.is_empty() {
+        self.poll_in_flight(context);
+        let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_exhausted();
+        if has_more_calls || !self.completed.is_empty() || !self.results.is_empty() {
             yield_task(context);
         }
 
@@ -267,54 +267,54 @@ where
             }
         }
         match &mut self.pinger {
-            Some(pinger) => pinger.poll_silence(context),
+            Some(pinger) => pinger.poll_timeout(context),
             None => Poll::Pending,
         }
     }
 
     /// Whether a unary call is in flight.
     fn has_calls(&self) -> bool {
-        !self.calls.is_empty() || !self.answering.is_empty()
+        !self.calls.is_empty() || !self.in_flight.is_empty()
     }
 
     /// Polls the calls of unary handlers. They are exempt from tokio's cooperative budget, because
     /// the socket needs that budget.
-    fn poll_answering(&mut self, context: &mut Context<'_>) {
-        while let Poll::Ready(answered) =
-            unconstrained(poll_fn(|context| self.answering.poll_next(context))).poll_unpin(context)
+    fn poll_in_flight(&mut self, context: &mut Context<'_>) {
+        while let Poll::Ready(completed) =
+            unconstrained(poll_fn(|context| self.in_flight.poll_next(context))).poll_unpin(context)
         {
-            self.answered.extend(answered);
+            self.completed.extend(completed);
         }
     }
 
     /// Sends responses for some of the completed calls.
-    fn answer_results(&mut self) {
+    fn send_results(&mut self) {
         let mut results = std::mem::take(&mut self.results);
         let earlier = results.len();
         self.queue.take(&mut results);
         // If new results have arrived, send at least all earlier ones. Results must not pile up
         // here, because no budget accounts for their memory.
-        let due = if earlier < results.len() { earlier.max(ANSWERED_MAX) } else { ANSWERED_MAX };
-        for (slot, ended) in results.drain(..due.min(results.len())) {
+        let due = if earlier < results.len() { earlier.max(RESPONSES_MAX) } else { RESPONSES_MAX };
+        for (slot, outcome) in results.drain(..due.min(results.len())) {
             let call = self.calls.remove(slot);
             self.queue.free(slot);
-            self.answer(call, ended);
+            self.send_result(call, outcome);
         }
         self.results = results;
     }
 
-    fn answer(&mut self, call: Call<D>, ended: Option<D::Ended>) {
+    fn send_result(&mut self, call: Call<D>, outcome: Option<D::Ended>) {
         let Call { respond, method, handler, held, deadline, message: request, reservation } = call;
         drop(held);
         let Some(respond) = respond else { return };
-        if ended.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-            refuse(respond, out_of_time());
+        if outcome.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
+            reject(respond, deadline_exceeded());
             return;
         }
-        let mut message = match self.encode_answer(method, ended) {
+        let mut message = match self.encode_response(method, outcome) {
             Ok(message) => message,
             Err(status) => {
-                refuse(respond, status);
+                reject(respond, status);
                 return;
             }
         };
@@ -335,34 +335,34 @@ where
                         reservation: None,
                     };
                     let budget = self.response_budget.clone();
-                    self.slow.push(Box::pin(read_again(read, budget, length)));
+                    self.slow.push(Box::pin(retry_read(read, budget, length)));
                     return;
                 }
                 // A write cannot be re-executed, so report an unknown result.
-                (None, None) => match self.encode_answer(method, None) {
+                (None, None) => match self.encode_response(method, None) {
                     Ok(message) => message,
                     Err(status) => {
-                        refuse(respond, status);
+                        reject(respond, status);
                         return;
                     }
                 },
             };
         }
         if let Some(rest) = respond_with(respond, message) {
-            self.slow.push(rest_of_answer(rest));
+            self.slow.push(finish_response(rest));
         }
     }
 
     /// Encodes a call's response.
-    fn encode_answer(
+    fn encode_response(
         &mut self,
         method: D::Method,
-        ended: Option<D::Ended>,
+        outcome: Option<D::Ended>,
     ) -> Result<Bytes, Status> {
         if self.out.capacity() < OUT_BYTES / 16 {
             self.out.reserve(OUT_BYTES);
         }
-        let put = self.handler.answer(method, ended, &mut self.out);
+        let put = self.handler.answer(method, outcome, &mut self.out);
         let message = self.out.split().freeze();
         put.map(|()| message)
     }
@@ -386,12 +386,12 @@ where
         let ArrivedCall { method, handler, message, respond, deadline, reservation } = arrived;
         let message = match message {
             Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
-                refuse(respond, out_of_time());
+                reject(respond, deadline_exceeded());
                 return;
             }
             Ok(message) => message,
             Err(status) => {
-                refuse(respond, status);
+                reject(respond, status);
                 return;
             }
         };
@@ -414,7 +414,7 @@ where
             // stays in use.
             Err(status) => {
                 if let Some(respond) = self.calls[slot].respond.take() {
-                    refuse(respond, status);
+                    reject(respond, status);
                 }
             }
         }
@@ -448,14 +448,14 @@ pub(super) async fn until_revoked<E>(
     queue: Arc<CompletionQueue<E>>,
 ) {
     let Some(revocation) = revocation else { return connection.await };
-    let over = async {
+    let revoked = async {
         revocation.await;
-        queue.leave();
-        tokio::time::sleep(LEAVING_MAX).await;
+        queue.start_draining();
+        tokio::time::sleep(DRAIN_TIMEOUT).await;
     };
     tokio::select! {
         biased;
-        () = over => (),
+        () = revoked => (),
         () = connection => (),
     }
 }
@@ -474,7 +474,7 @@ pub(super) async fn until_evicted(
 
 /// Re-executes a read once the budget allows a response of this size, if the client is still
 /// waiting.
-async fn read_again<D: Handler>(
+async fn retry_read<D: Handler>(
     mut read: ArrivedCall<D>,
     response_budget: ResponseBudget,
     length: usize,
@@ -486,14 +486,14 @@ async fn read_again<D: Handler>(
             Some(Step::Arrived(ArrivedCall { reservation: Some(reservation), ..read }))
         }
         () = fallback::expired(read.deadline) => {
-            refuse(read.respond, out_of_time());
+            reject(read.respond, deadline_exceeded());
             None
         }
     }
 }
 
 /// A large response that has not been sent.
-pub(super) struct LargeAnswer {
+pub(super) struct LargeResponse {
     pub(super) stream: h2::SendStream<Bytes>,
     pub(super) message: Bytes,
 }
@@ -503,11 +503,11 @@ pub(super) struct LargeAnswer {
 pub(super) fn respond_with(
     mut respond: SendResponse<Bytes>,
     message: Bytes,
-) -> Option<LargeAnswer> {
+) -> Option<LargeResponse> {
     // Ignore errors: the client has cancelled the call.
     let mut stream = respond.send_response(head(), false).ok()?;
-    if message.len() > SENT_AT_ONCE_BYTES_MAX {
-        return Some(LargeAnswer { stream, message });
+    if message.len() > SMALL_RESPONSE_BYTES_MAX {
+        return Some(LargeResponse { stream, message });
     }
     stream.send_data(message, false).ok()?;
     stream.send_trailers(frame::end(Ok(()))).ok()?;
@@ -521,7 +521,9 @@ fn head() -> Response<()> {
     head
 }
 
-fn rest_of_answer<D: Handler>(LargeAnswer { mut stream, message }: LargeAnswer) -> SlowWork<D> {
+fn finish_response<D: Handler>(
+    LargeResponse { mut stream, message }: LargeResponse,
+) -> SlowWork<D> {
     Box::pin(async move {
         send(message, &mut stream).await.ok()?;
         stream.send_trailers(frame::end(Ok(()))).ok()?;

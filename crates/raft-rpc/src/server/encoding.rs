@@ -70,10 +70,10 @@ mod tests {
             body.put_slice(message);
         }
         let first = |encoding: Encoding, max| {
-            let mut pieces = StreamDecoder::new(Share::default(), encoding.decompress());
-            pieces.add(body.clone().freeze());
-            let first = pieces.next(max).map_err(|status| status.code());
-            (first, pieces.next(max).map_err(|status| status.code()))
+            let mut chunks = StreamDecoder::new(Share::default(), encoding.decompress());
+            chunks.add(body.clone().freeze());
+            let first = chunks.next(max).map_err(|status| status.code());
+            (first, chunks.next(max).map_err(|status| status.code()))
         };
         let broken = Err(Code::Internal);
         assert_eq!(

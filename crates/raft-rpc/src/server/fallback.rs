@@ -21,7 +21,7 @@ use crate::response_budget::{Reservation, ResponseBudget};
 
 /// Returns the rejection that the gRPC protocol specifies for a non-gRPC request. Without this
 /// check, a web page could write to the store (CSRF).
-pub(super) fn refusal_if_not_grpc(request: &Request<RecvStream>) -> Option<Response<()>> {
+pub(super) fn rejection_if_not_grpc(request: &Request<RecvStream>) -> Option<Response<()>> {
     let mut response = Response::new(());
     if request.method() != Method::POST {
         *response.status_mut() = StatusCode::METHOD_NOT_ALLOWED;
@@ -58,19 +58,19 @@ pub(super) async fn serve(
         let request = Request::from_parts(head, body.await?);
         Ok::<_, Status>(routes.call(request).await.unwrap_or_else(|never| match never {}))
     };
-    let answer = tokio::select! {
+    let response = tokio::select! {
         biased;
-        answer = call => answer,
+        response = call => response,
         _reset = poll_fn(|context| respond.poll_reset(context)) => return,
         () = expired(deadline) => {
-            refuse(respond, out_of_time());
+            reject(respond, deadline_exceeded());
             return;
         }
     };
-    let (mut head, body) = match answer {
-        Ok(answer) => answer.into_parts(),
+    let (mut head, body) = match response {
+        Ok(response) => response.into_parts(),
         Err(status) => {
-            refuse(respond, status);
+            reject(respond, status);
             return;
         }
     };
@@ -78,11 +78,11 @@ pub(super) async fn serve(
     // sent.
     let reservation = head.extensions.remove::<Reservation>();
     correct_code(&mut head.headers);
-    let is_over = http_body::Body::is_end_stream(&body);
-    let stream = respond.send_response(Response::from_parts(head, ()), is_over);
+    let is_finished = http_body::Body::is_end_stream(&body);
+    let stream = respond.send_response(Response::from_parts(head, ()), is_finished);
     // If this fails, the client has cancelled the call.
     let Ok(mut stream) = stream else { return };
-    if !is_over {
+    if !is_finished {
         tokio::select! {
             biased;
             () = pump(body, &mut stream, reservation.is_none().then_some(&response_budget)) => (),
@@ -113,7 +113,7 @@ fn correct_code(headers: &mut HeaderMap) {
 const TOO_LARGE: &[u8] = b"Error,%20decoded%20message%20length%20too%20large:";
 
 /// Sends a trailers-only error response.
-pub(super) fn refuse(mut respond: SendResponse<Bytes>, status: Status) {
+pub(super) fn reject(mut respond: SendResponse<Bytes>, status: Status) {
     drop(respond.send_response(status.into_http(), true));
 }
 
@@ -125,7 +125,7 @@ pub(super) fn unknown_encoding() -> Status {
     status
 }
 
-pub(super) fn out_of_time() -> Status {
+pub(super) fn deadline_exceeded() -> Status {
     Status::deadline_exceeded("the call's deadline has passed")
 }
 

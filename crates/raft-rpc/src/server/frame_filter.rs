@@ -246,11 +246,11 @@ impl<T: AsyncRead + Unpin> AsyncRead for FrameFilter<T> {
                     return Poll::Ready(Ok(()));
                 }
             } else {
-                let mut piece = [0; 4 << 10];
-                let mut piece = ReadBuf::new(&mut piece);
-                ready!(Pin::new(&mut this.socket).poll_read(context, &mut piece))?;
-                this.held.extend_from_slice(piece.filled());
-                if piece.filled().is_empty() {
+                let mut chunk = [0; 4 << 10];
+                let mut chunk = ReadBuf::new(&mut chunk);
+                ready!(Pin::new(&mut this.socket).poll_read(context, &mut chunk))?;
+                this.held.extend_from_slice(chunk.filled());
+                if chunk.filled().is_empty() {
                     // The client disconnected mid-frame. Pass the partial frame to h2, which
                     // detects that.
                     std::mem::swap(&mut this.ready, &mut this.held);
@@ -275,8 +275,8 @@ mod tests {
 
     /// Returns the data that h2 reads, and the cancelled streams, if the client sends these bytes
     /// in chunks of this size.
-    async fn read(sent: &[u8], piece: usize, buffer: usize) -> (Vec<u8>, Vec<u32>) {
-        let (mut client, server) = tokio::io::duplex(piece);
+    async fn read(sent: &[u8], chunk: usize, buffer: usize) -> (Vec<u8>, Vec<u32>) {
+        let (mut client, server) = tokio::io::duplex(chunk);
         let cancelled = CancelledStreams::default();
         let mut filter = FrameFilter::new(server, cancelled.clone());
         let writing = async move {
@@ -327,10 +327,10 @@ mod tests {
         expected[9] = repaired;
         let sent = sent.concat();
         let expected = expected.concat();
-        for piece in (1..80).chain([4096, 1 << 20]) {
+        for chunk in (1..80).chain([4096, 1 << 20]) {
             for buffer in [1, 7, 8192, 1 << 20] {
-                let (found, cancelled) = read(&sent, piece, buffer).await;
-                assert!(found == expected, "chunk size {piece}, buffer size {buffer}");
+                let (found, cancelled) = read(&sent, chunk, buffer).await;
+                assert!(found == expected, "chunk size {chunk}, buffer size {buffer}");
                 assert_eq!(cancelled, [5]);
             }
         }

@@ -20,7 +20,7 @@ use tonic::body::Body;
 use super::completion_queue::CompletionQueue;
 use super::connection::HEADERS_MAX;
 use super::http_handler::HttpService;
-use super::unary_handler::read_time_max;
+use super::unary_handler::read_timeout;
 use crate::batching::BatchingSocket;
 use crate::read_ahead::ReadAhead;
 
@@ -30,10 +30,10 @@ const PREFACE: &[u8] = b"PRI ";
 /// After this timeout, the server assumes that a silent client speaks HTTP/2 and is waiting for the
 /// server's settings. Pooled or overloaded HTTP/1.1 clients connect long before they send anything,
 /// so this is only slightly shorter than the timeout after which a node closes a silent connection.
-const SILENCE_MAX: Duration = Duration::from_secs(8);
+const DETECT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The idle timeout for the next request's headers. It is longer than typical polling intervals.
-const IDLE_MAX: Duration = Duration::from_secs(90);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Detects whether the client uses HTTP/1, unless ALPN has already negotiated the `version`. The
 /// returned socket replays the bytes that were read.
@@ -47,7 +47,9 @@ pub(super) async fn detect<T: AsyncRead + Unpin>(
     let mut first = [0; PREFACE.len()];
     let mut length = 0;
     while length < PREFACE.len() && PREFACE.starts_with(&first[..length]) {
-        let Ok(read) = timeout(SILENCE_MAX, socket.read(&mut first[length..])).await else { break };
+        let Ok(read) = timeout(DETECT_TIMEOUT, socket.read(&mut first[length..])).await else {
+            break;
+        };
         match read? {
             0 => break,
             more => length += more,
@@ -69,17 +71,17 @@ where
         service.respond(request.map(Body::new)).map(Ok::<_, Infallible>)
     });
     let mut builder = Builder::new();
-    builder.timer(TokioTimer::new()).header_read_timeout(IDLE_MAX);
+    builder.timer(TokioTimer::new()).header_read_timeout(IDLE_TIMEOUT);
     // Without vectored writes, hyper would copy a response and free its reservation before it is
     // sent.
     builder.max_buf_size(HEADERS_MAX as usize).writev(true);
-    let socket = TimedSocket::new(BatchingSocket::new(socket), read_time_max);
+    let socket = TimedSocket::new(BatchingSocket::new(socket), read_timeout);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(socket), service));
-    let mut is_leaving = false;
+    let mut is_draining = false;
     let serving = poll_fn(|context| {
         queue.register(context.waker());
-        if !is_leaving && queue.is_leaving() {
-            is_leaving = true;
+        if !is_draining && queue.is_draining() {
+            is_draining = true;
             connection.as_mut().graceful_shutdown();
         }
         connection.as_mut().poll(context)
@@ -176,7 +178,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for TimedSocket<T> {
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         match Pin::new(&mut self.socket).poll_shutdown(context) {
             Poll::Pending => self.block(context, 0),
-            ended @ Poll::Ready(_) => ended,
+            outcome @ Poll::Ready(_) => outcome,
         }
     }
 }
@@ -191,7 +193,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn first_bytes_tell_the_version_and_stay_readable() {
+    async fn sniffing_detects_the_version_without_losing_bytes() {
         let cases: [(&[u8], _, _); 6] = [
             (b"POST / HTTP/1.1", None, true),
             (b"PRIX / HTTP/1.1", None, true),
@@ -214,7 +216,7 @@ mod tests {
     }
 
     /// The client sends these requests and reads nothing. Only `/large` ever responds.
-    async fn ends_by_timeout(requests: &str) -> bool {
+    async fn times_out(requests: &str) -> bool {
         let (mut client, server) = duplex(1024);
         client.write_all(requests.as_bytes()).await.unwrap();
         let service = service_fn(async |request: Request<hyper::body::Incoming>| {
@@ -225,13 +227,13 @@ mod tests {
         });
         let socket = TimedSocket::new(BatchingSocket::new(server), |_| Duration::from_millis(10));
         let serving = Builder::new().writev(true).serve_connection(TokioIo::new(socket), service);
-        timeout(Duration::from_millis(200), serving).await.is_ok_and(|ended| ended.is_err())
+        timeout(Duration::from_millis(200), serving).await.is_ok_and(|outcome| outcome.is_err())
     }
 
     #[tokio::test]
-    async fn connection_without_progress_ends() {
-        assert!(ends_by_timeout("GET /large HTTP/1.1\r\n\r\n").await);
-        assert!(ends_by_timeout("GET /watch HTTP/1.1\r\n\r\nGET").await);
-        assert!(!ends_by_timeout("GET /watch HTTP/1.1\r\n\r\n").await);
+    async fn stalled_connection_times_out() {
+        assert!(times_out("GET /large HTTP/1.1\r\n\r\n").await);
+        assert!(times_out("GET /watch HTTP/1.1\r\n\r\nGET").await);
+        assert!(!times_out("GET /watch HTTP/1.1\r\n\r\n").await);
     }
 }

@@ -19,7 +19,7 @@ use tonic::Status;
 use tonic::body::Body;
 use tonic::service::Routes;
 
-use super::unary_handler::read_time_max;
+use super::unary_handler::read_timeout;
 use crate::ResponseBudget;
 use crate::body::{Incoming, send};
 use crate::budget::{Budget, Share};
@@ -107,10 +107,10 @@ impl HttpBody {
             Ok(())
         };
         let late = || Status::deadline_exceeded("timed out reading the request body");
-        let ended =
+        let outcome =
             timeout_at(deadline.into(), reading).await.unwrap_or_else(|_elapsed| Err(late()));
         let whole = whole?;
-        ended.map(|()| Bytes::from_owner(whole))
+        outcome.map(|()| Bytes::from_owner(whole))
     }
 }
 
@@ -177,7 +177,7 @@ async fn send_body(mut body: Body, stream: &mut SendStream<Bytes>) -> Option<()>
         };
         let Some(frame) = frame else { return stream.send_data(Bytes::new(), true).ok() };
         let data = frame.ok()?.into_data().ok()?;
-        timeout(read_time_max(data.len()), send(data, stream)).await.ok()?.ok()?;
+        timeout(read_timeout(data.len()), send(data, stream)).await.ok()?.ok()?;
     }
 }
 

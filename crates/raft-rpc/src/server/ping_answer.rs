@@ -21,12 +21,12 @@ const LENGTH: usize = HEAD.len() + 8;
 
 /// Delays a ping ack while a call is in flight.
 #[derive(Debug)]
-pub(super) struct PingAnswerDelay {
+pub(super) struct PingAckDelay {
     timer: Pin<Box<Sleep>>,
     is_delaying: bool,
 }
 
-impl PingAnswerDelay {
+impl PingAckDelay {
     pub(super) fn new() -> Self {
         Self { timer: Box::pin(sleep(Duration::ZERO)), is_delaying: false }
     }

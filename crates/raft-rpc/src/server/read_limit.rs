@@ -45,7 +45,7 @@ impl ReadLimit {
 
     /// Whether the budget is exhausted. If so, there may be more data to read, and the task must
     /// wake itself.
-    pub(super) fn is_used_up(&self) -> bool {
+    pub(super) fn is_exhausted(&self) -> bool {
         self.0.load(Ordering::Relaxed) == 0
     }
 }
@@ -62,7 +62,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        if self.read_limit.is_used_up() {
+        if self.read_limit.is_exhausted() {
             return Poll::Pending;
         }
         let before = buffer.filled().len();

@@ -214,7 +214,7 @@ mod tests {
 
     use super::*;
 
-    const TIME_LIMIT: Duration = Duration::from_mins(1);
+    const TIMEOUT: Duration = Duration::from_mins(1);
 
     #[tokio::test]
     async fn new_connection_goes_to_the_thread_with_the_fewest() {
@@ -256,7 +256,7 @@ mod tests {
             let adding = add_one(std::mem::replace(&mut last, next), sums);
             tasks.spawn_on(with_batched_wakeups(adding), thread.runtime());
         }
-        timeout(TIME_LIMIT, with_batched_wakeups(send_around(first, last))).await.unwrap();
+        timeout(TIMEOUT, with_batched_wakeups(send_around(first, last))).await.unwrap();
     }
 
     #[tokio::test]
@@ -267,7 +267,7 @@ mod tests {
         let mut tasks = JoinSet::new();
         tasks.spawn_on(async move { held.closed().await }, threads.choose().unwrap().runtime());
         drop((threads, guard));
-        assert_eq!(timeout(TIME_LIMIT, guards.recv()).await.unwrap(), None);
+        assert_eq!(timeout(TIMEOUT, guards.recv()).await.unwrap(), None);
         assert_eq!(holders.try_recv(), Err(mpsc::error::TryRecvError::Disconnected));
     }
 }

@@ -54,9 +54,9 @@ impl Unary {
     }
 
     fn poll_unchecked(&mut self, context: &mut Context<'_>) -> Poll<Result<Bytes, Status>> {
-        while let Some(piece) = ready!(poll_data(&mut self.body, context)) {
-            let piece = piece.map_err(|error| Status::from_error(Box::new(error)))?;
-            self.assembly.add(piece, self.bytes_max)?;
+        while let Some(chunk) = ready!(poll_data(&mut self.body, context)) {
+            let chunk = chunk.map_err(|error| Status::from_error(Box::new(error)))?;
+            self.assembly.add(chunk, self.bytes_max)?;
             if self.body.is_end_stream() {
                 break;
             }

@@ -11,20 +11,20 @@ use h2::Reason;
 use h2::server::SendResponse;
 use tonic::Status;
 
-use super::connection::{LargeAnswer, respond_with};
-use super::fallback::{expired, out_of_time, refuse};
+use super::connection::{LargeResponse, respond_with};
+use super::fallback::{deadline_exceeded, expired, reject};
 use super::unary::Unary;
 use crate::body::send;
 use crate::{ResponseBudget, frame};
 
 /// A call in progress. The result is `None` if the caller has cancelled the call.
-pub(super) type Answering = BoxFuture<'static, Option<ReadyAnswer>>;
+pub(super) type PendingCall = BoxFuture<'static, Option<ReadyResponse>>;
 
 /// Handles one unary call. Internal.
 #[doc(hidden)]
 pub struct UnaryHandler {
     pub(super) message_bytes_max: usize,
-    pub(super) begin: Box<dyn FnOnce(UnaryCall) -> Answering + Send>,
+    pub(super) begin: Box<dyn FnOnce(UnaryCall) -> PendingCall + Send>,
 }
 
 /// A call whose headers have arrived.
@@ -36,15 +36,15 @@ pub(super) struct UnaryCall {
 }
 
 /// A call whose response is ready to be sent.
-pub(super) struct ReadyAnswer {
+pub(super) struct ReadyResponse {
     respond: SendResponse<Bytes>,
-    answer: Result<Bytes, Status>,
+    response: Result<Bytes, Status>,
     deadline: Option<Instant>,
 }
 
 /// How long a client may take to read a response: a minute, plus a second per MiB. Until then, the
 /// response holds memory that other clients may need.
-pub(super) fn read_time_max(bytes: usize) -> Duration {
+pub(super) fn read_timeout(bytes: usize) -> Duration {
     Duration::from_mins(1) + Duration::from_secs(bytes as u64 >> 20)
 }
 
@@ -60,41 +60,44 @@ impl UnaryHandler {
     where
         F: Future<Output = Result<Bytes, Status>> + Send + 'static,
     {
-        let begin = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as Answering);
+        let begin = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as PendingCall);
         Self { message_bytes_max, begin }
     }
 }
 
 impl UnaryCall {
-    async fn serve<F>(self, handler: impl FnOnce(Bytes, ResponseBudget) -> F) -> Option<ReadyAnswer>
+    async fn serve<F>(
+        self,
+        handler: impl FnOnce(Bytes, ResponseBudget) -> F,
+    ) -> Option<ReadyResponse>
     where
         F: Future<Output = Result<Bytes, Status>>,
     {
         let Self { mut unary, mut respond, budget, deadline } = self;
-        let answering = async move {
+        let in_flight = async move {
             let message = poll_fn(|context| unary.poll_message(context)).await?;
             drop(unary);
             if deadline.is_some_and(|deadline| deadline <= Instant::now()) {
-                return Err(out_of_time());
+                return Err(deadline_exceeded());
             }
             handler(message, budget).await
         };
-        let answer = tokio::select! {
+        let response = tokio::select! {
             biased;
-            answer = answering => answer,
+            response = in_flight => response,
             _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
         };
-        Some(ReadyAnswer { respond, answer, deadline })
+        Some(ReadyResponse { respond, response, deadline })
     }
 }
 
-impl ReadyAnswer {
+impl ReadyResponse {
     /// Sends the response. For a large one, returns a future that sends it subject to flow control.
     pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
-        match self.answer {
+        match self.response {
             Ok(message) => Some(send_rest(respond_with(self.respond, message)?, self.deadline)),
             Err(status) => {
-                refuse(self.respond, status);
+                reject(self.respond, status);
                 None
             }
         }
@@ -107,8 +110,11 @@ impl fmt::Debug for UnaryHandler {
     }
 }
 
-async fn send_rest(LargeAnswer { mut stream, message }: LargeAnswer, deadline: Option<Instant>) {
-    let latest = Instant::now() + read_time_max(message.len());
+async fn send_rest(
+    LargeResponse { mut stream, message }: LargeResponse,
+    deadline: Option<Instant>,
+) {
+    let latest = Instant::now() + read_timeout(message.len());
     tokio::select! {
         biased;
         sent = send(message, &mut stream) => if sent.is_ok() {

@@ -29,7 +29,7 @@ pub enum TlsError {
 impl From<io::Error> for TlsError {
     fn from(error: io::Error) -> Self {
         let cause = error.get_ref().and_then(|cause| cause.downcast_ref::<rustls::Error>());
-        cause.map(messages::of_handshake).unwrap_or(Self::Lost(error))
+        cause.map(messages::handshake_error).unwrap_or(Self::Lost(error))
     }
 }
 

@@ -22,11 +22,11 @@ impl FormerAuthorities {
 
     /// Returns the current file, followed by the removed certificates that are still trusted at
     /// `now`.
-    pub fn added_to(&self, present: &[u8], now: Instant) -> Vec<u8> {
-        let named = blocks(present);
+    pub fn added_to(&self, current: &[u8], now: Instant) -> Vec<u8> {
+        let named = blocks(current);
         let removed =
             self.0.iter().filter(|(block, deadline)| now < *deadline && !named.contains(block));
-        present.iter().copied().chain(removed.flat_map(|(block, _)| block.bytes())).collect()
+        current.iter().copied().chain(removed.flat_map(|(block, _)| block.bytes())).collect()
     }
 }
 
@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn removed_authority_is_trusted_until_its_own_end() {
+    fn removed_ca_is_trusted_for_its_grace_period() {
         let file = |body: &str| format!("{BEGIN}\n{body}\n{END}\n").into_bytes();
         let start = Instant::now();
         let overlap = Duration::from_secs(10);

@@ -127,7 +127,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn list_of_cipher_suites_restricts_or_is_refused() {
+    fn cipher_suite_list_restricts_or_is_rejected() {
         const OLD: &str = "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305";
         const NEW: &str = "TLS_AES_256_GCM_SHA384";
         let counts = |has_1_2, has_1_3, names: &[&str]| {

@@ -10,33 +10,35 @@ use super::TlsError;
 pub(super) const KEY_TYPES: &str = "P-256, P-384, Ed25519, or RSA with 2048 to 4096 bits";
 
 const EXPIRED: &str = "it or an intermediate certificate has expired, or the clocks are skewed";
-const DAMAGED: &str = "it is corrupt or not valid X.509";
+const CORRUPT: &str = "it is corrupt or not valid X.509";
 const GROUPS: &str = "X25519 or P-256 key exchange";
 
 /// Why a handshake failed, and which side rejected it.
-pub(super) fn of_handshake(error: &Error) -> TlsError {
-    let lacks = |what: &str| format!("the other end does not offer {what}");
+pub(super) fn handshake_error(error: &Error) -> TlsError {
+    let not_offered = |what: &str| format!("the other end does not offer {what}");
     let why = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => return TlsError::Plain,
-        Error::AlertReceived(alert) => return of_alert(*alert),
-        Error::InvalidCertificate(why) => return TlsError::Untrusted(of_certificate(why)),
+        Error::AlertReceived(alert) => return alert_error(*alert),
+        Error::InvalidCertificate(why) => {
+            return TlsError::Untrusted(describe_certificate_error(why));
+        }
         Error::NoCertificatesPresented => {
             return TlsError::Untrusted("none was presented".to_owned());
         }
-        Error::NoApplicationProtocol => lacks("HTTP/2 (h2)"),
+        Error::NoApplicationProtocol => not_offered("HTTP/2 (h2)"),
         Error::PeerIncompatible(what) => match what {
-            PeerIncompatible::NoKxGroupsInCommon => lacks(GROUPS),
-            PeerIncompatible::NoCipherSuitesInCommon => lacks("an allowed cipher suite"),
+            PeerIncompatible::NoKxGroupsInCommon => not_offered(GROUPS),
+            PeerIncompatible::NoCipherSuitesInCommon => not_offered("an allowed cipher suite"),
             PeerIncompatible::Tls12NotOffered
             | PeerIncompatible::SignatureAlgorithmsExtensionRequired => {
-                lacks("an allowed TLS version")
+                not_offered("an allowed TLS version")
             }
             PeerIncompatible::NoSignatureSchemesInCommon
             | PeerIncompatible::NoCertificateRequestSignatureSchemesInCommon => {
-                lacks("a signature algorithm that matches the keys")
+                not_offered("a signature algorithm that matches the keys")
             }
             // The other reasons are missing extensions, which TLS 1.3 requires.
-            _ => lacks("TLS 1.3"),
+            _ => not_offered("TLS 1.3"),
         },
         Error::InvalidMessage(
             InvalidMessage::HandshakePayloadTooLarge | InvalidMessage::CertificatePayloadTooLarge,
@@ -47,7 +49,7 @@ pub(super) fn of_handshake(error: &Error) -> TlsError {
 }
 
 /// An alert is only a code, so it is less informative than the peer's logs.
-fn of_alert(alert: AlertDescription) -> TlsError {
+fn alert_error(alert: AlertDescription) -> TlsError {
     let handshake =
         |why: &str| TlsError::Handshake(format!("the other end rejected the TLS handshake: {why}"));
     let why = match alert {
@@ -83,7 +85,7 @@ fn of_alert(alert: AlertDescription) -> TlsError {
 }
 
 /// Why a certificate was rejected. "It" refers to the certificate.
-fn of_certificate(why: &CertificateError) -> String {
+fn describe_certificate_error(why: &CertificateError) -> String {
     match why {
         CertificateError::UnknownIssuer => {
             "it is signed by an unknown CA, or an intermediate certificate is missing".into()
@@ -121,14 +123,14 @@ fn of_certificate(why: &CertificateError) -> String {
              or SHA-384"
         ),
         CertificateError::Other(other) => {
-            other.0.downcast_ref().map_or(DAMAGED, of_path_error).into()
+            other.0.downcast_ref().map_or(CORRUPT, describe_path_error).into()
         }
-        _ => DAMAGED.into(),
+        _ => CORRUPT.into(),
     }
 }
 
 /// Describes errors that have no dedicated rustls variant.
-pub(super) fn of_path_error(error: &webpki::Error) -> &'static str {
+pub(super) fn describe_path_error(error: &webpki::Error) -> &'static str {
     match error {
         webpki::Error::CaUsedAsEndEntity => "it is a CA certificate (CA:true)",
         webpki::Error::EndEntityUsedAsCa => "its issuer is not a CA (CA:true is missing)",
@@ -142,7 +144,7 @@ pub(super) fn of_path_error(error: &webpki::Error) -> &'static str {
             "it uses X.509 version 1, so it has no DNS name in subjectAltName"
         }
         webpki::Error::UnsupportedCriticalExtension => "it has an unsupported critical extension",
-        _ => DAMAGED,
+        _ => CORRUPT,
     }
 }
 

@@ -9,7 +9,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::SigningKey;
 
-use super::messages::{KEY_TYPES, of_path_error};
+use super::messages::{KEY_TYPES, describe_path_error};
 
 /// The content of a file.
 #[derive(Debug, Default)]
@@ -69,17 +69,17 @@ impl Blocks {
             return Err("is encrypted: store the key without a passphrase".to_owned());
         }
         let block = format!("-----BEGIN {label}-----\n{body}\n{end}\n");
-        let damaged = |_error| "is corrupt".to_owned();
+        let corrupt = |_error| "is corrupt".to_owned();
         match label {
             "CERTIFICATE" => {
                 let certificate =
-                    CertificateDer::from_pem_slice(block.as_bytes()).map_err(damaged)?;
+                    CertificateDer::from_pem_slice(block.as_bytes()).map_err(corrupt)?;
                 webpki::anchor_from_trusted_cert(&certificate)
-                    .map_err(|error| format!("cannot be used: {}", of_path_error(&error)))?;
+                    .map_err(|error| format!("cannot be used: {}", describe_path_error(&error)))?;
                 self.certificates.push(certificate);
             }
             "PRIVATE KEY" | "EC PRIVATE KEY" | "RSA PRIVATE KEY" => {
-                self.keys.push(PrivateKeyDer::from_pem_slice(block.as_bytes()).map_err(damaged)?);
+                self.keys.push(PrivateKeyDer::from_pem_slice(block.as_bytes()).map_err(corrupt)?);
             }
             // `openssl ecparam -genkey` writes the name of the curve, which the key contains too.
             "EC PARAMETERS" => (),

@@ -17,22 +17,22 @@ async fn calls(rig: &Rig) -> CallStream<Text> {
 }
 
 async fn call(calls: &CallStream<Text>, request: Text) -> Result<Text, Loss> {
-    calls.call(request).await.map(|answer| Text::decode(answer).unwrap())
+    calls.call(request).await.map(|response| Text::decode(response).unwrap())
 }
 
-fn code(answer: Result<Text, Loss>) -> Option<Code> {
-    if let Err(Loss::Broken(status)) = answer { Some(status.code()) } else { None }
+fn code(response: Result<Text, Loss>) -> Option<Code> {
+    if let Err(Loss::Broken(status)) = response { Some(status.code()) } else { None }
 }
 
 /// The requests exceed the buffers of both ends.
 #[tokio::test]
-async fn each_concurrent_call_gets_its_own_answer() {
+async fn concurrent_calls_receive_matching_responses() {
     let rig = Rig::start();
     let calls = calls(&rig).await;
     let sent: Vec<Text> =
         (0..2000_u16).map(|number| text(number.to_be_bytes().repeat(500))).collect();
-    let answers = join_all(sent.iter().map(|request| call(&calls, request.clone()))).await;
-    assert_eq!(answers.into_iter().map(Result::unwrap).collect::<Vec<_>>(), sent);
+    let responses = join_all(sent.iter().map(|request| call(&calls, request.clone()))).await;
+    assert_eq!(responses.into_iter().map(Result::unwrap).collect::<Vec<_>>(), sent);
     drop(calls);
     rig.until_streams_end().await;
 }
@@ -52,17 +52,17 @@ async fn cancelled_call_is_not_sent_and_its_stream_ends_with_the_last_caller() {
 
 /// No call may conclude from the response to another call that it had no effect.
 #[tokio::test]
-async fn too_large_answer_leaves_the_other_calls_in_doubt() {
+async fn oversized_response_leaves_the_other_calls_in_doubt() {
     let rig = Rig::start();
     let calls = calls(&rig).await;
-    let answers = join_all([200_000, 1].map(|size| call(&calls, text(vec![1; size])))).await;
-    assert_eq!(code(answers[0].clone()), Some(Code::Internal));
-    assert_eq!(code(answers[1].clone()), Some(Code::Internal));
+    let responses = join_all([200_000, 1].map(|size| call(&calls, text(vec![1; size])))).await;
+    assert_eq!(code(responses[0].clone()), Some(Code::Internal));
+    assert_eq!(code(responses[1].clone()), Some(Code::Internal));
     assert_eq!(call(&calls, text("next")).await.unwrap(), text("next"));
 }
 
 #[tokio::test]
-async fn call_gets_the_error_of_a_stream_that_cannot_begin() {
+async fn call_fails_if_its_stream_cannot_be_opened() {
     let rig = Rig::start();
     let calls = CallStream::new(rig.connect().await, MISSING, 100);
     assert_eq!(code(call(&calls, text("hello")).await), Some(Code::Unimplemented));
@@ -70,14 +70,14 @@ async fn call_gets_the_error_of_a_stream_that_cannot_begin() {
 
 /// The server reads nothing. A later call may have an earlier deadline.
 #[tokio::test]
-async fn each_call_is_late_at_its_own_limit() {
+async fn each_call_times_out_at_its_deadline() {
     let (socket, _server) = socket_pair();
     let calls = CallStream::new(open(socket).await, TALK, 100_000);
     let late_after = async |ms: u64| {
-        let limit = Instant::now() + Duration::from_millis(ms);
-        let answer = calls.call_until(text("hello"), limit).await;
-        assert!(answer.is_err() && limit <= Instant::now());
-        answer
+        let deadline = Instant::now() + Duration::from_millis(ms);
+        let response = calls.call_until(text("hello"), deadline).await;
+        assert!(response.is_err() && deadline <= Instant::now());
+        response
     };
     tokio::select! {
         biased;
@@ -87,7 +87,7 @@ async fn each_call_is_late_at_its_own_limit() {
 }
 
 #[tokio::test]
-async fn late_call_still_gets_its_answer() {
+async fn timed_out_call_still_receives_its_response() {
     let rig = Rig::start();
     let calls = calls(&rig).await;
     let past = Instant::now() - Duration::from_secs(1);
@@ -97,7 +97,7 @@ async fn late_call_still_gets_its_answer() {
 
 /// The stream's task and its timer belong to a runtime that is no longer running.
 #[test]
-fn limit_holds_in_another_runtime() {
+fn deadline_is_enforced_on_another_runtime() {
     let runtime = || Builder::new_current_thread().enable_all().build().unwrap();
     let first = runtime();
     let (_rig, calls) = first.block_on(async {
@@ -106,6 +106,6 @@ fn limit_holds_in_another_runtime() {
         call(&calls, text("hello")).await.unwrap();
         (rig, calls)
     });
-    let limit = Instant::now() + Duration::from_millis(5);
-    assert!(runtime().block_on(calls.call_until(text("again"), limit)).is_err());
+    let deadline = Instant::now() + Duration::from_millis(5);
+    assert!(runtime().block_on(calls.call_until(text("again"), deadline)).is_err());
 }

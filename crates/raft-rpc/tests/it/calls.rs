@@ -31,9 +31,9 @@ async fn messages_of_every_size_are_echoed() {
 async fn slow_call_delays_no_other_call() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let under_way = channel.clone();
+    let caller = channel.clone();
     let mut held = JoinSet::new();
-    held.spawn(async move { under_way.unary::<_, Text>(HOLD, &text("held"), 99).await });
+    held.spawn(async move { caller.unary::<_, Text>(HOLD, &text("held"), 99).await });
     let calls = (0..500_u16).map(|number| {
         let channel = channel.clone();
         async move {
@@ -55,8 +55,8 @@ async fn failed_calls_have_the_right_status() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let code = async |message: Text, max| {
-        let answer: Result<Text, Status> = channel.unary(ECHO, &message, max).await;
-        answer.unwrap_err().code()
+        let response: Result<Text, Status> = channel.unary(ECHO, &message, max).await;
+        response.unwrap_err().code()
     };
     assert_eq!(code(text("refuse"), 99).await, Code::PermissionDenied);
     assert_eq!(code(text("forget"), 99).await, Code::Aborted);
@@ -102,19 +102,19 @@ async fn tonic_client_is_served() {
     }
     grpc.ready().await.unwrap();
     let codec = tonic_prost::ProstCodec::<Text, Text>::default();
-    let refused = grpc.unary(tonic::Request::new(text("refuse")), ECHO, codec).await;
-    assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
+    let rejected = grpc.unary(tonic::Request::new(text("refuse")), ECHO, codec).await;
+    assert_eq!(rejected.unwrap_err().code(), Code::PermissionDenied);
 }
 
 /// On graceful shutdown, the server stops accepting connections, completes in-flight calls, and
 /// then exits.
 #[tokio::test]
-async fn stopping_server_answers_open_calls() {
+async fn graceful_shutdown_completes_in_flight_calls() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let under_way = channel.clone();
+    let caller = channel.clone();
     let mut held = JoinSet::new();
-    held.spawn(async move { under_way.unary::<_, Text>(HOLD, &text("x"), 99).await });
+    held.spawn(async move { caller.unary::<_, Text>(HOLD, &text("x"), 99).await });
     rig.until_held(1).await;
     rig.stop();
     tokio::time::sleep(Duration::from_millis(50)).await;
@@ -127,7 +127,7 @@ async fn stopping_server_answers_open_calls() {
 
 /// The owner of a responder can detect that the client has disconnected.
 #[tokio::test]
-async fn a_client_that_goes_is_not_waited_for() {
+async fn disconnect_closes_responders() {
     let rig = Rig::start();
     let channel = rig.connect().await;
     let gone = channel.clone();
@@ -144,9 +144,9 @@ async fn a_client_that_goes_is_not_waited_for() {
 async fn a_broken_connection_says_what_was_sent() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let under_way = channel.clone();
+    let caller = channel.clone();
     let mut held = JoinSet::new();
-    held.spawn(async move { under_way.unary::<_, Text>(HOLD, &text("x"), 99).await });
+    held.spawn(async move { caller.unary::<_, Text>(HOLD, &text("x"), 99).await });
     rig.until_held(1).await;
     rig.kill().await;
     let lost = held.join_next().await.unwrap().unwrap().unwrap_err();

@@ -89,7 +89,7 @@ async fn every_authority_is_served() {
 
 /// Permissions are tied to the connection. A client that ignores GOAWAY must not keep them.
 #[tokio::test]
-async fn a_client_that_ignores_the_end_of_its_connection_is_refused() {
+async fn client_that_ignores_goaway_is_rejected() {
     let rig = Rig::start_with(KeepAlive { interval: TIME_LIMIT, patience: TIME_LIMIT });
     let mut socket = rig.socket(64 << 10).await;
     socket.write_all(&[PREFACE, &frame(SETTINGS, 0, 0, &[])].concat()).await.unwrap();
@@ -138,7 +138,7 @@ fn head_of(path: &PathAndQuery, headers: &[(&str, &str)]) -> Request<()> {
 
 /// A request that is not a gRPC call is rejected with an HTTP status, and has no effect.
 #[tokio::test]
-async fn request_that_is_not_grpc_is_refused() {
+async fn non_grpc_request_is_rejected() {
     let rig = Rig::start();
     let (mut requests, _connection) = connect(&rig).await;
     let cases = [
@@ -154,18 +154,18 @@ async fn request_that_is_not_grpc_is_refused() {
     for (method, kind, expected) in cases {
         let headers: Vec<_> = kind.into_iter().map(|kind| ("content-type", kind)).collect();
         let request = head(method.clone(), &headers);
-        let (answer, mut stream) = requests.send_request(request, false).unwrap();
+        let (response, mut stream) = requests.send_request(request, false).unwrap();
         drop(stream.send_data(message.clone().freeze(), true));
-        assert_eq!(answer.await.unwrap().status().as_u16(), expected, "{method} {kind:?}");
+        assert_eq!(response.await.unwrap().status().as_u16(), expected, "{method} {kind:?}");
     }
     rig.until_held(0).await;
     for kind in ["application/grpc", "application/grpc+proto", "application/grpc;charset=utf-8"] {
         let request = head(Method::POST, &[("content-type", kind)]);
-        let (answer, mut stream) = requests.send_request(request, false).unwrap();
+        let (response, mut stream) = requests.send_request(request, false).unwrap();
         stream.send_data(message.clone().freeze(), true).unwrap();
         rig.until_held(1).await;
         rig.release();
-        assert_eq!(answer.await.unwrap().status().as_u16(), 200, "{kind}");
+        assert_eq!(response.await.unwrap().status().as_u16(), 200, "{kind}");
     }
 }
 
@@ -179,16 +179,16 @@ async fn a_caller_can_give_up() {
     raft_rpc::put(&text("held"), &mut message);
     let kind = ("content-type", "application/grpc");
 
-    let (answer, mut stream) = requests.send_request(head(Method::POST, &[kind]), false).unwrap();
+    let (response, mut stream) = requests.send_request(head(Method::POST, &[kind]), false).unwrap();
     stream.send_data(message.clone().freeze(), true).unwrap();
     rig.until_held(1).await;
     stream.send_reset(h2::Reason::CANCEL);
     rig.until_responders_close().await;
     rig.release();
-    drop(answer);
+    drop(response);
 
     let timed = head(Method::POST, &[kind, ("grpc-timeout", "50m")]);
-    let (answer, mut stream) = requests.send_request(timed, false).unwrap();
+    let (response, mut stream) = requests.send_request(timed, false).unwrap();
     stream.send_data(message.clone().freeze(), true).unwrap();
     // The server accepts calls in order. Once the next call completes, this one is either held or
     // arrived too late.
@@ -197,19 +197,19 @@ async fn a_caller_can_give_up() {
     assert_eq!(next.await.unwrap().status().as_u16(), 200);
     rig.until_responders_close().await;
     rig.release();
-    drop(answer);
+    drop(response);
 
     // The handler does not start a call that arrives after its deadline.
     let late = head(Method::POST, &[kind, ("grpc-timeout", "0n")]);
-    let (answer, mut stream) = requests.send_request(late, false).unwrap();
+    let (response, mut stream) = requests.send_request(late, false).unwrap();
     stream.send_data(message.freeze(), true).unwrap();
-    assert_eq!(answer.await.unwrap().headers()["grpc-status"], "4");
+    assert_eq!(response.await.unwrap().headers()["grpc-status"], "4");
     rig.until_held(0).await;
 }
 
 /// A ping ack is delayed for a pending response, but only for a bounded time.
 #[tokio::test]
-async fn ping_is_answered_late_beside_a_call_that_waits() {
+async fn ping_ack_is_delayed_while_a_call_is_pending() {
     let hour = Duration::from_hours(1);
     let rig = Rig::start_with(KeepAlive { interval: hour, patience: hour });
     let mut socket = rig.socket(64 << 10).await;
@@ -231,8 +231,8 @@ async fn ping_is_answered_late_beside_a_call_that_waits() {
     for payload in [b"ping one", b"ping two"] {
         let sent = Instant::now();
         socket.write_all(&frame(PING, 0, 0, payload)).await.unwrap();
-        let answer = async { while next_frame(&mut socket).await != (PING, payload.to_vec()) {} };
-        tokio::time::timeout(TIME_LIMIT, answer).await.unwrap();
+        let response = async { while next_frame(&mut socket).await != (PING, payload.to_vec()) {} };
+        tokio::time::timeout(TIME_LIMIT, response).await.unwrap();
         assert!(sent.elapsed() >= Duration::from_millis(100));
     }
     rig.release();

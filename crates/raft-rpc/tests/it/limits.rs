@@ -12,7 +12,7 @@ use tonic::codegen::http::{Request, Version};
 
 use crate::support::{ECHO, HOLD, Rig, TALK, Text, text};
 
-type Answer = h2::client::ResponseFuture;
+type PendingResponse = h2::client::ResponseFuture;
 
 /// The headers of a call, for requests that are built without a gRPC client.
 fn head() -> Request<()> {
@@ -37,9 +37,9 @@ async fn unfinished_messages_stay_within_the_budget() {
     let part = part.freeze();
     let mut calls = Vec::new();
     for _ in 0..6 {
-        let (answer, mut stream) = requests.send_request(head(), false).unwrap();
+        let (response, mut stream) = requests.send_request(head(), false).unwrap();
         stream.send_data(part.clone(), false).unwrap();
-        let body = answer.await.unwrap().into_body();
+        let body = response.await.unwrap().into_body();
         calls.push((body, stream));
     }
     // The calls that were not rejected have no response yet.
@@ -49,8 +49,9 @@ async fn unfinished_messages_stay_within_the_budget() {
         body.trailers().await.unwrap().unwrap()
     });
     let mut ends: FuturesUnordered<_> = ends.collect();
-    let refused = tokio::time::timeout(Duration::from_mins(1), ends.next()).await.unwrap().unwrap();
-    assert_eq!(refused["grpc-status"], "8", "the resources are exhausted");
+    let rejected =
+        tokio::time::timeout(Duration::from_mins(1), ends.next()).await.unwrap().unwrap();
+    assert_eq!(rejected["grpc-status"], "8", "the resources are exhausted");
     assert!(ends.next().now_or_never().is_none(), "five of six fit into 20 MiB");
     drop(ends);
     rig.until_streams_end().await;
@@ -87,35 +88,39 @@ async fn a_flood_does_not_keep_others_waiting() {
     }
     assert!((1..512 << 10).contains(&read), "{read} bytes of the flood were read first");
     // The server did not treat the frames as an error.
-    let mut answer = [0; 9];
-    socket.read_exact(&mut answer).await.unwrap();
-    assert_eq!(answer[3], 4, "SETTINGS");
+    let mut response = [0; 9];
+    socket.read_exact(&mut response).await.unwrap();
+    assert_eq!(response[3], 4, "SETTINGS");
 }
 
 /// Makes a call and does not read its response.
-async fn ask(requests: &mut h2::client::SendRequest<Bytes>, path: &str, bytes: &Bytes) -> Answer {
+async fn send_call(
+    requests: &mut h2::client::SendRequest<Bytes>,
+    path: &str,
+    bytes: &Bytes,
+) -> PendingResponse {
     let request = Request::post(format!("http://here:1{path}")).version(Version::HTTP_2);
     let request = request.header("content-type", "application/grpc").body(()).unwrap();
-    let (answer, mut stream) = requests.send_request(request, false).unwrap();
+    let (response, mut stream) = requests.send_request(request, false).unwrap();
     let mut message = BytesMut::new();
     raft_rpc::put(&text(bytes.clone()), &mut message);
     let mut message = message.freeze();
     while !message.is_empty() {
         stream.reserve_capacity(message.len());
-        let room = poll_fn(|context| stream.poll_capacity(context)).await.unwrap().unwrap();
-        let part = message.split_to(room);
+        let capacity = poll_fn(|context| stream.poll_capacity(context)).await.unwrap().unwrap();
+        let part = message.split_to(capacity);
         stream.send_data(part, message.is_empty()).unwrap();
     }
-    answer
+    response
 }
 
 /// Reads a response. Returns the status of the call and the length of the response.
-async fn read(answer: Answer) -> (String, usize) {
-    let (head, mut body) = answer.await.unwrap().into_parts();
+async fn read(response: PendingResponse) -> (String, usize) {
+    let (head, mut body) = response.await.unwrap().into_parts();
     let mut length = 0;
-    while let Some(piece) = body.data().await {
-        length += piece.as_ref().unwrap().len();
-        body.flow_control().release_capacity(piece.unwrap().len()).unwrap();
+    while let Some(chunk) = body.data().await {
+        length += chunk.as_ref().unwrap().len();
+        body.flow_control().release_capacity(chunk.unwrap().len()).unwrap();
     }
     let status = match body.trailers().await.unwrap() {
         Some(trailers) => trailers["grpc-status"].clone(),
@@ -138,12 +143,12 @@ async fn unread_responses_stay_within_the_budget() {
     let mut held = Vec::new();
     let mut reads = Vec::new();
     for _ in 0..CALLS {
-        held.push(ask(&mut requests, HOLD.path(), &bytes).await);
+        held.push(send_call(&mut requests, HOLD.path(), &bytes).await);
     }
     rig.until_held(CALLS).await;
     rig.release();
     for _ in 0..CALLS {
-        reads.push(ask(&mut requests, ECHO.path(), &bytes).await);
+        reads.push(send_call(&mut requests, ECHO.path(), &bytes).await);
     }
 
     let other = rig.connect().await;
@@ -151,9 +156,9 @@ async fn unread_responses_stay_within_the_budget() {
     assert_eq!(echoed.bytes, bytes);
 
     let held = futures_util::future::join_all(held.into_iter().map(read)).await;
-    let answered = held.iter().filter(|(status, _)| status == "0").count();
+    let succeeded = held.iter().filter(|(status, _)| status == "0").count();
     let unknown = held.iter().filter(|(status, length)| status == "10" && *length == 0).count();
-    assert_eq!((answered, unknown), (2, CALLS - 2), "a connection has an eighth of 20 MiB");
+    assert_eq!((succeeded, unknown), (2, CALLS - 2), "a connection has an eighth of 20 MiB");
     for (status, length) in futures_util::future::join_all(reads.into_iter().map(read)).await {
         assert!(status == "0" && bytes.len() < length, "{status}, {length} bytes");
     }

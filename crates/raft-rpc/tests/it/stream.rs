@@ -27,16 +27,16 @@ async fn rest(mut stream: BidiStream) -> (Vec<Text>, Result<(), Status>) {
     (messages, Ok(()))
 }
 
-async fn begin(channel: &Channel) -> BidiStream {
+async fn open(channel: &Channel) -> BidiStream {
     channel.open_stream(TALK, 4 << 20).await.expect("the server is running")
 }
 
 /// Messages of every size are echoed in order. Together they exceed the buffers at both ends, so
 /// the sender must also read.
 #[tokio::test]
-async fn messages_come_back_in_their_order() {
+async fn messages_are_echoed_in_order() {
     let rig = Rig::start();
-    let mut stream = begin(&rig.connect().await).await;
+    let mut stream = open(&rig.connect().await).await;
     let sizes = [0, 1, 300, 20_000, 70_000, 3_000_000].into_iter().cycle().take(60);
     let sent: Vec<Text> = (0..).zip(sizes).map(|(number, size)| text(vec![number; size])).collect();
     let mut next = sent.iter();
@@ -62,9 +62,9 @@ async fn messages_come_back_in_their_order() {
     .await;
     assert_eq!(back, sent);
     stream.close();
-    let (more, ended) = rest(stream).await;
+    let (more, outcome) = rest(stream).await;
     assert_eq!(more, []);
-    ended.unwrap();
+    outcome.unwrap();
     rig.until_streams_end().await;
 }
 
@@ -73,36 +73,36 @@ async fn messages_come_back_in_their_order() {
 async fn status_follows_all_messages() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let mut stream = begin(&channel).await;
+    let mut stream = open(&channel).await;
     let sent: Vec<Text> = (0..1000_u16).map(|number| text(number.to_be_bytes().to_vec())).collect();
     for message in &sent {
         stream.put(message);
     }
     stream.flush().await.unwrap();
     stream.close();
-    let (back, ended) = rest(stream).await;
+    let (back, outcome) = rest(stream).await;
     assert_eq!(back, sent);
-    ended.unwrap();
+    outcome.unwrap();
 
-    let mut stream = begin(&channel).await;
+    let mut stream = open(&channel).await;
     stream.put(&text("first"));
     stream.put(&text("refuse"));
     stream.put(&text("never heard"));
     stream.flush().await.unwrap();
-    let (back, ended) = rest(stream).await;
+    let (back, outcome) = rest(stream).await;
     assert_eq!(back, [text("first")]);
-    let refused = ended.unwrap_err();
-    assert_eq!((refused.code(), refused.message()), (Code::PermissionDenied, "no, ö\n"));
+    let rejected = outcome.unwrap_err();
+    assert_eq!((rejected.code(), rejected.message()), (Code::PermissionDenied, "no, ö\n"));
     rig.until_streams_end().await;
 }
 
 /// Invalid calls are rejected: with messages that are too large or incomplete, or for an unknown
 /// method. The connection stays open.
 #[tokio::test]
-async fn invalid_stream_is_refused() {
+async fn invalid_stream_is_rejected() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let mut stream = begin(&channel).await;
+    let mut stream = open(&channel).await;
     stream.put(&text(vec![0; 5 << 20]));
     // The server may reject the message before all of it is sent.
     stream.flush().await.unwrap_or(());
@@ -123,43 +123,43 @@ async fn invalid_stream_is_refused() {
 
     let missing = channel.open_stream(MISSING, 99).await.unwrap();
     assert_eq!(rest(missing).await.1.unwrap_err().code(), Code::Unimplemented);
-    let mut stream = begin(&channel).await;
+    let mut stream = open(&channel).await;
     stream.put(&text("still there"));
     stream.flush().await.unwrap();
-    let answer = stream.message().await.unwrap().unwrap();
-    assert_eq!(Text::decode(answer).unwrap(), text("still there"));
+    let response = stream.message().await.unwrap().unwrap();
+    assert_eq!(Text::decode(response).unwrap(), text("still there"));
     drop(stream);
     rig.until_streams_end().await;
 }
 
 /// A client that does not read receives a limited amount of data, and does not affect other calls.
 #[tokio::test]
-async fn a_client_that_does_not_read_waits_alone() {
+async fn stalled_reader_does_not_block_other_streams() {
     let rig = Rig::start();
     let channel = rig.connect().await;
-    let mut deaf = begin(&channel).await;
+    let mut stalled = open(&channel).await;
     let flood = async {
         loop {
-            deaf.put(&text(vec![0; 50_000]));
-            deaf.flush().await.unwrap();
+            stalled.put(&text(vec![0; 50_000]));
+            stalled.flush().await.unwrap();
         }
     };
     // The stream is permanently blocked, because the client does not read the returned messages.
     tokio::time::timeout(Duration::from_millis(300), flood).await.unwrap_err();
-    let mut other = begin(&channel).await;
+    let mut other = open(&channel).await;
     other.put(&text("hello"));
     other.flush().await.unwrap();
-    let answer = other.message().await.unwrap().unwrap();
-    assert_eq!(Text::decode(answer).unwrap(), text("hello"));
-    drop((deaf, other));
+    let response = other.message().await.unwrap().unwrap();
+    assert_eq!(Text::decode(response).unwrap(), text("hello"));
+    drop((stalled, other));
     rig.until_streams_end().await;
 }
 
 /// When a connection is lost, its calls fail with the corresponding error.
 #[tokio::test]
-async fn a_broken_connection_ends_a_call() {
+async fn lost_connection_fails_a_call() {
     let rig = Rig::start();
-    let mut stream = begin(&rig.connect().await).await;
+    let mut stream = open(&rig.connect().await).await;
     stream.put(&text("hello"));
     stream.flush().await.unwrap();
     stream.message().await.unwrap().unwrap();
@@ -179,16 +179,16 @@ async fn tonic_client_is_served() {
     let sent: Vec<Text> = [0, 100, 200_000, 5].map(|size| text(vec![1; size])).into();
     let codec = tonic_prost::ProstCodec::<Text, Text>::default();
     let request = tonic::Request::new(tokio_stream::iter(sent.clone()));
-    let answers = grpc.streaming(request, TALK, codec).await.unwrap().into_inner();
-    let back: Vec<Text> = answers.map(Result::unwrap).collect().await;
+    let responses = grpc.streaming(request, TALK, codec).await.unwrap().into_inner();
+    let back: Vec<Text> = responses.map(Result::unwrap).collect().await;
     assert_eq!(back, sent);
 
     grpc.ready().await.unwrap();
     let codec = tonic_prost::ProstCodec::<Text, Text>::default();
     let request = tonic::Request::new(tokio_stream::iter([text("refuse")]));
-    let mut answers = grpc.streaming(request, TALK, codec).await.unwrap().into_inner();
-    let refused = answers.message().await.unwrap_err();
-    assert_eq!((refused.code(), refused.message()), (Code::PermissionDenied, "no, ö\n"));
+    let mut responses = grpc.streaming(request, TALK, codec).await.unwrap().into_inner();
+    let rejected = responses.message().await.unwrap_err();
+    assert_eq!((rejected.code(), rejected.message()), (Code::PermissionDenied, "no, ö\n"));
 }
 
 /// A stream of tonic's server, read by the client of this crate.

@@ -63,7 +63,7 @@ impl Handler for Echo {
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         let open_streams = Arc::clone(&self.open_streams);
         (path == TALK.path())
-            .then(|| StreamHandler::new(|stream| echo(stream, UnderWay::begin(open_streams))))
+            .then(|| StreamHandler::new(|stream| echo(stream, InFlight::new(open_streams))))
     }
 
     fn method(&self, path: &str) -> Option<Method> {
@@ -92,8 +92,8 @@ impl Handler for Echo {
         Ok(())
     }
 
-    fn answer(&self, _: Method, ended: Option<Bytes>, out: &mut BytesMut) -> Result<(), Status> {
-        let bytes = ended.ok_or_else(|| Status::aborted("the responder was dropped"))?;
+    fn answer(&self, _: Method, outcome: Option<Bytes>, out: &mut BytesMut) -> Result<(), Status> {
+        let bytes = outcome.ok_or_else(|| Status::aborted("the responder was dropped"))?;
         raft_rpc::put(&Text { bytes }, out);
         Ok(())
     }
@@ -104,25 +104,25 @@ impl Handler for Echo {
 }
 
 /// A guard that counts its live instances.
-struct UnderWay(Arc<AtomicUsize>);
+struct InFlight(Arc<AtomicUsize>);
 
-impl UnderWay {
-    fn begin(count: Arc<AtomicUsize>) -> Self {
+impl InFlight {
+    fn new(count: Arc<AtomicUsize>) -> Self {
         count.fetch_add(1, Ordering::SeqCst);
         Self(count)
     }
 }
 
-impl Drop for UnderWay {
+impl Drop for InFlight {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::SeqCst);
     }
 }
 
 /// Echoes every message, until the stream closes or a message asks to be rejected.
-async fn echo(mut stream: BidiStream, _under_way: UnderWay) {
+async fn echo(mut stream: BidiStream, _guard: InFlight) {
     while let Some(message) = stream.message().await {
-        let ended = match message.map(|message| Text::decode(message).expect("a valid message")) {
+        let outcome = match message.map(|message| Text::decode(message).expect("a valid message")) {
             Ok(text) if text.bytes == "refuse" => Err(Status::permission_denied("no, ö\n")),
             Ok(text) => {
                 stream.put(&text);
@@ -130,8 +130,8 @@ async fn echo(mut stream: BidiStream, _under_way: UnderWay) {
             }
             Err(status) => Err(status),
         };
-        if ended.is_err() {
-            return stream.finish(ended).await;
+        if outcome.is_err() {
+            return stream.finish(outcome).await;
         }
         if stream.flush().await == Err(Disconnected) {
             return;
@@ -267,7 +267,8 @@ impl Rig {
         self.until(|_| self.handler.open_streams.load(Ordering::SeqCst) == 0).await;
     }
 
-    async fn until(&self, is_so: impl Fn(&[Held]) -> bool) {
-        until("the calls in the server", async || is_so(&self.handler.held.lock().unwrap())).await;
+    async fn until(&self, condition: impl Fn(&[Held]) -> bool) {
+        until("the calls in the server", async || condition(&self.handler.held.lock().unwrap()))
+            .await;
     }
 }

@@ -11,10 +11,10 @@ use h2::server::SendResponse;
 use http::{HeaderMap, Request};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::{ArrivedCall, Connection, LEAVING_MAX, Step, head};
+use super::{ArrivedCall, Connection, DRAIN_TIMEOUT, Step, head};
 use crate::body::Incoming;
 use crate::server::encoding::Encoding;
-use crate::server::fallback::{self, refusal_if_not_grpc, refuse, unknown_encoding};
+use crate::server::fallback::{self, reject, rejection_if_not_grpc, unknown_encoding};
 use crate::server::unary::{Unary, is_ours};
 use crate::server::unary_handler::UnaryCall;
 use crate::server::{Admission, Handler, MessageCheck};
@@ -33,19 +33,19 @@ where
         request: Request<RecvStream>,
         mut respond: SendResponse<Bytes>,
     ) {
-        if self.leaving_since.is_some_and(|since| since.elapsed() >= LEAVING_MAX) {
+        if self.draining_since.is_some_and(|since| since.elapsed() >= DRAIN_TIMEOUT) {
             // This code tells the client that it can safely retry on a new connection.
             respond.send_reset(h2::Reason::REFUSED_STREAM);
             return;
         }
-        if let Some(answer) = refusal_if_not_grpc(&request) {
+        if let Some(response) = rejection_if_not_grpc(&request) {
             if let Some(service) = &self.http_service {
                 let serving = service.serve_stream(request, respond);
                 self.slow.push(Box::pin(serving.map(|()| None)));
                 return;
             }
             // Ignore errors: the client has cancelled the request.
-            drop(respond.send_response(answer, true));
+            drop(respond.send_response(response, true));
             return;
         }
 
@@ -54,7 +54,7 @@ where
         match self.handler.admit(request.uri().path(), request.headers()) {
             Admission::Usual => self.begin(context, None, request, respond, deadline),
             Admission::With(own) => self.begin(context, Some(own), request, respond, deadline),
-            Admission::Refused(status) => refuse(respond, status),
+            Admission::Refused(status) => reject(respond, status),
             Admission::Later(admitting) => self.slow.push(Box::pin(async move {
                 let admitted = tokio::select! {
                     biased;
@@ -65,7 +65,7 @@ where
                     Ok(own) => {
                         return Some(Step::Admitted(own, Box::new(request), respond, deadline));
                     }
-                    Err(status) => refuse(respond, status),
+                    Err(status) => reject(respond, status),
                 }
                 None
             })),
@@ -86,14 +86,14 @@ where
         let chosen = own.as_ref().unwrap_or(&self.handler);
         let path = request.uri().path();
         if let Err(status) = chosen.permit(path) {
-            refuse(respond, status);
+            reject(respond, status);
             return;
         }
         let check = chosen.message_check(path);
         let headers = request.headers();
         let encoding = Encoding::of(headers);
         if encoding == Encoding::Other && check.is_some() {
-            refuse(respond, unknown_encoding());
+            reject(respond, unknown_encoding());
             return;
         }
 
@@ -108,14 +108,14 @@ where
 
         if let Some(handler) = chosen.unary_handler(path, headers) {
             if encoding == Encoding::Other {
-                refuse(respond, unknown_encoding());
+                reject(respond, unknown_encoding());
                 return;
             }
             let (head, body) = request.into_parts();
             let bytes_max = handler.message_bytes_max;
             let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
             let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), deadline };
-            self.answering.push((handler.begin)(call));
+            self.in_flight.push((handler.begin)(call));
             return;
         }
 
@@ -181,10 +181,10 @@ where
         deadline: Option<Instant>,
     ) {
         // If this fails, the client has cancelled the call.
-        let Ok(outward) = respond.send_response(head(), false) else { return };
+        let Ok(outbound) = respond.send_response(head(), false) else { return };
         let stream = BidiStream::serving(
             request.into_body(),
-            outward,
+            outbound,
             self.message_bytes_max,
             self.budget.share(),
             self.response_budget.clone(),
