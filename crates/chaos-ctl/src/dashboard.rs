@@ -3,7 +3,8 @@
 //! The run publishes its events to a [`Feed`], and never blocks on a subscriber. Dashboard commands
 //! reach the supervisor through the same control socket as commands from other terminals.
 
-mod cluster_picture;
+mod cluster_view;
+mod event_text;
 mod fault_cost;
 mod feed;
 mod lesson;
@@ -14,7 +15,6 @@ mod request;
 mod single_write;
 mod slow_motion;
 mod status_board;
-mod words;
 
 use std::io::{self, Write as _};
 use std::net::{Ipv4Addr, SocketAddr};

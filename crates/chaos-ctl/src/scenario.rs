@@ -1,7 +1,7 @@
 //! Runs a scenario: starts a cluster and clients, injects the planned faults, and computes a
 //! verdict with its evidence. All files of the run are in one directory.
 
-mod calm;
+mod baseline;
 pub(crate) mod check_system;
 mod clients;
 mod elections;

@@ -4,14 +4,14 @@
 //! takes the most serious result as the verdict. A check with an unknown result keeps the run from
 //! passing. `recheck.rs` repeats the checks from the files of a saved run.
 
-pub(crate) mod calm;
+pub(crate) mod baseline;
 pub(crate) mod check_text;
 mod checks;
+pub(crate) mod comparison_table;
 mod conclude;
 mod coverage;
 mod fault_results;
 pub(crate) mod fault_text;
-pub(crate) mod figure_table;
 pub(crate) mod file_lengths;
 pub(crate) mod findings;
 pub(crate) mod history;

@@ -8,7 +8,7 @@ use clap::Args;
 use super::report::unreadable;
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth};
-use crate::verdict::figure_table::comparison_lines;
+use crate::verdict::comparison_table::comparison_lines;
 
 /// Compare two runs: outages, throughput, latency and leader changes
 ///

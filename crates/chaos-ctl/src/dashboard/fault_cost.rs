@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use chaos_files::outage::{Window, WriteEffect};
 
-use super::cluster_picture::{Headline, Tone};
-use super::words;
+use super::cluster_view::{Headline, Tone};
+use super::event_text;
 use crate::events::cost::CostTracker;
 use crate::events::{Event, HumanMicros};
 
@@ -69,7 +69,7 @@ impl Cause {
             Self::Nodes { kind: NodeFault::Crashed, nodes, .. } => ("crashed", nodes),
             Self::Other { what, .. } => return what.clone(),
         };
-        format!("{} {verb}", words::nodes(nodes))
+        format!("{} {verb}", event_text::nodes(nodes))
     }
 
     /// Processes an event that may end this fault.
@@ -202,7 +202,7 @@ impl LatestFault {
         let what = match &self.missing[..] {
             [] => what,
             [node] => format!("{what} while n{node} was unavailable"),
-            nodes => format!("{what} while {} were unavailable", words::nodes(nodes)),
+            nodes => format!("{what} while {} were unavailable", event_text::nodes(nodes)),
         };
         let has_writes = matches!(effect, WriteEffect::None | WriteEffect::Stopped(_));
         let leads = match (self.new_leader, leader) {

@@ -7,11 +7,11 @@ use chaos_files::fault::FaultOutcome;
 use chaos_files::states::StateLine;
 use serde::Serialize;
 
-use super::cluster_picture::{ClusterView, Headline, NodeControls};
+use super::cluster_view::{ClusterView, Headline, NodeControls};
+use super::event_text;
 use super::fault_cost::FaultHeadline;
 use super::feed::RunKind;
 use super::slow_motion::SlowMotion;
-use super::words;
 use crate::events::{Event, Traces};
 
 /// Tracks events and node states, and describes them.
@@ -57,7 +57,7 @@ impl StatusBoard {
                     (None, outcome) => Some(format!("{fault} {outcome}: {evidence}")),
                 }
             }
-            _ => words::event(event),
+            _ => event_text::event(event),
         };
         self.cluster.note(event);
         if let Some(slow) = &mut self.slow {

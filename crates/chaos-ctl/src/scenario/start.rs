@@ -8,7 +8,7 @@ use chaos_files::cpu_time::CpuTime;
 use raft_api::cluster::ClusterSpec;
 use raft_console::units::HumanDuration;
 
-use super::{MARK, OTHER_DIR, Run, calm};
+use super::{MARK, OTHER_DIR, Run, baseline};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
@@ -212,7 +212,7 @@ impl Run {
             Some(text) => write(&copy, &text)?,
             None => system::remove(&copy)?,
         }
-        calm::remove_earlier(dir)
+        baseline::remove_earlier(dir)
     }
 }
 

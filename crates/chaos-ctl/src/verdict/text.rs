@@ -13,7 +13,7 @@ use chaos_report::{
 };
 
 use super::check_text::{NOT_EXERCISED, NOT_PROMISED, ResultDetail, ShownCheck, check_lines};
-use super::figure_table::comparison_lines;
+use super::comparison_table::comparison_lines;
 use super::{fault_text, store};
 use crate::events::{HumanMicros, counted};
 use crate::exit::{ProgramExit, headline};
@@ -364,7 +364,7 @@ pub(super) mod tests {
     use chaos_files::outage::Window;
     use chaos_files::results::{Coverage, HistoryResult, SystemKind, VerdictWord};
 
-    use super::super::calm::add_baseline;
+    use super::super::baseline::add_baseline;
     use super::super::conclude::TIMING_UNCHECKED;
     use super::*;
     use crate::events::Summary;

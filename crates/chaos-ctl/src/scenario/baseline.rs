@@ -14,7 +14,7 @@ use crate::events::{Event, Format, HumanMicros, micros};
 use crate::exit::{Failure, ProgramExit};
 use crate::process::run_dir::RunDir;
 use crate::process::signals::Signals;
-use crate::verdict::calm::add_baseline;
+use crate::verdict::baseline::add_baseline;
 use crate::verdict::results::write_results;
 
 impl Run {
