@@ -1,4 +1,4 @@
-//! The operator's tools that need no running node.
+//! Offline operator tools.
 
 pub(crate) mod probe;
 pub(crate) mod recover;

@@ -264,7 +264,7 @@ impl RecoveryError {
 fn recovery_disk_hint(error: &DiskError) -> Option<&'static str> {
     let hint = match error.source.kind() {
         _ if error.is_full() => {
-            "free some space, then repeat the command. The old data directory is unchanged"
+            "free some space, then rerun the command. The old data directory is unchanged"
         }
         _ if error.is_failure() => {
             "the disk failed: see the system log, and repeat `raft-server recover` when the disk \

@@ -1,16 +1,16 @@
-//! Passes requests from the services to the driver.
+//! The actor handle through which the services reach the driver, with admission control.
 //!
-//! Connections run in many tasks, and only the driver may use the replica. So a service sends its request through a
-//! [`Handle`], together with a channel for the answer. The handle is also the place where a node refuses more load than
-//! it can hold.
+//! Connections run in many tasks, but only the driver may access the replica. A service therefore
+//! sends its request through a [`Handle`], along with a reply channel. The handle also sheds load
+//! when the node is at capacity.
 //!
 //! # Invariants
 //!
-//! * A write or a read has a permit for its memory from its arrival to its answer. Without a permit, or with a full
-//!   channel, it is refused as overloaded, and has no effect.
-//! * Small requests have additional memory, so large requests cannot shut them out.
-//! * A client's stream sends its requests in batches, which keep their order.
-//! * If the driver exits before it answers a write, the outcome is unknown, never "not done".
+//! * Every read and write holds a memory permit from arrival to response. If no permit is available
+//!   or the channel is full, it is rejected as overloaded and has no effect.
+//! * Small requests have a reserved budget, so large requests cannot starve them.
+//! * A client stream submits its requests in batches, which stay in order.
+//! * If the driver exits before responding to a write, the outcome is unknown, never failed.
 
 mod answers;
 mod batch;
@@ -46,22 +46,23 @@ pub(crate) struct Handle {
     inquiries: mpsc::Sender<Inquiry>,
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
-    /// The memory for commands and queries, from their arrival to their answer.
+    /// The memory budget for in-flight commands and queries.
     bytes: Arc<LimitedSemaphore>,
-    /// Additional memory for small requests, which is used when `bytes` is used up.
+    /// The reserve for small requests, used once `bytes` is exhausted.
     bytes_of_small: Arc<LimitedSemaphore>,
-    /// Limits the requests in batches that the replica has not received, as the channel limits other requests.
+    /// Bounds the batched requests that have not yet reached the replica, just as the channel
+    /// bounds other requests.
     batched: Arc<Semaphore>,
     command_bytes_max: usize,
     stages: Arc<WriteLatency>,
     answers: Arc<AnswerCounters>,
 }
 
-/// A request that the driver processes. This future returns its result.
+/// A future that resolves to the result of an in-flight request.
 #[derive(Debug)]
 pub(crate) struct Pending {
     ended: oneshot::Receiver<ReplyMessage>,
-    /// The result if the driver exits before it answers.
+    /// The error to return if the driver exits without responding.
     lost: Rejection,
     stages: Arc<WriteLatency>,
     answers: Arc<AnswerCounters>,
@@ -69,23 +70,23 @@ pub(crate) struct Pending {
     _permit: OwnedSemaphorePermit,
 }
 
-/// A question that the driver answers at the end of a turn, whatever the role of the node.
+/// A request that the driver serves at the end of a turn, regardless of the node's role.
 pub(crate) enum Inquiry {
-    /// Asks for the node's status, and for the digest of its state machine at the same entry.
+    /// Requests the node's status, and the state machine digest at the same index.
     Status(oneshot::Sender<(Status, Option<u64>)>),
-    /// Asks for the trace. With `all`, the node records every append and heartbeat from now on.
+    /// Requests the trace. With `all`, the node records every append and heartbeat from now on.
     Trace { all: bool, reply: oneshot::Sender<raft_api::pb::GetMessageTraceResponse> },
-    /// Keeps the log's time this many milliseconds ahead of the wall clock. Only tests do this.
+    /// Keeps log time this many milliseconds ahead of the wall clock. Only used by tests.
     TimeOffset(u64, oneshot::Sender<()>),
-    /// Reads the state machine. While a snapshot replaces the state, the driver drops the function
+    /// Reads the state machine. While a snapshot is being installed, the driver drops the closure
     /// without calling it.
     Machine(MachineReader),
 }
 
-/// Gets the index of the last applied entry, and the state machine.
+/// Called with the applied index and the state machine.
 type MachineReader = Box<dyn FnOnce(Index, &dyn Any) + Send>;
 
-/// The leader and the members, as far as this node knows.
+/// This node's view of the leader and the membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct NodeView {
     pub(crate) role: RoleName,
@@ -93,11 +94,11 @@ pub(crate) struct NodeView {
     pub(crate) leader: Option<NodeId>,
     /// Whether this node belongs to the cluster.
     pub(crate) is_member: bool,
-    /// Whether the members include this node, but its data directory is not that of the member.
+    /// Whether this node is listed as a member, but does not have that member's data directory.
     pub(crate) has_lost_data: bool,
     /// Whether this node was a member and no longer is.
     pub(crate) removed: bool,
-    /// The entry with the active configuration.
+    /// The log index of the active configuration.
     pub(crate) members_as_of: Index,
 }
 
@@ -110,23 +111,23 @@ pub(crate) struct DriverChannels {
     pub(crate) signals: Arc<StoreSignals>,
 }
 
-/// The size of the channel for requests. If it is full, the next request is refused as overloaded.
+/// The capacity of the request channel. When it is full, requests are rejected as overloaded.
 const REQUESTS_MAX: usize = 8192;
 
-/// The size of the channel for status requests. If it is full, the next request waits.
+/// The capacity of the inquiry channel. When it is full, senders wait.
 const INQUIRIES_MAX: usize = 64;
 
-/// The maximum memory for all requests, from their arrival to their answer. If it is used up, the
-/// next request is refused as overloaded.
+/// The maximum memory budget for in-flight requests. When it is exhausted, requests are rejected as
+/// overloaded.
 const BYTES_MAX: usize = 240 << 20;
 
-/// Additional memory for small requests, so that large requests cannot use up all the memory.
+/// Additional memory reserved for small requests, so that large ones cannot starve them.
 const BYTES_OF_SMALL_MAX: usize = 16 << 20;
 
 /// The maximum size of a small request.
 pub(crate) const SMALL_MAX: usize = 4 << 10;
 
-/// The memory that a request needs in addition to its own bytes.
+/// The memory overhead per request, on top of its payload.
 const OVERHEAD: usize = 256;
 
 impl NodeView {
@@ -144,7 +145,7 @@ impl NodeView {
         view.among_members(node)
     }
 
-    /// Updates the fields about the members.
+    /// Updates the membership fields.
     pub(crate) fn among_members(self, node: &Node) -> Self {
         let members = node.membership();
         // After a restart, a node no longer knows that its removal was committed.
@@ -152,8 +153,8 @@ impl NodeView {
         let members_as_of = node.membership_as_of().index;
         let removed = left || node.is_removed();
         let is_member = !removed && members.contains(node.id());
-        // Only a voter counts here. A learner that was just added has yet to learn from the leader
-        // that the configuration means its data directory.
+        // Only voters count here. A newly added learner has yet to hear from the leader that the
+        // configuration refers to its data directory.
         let is_replacement = !node.is_own_member() && members.is_voter(node.id());
         let has_lost_data = is_member && (is_replacement || node.has_lost_entries());
         Self { is_member, has_lost_data, removed, members_as_of, ..self }
@@ -179,8 +180,8 @@ impl Future for Pending {
 }
 
 impl Handle {
-    /// Creates a handle and the driver's ends of its channels. Requests may need `memory` bytes,
-    /// and small requests half as much in addition.
+    /// Creates a handle and the driver's ends of its channels. Requests may use `memory` bytes, and
+    /// half as much again is reserved for small ones.
     pub(crate) fn new(
         view: NodeView,
         command_bytes_max: usize,
@@ -218,12 +219,12 @@ impl Handle {
 
     /// Appends a command to the log and waits for its result.
     pub(crate) async fn propose(&self, write: Write) -> RequestResult {
-        // If the answer is lost, it is unknown whether the command takes effect.
+        // If the response is lost, the outcome is unknown.
         self.send(write.into(), Rejection::Replica(Refused::OutcomeUnknown))?.await
     }
 
-    /// Passes a batch of a stream to the driver, or refuses it. The batches of a stream keep their
-    /// order. The returned permit frees the batch's memory when it is dropped.
+    /// Submits a batch to the driver, or rejects it. Batches from the same stream stay in order.
+    /// Dropping the returned permit releases the batch's memory.
     pub(crate) fn submit(
         &self,
         batch: Result<Operation, Rejection>,
@@ -247,7 +248,7 @@ impl Handle {
         taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
     }
 
-    /// Whether there is currently room for a batch of this many requests and bytes.
+    /// Whether there is currently capacity for a batch of this many requests and bytes.
     pub(crate) fn has_room_for(&self, count: usize, bytes: usize) -> bool {
         let (cost, is_small) = cost(count, bytes);
         let fits = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
@@ -255,19 +256,19 @@ impl Handle {
         self.requests.capacity() > 0 && count <= self.batched.available_permits() && has_bytes
     }
 
-    /// The memory that the requests in progress may use.
+    /// The memory budget for in-flight requests.
     pub(crate) fn bytes_max(&self) -> Limit {
         let bytes = Arc::clone(&self.bytes);
         let of_small = Arc::clone(&self.bytes_of_small);
         Limit::new(move || bytes.max() + of_small.max())
     }
 
-    /// The part of [`Handle::bytes_max`] that only small requests may use.
+    /// The share of [`Handle::bytes_max`] reserved for small requests.
     pub(crate) fn bytes_of_small_max(&self) -> usize {
         self.bytes_of_small.max()
     }
 
-    /// The memory that the requests in progress use.
+    /// The memory used by in-flight requests.
     pub(crate) fn bytes_in_progress(&self) -> usize {
         self.bytes.held() + self.bytes_of_small.held()
     }
@@ -293,12 +294,12 @@ impl Handle {
         self.send(Operation::LearnCommit { index, term }, Rejection::Stopping)?.await
     }
 
-    /// What the driver publishes for etcd's services.
+    /// The state that the driver publishes to the etcd services.
     pub(crate) fn signals(&self) -> &StoreSignals {
         &self.signals
     }
 
-    /// Changes the members.
+    /// Changes the membership.
     pub(crate) async fn change_membership(&self, change: MembershipChange) -> RequestResult {
         let lost = Rejection::Replica(Refused::OutcomeUnknown);
         self.send(Operation::ChangeMembership(Box::new(change)), lost)?.await
@@ -310,14 +311,14 @@ impl Handle {
         self.send(Operation::Transfer { to }, lost)?.await
     }
 
-    /// Raises the level of the formats that the cluster uses, if all members support the new level.
+    /// Raises the cluster's format version, if all members support the new one.
     pub(crate) async fn upgrade(&self) -> RequestResult {
         let lost = Rejection::Replica(Refused::OutcomeUnknown);
         self.send(Operation::Upgrade, lost)?.await
     }
 
-    /// Asks for a snapshot of a state with all writes that were acknowledged before this call. The
-    /// result can take long.
+    /// Requests a snapshot that includes every write acknowledged before this call. This can take a
+    /// long time.
     pub(crate) fn back_up(&self, backup: Backup) -> Result<Pending, Rejection> {
         self.send(Operation::BackUp(backup), Rejection::Stopping)
     }
@@ -348,27 +349,28 @@ impl Handle {
         done.await.ok()
     }
 
-    /// Reads the state machine, whose type must be `S`. Also returns the index of the last applied entry.
-    /// `None` if the node is stopping or loads a snapshot.
+    /// Reads the state machine, which must be an `S`, along with the applied index. Returns `None`
+    /// if the node is stopping or loading a snapshot.
     pub(crate) async fn read_machine<S: 'static, T: Send + 'static>(
         &self,
         read: fn(&S) -> T,
     ) -> Option<(Index, T)> {
         let (answer, result) = oneshot::channel();
         let reader = move |applied, machine: &dyn Any| {
-            let machine = machine.downcast_ref().expect("the caller has started the node");
+            let machine =
+                machine.downcast_ref().expect("the caller started the node with this type");
             drop(answer.send((applied, read(machine))));
         };
         self.inquiries.send(Inquiry::Machine(Box::new(reader))).await.ok()?;
         result.await.ok()
     }
 
-    /// The numbers of answers to clients since the start.
+    /// Counts of client responses since startup.
     pub(crate) fn answers(&self) -> &AnswerCounters {
         &self.answers
     }
 
-    /// The leader and the members, as far as this node knows.
+    /// This node's view of the leader and the membership.
     pub(crate) fn view(&self) -> NodeView {
         *self.view.borrow()
     }
@@ -378,13 +380,13 @@ impl Handle {
         self.command_bytes_max
     }
 
-    /// Returns a receiver that is notified of every change of the view.
+    /// Subscribes to view changes.
     pub(crate) fn watch(&self) -> watch::Receiver<NodeView> {
         self.view.clone()
     }
 
-    /// Passes an operation to the driver. `lost` is the result if the driver exits before it
-    /// answers.
+    /// Submits an operation to the driver. It fails with `lost` if the driver exits without
+    /// responding.
     fn send(&self, operation: Operation, lost: Rejection) -> Result<Pending, Rejection> {
         let kind = operation.kind();
         let (answer, ended) = oneshot::channel();
@@ -398,8 +400,8 @@ impl Handle {
         Ok(Pending { ended, lost, stages, answers, kind, _permit: permit })
     }
 
-    /// Passes a call to the driver. The responder receives the result, even if this function refuses
-    /// the call. The returned permit frees the call's memory when it is dropped.
+    /// Submits a call to the driver. The responder receives the result, even if the call is
+    /// rejected here. Dropping the returned permit releases the call's memory.
     pub(crate) fn call(
         &self,
         operation: Operation,
@@ -414,8 +416,8 @@ impl Handle {
         taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
     }
 
-    /// Reserves a request's memory, and puts the request into the driver's channel. An error
-    /// returns the reply channel, so that the caller can send the rejection.
+    /// Reserves memory for a request and queues it for the driver. On failure, returns the reply
+    /// channel so that the caller can send the error.
     fn enqueue(
         &self,
         request: ClientRequest,
@@ -436,14 +438,14 @@ impl Handle {
         }
     }
 
-    /// Refuses a command or query that exceeds the limit.
+    /// Rejects an oversized command or query.
     pub(crate) fn check_size(&self, bytes: usize) -> Result<(), Rejection> {
         let max = self.command_bytes_max;
         if max < bytes { Err(Rejection::TooLarge { bytes, max }) } else { Ok(()) }
     }
 }
 
-/// The memory for this many requests with this many bytes, and whether all of them are small.
+/// Returns the memory cost of these requests, and whether all of them are small.
 fn cost(requests: usize, bytes: usize) -> (usize, bool) {
     let cost = bytes.saturating_add(requests * OVERHEAD);
     // Only small requests share a batch.

@@ -1,4 +1,4 @@
-//! The certificates of a cluster, and the rights of its clients.
+//! Cluster certificates and client permissions.
 
 pub(crate) mod access;
 pub(crate) mod audit;

@@ -1,15 +1,15 @@
-//! The gRPC services at the port for clients and at the port for peers.
+//! The gRPC services on the client and peer ports.
 //!
 //! A service converts a request, passes it to the driver through the [`Handle`], and converts the
 //! result. The services also decide:
 //!
 //! * who a client is and what it may do: [`admission`], [`rights`] and [`owners`];
-//! * whether a request is forwarded to the leader or repeated: [`forwarding`];
-//! * which configuration follows from a change of the members in etcd's terms: [`members`];
-//! * whether this node may found a cluster: [`lifecycle`].
+//! * whether to forward a request to the leader or retry it: [`forwarding`];
+//! * which configuration results from an etcd membership change: [`members`];
+//! * whether this node may bootstrap a cluster: [`lifecycle`].
 //!
-//! [`routes`] assembles the services of each port. This file has their shared context, and converts
-//! outcomes and refusals into responses.
+//! [`routes`] assembles the services for each port. This module holds their shared context, and
+//! converts outcomes and errors into responses.
 
 mod admission;
 pub(crate) mod backup;
@@ -73,7 +73,7 @@ pub(crate) struct ServiceContext {
     pub(crate) node: Arc<NodeFacts>,
 }
 
-/// The properties of this node that do not change while it runs.
+/// Node properties that are fixed at startup.
 #[derive(Debug)]
 pub(crate) struct NodeFacts {
     pub(crate) id: NodeId,
@@ -98,7 +98,7 @@ pub(crate) struct NodeFacts {
 pub(crate) enum Services {
     /// The services that work with any state machine.
     General,
-    /// The general services and the typed methods of the included key-value store, with etcd's API.
+    /// The general services, plus the built-in store's typed methods and the etcd API.
     WithKv,
 }
 
@@ -110,26 +110,25 @@ impl Services {
 }
 
 impl ServiceContext {
-    /// Returns the address at which a node serves clients, as host:port, or an empty string if it
-    /// is unknown.
+    /// Returns a node's client address as host:port, or an empty string if it is unknown.
     pub(crate) fn client_address(&self, id: Option<NodeId>) -> String {
         id.map(|id| self.node.address_book.client_address(id)).unwrap_or_default()
     }
 
-    /// The shortest election timeout. The services assume that it covers at least three round trips
-    /// between the members.
+    /// The minimum election timeout, which is assumed to cover at least three round trips between
+    /// members.
     pub(crate) fn election_timeout(&self) -> Duration {
         self.node.config.raft.election_timeout.min()
     }
 
-    /// Looks up the rights of the process at the other end of a connection.
+    /// Looks up the permissions of a connection's remote end.
     pub(crate) fn access_of(&self, remote: &Remote) -> Access {
         let has_keys = self.node.services == Services::WithKv;
         self.node.security.access_of(remote, &self.node.address_book, has_keys)
     }
 
-    /// Waits until the other end of a connection no longer has the rights `access`, or until its
-    /// certificate must be checked against other authorities.
+    /// Waits until the remote end's permissions differ from `access`, or its certificate must be
+    /// verified against a new CA bundle.
     pub(crate) async fn access_ends(&self, remote: &Remote, access: &Access) {
         let mut files = pin!(self.node.security.changes());
         let mut members = self.node.address_book.watch();
@@ -142,7 +141,7 @@ impl ServiceContext {
         }
     }
 
-    /// The owner of the sessions of the process at the other end of a connection.
+    /// The session owner for a connection's remote end.
     pub(crate) fn owner_of(&self, remote: &Remote) -> Owner {
         let Some(certificate) = &remote.certificate else { return Owner::ANONYMOUS };
         match self.node.security.cluster() {
@@ -153,7 +152,7 @@ impl ServiceContext {
         }
     }
 
-    /// Returns the header of an answer about the state at `index`.
+    /// Builds a success header for the state at `index`.
     pub(crate) fn header(&self, index: Index) -> pb::Header {
         let view = self.handle.view();
         pb::Header {
@@ -169,7 +168,7 @@ impl ServiceContext {
         }
     }
 
-    /// Returns the header of a refusal.
+    /// Builds an error header.
     pub(crate) fn refused(&self, rejection: Rejection) -> pb::Header {
         let (header, _reason) = self.refused_with_reason(rejection);
         header
@@ -189,7 +188,7 @@ impl ServiceContext {
         }
     }
 
-    /// Converts the result of a request for a session.
+    /// Converts the result of opening a session.
     pub(super) fn opened(&self, ended: RequestResult) -> Result<pb::OpenSessionResponse, Status> {
         let (header, session_id) = match ended {
             Ok(Outcome::SessionOpened { id, session }) => (self.header(id.index), session),
@@ -209,8 +208,8 @@ impl ServiceContext {
         Ok(pb::QueryResponse { header: Some(header), result })
     }
 
-    /// If a new member does not catch up because another process answers at its address, returns
-    /// this reason.
+    /// Explains that a new member is not catching up because another process is at its address, if
+    /// that is the case.
     fn why_behind(&self, why: MembershipRefusal) -> Option<String> {
         let MembershipRefusal::Behind { id } = why else { return None };
         let mismatch = self.node.identity.mismatch_of(id)?;
@@ -219,16 +218,16 @@ impl ServiceContext {
         ))
     }
 
-    /// Returns the message of a removed node, with the last members that it knew.
+    /// The error message of a removed node, which lists the last known members.
     fn removed_message(&self) -> String {
         let others = self.node.address_book.other_members();
         let list: Vec<String> = others.iter().map(|(id, addr)| format!("{id} {addr}")).collect();
         let me = self.node.id;
-        format!("{me} was removed from the cluster; the members it knew last: {}", list.join(", "))
+        format!("{me} was removed from the cluster; last known members: {}", list.join(", "))
     }
 
-    /// Explains why there was no space for a write. Clients of all versions know the refusal for a
-    /// full disk, so a used-up quota has the same refusal.
+    /// Explains why there was no space for a write. An exhausted quota reuses the disk-full code,
+    /// because all client versions understand it.
     fn full_message(&self, reason: Reason) -> String {
         if reason != Reason::OverQuota {
             return format!("the disk of {} is full: nothing was written", self.node.id);
@@ -239,7 +238,7 @@ impl ServiceContext {
         )
     }
 
-    /// Returns the header of a refusal, and its reason.
+    /// Builds an error header, and returns it with the [`Reason`].
     pub(crate) fn refused_with_reason(&self, rejection: Rejection) -> (pb::Header, Reason) {
         let reason = match rejection {
             Rejection::Denied(reason, _) => reason,
@@ -261,7 +260,7 @@ impl ServiceContext {
         (header, reason)
     }
 
-    /// Returns the code and the message of a refusal, and the node that the client should ask instead.
+    /// Returns an error's wire code and message, and the node to redirect the client to.
     fn explain(
         &self,
         rejection: Rejection,
@@ -269,8 +268,7 @@ impl ServiceContext {
     ) -> (pb::Refusal, String, Option<NodeId>) {
         let me = self.node.id;
         let view = self.handle.view();
-        // Without this check, a node that is not the leader could refer the client to itself again
-        // and again.
+        // Without this check, a non-leader could redirect the client to itself in a loop.
         let elsewhere = view.leader.filter(|&leader| leader != me || view.role == RoleName::Leader);
         match rejection {
             Rejection::Replica(Refused::NotLeader { leader }) => {
@@ -281,13 +279,13 @@ impl ServiceContext {
                     None if view.removed => (pb::Refusal::Removed, self.removed_message()),
                     None => (
                         pb::Refusal::NotLeader,
-                        format!("{me} is not the leader, and knows no leader"),
+                        format!("{me} is not the leader, and no leader is known"),
                     ),
                 };
                 (refusal, message, leader)
             }
             Rejection::Replica(Refused::Overloaded) => {
-                (pb::Refusal::Overloaded, "too many requests are waiting".to_owned(), elsewhere)
+                (pb::Refusal::Overloaded, "too many pending requests".to_owned(), elsewhere)
             }
             Rejection::Replica(Refused::DiskFull) => {
                 (pb::Refusal::DiskFull, self.full_message(reason), elsewhere)
@@ -325,7 +323,7 @@ impl ServiceContext {
             }
             Rejection::NoState => {
                 let message =
-                    format!("{me} has applied nothing since its start, and knows no leader");
+                    format!("{me} has applied nothing since startup, and no leader is known");
                 (pb::Refusal::NotLeader, message, None)
             }
             Rejection::Stopping => {
@@ -343,54 +341,55 @@ fn membership_refusal(why: MembershipRefusal) -> (pb::Refusal, String) {
             "a configuration needs at least one voter, and each member exactly one role",
         ),
         MembershipRefusal::TooMany => {
-            let message = format!("a cluster has no more than {MEMBERS_MAX} members, in all roles");
+            let message =
+                format!("a cluster can have at most {MEMBERS_MAX} members, including learners");
             return (pb::Refusal::MembershipTooMany, message);
         }
         MembershipRefusal::TooEarly => (
             pb::Refusal::MembershipTooEarly,
-            "the leader is new and has not committed an entry of its term yet",
+            "the new leader has not yet committed an entry in its term",
         ),
         MembershipRefusal::InProgress => {
-            (pb::Refusal::MembershipInProgress, "another change of the members is in progress")
+            (pb::Refusal::MembershipInProgress, "another membership change is in progress")
         }
         MembershipRefusal::Changed => {
-            (pb::Refusal::MembershipChanged, "the members have changed in the meantime")
+            (pb::Refusal::MembershipChanged, "the membership has changed in the meantime")
         }
         MembershipRefusal::Unreachable => (
             pb::Refusal::MembershipUnreachable,
-            "the leader has no contact with a majority of the new voters, so the cluster could accept no writes; \
-             `force` skips this check",
+            "the leader cannot reach a quorum of the new voters, so the cluster would be unable \
+             to accept writes; `force` skips this check",
         ),
         MembershipRefusal::Behind { id } => {
             let message =
-                format!("{id} does not answer or does not catch up, so it stays a learner");
+                format!("{id} is not responding or not catching up, so it stays a learner");
             return (pb::Refusal::MembershipBehind, message);
         }
     };
     (refusal, message.to_owned())
 }
 
-/// Explains why the leader does not transfer its leadership. `to` is the requested successor.
+/// Explains why a leadership transfer failed. `to` is the requested target.
 pub(crate) fn transfer_refusal(why: TransferRefusal, to: Option<NodeId>) -> String {
-    let to = to.map_or_else(|| "the successor".to_owned(), |to| to.to_string());
+    let to = to.map_or_else(|| "the transfer target".to_owned(), |to| to.to_string());
     match why {
         TransferRefusal::InProgress => "a leadership transfer is already in progress".to_owned(),
         TransferRefusal::NotAVoter => format!("{to} is not a voter"),
-        TransferRefusal::Silent => format!("{to} has not answered recently"),
-        TransferRefusal::Behind => format!("{to} lacks too many log entries"),
-        TransferRefusal::Slow => format!("the disk of {to} stalls or is full"),
-        TransferRefusal::Nobody => "no other voter is up to date and answers".to_owned(),
+        TransferRefusal::Silent => format!("{to} has not responded recently"),
+        TransferRefusal::Behind => format!("{to} is too far behind"),
+        TransferRefusal::Slow => format!("the disk of {to} is stalled or full"),
+        TransferRefusal::Nobody => "no other voter is up to date and responding".to_owned(),
         TransferRefusal::TimedOut => format!("{to} did not become leader in time"),
     }
 }
 
-/// Converts a node id for a gRPC message, where 0 means that there is no node.
+/// Converts a node ID for a gRPC message, where 0 means none.
 pub(crate) fn wire_id(id: Option<NodeId>) -> u64 {
     id.map_or(0, |id| id.0)
 }
 
-/// Converts the requested consistency. An unknown value from a later version counts as the
-/// strictest level.
+/// Converts the requested consistency. An unknown value from a newer version is treated as
+/// linearizable.
 pub(crate) fn consistency(wire: i32) -> Consistency {
     match pb::Consistency::try_from(wire) {
         Ok(pb::Consistency::Stale) => Consistency::Stale,
@@ -398,13 +397,13 @@ pub(crate) fn consistency(wire: i32) -> Consistency {
     }
 }
 
-/// The error for an outcome that does not belong to the kind of the request.
+/// The error for an outcome that does not match the request type.
 pub(crate) fn mismatch(outcome: &Outcome) -> Status {
     tracing::error!(?outcome, "the result does not match the request");
     Status::internal("the result does not match the request")
 }
 
-/// Creates a command for the log after checking the session's numbers.
+/// Builds a command for the log after validating the session's sequence numbers.
 pub(crate) fn command(
     command: bytes::Bytes,
     session: Option<pb::Session>,
@@ -413,7 +412,7 @@ pub(crate) fn command(
     let session = match session {
         None => None,
         Some(pb::Session { sequence: 0, .. }) => {
-            return invalid("a session's sequence numbers begin at 1");
+            return invalid("session sequence numbers start at 1");
         }
         Some(pb::Session { sequence, first_outstanding, .. }) if sequence < first_outstanding => {
             return invalid("the sequence number is smaller than first_outstanding");

@@ -1,13 +1,12 @@
-//! The connections between the members.
+//! The Raft transport: at-most-once message delivery between members.
 //!
-//! Every node dials every other member and keeps one stream open, on which it sends its own
-//! messages. It receives the messages of the others on the streams that they opened. If a stream
-//! breaks, its undelivered messages are lost, which the protocol tolerates. The transport never
-//! sends a message again.
+//! Every node dials every other member, and keeps one outbound stream open to each. It receives
+//! messages on the streams that its peers opened. If a stream breaks, its undelivered messages are
+//! lost, which Raft tolerates. The transport never retransmits.
 //!
-//! At the beginning of a stream, each side announces its process and, if known, the cluster's
-//! random id. So a node accepts no messages from a process that runs on a copy of a member's data
-//! directory, or from a node of another cluster with the same name.
+//! A stream starts with a handshake in which each side announces its process and, if known, the
+//! random cluster ID. This fences off processes running on a copy of a member's data directory, and
+//! nodes from another cluster with the same name.
 
 pub(crate) mod accept;
 pub(crate) mod address_book;
@@ -53,7 +52,7 @@ use crate::memory::budget::MemoryBudget;
 /// Sends messages to all peers. It is cheap to clone, and any thread can use it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Peers {
-    /// One outbox per peer. Peers are added when the address book contains them.
+    /// One outbox per peer, added when the peer appears in the address book.
     outboxes: Arc<RwLock<BTreeMap<NodeId, Arc<Outbox>>>>,
 }
 
@@ -70,7 +69,7 @@ pub(crate) struct PeerLink {
     pub(crate) peer: NodeId,
     /// Whether the peer has accepted this node's stream.
     pub(crate) is_connected: bool,
-    /// The number of messages that were dropped since the start.
+    /// The number of messages dropped since startup.
     pub(crate) dropped: u64,
     pub(crate) sent_bytes: u64,
     pub(crate) round_trips: BucketCounts,
@@ -79,20 +78,19 @@ pub(crate) struct PeerLink {
 /// The identity that this node announces to its peers.
 #[derive(Clone, Debug)]
 pub(crate) struct LocalNode {
-    /// The hash of the cluster's name. The cluster's random id is in `identity`.
+    /// The hash of the cluster name. The random cluster ID is in `identity`.
     pub(crate) cluster: ClusterId,
     pub(crate) cluster_name: Arc<str>,
     pub(crate) id: NodeId,
     pub(crate) incarnation: Incarnation,
-    /// The numbers that distinguish this process and this cluster from other processes and clusters
-    /// with the same names.
+    /// The IDs that distinguish this process and cluster from others with the same names.
     pub(crate) identity: Arc<ClusterIdentity>,
     /// The certificates, if the cluster uses TLS.
     pub(crate) security: Security,
-    /// The time limit for connecting to a peer, which covers at least three round trips. The limits for the later
-    /// steps are multiples of it.
+    /// The connect timeout, which covers at least three round trips. Timeouts for later steps are
+    /// multiples of it.
     connect_timeout: Duration,
-    /// Whether this process has found another running process with its id and incarnation.
+    /// Whether another running process with this node's ID and incarnation has been detected.
     has_duplicate: Arc<AtomicBool>,
 }
 
@@ -100,30 +98,30 @@ pub(crate) struct LocalNode {
 pub(crate) const STREAM_WINDOW: u32 = 4 << 20;
 pub(crate) const CONNECTION_WINDOW: u32 = 8 << 20;
 
-/// The most bytes of entries or of a snapshot that are under way to a peer. They fill a link of 1 Gbit/s with a
-/// round trip of 250 ms.
+/// The maximum entry or snapshot bytes in flight to a peer: the bandwidth-delay product of a 1
+/// Gbit/s link with a 250 ms round trip.
 pub(crate) const INFLIGHT_BYTES_MAX: usize = 32 << 20;
 
-/// The time limit for connecting to a peer, unless the election timeout is longer.
+/// The connect timeout, unless the election timeout is longer.
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
-/// The maximum size of an HTTP/2 frame. A message in a single frame does not have to be assembled.
+/// The maximum HTTP/2 frame size. A message that fits in one frame avoids reassembly.
 pub(crate) const PIECE_BYTES_MAX: u32 = 1 << 20;
 
 /// A suspended peer keeps its connections open and sends nothing. Only pings detect this.
 pub(crate) const KEEPALIVE: KeepAlive =
     KeepAlive { interval: Duration::from_secs(1), patience: Duration::from_secs(2) };
 
-/// The minimum of [`frame_bytes_max`], for small commands.
+/// The lower bound for [`frame_bytes_max`].
 const FRAME_BYTES_MIN: usize = 16 << 20;
 
-/// The maximum size of a frame with messages. A frame contains either one message of any size, or
-/// several messages up to a limit.
+/// The maximum peer frame size. A frame contains either one message of any size, or several
+/// messages up to a limit.
 pub(crate) fn frame_bytes_max(command_bytes_max: usize) -> usize {
     FRAME_BYTES_MIN.max(command_bytes_max.saturating_add(4 << 20))
 }
 
-/// The number of bytes of entries or of a snapshot that may be under way between this node and a peer.
+/// The maximum entry or snapshot bytes in flight between this node and a peer.
 pub(crate) fn inflight_bytes_max(budget: &MemoryBudget) -> usize {
     INFLIGHT_BYTES_MAX.min(budget.for_buffers() / 2)
 }
@@ -184,12 +182,12 @@ impl LocalNode {
         }
     }
 
-    /// Whether this process may run on a copy of the member's data directory.
+    /// Whether this process may be running on a copy of the member's data directory.
     fn may_be_copy(&self) -> bool {
         self.identity.is_copy() || self.has_duplicate.load(Ordering::Relaxed)
     }
 
-    /// Adds the information about this process that it sends at the beginning of a stream.
+    /// Attaches the process information that is sent at the start of a stream.
     fn with_sender<M>(&self, message: M) -> WithSender<M> {
         let supported = self.identity.supported();
         let process = pb::PeerProcess {
@@ -217,12 +215,12 @@ impl LocalNode {
         })
     }
 
-    /// Whether both processes know the random ids of their clusters, and the ids differ.
+    /// Whether both cluster IDs are known and differ.
     fn has_other_cluster_id(&self, process: &pb::PeerProcess) -> bool {
         self.identity.is_other_cluster(process.cluster_id)
     }
 
-    /// Checks that a peer runs the same state machine, unless its program is too old to say so.
+    /// Checks that a peer runs the same state machine, unless its version is too old to report it.
     fn check_machine(&self, peer: NodeId, machine: &str) -> Result<(), String> {
         let me = self.id;
         let own = self.identity.machine;
@@ -243,9 +241,8 @@ impl LocalNode {
         self.check_process(peer, peer, process)
     }
 
-    /// Checks that the process at the other end belongs to the same cluster, as far as both know
-    /// it, and can read the cluster's log. `answering` is the dialled node, and `peer` the node at
-    /// the other end.
+    /// Checks that the remote process belongs to the same cluster, if both IDs are known, and can
+    /// read the cluster's log. `callee` is the dialled node, and `peer` is the remote one.
     fn check_process(
         &self,
         answering: NodeId,
@@ -260,7 +257,8 @@ impl LocalNode {
         }
         if !Supported::announced(process).covers(self.identity.used()) {
             return Err(format!(
-                "{peer} runs an older program that cannot read this cluster's log: upgrade it first"
+                "{peer} is running an older version that cannot read this cluster's log: upgrade \
+                 it first"
             ));
         }
         Ok(())
@@ -282,7 +280,7 @@ impl Peers {
         }
     }
 
-    /// Reports that a message from this peer has arrived, so this node can dial the peer at once.
+    /// Signals that a message arrived from this peer, so it can be redialled immediately.
     pub(crate) fn wake_dialer(&self, peer: NodeId) {
         let outboxes = self.outboxes.read();
         if let Some(outbox) = outboxes.get(&peer) {
@@ -299,18 +297,18 @@ impl Peers {
         }
     }
 
-    /// The result of the last attempt to connect to a peer.
+    /// The result of the last connection attempt to a peer.
     pub(crate) fn reachability(&self, peer: NodeId) -> Reachability {
         let outboxes = self.outboxes.read();
         outboxes.get(&peer).map(|outbox| outbox.reachability()).unwrap_or_default()
     }
 
-    /// Drops the pre-vote requests that wait for a connection, because the node no longer asks.
+    /// Drops PreVote requests that are waiting for a connection, once the node stops campaigning.
     pub(crate) fn withdraw_pre_votes(&self) {
         self.outboxes.read().values().for_each(|outbox| outbox.withdraw_pre_vote());
     }
 
-    /// The number of messages that were dropped since the start, for all peers together.
+    /// The total number of messages dropped since startup.
     pub(crate) fn dropped(&self) -> u64 {
         let outboxes = self.outboxes.read();
         outboxes.values().map(|outbox| outbox.dropped()).sum()
@@ -329,7 +327,7 @@ impl Peers {
         outboxes.iter().map(link).collect()
     }
 
-    /// Returns the outbox of a peer, and creates it if necessary.
+    /// Returns a peer's outbox, creating it if necessary.
     fn outbox(&self, peer: NodeId) -> Arc<Outbox> {
         let outboxes = self.outboxes.read();
         if let Some(outbox) = outboxes.get(&peer) {

@@ -1,7 +1,7 @@
-//! Measures the machine itself: how long the disk takes to make a write durable, and how long a
-//! round trip over loopback takes. One write by one client takes at least two round trips, to the
-//! leader and from there to a follower, and one sync. Latencies of the cluster are reported as
-//! multiples of this minimum.
+//! Measures the machine's fsync latency and loopback round-trip time.
+//!
+//! A single write takes at least one fsync and two round trips: client to leader, and leader to
+//! follower. Cluster latencies are reported as multiples of this lower bound.
 
 mod disk;
 mod loopback;
@@ -26,14 +26,14 @@ pub(crate) enum ProbeError {
     Dir {
         /// The directory.
         dir: PathBuf,
-        /// The error of the operating system.
+        /// The OS error.
         source: io::Error,
     },
     /// A file in the directory cannot be written or synced.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// A round trip over loopback failed.
-    #[error("no round trip over loopback: {0}")]
+    #[error("loopback round trip failed: {0}")]
     Loopback(io::Error),
     /// The user stopped the measurement.
     #[error("stopped")]
@@ -44,13 +44,13 @@ pub(crate) enum ProbeError {
 #[derive(Debug, Default)]
 pub(crate) struct Stop(AtomicBool);
 
-/// The distribution of the measured times.
+/// Latency and throughput statistics.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Figures {
     pub(crate) p50: Duration,
     pub(crate) p99: Duration,
     pub(crate) max: Duration,
-    /// Operations per second, of all threads together.
+    /// Operations per second across all threads.
     pub(crate) per_s: f64,
 }
 
@@ -65,14 +65,13 @@ impl Stop {
 }
 
 impl Figures {
-    /// Computes the figures. `took` must not be empty, and `whole` is the time of the complete
-    /// measurement.
-    fn of(mut took: Vec<Duration>, whole: Duration) -> Self {
+    /// Summarises `samples`, which must not be empty. `total` is the duration of the whole run.
+    fn from_samples(mut took: Vec<Duration>, whole: Duration) -> Self {
         took.sort_unstable();
         let count = took.len();
-        // The smallest time that is not shorter than this percentage of all times.
+        // Nearest-rank percentile.
         let at = |percent: usize| took[(count * percent).div_ceil(100).clamp(1, count) - 1];
-        #[expect(clippy::cast_precision_loss, reason = "there are not that many")]
+        #[expect(clippy::cast_precision_loss, reason = "the sample count is small")]
         let per_s = count as f64 / whole.as_secs_f64();
         Self { p50: at(50), p99: at(99), max: at(100), per_s }
     }
@@ -89,11 +88,11 @@ mod tests {
     #[test]
     fn percentiles_cover_all_samples() {
         let millis = Duration::from_millis;
-        let figures = Figures::of((1..=200).rev().map(millis).collect(), millis(400));
+        let figures = Figures::from_samples((1..=200).rev().map(millis).collect(), millis(400));
         let expected =
             Figures { p50: millis(100), p99: millis(198), max: millis(200), per_s: 500.0 };
         assert_eq!(figures, expected);
-        let one = Figures::of(vec![millis(4)], millis(4));
+        let one = Figures::from_samples(vec![millis(4)], millis(4));
         assert_eq!(one, Figures { p50: millis(4), p99: millis(4), max: millis(4), per_s: 250.0 });
     }
 }

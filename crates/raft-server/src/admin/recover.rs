@@ -1,5 +1,5 @@
-//! Makes a new cluster from the data of a surviving node, after a majority of the old cluster is
-//! permanently lost.
+//! Disaster recovery: creates a new cluster from a surviving node's data after permanent quorum
+//! loss.
 
 mod etcd_snapshot;
 mod piped;
@@ -31,7 +31,7 @@ pub(crate) use self::restore::{
 /// The result of a recovery.
 #[derive(Debug)]
 pub struct Recovered {
-    /// The state that the new cluster begins with.
+    /// The initial state of the new cluster.
     pub state: ForcedNewCluster,
     /// The data directory of the new cluster's first node.
     pub data_dir: PathBuf,
@@ -39,9 +39,10 @@ pub struct Recovered {
     pub backup: PathBuf,
 }
 
-/// Makes a new cluster, which `config` describes and whose only member is the node of `data_dir`,
-/// from the data in that directory. `config` must list this node first. `S` is the type of the state machine. If the old and the new
-/// node use the same data directory, the old directory is renamed.
+/// Creates a new single-member cluster from the node data in `data_dir`.
+///
+/// `config` describes the new cluster, and must list this node first. `S` is the state machine
+/// type. If the old and the new node use the same data directory, the old directory is renamed.
 pub fn recover<S: StateMachine + Default>(
     data_dir: &Path,
     config: &ClusterSpec,
@@ -49,12 +50,12 @@ pub fn recover<S: StateMachine + Default>(
     Ok(from_survivor::<S>(data_dir, config)?)
 }
 
-/// Implements [`recover`], with the narrower error that its deprecated form needs.
+/// Implements [`recover`] with the narrower error type that the deprecated API needs.
 pub(crate) fn from_survivor<S: StateMachine + Default>(
     data_dir: &Path,
     config: &ClusterSpec,
 ) -> Result<Recovered, RecoveryError> {
-    // The canonical path, so that new directories can be created beside the directory.
+    // Canonicalise the path so that sibling directories can be created.
     let data_dir = data_dir.canonicalize().map_err(|error| during("read", data_dir, error))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let _lock = ReadOnlyDisk::hold(&data_dir)?;
@@ -76,14 +77,16 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     Ok(Recovered { state, data_dir: member.data_dir.clone(), backup })
 }
 
-/// Whether `data_dir` is already the result of a recovery in place for `config`. Its node may have
-/// run since.
+/// Whether `data_dir` has already been recovered in place for `config`. The node may have run
+/// since.
 pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let Ok(inspection) = inspect(&disk, data_dir) else { return false };
     let Some(identity) = &inspection.identity else { return false };
     let Ok(member) = first_member(config, identity.node) else { return false };
-    let is_alone = inspection.membership().is_some_and(|it| it.members() == [member.id].into());
+    let is_alone = inspection
+        .membership()
+        .is_some_and(|membership| membership.members() == [member.id].into());
     is_same_dir(&member.data_dir, data_dir)
         && identity.cluster == config.cluster_id()
         && identity.bootstrap.is_empty()
@@ -91,9 +94,10 @@ pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
         && is_alone
 }
 
-/// Whether a cluster may depend on the data in this directory. No cluster does if the node has only
-/// waited to join, or has not run since a restoration. A missing vote proves the latter, because
-/// the only member of a cluster votes for itself before it does anything else.
+/// Whether a cluster may depend on the data in this directory.
+///
+/// False if the node has only ever waited to join, or has not run since a restore. The absence of a
+/// vote proves the latter, because a sole member votes for itself before doing anything else.
 pub(crate) fn has_served(dir: &Path) -> bool {
     if !place::has_identity(dir) {
         return false;
@@ -114,13 +118,13 @@ fn is_same_dir(one: &Path, other: &Path) -> bool {
     one.canonicalize().is_ok_and(|one| other.canonicalize().is_ok_and(|other| one == other))
 }
 
-/// Returns the node `id`, if the cluster file lists it first. So if all machines have the same file, only one of them
-/// can begin the new cluster.
+/// Returns node `id` if the cluster file lists it first. This ensures that only one of the machines
+/// sharing a file can bootstrap the new cluster.
 fn first_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, RecoveryError> {
     config.first_node().filter(|node| node.id == id).ok_or_else(|| wrong_nodes(config, id.0))
 }
 
-/// The settings of the cluster that `config` describes, with its only member.
+/// The settings for a new cluster whose only member is `member`.
 fn new_cluster(config: &ClusterSpec, member: &NodeConfig) -> NewCluster {
     NewCluster {
         cluster: config.cluster_id(),
@@ -141,7 +145,7 @@ fn owner_node(dir: &Path) -> Result<Option<u64>, RecoveryError> {
     Ok(inspection.identity.map(|identity| identity.node.0))
 }
 
-/// The error for a failure during the operation `op` on a file.
+/// Wraps an I/O error from the file operation `op`.
 fn during(op: &'static str, path: &Path, error: io::Error) -> RecoveryError {
     ForceNewClusterError::from(StorageError::from(DiskError::new(op, path, error))).into()
 }

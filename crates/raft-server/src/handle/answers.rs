@@ -1,4 +1,4 @@
-//! Counts the answers to clients' requests.
+//! Counts responses to client requests.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -6,21 +6,21 @@ use raft_replica::Refused;
 
 use super::{OperationKind, Rejection};
 
-/// The numbers of answers since the start, by the kind and the outcome of the request.
+/// Response counts since startup, by request type and outcome.
 #[derive(Debug, Default)]
 pub(crate) struct AnswerCounters([[AtomicU64; OUTCOMES.len()]; KINDS.len()]);
 
-/// The kinds of clients' requests, in the order of the counters.
+/// The request types, in counter order.
 const KINDS: [(OperationKind, &str); 3] = [
     (OperationKind::Write, "write"),
     (OperationKind::Read, "read"),
     (OperationKind::Admin, "admin"),
 ];
 
-/// The outcomes of requests, in the order of the counters.
+/// The request outcomes, in counter order.
 const OUTCOMES: [&str; 4] = ["done", "refused", "overloaded", "unknown"];
 
-/// A position in [`OUTCOMES`].
+/// An index into [`OUTCOMES`].
 enum CountedOutcome {
     Done,
     Refused,
@@ -29,7 +29,7 @@ enum CountedOutcome {
 }
 
 impl AnswerCounters {
-    /// Counts an answer. `rejection` is the reason why the request was not served.
+    /// Counts a response. `error` is `None` if the request succeeded.
     pub(crate) fn count(&self, kind: OperationKind, rejection: Option<&Rejection>) {
         let outcome = match rejection {
             None => CountedOutcome::Done,
@@ -43,7 +43,7 @@ impl AnswerCounters {
         }
     }
 
-    /// Returns each number with the names of its kind and its outcome.
+    /// Returns each count with its type and outcome labels.
     pub(crate) fn all(&self) -> impl Iterator<Item = (&'static str, &'static str, u64)> {
         KINDS.iter().flat_map(|&(kind, name)| {
             let counters = &self.0[kind as usize];

@@ -1,4 +1,4 @@
-//! Returns the results of a stream's requests, which reach the driver in batches.
+//! A reorder buffer for the results of streamed requests, which reach the driver in batches.
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -11,12 +11,12 @@ use raft_rpc::{Reservation, ResponseBudget};
 
 use super::{Rejection, ReplyMessage, RequestResult};
 
-/// The receiving half, which the stream owns. It takes the results in the order of the requests.
-/// When it is dropped, the driver skips the requests that it has not begun.
+/// The receiving half, owned by the stream. It yields results in request order. Once it is dropped,
+/// the driver skips any requests that it has not started.
 #[derive(Debug)]
 pub(crate) struct StreamResults(Arc<SharedSlots>);
 
-/// The driver's end for one batch. If it is dropped, the results of its unanswered requests are lost.
+/// The driver's sending half for one batch. Dropping it marks all pending results as lost.
 #[derive(Debug)]
 pub(crate) struct BatchReplies {
     shared: Arc<SharedSlots>,
@@ -28,9 +28,9 @@ pub(crate) struct BatchReplies {
 #[derive(Debug)]
 struct SharedSlots {
     slots: Mutex<Slots>,
-    /// The memory for long results that the client has not read.
+    /// The memory budget for large results that the client has yet to read.
     budget: ResponseBudget,
-    /// The refusal that replaces a result if the result is lost, or if there is no memory for it.
+    /// The error returned in place of a result that is lost or exceeds the budget.
     lost: Refused,
 }
 
@@ -55,7 +55,7 @@ impl StreamResults {
         Self(Arc::new(SharedSlots { slots: Mutex::default(), budget, lost }))
     }
 
-    /// Begins a batch with the next requests of the stream.
+    /// Starts a batch for the stream's next requests.
     pub(crate) fn batch(&self, requests: usize) -> BatchReplies {
         let mut slots = self.0.slots.lock();
         let start = slots.first + slots.results.len() as u64;
@@ -64,7 +64,7 @@ impl StreamResults {
         BatchReplies { shared: Arc::clone(&self.0), positions, unanswered: requests }
     }
 
-    /// Moves the results that are next in order to `into`. The next result wakes `task`.
+    /// Moves the completed prefix of results to `into`. The next result wakes `task`.
     pub(crate) fn take(&self, task: &Waker, into: &mut VecDeque<ReplyMessage>) {
         let mut slots = self.0.slots.lock();
         while let Some(Some(result)) = slots.results.pop_front_if(|slot| slot.is_some()) {
@@ -83,8 +83,7 @@ impl Drop for StreamResults {
 
 impl BatchReplies {
     /// Sends the result of one request. `later_requests` is the number of requests after it in the
-    /// batch. If there is no memory for a long result, the client gets the refusal for a lost
-    /// result.
+    /// batch. A large result that exceeds the budget is reported as lost.
     pub(crate) fn send(&mut self, later_requests: u64, mut reply: ReplyMessage) {
         if let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = &mut reply.ended
             && Reservation::is_needed(result.len())
@@ -98,10 +97,10 @@ impl BatchReplies {
         let position = self.positions.end - 1 - later_requests;
         let mut slots = self.shared.slots.lock();
         let is_first = self.positions.contains(&position) && slots.fill(position, || reply);
-        assert!(is_first || slots.is_closed, "a request ends once");
+        assert!(is_first || slots.is_closed, "a request completes only once");
     }
 
-    /// Gives all unanswered requests this result.
+    /// Completes all pending requests with this result.
     pub(super) fn send_rest(&mut self, ended: &RequestResult) {
         if std::mem::take(&mut self.unanswered) != 0 {
             let mut slots = self.shared.slots.lock();
@@ -111,12 +110,12 @@ impl BatchReplies {
         }
     }
 
-    /// The number of requests without a result.
+    /// The number of pending requests.
     pub(crate) fn unanswered(&self) -> usize {
         self.unanswered
     }
 
-    /// Whether the stream has ended.
+    /// Whether the stream is closed.
     pub(super) fn is_closed(&self) -> bool {
         self.shared.slots.lock().is_closed
     }
@@ -129,8 +128,7 @@ impl Drop for BatchReplies {
 }
 
 impl Slots {
-    /// Stores the result of a request, unless the request has had a result or the stream has ended. Returns
-    /// whether it did.
+    /// Stores a result. Returns false if the request has already completed or the stream is closed.
     fn fill(&mut self, position: u64, reply: impl FnOnce() -> ReplyMessage) -> bool {
         let at = position.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());
         let Some(slot @ None) = at.and_then(|at| self.results.get_mut(at)) else { return false };

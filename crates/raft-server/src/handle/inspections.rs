@@ -1,4 +1,4 @@
-//! Lets etcd's services look at the key-value store, which the driver owns.
+//! Gives the etcd services read access to the driver's key-value store.
 
 use std::fmt;
 use std::sync::Arc;
@@ -12,12 +12,12 @@ use tokio::time::Instant;
 
 use super::NodeView;
 
-/// An inspection that runs at most once. Its caller keeps a clone, and sends it again after a refusal.
-/// The default value does nothing, so it suits every state machine.
+/// An inspection that runs at most once. The caller keeps a clone to retry after a rejection. The
+/// default is a no-op, and therefore works with any state machine.
 #[derive(Clone, Default)]
 pub(crate) struct SharedInspection(Arc<Mutex<Option<Inspection>>>);
 
-/// What the driver and etcd's services tell each other.
+/// State shared between the driver and the etcd services.
 #[derive(Debug)]
 pub(crate) struct StoreSignals {
     /// The index of the last applied entry.
@@ -25,11 +25,12 @@ pub(crate) struct StoreSignals {
     pub(crate) view: watch::Sender<View>,
     /// The users and roles of the store.
     pub(crate) auth: watch::Sender<Arc<Auth>>,
-    /// Whether the replica awaited newer rules at the last inspection.
+    /// Whether the replica was waiting for a newer state machine version at the last inspection.
     pub(crate) awaits_rules: AtomicBool,
-    /// Whether a linearizable read has succeeded. Until then, the state may be that of an old snapshot.
+    /// Whether a linearizable read has succeeded. Until then, the state may be that of an old
+    /// snapshot.
     pub(crate) has_caught_up: AtomicBool,
-    /// Whether the node has started with every change of the users that it had applied before.
+    /// Whether the node started up with all the auth changes that it had previously applied.
     pub(crate) has_kept_users: AtomicBool,
     /// The first revision that the watchers have yet to read. `i64::MAX` if there is none.
     pub(crate) unread_from: AtomicI64,
@@ -67,7 +68,7 @@ impl StoreSignals {
         }
     }
 
-    /// Publishes the leader and the term. The time without a leader continues across terms.
+    /// Publishes the leader and the term. A term change does not reset the leaderless time.
     pub(crate) fn publish_view(&self, now: NodeView) {
         self.view.send_if_modified(|view| {
             let since = || view.leader.err().unwrap_or_else(Instant::now);
@@ -77,7 +78,7 @@ impl StoreSignals {
         });
     }
 
-    /// Publishes the applied index. Returns whether a task waits for its changes.
+    /// Publishes the applied index. Returns whether there are any subscribers.
     pub(crate) fn publish_applied(&self, index: u64) -> bool {
         let is_awaited = || self.applied.receiver_count() > 0;
         self.applied.send_if_modified(|old| std::mem::replace(old, index) != index && is_awaited());

@@ -13,28 +13,29 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use super::{BatchReplies, SharedInspection, cost};
 use crate::latency::StdInstant;
 
-/// How long the leader may delay a write whose sender sets no limit. The first attempt of
-/// raft-sdk's client lasts a little longer, so the client learns that the write was not done, and
-/// repeats it until its deadline.
+/// How long the leader may delay a write if the sender sets no limit.
+///
+/// The first attempt in raft-sdk has a slightly longer timeout, so the client learns that the write
+/// failed, and retries until its deadline.
 pub(crate) const DELAY_MAX_DEFAULT: Duration = Duration::from_millis(800);
 
-/// A client's request in the channel to the driver.
+/// A client request queued for the driver.
 #[derive(Debug)]
 pub(crate) struct ClientRequest {
     pub(crate) operation: Operation,
     pub(crate) reply_channel: ReplyChannel,
     /// When the request was accepted.
     pub(crate) since: StdInstant,
-    /// The stream to which the request belongs. The requests of a stream keep their order.
+    /// The stream that the request belongs to. Requests from the same stream stay in order.
     pub(crate) stream: Option<u64>,
-    /// For a batch: its share of the limit for waiting requests.
+    /// The queue capacity held by a batch.
     pub(crate) _queue_slots: Option<OwnedSemaphorePermit>,
 }
 
 /// The receiver of a request's result.
 #[derive(Debug)]
 pub(crate) enum ReplyChannel {
-    /// A task that waits for this result.
+    /// A task awaiting the result.
     Waits(oneshot::Sender<ReplyMessage>),
     /// The connection that received the call.
     Calls(Responder<ReplyMessage>),
@@ -46,17 +47,17 @@ pub(crate) enum ReplyChannel {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ReplyMessage {
     pub(crate) ended: RequestResult,
-    /// When the write was applied. `None` for reads and refused writes.
+    /// When the write was applied. `None` for reads and rejected writes.
     pub(crate) applied: Option<StdInstant>,
 }
 
 impl ReplyChannel {
-    /// Sends the result. An error is ignored, because it means that the receiver no longer waits.
+    /// Sends the result, or discards it if the receiver is gone.
     pub(crate) fn send_reply(self, ended: RequestResult) {
         self.send(ReplyMessage { ended, applied: None });
     }
 
-    /// Like [`ReplyChannel::send_reply`]. All unanswered requests of a batch get this result.
+    /// Like [`ReplyChannel::send_reply`]. For a batch, this completes all pending requests.
     pub(crate) fn send(self, reply: ReplyMessage) {
         match self {
             Self::Waits(answer) => drop(answer.send(reply)),
@@ -65,7 +66,7 @@ impl ReplyChannel {
         }
     }
 
-    /// Whether the receiver no longer waits.
+    /// Whether the receiver has stopped waiting.
     pub(crate) fn is_gone(&self) -> bool {
         match self {
             Self::Waits(answer) => answer.is_closed(),
@@ -74,7 +75,7 @@ impl ReplyChannel {
         }
     }
 
-    /// The number of results that the receiver waits for.
+    /// The number of results that the receiver is still waiting for.
     pub(crate) fn unanswered(&self) -> usize {
         if let Self::Batch(batch) = self { batch.unanswered() } else { 1 }
     }
@@ -87,35 +88,35 @@ pub(crate) enum Operation {
     Propose(Writes),
     /// Reads the state machine: with a single query, or with a batch of small queries.
     Query { queries: SmallVec<[Bytes; 1]>, consistency: Consistency },
-    /// Runs a function on the key-value store. Even a stale inspection never sees the empty store that
-    /// stands in while a snapshot is loaded.
+    /// Runs a function on the key-value store. Even a stale inspection never sees the empty store
+    /// that stands in while a snapshot is loaded.
     Inspect { inspection: SharedInspection, consistency: Consistency, kind: OperationKind },
-    /// Applies the entries up to `index`, which the leader of `term` has reported as committed, as far as the
-    /// log has them.
+    /// Applies the locally available entries up to `index`, which the leader of `term` has reported
+    /// as committed.
     LearnCommit { index: Index, term: Term },
-    /// Changes the members. The driver sets the token.
+    /// Changes the membership. The driver sets the token.
     ChangeMembership(Box<MembershipChange>),
     /// Transfers leadership.
     Transfer { to: Option<NodeId> },
-    /// Raises the level of the formats to the highest level that this program supports.
+    /// Raises the format version to the highest that this binary supports.
     Upgrade,
     /// Provides a snapshot for a backup.
     BackUp(Backup),
 }
 
-/// A request for an entry in the log, and its client.
+/// A proposal, and the client that sent it.
 #[derive(Debug)]
 pub(crate) struct Write {
     pub(crate) client: Owner,
     pub(crate) kind: RequestKind,
-    /// How long the leader may delay the write, before it refuses the write as overloaded.
+    /// How long the leader may delay the write before rejecting it as overloaded.
     pub(crate) delay_max: Duration,
 }
 
 pub(crate) type Writes = SmallVec<[Write; 1]>;
 
 impl Write {
-    /// A write that the leader may delay for the default time.
+    /// Creates a write with the default delay limit.
     pub(crate) fn new(kind: RequestKind, client: Owner) -> Self {
         Self { client, kind, delay_max: DELAY_MAX_DEFAULT }
     }
@@ -139,14 +140,14 @@ impl From<Write> for Operation {
     }
 }
 
-/// The kinds of operations that monitoring distinguishes.
+/// The operation types that metrics distinguish.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum OperationKind {
     Write,
     Read,
-    /// A backup, or a change of the members, the leader or the level.
+    /// A backup, membership change, leadership transfer or format upgrade.
     Admin,
-    /// A read for a task of the node, which monitoring does not count.
+    /// An internal read, which is excluded from metrics.
     Own,
 }
 
@@ -156,13 +157,13 @@ pub(crate) type RequestResult = Result<Outcome, Rejection>;
 /// The reason why a request was not served.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Rejection {
-    /// The replica refused.
+    /// An error from the replica, or its equivalent from the server, such as overload.
     Replica(Refused),
-    /// The client lacks a right, or valid credentials.
+    /// The client failed authentication or authorization.
     Denied(Reason, String),
-    /// The command or query is larger than the limit.
+    /// The command or query exceeds the size limit.
     TooLarge { bytes: usize, max: usize },
-    /// The node has applied nothing since its start, so it cannot answer a read.
+    /// The node has applied nothing since startup, so it cannot serve reads.
     NoState,
     /// The process is exiting, and the request had no effect.
     Stopping,
@@ -180,7 +181,7 @@ impl ClientRequest {
         }
     }
 
-    /// The memory that the request needs.
+    /// The request's memory cost.
     pub(crate) fn memory(&self) -> usize {
         let (memory, _is_small) = cost(self.reply_channel.unanswered(), self.operation.bytes());
         memory
@@ -188,7 +189,7 @@ impl ClientRequest {
 }
 
 impl Operation {
-    /// A single write that the leader may delay for the default time.
+    /// A single write with the default delay limit.
     #[cfg(test)]
     pub(crate) fn write(kind: RequestKind, client: Owner) -> Self {
         Write::new(kind, client).into()

@@ -1,4 +1,4 @@
-//! Tests which requests are accepted and which are refused.
+//! Tests admission control and result ordering.
 
 use raft_replica::{Outcome, Owner, RequestKind};
 
@@ -30,8 +30,7 @@ fn is_refused(request: &Result<Pending, Rejection>) -> bool {
     matches!(request, Err(Rejection::Replica(Refused::Overloaded)))
 }
 
-/// Large requests can use up their whole limit, to the last byte, and small requests are still
-/// accepted.
+/// Small requests are still accepted after large ones have completely exhausted their budget.
 #[test]
 fn large_requests_leave_room_for_small_ones() {
     let (handle, _ends) = handle();
@@ -51,7 +50,7 @@ fn large_requests_leave_room_for_small_ones() {
     assert!(is_refused(&submit(&handle, small.clone())));
     assert!(!handle.has_room_for(1, 1));
 
-    // An answered request frees space, but only for requests of its own kind.
+    // A completed request frees capacity only in the budget that it used.
     drop(more);
     assert!(handle.has_room_for(1, 1) && submit(&handle, small).is_ok());
     assert!(is_refused(&submit(&handle, large.clone())));
@@ -63,7 +62,7 @@ fn results_of_writes() -> StreamResults {
     StreamResults::new(raft_rpc::ResponseBudget::shared(1 << 20), Refused::OutcomeUnknown)
 }
 
-/// Submits a batch of a stream with this many small writes.
+/// Submits a stream batch of `count` small writes.
 fn submit_batch(handle: &Handle, results: &StreamResults, count: usize) -> bool {
     let writes = (0..count).map(|_| Write {
         client: Owner::ANONYMOUS,
@@ -93,7 +92,7 @@ fn limit_of_the_queue_counts_each_write_of_a_batch() {
     assert!(handle.has_room_for(128, 128) && !handle.has_room_for(129, 129));
 }
 
-/// The replica refuses a write at once, and applies the writes before it later.
+/// The replica rejects a write immediately, before it has applied the preceding ones.
 #[test]
 fn results_of_a_stream_keep_the_order_of_the_writes() {
     let results = results_of_writes();
@@ -117,7 +116,7 @@ fn results_of_a_stream_keep_the_order_of_the_writes() {
 }
 
 #[test]
-#[should_panic(expected = "a request ends once")]
+#[should_panic(expected = "a request completes only once")]
 fn second_result_of_a_write_is_a_bug() {
     let results = results_of_writes();
     let mut batch = results.batch(3);

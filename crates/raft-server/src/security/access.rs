@@ -1,8 +1,10 @@
-//! What the cluster file says about a client, and what each method needs. A node looks the client up once for each
-//! connection, and closes the connection if its entry changes.
+//! Access control lists from the cluster file, and the permission that each method requires.
 //!
-//! [`need_of`] is the complete list of the methods for clients without all rights. The node checks the messages of a
-//! client in the file before they reach the log. The store checks those of a user, with the same [`Rights`].
+//! A node looks up the client once per connection, and closes the connection if its entry changes.
+//!
+//! [`need_of`] is the method allowlist for restricted clients. For a client listed in the file, the
+//! node checks messages before they reach the log. For an RBAC user, the store checks them, using
+//! the same [`Rights`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,18 +24,18 @@ use tonic::Status;
 
 use super::gate::file_allows;
 
-/// The rights of the process at the other end of a connection.
+/// The permissions of a connection's remote end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
-    /// It may do everything: a member, or a client with `all`.
+    /// Full access: a member, or a client with `all`.
     Full,
-    /// The file restricts no client. Contains the name in the client's certificate, if any.
+    /// The file does not restrict clients. Holds the name from the client certificate, if any.
     Open(Option<Arc<str>>),
-    /// The file does not list the client with this name. It has rights only as a user.
+    /// The file does not list this client, so it only has permissions as an RBAC user.
     Unlisted(Arc<str>),
-    /// It may read and write some keys.
+    /// Access to specific keys.
     Keys(Arc<KeyAccess>),
-    /// It has no rights, for this reason.
+    /// No access, for the given reason.
     None(Reason, Arc<str>),
 }
 
@@ -42,28 +44,29 @@ pub(crate) enum Access {
 pub(crate) struct KeyAccess {
     pub(crate) client: String,
     pub(crate) rights: Rights,
-    /// Whether the commands are those of the included store. For other state machines, only the
-    /// empty prefix allows anything.
+    /// Whether the state machine is the built-in store. For any other, only the empty prefix grants
+    /// access.
     pub(crate) has_keys: bool,
 }
 
-/// The rights that a method needs.
+/// The permission that a method requires.
 pub(crate) enum Need {
-    /// The method needs no user, because it shows no more than the pages for monitoring, or serves the login.
+    /// No user is required: the method handles login, or reveals no more than the monitoring
+    /// endpoints.
     Nothing,
     /// Every user and every listed client may call it. The service checks the keys that it reads.
     Client,
-    /// The same, for a request that may also write.
+    /// Like `Client`, but the request may also write.
     Transaction,
-    /// The service checks each watcher, also those of a client without credentials.
+    /// The service checks each watcher, even for an unauthenticated client.
     KeysOfWatchers,
-    /// A listed client must have the right to write some key. The store checks the keys.
+    /// A listed client needs write permission for at least one key. The store checks the keys.
     SomeWrite,
-    /// The rights depend on the keys in each message, which only reads.
+    /// A read that is authorized per message, based on its keys.
     Reads(Decide),
-    /// The same for a message that writes.
+    /// A write that is authorized per message, based on its keys.
     Writes(Decide),
-    /// The client must have all rights.
+    /// Full access is required.
     Everything,
 }
 
@@ -82,10 +85,11 @@ const HARMLESS: [&str; 2] = ["/grpc.health.v1.", "/grpc.reflection."];
 /// The packages of etcd's services.
 const ETCD: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
 
-/// The decision about a message, a command or a query that cannot be decoded.
+/// The denial text for an undecodable message, command or query.
 const UNREADABLE: &str = "may not send a request that this node cannot decode";
 
-/// A method that is not named here needs all rights, so that a new method is never open by accident.
+/// Denies by default: unlisted methods require full access, so a new method is never exposed by
+/// accident.
 pub(crate) fn need_of(path: &str) -> Need {
     if let Some(method) = etcd_method(path) {
         return etcd_need_of(method);
@@ -104,36 +108,36 @@ pub(crate) fn need_of(path: &str) -> Need {
         }
         // A session takes space in the state of every node.
         "Kv/OpenSession" | "ManagementRpc/OpenSession" => Need::SomeWrite,
-        "Kv/Put" => Need::Writes(|keys, it| {
-            let pb::PutRequest { key, value, .. } = decode(it)?;
+        "Kv/Put" => Need::Writes(|keys, message| {
+            let pb::PutRequest { key, value, .. } = decode(message)?;
             keys.rights.decide_command(&Command::Put { key, value })
         }),
-        "Kv/Delete" => Need::Writes(|keys, it| {
+        "Kv/Delete" => Need::Writes(|keys, message| {
             keys.rights
-                .decide_command(&Command::Delete { key: decode::<pb::DeleteRequest>(it)?.key })
+                .decide_command(&Command::Delete { key: decode::<pb::DeleteRequest>(message)?.key })
         }),
-        "Kv/Cas" => Need::Writes(|keys, it| {
-            let pb::CasRequest { key, expected, value, .. } = decode(it)?;
+        "Kv/Cas" => Need::Writes(|keys, message| {
+            let pb::CasRequest { key, expected, value, .. } = decode(message)?;
             keys.rights.decide_command(&Command::Cas { key, expected, value })
         }),
-        "Kv/Get" => Need::Reads(|keys, it| {
-            keys.rights.decide_query(&Query::Get { key: decode::<pb::GetRequest>(it)?.key })
+        "Kv/Get" => Need::Reads(|keys, message| {
+            keys.rights.decide_query(&Query::Get { key: decode::<pb::GetRequest>(message)?.key })
         }),
-        "Kv/Range" => Need::Reads(|keys, it| {
-            let pb::RangeRequest { start, end, limit, .. } = decode(it)?;
+        "Kv/Range" => Need::Reads(|keys, message| {
+            let pb::RangeRequest { start, end, limit, .. } = decode(message)?;
             keys.rights.decide_query(&Query::Range { start, end, limit })
         }),
         "ManagementRpc/Propose" | "ManagementRpc/ProposeStream" => {
-            Need::Writes(|keys, it| keys.command(&decode::<pb::ProposeRequest>(it)?.data))
+            Need::Writes(|keys, message| keys.command(&decode::<pb::ProposeRequest>(message)?.data))
         }
         "ManagementRpc/Query" | "Reads/QueryStream" => {
-            Need::Reads(|keys, it| keys.query(&decode::<pb::QueryRequest>(it)?.data))
+            Need::Reads(|keys, message| keys.query(&decode::<pb::QueryRequest>(message)?.data))
         }
         _ => Need::Everything,
     }
 }
 
-/// Whether the clients of this method compare the texts of etcd's errors.
+/// Whether this is an etcd method, whose clients match on etcd's error strings.
 pub(crate) fn is_of_etcd(path: &str) -> bool {
     etcd_method(path).is_some()
 }
@@ -166,7 +170,7 @@ fn decode<M: Message + Default>(message: &Bytes) -> Result<M, &'static str> {
 }
 
 impl Access {
-    /// The access of a client with these rights.
+    /// Converts a client's configured permissions.
     pub(crate) fn of(client: &str, rights: &ClientRights, has_keys: bool) -> Self {
         match rights {
             ClientRights::Limited { read, write } => Self::Keys(Arc::new(KeyAccess {
@@ -175,15 +179,15 @@ impl Access {
                 has_keys,
             })),
             ClientRights::All => Self::Full,
-            // A new kind of rights must not become full access by accident.
+            // A new permission type must not grant full access by accident.
             _ => Self::None(
                 Reason::Denied,
-                "this version does not know the rights of the client".into(),
+                "this version does not support the client's permission type".into(),
             ),
         }
     }
 
-    /// Who the client is, unless it has a token.
+    /// The client's identity in the absence of a token.
     pub(crate) fn identity(&self, trusts_certificates: bool) -> Identity {
         match self {
             Self::Full => Identity::Node,
@@ -196,19 +200,19 @@ impl Access {
         }
     }
 
-    /// Whether the process may forward requests to the port for peers.
+    /// Checks that the remote process may forward requests to the peer port.
     pub(crate) fn check_member(&self) -> Result<(), Status> {
         let need = Need::Everything;
         if file_allows(self, &need) { Ok(()) } else { Err(self.refusal(&need, false)) }
     }
 
-    /// The answer to a call that the file does not allow.
+    /// The error status for a call that the file does not allow.
     pub(crate) fn refusal(&self, need: &Need, is_of_etcd: bool) -> Status {
         match (self, need) {
             (Self::None(reason, why), _) => denied(*reason, why.to_string()),
             (Self::Unlisted(client), _) => {
                 let why =
-                    format!("the section `access` of the cluster file does not name {client}");
+                    format!("{client} is not listed in the `access` section of the cluster file");
                 denied(Reason::Denied, format!("{DENIED}: {why}"))
             }
             (Self::Keys(keys), Need::SomeWrite) if !is_of_etcd => {
@@ -219,7 +223,7 @@ impl Access {
         }
     }
 
-    /// The check for the messages of a call that the gate has admitted.
+    /// The per-message check for a call that the gate has admitted.
     pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
         let Self::Keys(keys) = self else { return None };
         let (Need::Reads(decide) | Need::Writes(decide)) = need_of(path) else { return None };
@@ -230,7 +234,7 @@ impl Access {
     }
 }
 
-/// A checksum of the rights of all clients. The order of the prefixes does not change it.
+/// A checksum of all client permissions, independent of prefix order.
 pub(crate) fn checksum_of(rules: Option<&AccessRules>) -> u32 {
     let sorted = |rights: &ClientRights| match rights {
         ClientRights::Limited { read, write } => {
@@ -249,7 +253,7 @@ fn denied(reason: Reason, why: String) -> Status {
 }
 
 impl KeyAccess {
-    /// Decides about an encoded command. The commands of other state machines have no keys.
+    /// Authorizes an encoded command. Commands for custom state machines have no keys.
     fn command(&self, command: &Bytes) -> Decision {
         if !self.has_keys {
             return self.rights.decide_command(&Command::Propose { data: Bytes::new() });
@@ -259,12 +263,12 @@ impl KeyAccess {
             // Each entry takes space on every node, even if it changes no key.
             let is_allowed =
                 self.rights.allows_some_write() && self.rights.allows_request(&request);
-            return if is_allowed { Ok(()) } else { Err("lacks a right for this request") };
+            return if is_allowed { Ok(()) } else { Err("may not send this request") };
         }
         self.rights.decide_command(&Command::decode(command).or(Err(UNREADABLE))?)
     }
 
-    /// Decides about an encoded query.
+    /// Authorizes an encoded query.
     fn query(&self, query: &Bytes) -> Decision {
         if !self.has_keys {
             return self.rights.decide_query(&Query::Get { key: Bytes::new() });
@@ -383,7 +387,7 @@ mod tests {
         }
     }
 
-    /// A later version of the store on the leader could understand such a command.
+    /// A leader running a newer version might be able to decode such a command.
     #[test]
     fn undecodable_request_is_denied() {
         let put = Command::Put { key: "web/a".into(), value: "1".into() }.encode();
@@ -418,7 +422,8 @@ mod tests {
     #[test]
     fn only_different_rights_have_different_checksums() {
         let checksum = |read: &[&str], write: &[&str]| {
-            let owned = |prefixes: &[&str]| prefixes.iter().map(|&it| it.to_owned()).collect();
+            let owned =
+                |prefixes: &[&str]| prefixes.iter().map(|&prefix| prefix.to_owned()).collect();
             let read = owned(read);
             let write = owned(write);
             checksum_of(Some(&[("web".to_owned(), ClientRights::Limited { read, write })].into()))
@@ -450,7 +455,7 @@ mod tests {
         }
     }
 
-    /// Commands of other state machines contain no keys.
+    /// Commands for custom state machines have no keys.
     #[test]
     fn other_state_machines_have_a_single_prefix() {
         let command = Bytes::from_static(b"any");

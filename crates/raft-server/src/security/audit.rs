@@ -1,7 +1,7 @@
-//! Logs the changes of users and roles, and failed logins.
+//! Audit logging for user and role changes, and for failed logins.
 //!
-//! People sometimes type a password where a name belongs. So the log contains only names that
-//! exist, and refused changes are not logged.
+//! People sometimes enter a password as the user name. Only existing names are therefore logged,
+//! and rejected changes are not logged at all.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,7 +12,7 @@ use raft_kv::messages::Permission;
 
 use crate::logging::throttle::LogThrottle;
 
-/// The logins that have failed at a node.
+/// Tracks failed logins on this node.
 #[derive(Debug, Default)]
 pub(crate) struct FailedLogins {
     count: AtomicU64,
@@ -24,18 +24,20 @@ impl FailedLogins {
         self.count.load(Ordering::Relaxed)
     }
 
-    /// Counts a failed login, and logs it once a minute for each user and host. `user` is `None` for an unknown name.
+    /// Counts a failed login, and logs at most once a minute per user and host. `user` is `None`
+    /// for an unknown name.
     pub(crate) fn report(&self, node: NodeId, user: Option<&str>, from: Option<SocketAddr>) {
         self.count.fetch_add(1, Ordering::Relaxed);
-        if self.throttle.allows((user.map(str::to_owned), from.map(|it| it.ip()))) {
+        if self.throttle.allows((user.map(str::to_owned), from.map(|address| address.ip()))) {
             let why = if user.is_some() { "wrong password" } else { "unknown user" };
             let from = from.map(tracing::field::display);
-            tracing::warn!(%node, user = user.map(redacted), from, "a login has failed: {why}");
+            tracing::warn!(%node, user = user.map(redacted), from, "login failed: {why}");
         }
     }
 }
 
-/// Logs an applied command, if it has changed the users. `is_replayed` marks one that the node's log had at its start.
+/// Logs an applied command if it changed the auth state. `is_replayed` means that it was already in
+/// the Raft log at startup.
 pub(crate) fn log_change(
     node: NodeId,
     index: Index,
@@ -57,7 +59,7 @@ pub(crate) fn log_change(
         user,
         role,
         keys = permission.map(keys_of),
-        access = granted.map(|it| it.perm_type().as_str_name()),
+        access = granted.map(|permission| permission.perm_type().as_str_name()),
         by = sender_name(command).map(redacted),
         %index,
         replayed = is_replayed.then_some(true),
@@ -68,22 +70,22 @@ pub(crate) fn log_change(
 fn describe(kind: ChangeKind) -> Option<&'static str> {
     Some(match kind {
         ChangeKind::Enable => "enabled authentication",
-        ChangeKind::Disable => "disabled authentication: clients need no credentials",
+        ChangeKind::Disable => "disabled authentication: clients no longer need credentials",
         ChangeKind::AddUser => "added a user",
         ChangeKind::DeleteUser => "deleted a user",
-        ChangeKind::ChangePassword => "changed the password of a user",
-        ChangeKind::GrantRole => "gave a user a role",
-        ChangeKind::RevokeRole => "took a role from a user",
+        ChangeKind::ChangePassword => "changed a user's password",
+        ChangeKind::GrantRole => "granted a role to a user",
+        ChangeKind::RevokeRole => "revoked a role from a user",
         ChangeKind::AddRole => "added a role",
         ChangeKind::DeleteRole => "deleted a role",
-        ChangeKind::GrantPermission => "gave a role a permission",
-        ChangeKind::RevokePermission => "took a permission from a role",
-        ChangeKind::SetUpRoot => "set the password of root from a file, and enabled authentication",
+        ChangeKind::GrantPermission => "granted a permission to a role",
+        ChangeKind::RevokePermission => "revoked a permission from a role",
+        ChangeKind::SetUpRoot => "set the root password from a file, and enabled authentication",
         ChangeKind::AddTokenKey | ChangeKind::Unknown => return None,
     })
 }
 
-/// Hides the part of a name after a colon, because clients write `name:password`.
+/// Redacts everything after a colon, because clients use the `name:password` syntax.
 fn redacted(name: &str) -> String {
     name.split_once(':').map_or_else(|| name.to_owned(), |(name, _)| format!("{name}:***"))
 }

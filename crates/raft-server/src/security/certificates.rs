@@ -1,16 +1,15 @@
-//! Creates and renews the certificates of a cluster.
+//! A minimal CA that issues, renews and rotates a cluster's certificates.
 //!
-//! The directory contains `ca.crt` with the certificates of all trusted authorities, the newest
-//! first, and `ca.key` with the newest one and its key. Each node has two files, such as `n1.crt`
-//! and `n1.key`. Each client has a single file, such as `admin.pem`, which also contains the
-//! authorities.
+//! `ca.crt` is the bundle of trusted CAs, newest first. `ca.key` holds the newest CA and its key.
+//! Each node has two files, such as `n1.crt` and `n1.key`. Each client has a single file, such as
+//! `admin.pem`, which includes the CA bundle.
 //!
-//! An authority that this module has created also signs its successor. `ca.key` keeps this
-//! cross-certificate, and the successor's certificates carry it, so that a process with the old
-//! files accepts them.
+//! A CA created by this module cross-signs its successor. The cross-certificate is stored in
+//! `ca.key` and included in the chains that the successor issues, so processes with the old files
+//! accept them.
 //!
-//! The directory may also contain files of other programs. A private key counts as created here only if
-//! it belongs to a certificate with a subject that this module writes: `n1 of prod`, `admin of prod`, or
+//! The directory may also contain files from other tools. A private key is considered ours only if
+//! its certificate has a subject that this module generates: `n1 of prod`, `admin of prod`, or
 //! `authority of prod 0123abcd`. No other key is ever replaced.
 
 mod directory;
@@ -46,31 +45,31 @@ const RENEWED_BEFORE: Duration = Duration::days(90);
 const AUTHORITY_VALID: Duration = Duration::days(3652);
 const LEAF_VALID: Duration = Duration::days(730);
 
-/// The clocks of the machines may differ by this time.
+/// The tolerated clock skew between machines.
 const CLOCK_SKEW_MAX: Duration = Duration::hours(1);
 
 /// The certificates that a cluster needs.
 #[derive(Debug)]
 pub(crate) struct CertificatePlan {
-    /// The directory with all files.
+    /// The certificate directory.
     pub(crate) dir: PathBuf,
-    /// The name of the cluster in its certificates.
+    /// The cluster name used in certificates.
     pub(crate) cluster: String,
-    /// The nodes and their host names. Only the TLS clients of other programs need the host names.
-    /// The certificates of other nodes are not renewed, because these nodes may have been removed.
+    /// The nodes and their host names, which only third-party TLS clients need. Certificates of
+    /// unlisted nodes are not renewed, because those nodes may have been removed.
     pub(crate) nodes: Vec<(NodeId, BTreeSet<String>)>,
     /// Additional clients. `admin` always has a certificate, and existing ones are renewed.
     pub(crate) clients: BTreeSet<String>,
 }
 
-/// What happens to the authorities.
+/// The renewal or CA rotation step to perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
-    /// The newest authority issues all certificates that are missing, old or from another one.
+    /// Uses the newest CA to issue every certificate that is missing, expiring or from another CA.
     Renew,
-    /// A new authority becomes trusted. It issues certificates from the next call on.
+    /// Adds a new trusted CA, which starts issuing certificates on the next call.
     AddAuthority,
-    /// Authorities without a certificate in use are no longer trusted.
+    /// Stops trusting CAs that are no longer in use.
     RemoveOldAuthorities,
 }
 
@@ -79,36 +78,36 @@ pub(crate) enum Change {
 pub(crate) struct IssueReport {
     /// The files that were written.
     pub(crate) written: Vec<PathBuf>,
-    /// Whether there is a new authority that has issued no certificates yet, although others have.
+    /// Whether a new CA was added to existing ones, and has yet to issue certificates.
     pub(crate) waits: bool,
-    /// The number of trusted authorities.
+    /// The number of trusted CAs.
     pub(crate) authorities: usize,
-    /// The nodes that have a certificate, but are not wanted.
+    /// Nodes that have a certificate, but are not in the plan.
     pub(crate) unlisted: Vec<NodeId>,
-    /// The files that end with `.pem`, but are not the file of the client with their name.
+    /// `.pem` files that do not belong to the client of the same name.
     pub(crate) ignored: Vec<String>,
 }
 
 const CA: &str = "ca.crt";
 const CA_KEY: &str = "ca.key";
 
-/// The trusted authorities and the directory.
+/// The trusted CAs and the certificate directory.
 struct Issuer<'a> {
     wanted: &'a CertificatePlan,
     dir: Directory,
     now: OffsetDateTime,
-    /// The newest one comes first.
+    /// Ordered newest first.
     authorities: Vec<StoredCertificate>,
     /// The clients that need a certificate, and those that have one.
     clients: BTreeSet<String>,
-    /// The certificates that nodes and clients had at the beginning.
+    /// The pre-existing node and client certificates.
     issued: Vec<IssuedCertificate>,
     /// The certificates that this command created earlier. It may replace their keys.
     own: Vec<StoredCertificate>,
     done: IssueReport,
 }
 
-/// The existing certificate of a node or a client.
+/// An existing node or client certificate.
 struct IssuedCertificate {
     file: String,
     node: Option<NodeId>,
@@ -122,9 +121,9 @@ pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueRep
     let mut issuer = Issuer::open(wanted)?;
     let is_first = issuer.authorities.is_empty();
     let is_new = issuer.complete_authority()?;
-    let old = issuer.authorities.first().filter(|it| it.expires < issuer.now + RENEWED_BEFORE);
+    let old = issuer.authorities.first().filter(|ca| ca.expires < issuer.now + RENEWED_BEFORE);
     match change {
-        // A new authority would cut the owners of these certificates off from their cluster.
+        // A new CA would cut the holders of these certificates off from their cluster.
         _ if is_first && !is_new && !issuer.issued.is_empty() && change != Change::AddAuthority => {
             return Err(IssueError::NoKey { path: issuer.dir.path(CA_KEY) });
         }
@@ -136,7 +135,7 @@ pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueRep
         }
         _ if is_new => issuer.done.waits = true,
         Change::Renew if old.is_none() => issuer.renew()?,
-        // Only the operator can decide to replace an authority from another source.
+        // Only the operator can decide to rotate an external CA.
         Change::Renew if old.is_some_and(|old| !issuer.own.contains(old)) => {
             return Err(IssueError::OldAuthority { path: issuer.dir.path(CA) });
         }
@@ -170,7 +169,7 @@ impl<'a> Issuer<'a> {
         };
         let in_key = issuer.dir.certificates(CA_KEY).unwrap_or_default();
         let authorities = issuer.authorities.iter().cloned().chain(in_key);
-        issuer.own = authorities.filter(|it| issuer.is_own_authority(it)).collect();
+        issuer.own = authorities.filter(|ca| issuer.is_own_authority(ca)).collect();
 
         for name in issuer.dir.names_before(".crt")? {
             let id = name.strip_prefix('n').and_then(|id| id.parse().ok()).map(NodeId);
@@ -183,8 +182,9 @@ impl<'a> Issuer<'a> {
 
         for name in issuer.dir.names_before(".pem")? {
             let file = format!("{name}.pem");
-            let is_client = |it: &String| {
-                client_and_cluster(it).is_some_and(|(client, _)| client.eq_ignore_ascii_case(&name))
+            let is_client = |san: &String| {
+                client_and_cluster(san)
+                    .is_some_and(|(client, _)| client.eq_ignore_ascii_case(&name))
             };
             let found = issuer.dir.certificates(&file).unwrap_or_default();
             let has_name = found.first().is_some_and(|first| first.names.iter().any(is_client));
@@ -198,8 +198,8 @@ impl<'a> Issuer<'a> {
         Ok(issuer)
     }
 
-    /// Reads the certificate of a node or a client. It must belong to this cluster, because a renewal
-    /// replaces it.
+    /// Reads a node or client certificate. It must belong to this cluster, because renewal replaces
+    /// it.
     fn note_issued(&mut self, name: &str, node: Option<NodeId>) -> Result<(), IssueError> {
         let file = format!("{name}.{}", if node.is_some() { "crt" } else { "pem" });
         let mut found = self.dir.certificates(&file)?.into_iter();
@@ -222,7 +222,7 @@ impl<'a> Issuer<'a> {
         Ok(())
     }
 
-    /// The subject of the certificate of a node, a client or an authority.
+    /// The subject common name for a node, client or CA certificate.
     fn common_name(&self, owner: &str) -> String {
         format!("{owner} of {}", self.wanted.cluster)
     }
@@ -236,7 +236,7 @@ impl<'a> Issuer<'a> {
 
     fn add_authority(&mut self) -> Result<(), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
-        // The random number tells two authorities of a cluster apart.
+        // The random number distinguishes CAs of the same cluster.
         let number: u32 = rand::random();
         let mut params = CertificateParams::new([])?;
         params.distinguished_name =
@@ -246,8 +246,7 @@ impl<'a> Issuer<'a> {
         params.not_before = self.now - CLOCK_SKEW_MAX;
         params.not_after = self.now + AUTHORITY_VALID;
         let mut pem = params.self_signed(&key)?.pem();
-        // The old authority signs the new one, unless its key is lost or it comes from another
-        // source.
+        // The old CA cross-signs the new one, unless it is external or its key is lost.
         if self.authorities.first().is_some_and(|old| self.own.contains(old))
             && let Ok(old) = self.signing_authority()
         {
@@ -258,16 +257,16 @@ impl<'a> Issuer<'a> {
         self.complete_authority().map(drop)
     }
 
-    /// Adds the authority in `ca.key` to `ca.crt`, and returns whether it did. This also completes
-    /// the work of an earlier process that ended between writing the two files.
+    /// Adds the CA in `ca.key` to `ca.crt`, and returns whether it did. This also recovers from a
+    /// crash between writing the two files.
     fn complete_authority(&mut self) -> Result<bool, IssueError> {
-        // A key that was created by another program has no certificate.
+        // A key file created by another tool contains no certificate.
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
         let Some(newest) = in_key.into_iter().next() else { return Ok(false) };
         if self.authorities.iter().any(|authority| authority.public_key == newest.public_key) {
             return Ok(false);
         }
-        // One of the two files may come from another cluster, whose authority must not become trusted.
+        // Either file may come from another cluster, whose CA must not become trusted.
         if !self.authorities.is_empty() {
             if self.issued.iter().any(|issued| newest.has_issued(&issued.certificate)) {
                 return Err(IssueError::WrongAuthorities { path: self.dir.path(CA) });
@@ -281,19 +280,19 @@ impl<'a> Issuer<'a> {
         Ok(true)
     }
 
-    /// The authority that issues new certificates. There must be one.
+    /// The CA that issues new certificates. Panics if there is none.
     fn newest_authority(&self) -> &StoredCertificate {
         &self.authorities[0]
     }
 
-    /// The certificates of all trusted authorities.
+    /// The CA bundle in PEM format.
     fn roots(&self) -> String {
         self.authorities.iter().map(StoredCertificate::pem).collect()
     }
 
     fn renew(&mut self) -> Result<(), IssueError> {
         let CertificatePlan { cluster, nodes, .. } = self.wanted;
-        // The operator should learn of a damaged key now, and not when the certificates expire.
+        // Report a corrupt key now, rather than when the certificates expire.
         if self.dir.read(CA_KEY)?.is_some() {
             self.signing_authority()?;
         }
@@ -305,8 +304,8 @@ impl<'a> Issuer<'a> {
             if self.is_good(&file, &key_file, &names)? {
                 continue;
             }
-            // The certificates of a majority never expire on the same day.
-            let weeks = i64::try_from(id.0 % 52).expect("it is small");
+            // Stagger expiry so that a quorum's certificates never expire on the same day.
+            let weeks = i64::try_from(id.0 % 52).expect("the value is below 52");
             let expires = self.now + LEAF_VALID - Duration::weeks(weeks);
             let (certificate, key) = self.leaf(&id.to_string(), Some(*id), names, expires)?;
             self.dir.plan(&key_file, key);
@@ -323,8 +322,8 @@ impl<'a> Issuer<'a> {
         Ok(())
     }
 
-    /// Whether a certificate has these names, comes from the newest authority, is valid for long enough,
-    /// and works with its key.
+    /// Whether a certificate has these names, was issued by the newest CA, is not due for renewal,
+    /// and matches its key.
     fn is_good(&self, file: &str, key: &str, names: &BTreeSet<String>) -> Result<bool, IssueError> {
         let issued = self.issued.iter().find(|issued| issued.file == file);
         let chain = self.dir.read(file)?;
@@ -336,14 +335,14 @@ impl<'a> Issuer<'a> {
         let Some(key) = key else { return Ok(false) };
 
         let path = certificate.path_to(&self.authorities[..1], rest);
-        // A node works without its host names, so a certificate from another source may lack them.
+        // A node works without host names, so an externally issued certificate may omit them.
         let may_lack_names = node.is_some() && !self.own.contains(certificate);
         Ok(path.is_some_and(|path| self.now + RENEWED_BEFORE < path.chain)
             && (may_lack_names || certificate.names.is_superset(names))
             && self.flaw(*node, chain, key).is_none())
     }
 
-    /// Why the certificate of this node, or of a client, would not work with this key now.
+    /// Returns why a node or client certificate is currently unusable with this key, if it is.
     fn flaw(&self, node: Option<NodeId>, chain: Vec<u8>, key: Vec<u8>) -> Option<String> {
         let roots = self.roots().into_bytes();
         let Some(id) = node else {
@@ -357,7 +356,7 @@ impl<'a> Issuer<'a> {
         files.check(&self.wanted.cluster, id).err().map(|error| error.to_string())
     }
 
-    /// The newest authority with its key.
+    /// The newest CA and its key.
     fn signing_authority(&self) -> Result<rcgen::Issuer<'static, Key>, IssueError> {
         let path = self.dir.path(CA_KEY);
         let newest = self.newest_authority();
@@ -371,7 +370,7 @@ impl<'a> Issuer<'a> {
         }
     }
 
-    /// Issues the certificate of a node or a client. Returns it with its key.
+    /// Issues a node or client certificate, and returns it with its key.
     fn leaf(
         &self,
         owner: &str,
@@ -394,7 +393,7 @@ impl<'a> Issuer<'a> {
         let certificate = params.signed_by(&key, &self.signing_authority()?)?.pem();
         let key = key.serialize_pem();
         let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
-        let flaw = if signed.iter().all(|it| self.newest_authority().has_issued(it)) {
+        let flaw = if signed.iter().all(|leaf| self.newest_authority().has_issued(leaf)) {
             self.flaw(node, certificate.clone().into(), key.clone().into())
         } else {
             Some("this command cannot copy a subject that repeats an attribute, such as DC".into())
@@ -405,18 +404,18 @@ impl<'a> Issuer<'a> {
         }
     }
 
-    /// The newest authority's certificate with the signature of an older authority. Empty unless
-    /// the older authority is still trusted.
+    /// The newest CA's certificate, cross-signed by an older CA. Empty unless the older CA is still
+    /// trusted.
     fn cross_certificate(&self) -> String {
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
-        let is_link = |it: &&StoredCertificate| {
-            it.public_key == self.newest_authority().public_key
-                && self.authorities[1..].iter().any(|old| old.has_issued(it))
+        let is_link = |certificate: &&StoredCertificate| {
+            certificate.public_key == self.newest_authority().public_key
+                && self.authorities[1..].iter().any(|old| old.has_issued(certificate))
         };
         in_key.iter().skip(1).filter(is_link).map(StoredCertificate::pem).collect()
     }
 
-    /// Stops trusting all authorities but the newest, unless a certificate still needs one of them.
+    /// Stops trusting all but the newest CA, unless a certificate still depends on an old one.
     fn remove_old_authorities(&mut self) -> Result<(), IssueError> {
         let old = self.authorities.split_off(1);
         for IssuedCertificate { file, node, certificate, rest } in &self.issued {
@@ -432,16 +431,17 @@ impl<'a> Issuer<'a> {
         Ok(())
     }
 
-    /// Writes the trusted authorities into the files of the clients, if this command has created them.
+    /// Updates the CA bundle in the client files that this command created.
     fn update_clients(&mut self) -> Result<(), IssueError> {
         const KEY_END: &str = "-----END PRIVATE KEY-----";
         for client in &self.clients {
             let file = format!("{client}.pem");
-            let content = self.dir.read(&file)?.filter(|it| has_only_keys_of(it, &self.own));
+            let content =
+                self.dir.read(&file)?.filter(|content| has_only_keys_of(content, &self.own));
             let Some(Ok(content)) = content.map(String::from_utf8) else { continue };
-            // The key follows the certificate of the client, and the authorities follow the key.
+            // The file contains the client certificate, the key and the CA bundle, in that order.
             let start = content.split_once(KEY_END).map(|(start, _)| start);
-            let Some(start) = start.filter(|it| it.contains("CERTIFICATE")) else { continue };
+            let Some(start) = start.filter(|start| start.contains("CERTIFICATE")) else { continue };
             let wanted = format!("{start}{KEY_END}\n{}", self.roots());
             if wanted != content {
                 self.dir.plan(&file, wanted);

@@ -1,7 +1,7 @@
-//! The decision about each call at the port for clients: who the client is, and whether it may call the method.
+//! Authentication and method-level authorization for calls on the client port.
 //!
-//! [`decide`] only reads its arguments. The keys of an admitted call are checked later: by the node for a client in the
-//! cluster file, and by the store for a user.
+//! [`decide`] is a pure function. Key permissions are checked after admission: by the node for a
+//! client listed in the cluster file, and by the store for an RBAC user.
 
 #[cfg(test)]
 mod tests;
@@ -14,28 +14,28 @@ use raft_kv::request::StoreError;
 
 use super::access::{Access, Need};
 
-/// One view of the users.
+/// A node's view of the auth state.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Users<'a> {
     pub(crate) auth: &'a Auth,
     pub(crate) recency: Recency,
-    /// Whether the node has tried to catch up for this call, and has reached no leader.
+    /// Whether the node tried to catch up for this call, but could not reach a leader.
     pub(crate) lacks_leader: bool,
     pub(crate) root: RootState,
-    /// Whether a certificate may name a user.
+    /// Whether a certificate can authenticate a user.
     pub(crate) trusts_certificates: bool,
 }
 
-/// How recent the node's view of the users is, from the oldest to the newest.
+/// How fresh the node's auth state is, from stalest to freshest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Recency {
-    /// The node has not caught up since its start. Its snapshot may lack changes of the users that
-    /// the node had applied before the restart.
+    /// The node has not caught up since startup. Its snapshot may be missing auth changes that it
+    /// had applied before the restart.
     Outdated,
-    /// The node has not caught up since its start, but has every change of the users that it had
-    /// applied before the restart.
+    /// The node has not caught up since startup, but has every auth change that it had applied
+    /// before the restart.
     Restarted,
-    /// The node has caught up at some time, and may lag now.
+    /// The node has caught up at least once, but may be lagging now.
     Running,
     /// The node has caught up since the call arrived.
     Current,
@@ -44,21 +44,21 @@ pub(crate) enum Recency {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Decision {
     Admit(Identity),
-    /// The node must get this first, and then decide again.
+    /// The node must obtain what is missing, and then decide again.
     CatchUp(Missing),
     Refuse(Refusal),
 }
 
-/// What a node lacks for a decision.
+/// What a node still needs in order to decide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Missing {
-    /// The password of root from `auth.root_password_file`, which enables authentication.
+    /// The root password from `auth.root_password_file`, which enables authentication.
     RootPassword,
-    /// The check of the signature of the call's token.
+    /// Verification of the token's signature.
     TokenSignature,
-    /// The latest changes of the users. Without a leader, the node decides with the users that it knows.
+    /// The latest auth changes. Without a leader, the node falls back to its local state.
     ChangesIfPossible,
-    /// The same, but the call waits for a leader.
+    /// The latest auth changes, even if the call has to wait for a leader.
     Changes,
 }
 
@@ -77,8 +77,8 @@ pub(crate) fn decide(
     if matches!(access, Access::None(..)) {
         return Decision::Refuse(Refusal::ByFile);
     }
-    // The node postpones authentication while another member lacks the section `access`. That
-    // member admits every certificate, so this node treats an unlisted client as unrestricted too.
+    // The node postpones authentication while another member has no `access` section. That member
+    // admits every certificate, so this node treats an unlisted client as unrestricted too.
     if let Access::Unlisted(name) = access
         && users.root == RootState::Postponed
         && !users.auth.is_enabled()
@@ -101,14 +101,14 @@ pub(crate) fn decide(
         };
     }
     match (check_user(&identity, users.auth, need), need) {
-        // As in etcd, a client without valid credentials may open a stream for watches. The service
-        // then refuses each watcher on that stream.
+        // As in etcd, a client without valid credentials may open a watch stream. The service then
+        // rejects each watcher on it.
         (Ok(()), _) | (_, Need::Nothing | Need::KeysOfWatchers) => Decision::Admit(identity),
         (Err(error), _) => Decision::Refuse(Refusal::ByUsers(error)),
     }
 }
 
-/// Whether the decision could differ with another view of the users.
+/// Whether the decision depends on the auth state.
 fn depends_on_users(access: &Access, token: &TokenState, need: &Need) -> bool {
     match (access, need) {
         (Access::Full | Access::Keys(_) | Access::Open(_), Need::Nothing) => false,
@@ -117,8 +117,8 @@ fn depends_on_users(access: &Access, token: &TokenState, need: &Need) -> bool {
     }
 }
 
-/// Determines who the client is. A token has priority over the certificate, but counts only while
-/// authentication is enabled.
+/// Identifies the client. While authentication is enabled, a token takes precedence over the
+/// certificate. Otherwise it is ignored.
 fn identify(access: &Access, token: &TokenState, users: &Users<'_>) -> Identity {
     let is_enabled = users.auth.is_enabled();
     if is_enabled && *token != TokenState::Absent {
@@ -126,7 +126,7 @@ fn identify(access: &Access, token: &TokenState, users: &Users<'_>) -> Identity 
     }
     match access {
         Access::Unlisted(name) if is_enabled && users.trusts_certificates => {
-            // The certificate names the user. Only a token has the serial number of a password.
+            // The certificate identifies the user. Only tokens carry a password serial number.
             Identity::User { name: Arc::clone(name), serial: None }
         }
         _ => access.identity(users.trusts_certificates),
@@ -152,10 +152,11 @@ fn missing(
         return Some(Missing::TokenSignature);
     }
     let is_in_doubt = if auth.is_enabled() {
-        // The node may not know a new user, key or right yet.
+        // The node may not have seen a new user, key or permission yet.
         !identity.is_listed() && check_user(identity, auth, need).is_err()
     } else {
-        // The node may not know that there are users, and would then write a command without its identity.
+        // The node may not know that authentication is enabled, and would then propose a command
+        // without the client's identity.
         let writes_identity = *identity != Identity::Anonymous && need.may_write();
         let has_caught_up = matches!(users.recency, Recency::Running | Recency::Current);
         token.may_be_newer(auth) || (writes_identity && !has_caught_up)
@@ -166,12 +167,13 @@ fn missing(
     if !users.lacks_leader {
         return Some(Missing::ChangesIfPossible);
     }
-    // Some clients never log in again, so a node must not call a token invalid that it cannot judge.
+    // Some clients never reauthenticate, so a node must not reject a token that it cannot yet
+    // verify.
     let cannot_judge_token = token.may_be_newer(auth) && token.identity(auth).is_none();
     cannot_judge_token.then_some(Missing::Changes)
 }
 
-/// Whether the cluster file lets a client call a method at all.
+/// Whether the cluster file allows a client to call a method at all.
 pub(crate) fn file_allows(access: &Access, need: &Need) -> bool {
     match access {
         Access::Full | Access::Open(_) => true,

@@ -1,4 +1,4 @@
-//! The certificate that a process shows in a handshake, and the rules for certificates that name hosts.
+//! The certificate presented in a TLS handshake, and host name verification.
 
 use std::net::IpAddr;
 
@@ -9,7 +9,7 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer as _;
 
-/// The limit of RFC 5280 for a common name.
+/// The RFC 5280 length limit for a common name.
 const COMMON_NAME_BYTES_MAX: usize = 64;
 
 /// The certificate of one end of a connection.
@@ -27,17 +27,18 @@ impl PresentedCertificate {
     /// `names` are the DNS names that the TLS library has found in the certificate.
     pub(crate) fn new(der: &[u8], names: Vec<String>) -> Self {
         let parsed = X509Certificate::from_der(der).ok().map(|(_, parsed)| parsed);
-        let common: Vec<_> = parsed.iter().flat_map(|it| it.subject().iter_common_name()).collect();
+        let common: Vec<_> =
+            parsed.iter().flat_map(|x509| x509.subject().iter_common_name()).collect();
         let common_name = match common[..] {
             [only] => only.as_str().ok().filter(|name| is_usable(name)).map(str::to_owned),
             _ => None,
         };
-        let alternatives = parsed.as_ref().and_then(|it| it.subject_alternative_name().ok()?);
-        let alternatives = alternatives.iter().flat_map(|it| &it.value.general_names);
+        let alternatives = parsed.as_ref().and_then(|x509| x509.subject_alternative_name().ok()?);
+        let alternatives = alternatives.iter().flat_map(|extension| &extension.value.general_names);
         Self { der: der.to_vec(), names, ips: alternatives.filter_map(ip).collect(), common_name }
     }
 
-    /// The certificate of the other end, if it has sent one.
+    /// The remote certificate, if one was presented.
     pub(crate) fn of<T>(stream: &TlsStream<T>) -> Option<Self> {
         stream.remote_certificate().map(|der| Self::new(der, stream.remote_names()))
     }
@@ -52,7 +53,7 @@ impl PresentedCertificate {
         is_valid_for(&self.der, host_of(address))
     }
 
-    /// Checks the lists of the names that a port allows.
+    /// Checks the certificate against the port's allowlists.
     pub(crate) fn check_allowed(&self, port: &PortTls) -> Result<(), String> {
         let PortTls { allowed_names: names, allowed_hosts: hosts, .. } = port;
         let name = self.common_name.as_deref().unwrap_or_default();
@@ -60,12 +61,12 @@ impl PresentedCertificate {
             return Err(format!("its common name `{name}` is not allowed"));
         }
         if !hosts.is_empty() && !hosts.iter().any(|host| is_valid_for(&self.der, host)) {
-            return Err(format!("it is for {}, and for no allowed host", self.describe()));
+            return Err(format!("it is for {}, not for an allowed host", self.describe()));
         }
         Ok(())
     }
 
-    /// Whether the certificate can belong to any peer. The certificates of clients name no hosts.
+    /// Whether the certificate could belong to a peer. Client certificates do not list hosts.
     pub(crate) fn may_be_peer(&self, peers: &PortTls) -> bool {
         self.has_hosts() || self.is_for_all_peers(peers)
     }
@@ -75,7 +76,7 @@ impl PresentedCertificate {
         self.is_for_all_peers(peers) || addresses.iter().any(|address| self.covers(address))
     }
 
-    /// The hosts for a message.
+    /// Formats the hosts for error messages.
     pub(crate) fn describe(&self) -> String {
         if self.has_hosts() { self.hosts().join(", ") } else { "no host".to_owned() }
     }
@@ -84,15 +85,15 @@ impl PresentedCertificate {
         !self.names.is_empty() || !self.ips.is_empty()
     }
 
-    /// A list of allowed names never weakens the check of a certificate that names hosts.
+    /// The name allowlist never bypasses host verification for a certificate that lists hosts.
     fn is_for_all_peers(&self, peers: &PortTls) -> bool {
         let is_listed =
-            self.common_name.as_ref().is_some_and(|it| peers.allowed_names.contains(it));
+            self.common_name.as_ref().is_some_and(|name| peers.allowed_names.contains(name));
         !peers.checks_host || (is_listed && !self.has_hosts())
     }
 }
 
-/// Names with a dot at their beginning are reserved for the owners of the nodes' sessions.
+/// Names with a leading dot are reserved for internal session owners.
 fn is_usable(name: &str) -> bool {
     (1..=COMMON_NAME_BYTES_MAX).contains(&name.len())
         && !name.starts_with('.')

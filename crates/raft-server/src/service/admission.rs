@@ -1,7 +1,7 @@
-//! Passes each call at the port for clients through the [gate](crate::security::gate).
+//! Authorizes each call on the client port through the [gate](crate::security::gate).
 //!
-//! If the gate cannot decide yet, the node verifies the token, waits for the password of root, or
-//! catches up with the leader. Then it asks the gate again.
+//! If the gate cannot decide yet, the node verifies the token, waits for the root password, or
+//! catches up with the leader, and then tries again.
 
 use std::sync::{Arc, LazyLock};
 
@@ -17,10 +17,10 @@ use super::rights::Denial;
 use crate::security::access::{Need, is_of_etcd, need_of};
 use crate::security::gate::{Decision, Missing, Recency, Refusal, Users, decide};
 
-/// The users of a state machine other than the key-value store.
+/// The empty auth state used for custom state machines.
 static NO_USERS: LazyLock<Auth> = LazyLock::new(Auth::default);
 
-/// A call, and what the node has learned for it.
+/// The admission state of a call.
 struct Call {
     need: Need,
     is_of_etcd: bool,
@@ -45,7 +45,7 @@ impl Calls {
             Decision::Admit(identity) => Admission::With(self.with(identity, &call)),
             Decision::Refuse(refusal) => Admission::Refused(self.status_of(refusal, &call)),
             Decision::CatchUp(_) => {
-                let etcd = etcd.expect("without users, the gate lacks nothing").clone();
+                let etcd = etcd.expect("without users, the gate decides immediately").clone();
                 let lacks_leader = etcd.lacks_leader(headers);
                 let deadline = Instant::now() + time_limit(headers);
                 let later = self.clone().admit_later(
@@ -66,7 +66,7 @@ impl Calls {
         }
     }
 
-    /// Obtains the information that the gate lacks, until the gate admits or refuses the call.
+    /// Obtains whatever the gate is missing until it admits or rejects the call.
     async fn admit_later(
         self,
         etcd: Backend,
@@ -97,16 +97,16 @@ impl Calls {
                     call.has_caught_up = true;
                 }
             }
-            // The node may have learned further keys for tokens while it waited.
+            // The node may have learned new token keys while it was waiting.
             call.token = state_of(&etcd, token.as_ref());
         }
     }
 
-    /// Asks the gate, with the users that the node knows now.
+    /// Runs the gate against the node's current auth state.
     fn decide(&self, call: &Call) -> Decision {
         let etcd = self.connection.etcd.as_ref();
-        // The node's users only become newer. So `recency` and `root` are read first, and still
-        // hold for the users in `auth`.
+        // The auth state only moves forward. Reading `recency` and `root` first ensures that they
+        // still hold for `auth`.
         let recency = match etcd {
             Some(_) if call.has_caught_up => Recency::Current,
             Some(etcd) if etcd.has_caught_up() => Recency::Running,

@@ -1,7 +1,7 @@
-//! Sends snapshots as backups.
+//! Streams snapshots to clients as backups.
 //!
-//! A task reads the file and waits for the client. So a client that stops reading does not occupy the
-//! disk for ever: the node keeps the snapshot only as long as the task runs.
+//! A separate task reads the file, and times out if the client stalls. The snapshot is only
+//! retained while that task is running, so a client cannot tie up disk space forever.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -21,32 +21,32 @@ use tonic::codegen::BoxStream;
 use super::ServiceContext;
 use crate::handle::Rejection;
 
-/// The size of a part of the file.
+/// The chunk size.
 const PART_BYTES: usize = 256 << 10;
 
-/// The number of parts in memory.
+/// The maximum number of buffered chunks.
 const PARTS_MAX: usize = 2;
 
-/// The interval of empty responses, while the node prepares the snapshot.
+/// The interval between empty responses while the snapshot is being prepared.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// How long the node may take to apply the writes that were acknowledged before the request. After
-/// this time, the client asks another node.
+/// The timeout for applying the writes acknowledged before the request. The client then tries
+/// another node.
 const CATCH_UP_MAX: Duration = Duration::from_secs(5);
 
 /// How long the snapshot may take. Even a slow disk writes hundreds of gigabytes in this time.
 const SNAPSHOT_MAX: Duration = Duration::from_hours(6);
 
-/// How long the client may leave a part unread.
+/// How long the client may leave a chunk unread.
 const UNREAD_MAX: Duration = Duration::from_mins(1);
 
-/// Sends one backup at a time, because each may need the space of another snapshot.
+/// Sends one backup at a time, because each may need disk space for an extra snapshot.
 #[derive(Debug)]
 pub(crate) struct BackupSender {
     slot: Arc<Semaphore>,
-    /// Tells the snapshot thread that a client waits for it.
+    /// Signals to the snapshot thread that a client is waiting.
     waiting: TaskTracker,
-    /// Ends the transfer when the node stops.
+    /// Cancels the transfer on shutdown.
     stop: CancellationToken,
 }
 
@@ -56,7 +56,7 @@ type Parts = mpsc::Sender<Result<pb::BackupResponse, Status>>;
 enum BackupEnd {
     Refused(pb::Header),
     Failed(Status),
-    /// The client has disconnected or does not read.
+    /// The client has disconnected or stopped reading.
     Unread,
 }
 
@@ -103,7 +103,7 @@ impl BackupSender {
     }
 }
 
-/// The refusal if the node is sending another backup.
+/// The error header for when another backup is in progress.
 fn busy(context: &ServiceContext) -> pb::Header {
     let header = context.refused(Rejection::Replica(Refused::Overloaded));
     pb::Header { message: format!("{} is sending another backup", context.node.id), ..header }
@@ -115,8 +115,8 @@ async fn send_file(
     parts: &Parts,
 ) -> Result<(), BackupEnd> {
     let mut file = prepare(context, parts).await?;
-    // The node now knows all changes of the users that precede the request. The check is repeated
-    // for each part, so a later change takes effect too.
+    // The node has now applied all auth changes that precede the request. The check runs for every
+    // chunk, so later changes take effect too.
     let check = || context.check_admin(identity).map_err(|denial| BackupEnd::Failed(denial.into()));
     check()?;
     let header = Some(context.header(file.last()));
@@ -148,17 +148,17 @@ async fn prepare(context: &ServiceContext, parts: &Parts) -> Result<BackupFile, 
         }
         let max = if backup.is_up_to_date() { SNAPSHOT_MAX } else { CATCH_UP_MAX };
         if max <= began.elapsed() {
-            let why = format!("{} did not have a recent state in time", context.node.id);
+            let why = format!("{} did not catch up in time", context.node.id);
             return Err(BackupEnd::Failed(Status::unavailable(why)));
         }
         send(parts, pb::BackupResponse::default()).await?;
     };
     ended.map_err(refused)?;
-    let file = backup.into_file().expect("the request was answered");
+    let file = backup.into_file().expect("the request has completed");
     file.map_err(|error| failed(context, &error))
 }
 
-/// The header of a refusal. The usual message for a full disk is about writes.
+/// Builds an error header, replacing the usual disk-full message, which refers to writes.
 fn refusal(context: &ServiceContext, rejection: Rejection) -> pb::Header {
     let is_full = rejection == Rejection::Replica(Refused::DiskFull);
     let header = context.refused(rejection);
@@ -175,10 +175,10 @@ fn failed(context: &ServiceContext, error: &StorageError) -> BackupEnd {
     BackupEnd::Failed(Status::data_loss(format!("{node} cannot read its snapshot: {error}")))
 }
 
-/// Reads the next part of the file on another thread, because the disk can be slow.
+/// Reads the next chunk on a blocking thread, because the disk can be slow.
 async fn read(mut file: BackupFile) -> (Result<bytes::Bytes, StorageError>, BackupFile) {
     let reading = spawn_blocking(move || (file.read(PART_BYTES), file));
-    reading.await.expect("a panic ends the process")
+    reading.await.expect("a panic aborts the process")
 }
 
 async fn send(parts: &Parts, part: pb::BackupResponse) -> Result<(), BackupEnd> {

@@ -1,5 +1,5 @@
-//! Serves the most frequent calls of clients without tonic's server. The answers are the same, for
-//! half of the cost.
+//! The fast path for the most frequent client calls. It bypasses tonic's server, and produces the
+//! same responses at half the cost.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,10 +30,11 @@ use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, Write};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
 
-/// If memory is short, the node drops an answer that the client has not read within this time.
+/// Under memory pressure, a response that stays unread for this long is dropped.
 const SLOW_ANSWER: Duration = Duration::from_secs(1);
 
-/// Serves the calls that only involve the replica. A call with a token has a clone with another identity.
+/// Serves the calls that only involve the replica. A call with a token uses a clone with the
+/// token's identity.
 #[derive(Clone, Debug)]
 pub(crate) struct Calls {
     pub(super) connection: Arc<ClientConnection>,
@@ -41,40 +42,40 @@ pub(crate) struct Calls {
     pub(super) token: Option<TokenHash>,
 }
 
-/// What all calls of a connection share.
+/// State shared by all calls on a connection.
 #[derive(Debug)]
 pub(crate) struct ClientConnection {
     pub(crate) context: ServiceContext,
     pub(crate) remote: Remote,
-    /// The rights of the client when it connected.
+    /// The client's permissions at connection time.
     pub(crate) access: Access,
     /// The owner of the client's sessions, unless it has a token.
     pub(crate) client: Owner,
-    /// Ends the streams when the node stops, because the listener waits for them.
+    /// Closes the streams on shutdown, because the listener waits for them.
     pub(crate) stop: CancellationToken,
-    /// Serves the writes of clients that cannot reach the leader.
+    /// Forwards writes for clients that cannot reach the leader.
     pub(crate) forwarder: Arc<Forwarder>,
     /// Serves etcd's API, if the state machine is the key-value store.
     pub(crate) etcd: Option<Backend>,
     pub(crate) pages: PageQueries,
-    /// The version of HTTP, if the TLS handshake has chosen one.
+    /// The HTTP version, if negotiated through ALPN.
     pub(crate) http_version: Option<Version>,
     pub(crate) thread: Option<ConnectionThread>,
 }
 
-/// A call of `raft.v1.ManagementRpc`.
+/// A `raft.v1.ManagementRpc` method.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Method {
     Propose,
     Query,
-    /// `OpenSession` from another node. Tonic would drop the client that the request names.
+    /// `OpenSession` from another node. Tonic would drop the request's `client` field.
     ForwardedOpening,
 }
 
 impl Handler for Calls {
     type Method = Method;
     type Ended = ReplyMessage;
-    /// The memory that the request occupies, or `None` if the call has already ended.
+    /// The request's memory permit, or `None` if the call has already completed.
     type Held = Option<OwnedSemaphorePermit>;
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
@@ -122,7 +123,7 @@ impl Handler for Calls {
     }
 
     fn revocation(&self) -> Option<BoxFuture<'static, ()>> {
-        // Without a certificate, the cluster file has no rights that could change.
+        // Permissions in the cluster file only apply to clients with a certificate.
         self.connection.remote.certificate.as_ref()?;
         let connection = Arc::clone(&self.connection);
         Some(Box::pin(async move {
@@ -207,7 +208,7 @@ impl Handler for Calls {
 }
 
 impl ClientConnection {
-    /// Who the client is while authentication is disabled.
+    /// The client's identity while authentication is disabled.
     fn identity(&self) -> Identity {
         self.access.identity(self.context.node.config.auth.trusts_certificates)
     }
@@ -219,14 +220,14 @@ impl Calls {
         Self { connection: Arc::new(connection), identity, token: None }
     }
 
-    /// Serves a stream of requests, until the node stops or the client's identity ends.
+    /// Serves a request stream until the node stops or the client's identity becomes invalid.
     fn stream_of<R: StreamedRequest>(&self) -> StreamHandler {
         let ClientConnection { context, stop, etcd, .. } = &*self.connection;
         let context = context.clone();
         let client = self.owner();
         let identity = self.identity.clone();
         let stop = stop.clone();
-        let lost = etcd.as_ref().map(|it| it.identity_ends(self.client()));
+        let lost = etcd.as_ref().map(|etcd| etcd.identity_ends(self.client()));
         let token = etcd.clone().zip(self.token);
         let stop = async move {
             tokio::select! {
@@ -256,7 +257,7 @@ impl Calls {
     }
 }
 
-/// Passes a call of `sender` to the driver. A call at the port for peers has no `identity`.
+/// Submits a call from `sender` to the driver. Calls on the peer port have no `identity`.
 pub(super) fn take_up(
     context: &ServiceContext,
     sender: &Owner,
@@ -298,14 +299,14 @@ pub(super) fn take_up(
     })
 }
 
-/// Encodes the answer to a call of [`take_up`].
+/// Encodes the response to a call submitted by [`take_up`].
 pub(super) fn answer(
     context: &ServiceContext,
     method: Method,
     reply: Option<ReplyMessage>,
     out: &mut BytesMut,
 ) -> Result<(), Status> {
-    // If the answer of the replica is lost, it is unknown whether a write takes effect.
+    // If the replica's response is lost, the outcome of a write is unknown.
     let (kind, lost) = match method {
         Method::Query => (OperationKind::Read, Rejection::Stopping),
         _ => (OperationKind::Write, Rejection::Replica(Refused::OutcomeUnknown)),

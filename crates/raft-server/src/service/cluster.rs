@@ -1,5 +1,5 @@
-//! `raft.v1.ClusterRpc`: the node's identity, memory and trace, backups, upgrades, the founding of
-//! a cluster, and notices of a stop.
+//! `raft.v1.ClusterRpc`: node identity, memory usage, traces, backups, upgrades, bootstrapping and
+//! stop notices.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_server::ClusterRpc;
@@ -16,7 +16,7 @@ use crate::memory::available;
 use crate::process::clock::wall_ms;
 
 impl Management {
-    /// Returns the memory that this node uses, and its limits.
+    /// Returns this node's memory usage and limits.
     pub(crate) fn memory(&self) -> pb::GetMemoryResponse {
         let budget = &self.context.node.budget;
         let [state_bytes, log_bytes, snapshot_bytes] = budget.parts();
@@ -46,7 +46,7 @@ impl ClusterRpc for Management {
         let used = node.identity.used();
         let supported = node.identity.supported();
         let certificates = node.security.tls().map(|tls| tls.certificates());
-        let expiring = certificates.as_ref().and_then(|it| it.expires_soon());
+        let expiring = certificates.as_ref().and_then(|certificates| certificates.expires_soon());
         let mut response = Response::new(pb::GetIdentityResponse {
             cluster: node.config.name.clone(),
             cluster_id: node.identity.probable_cluster_id(),
@@ -113,7 +113,7 @@ impl ClusterRpc for Management {
     ) -> Result<Response<pb::GetTraceResponse>, Status> {
         let request = Request::new(pb::GetMessageTraceRequest::default());
         let answer = self.get_message_trace(request).await?;
-        Ok(answer.map(|it| it.trace.unwrap_or_default()))
+        Ok(answer.map(|message| message.trace.unwrap_or_default()))
     }
 
     async fn get_message_trace(

@@ -1,4 +1,4 @@
-//! Implements raft-etcd's trait [`Node`], through which etcd's services use this node.
+//! Implements raft-etcd's [`Node`] trait, which connects the etcd services to this node.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -26,17 +26,17 @@ use super::owners::NODES;
 use super::{ServiceContext, members, peer};
 use crate::handle::{Handle, OperationKind, Rejection, SMALL_MAX, SharedInspection, Write};
 
-/// The pause before a refused read is tried again. It ends early when the leader changes.
+/// The delay before retrying a rejected read. A leader change cuts it short.
 const PAUSE: Duration = Duration::from_millis(10);
 
 /// The interval at which a follower checks whether a committed entry has arrived.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// How long a node waits to apply a committed change of the members before it answers the client. A
-/// longer election timeout replaces this limit.
+/// How long a node waits to apply a committed membership change before responding, unless the
+/// election timeout is longer.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// gRPC's clients accept no larger message.
+/// The largest message that gRPC clients accept.
 const RESPONSE_BYTES_MAX: usize = i32::MAX as usize;
 
 #[derive(Debug)]
@@ -47,7 +47,7 @@ struct EtcdNode {
     auth: watch::Receiver<Arc<Auth>>,
 }
 
-/// Starts the backend of etcd's services.
+/// Starts the backend for the etcd services.
 pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::io::Result<Backend> {
     let context = &forwarder.context;
     let node = EtcdNode {
@@ -59,8 +59,8 @@ pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::i
     Backend::start(Arc::new(node), settings(context, token_key))
 }
 
-/// Makes a linearizable read as soon as there is a leader, so that the node can serve reads by itself if it
-/// loses this leader before any client has read.
+/// Performs a linearizable read as soon as there is a leader, so that the node can serve local
+/// reads even if it loses the leader before the first client read.
 pub(super) async fn catch_up(handle: Handle) {
     let mut view = handle.watch();
     let nothing = || SharedInspection::new(Box::new(|_store| ()));
@@ -73,7 +73,7 @@ pub(super) async fn catch_up(handle: Handle) {
     }
 }
 
-/// Warns once if clients need passwords, but anyone can bypass them at the port for peers.
+/// Warns once if authentication is enabled, but can be bypassed through the peer port.
 pub(super) async fn warn_of_open_peers(context: ServiceContext) {
     let mut auth = context.handle.signals().auth.subscribe();
     if context.node.config.tls.peer_scheme() == "http"
@@ -81,7 +81,8 @@ pub(super) async fn warn_of_open_peers(context: ServiceContext) {
     {
         tracing::warn!(
             node = %context.node.id,
-            "passwords do not protect the port for peers: use TLS there, or let only the nodes reach it"
+            "passwords do not protect the peer port: enable TLS on it, or restrict access to the \
+             nodes"
         );
     }
 }
@@ -157,7 +158,7 @@ impl Node for EtcdNode {
                     return Ok(None);
                 }
                 let replaced =
-                    async { view.wait_for(|it| it.leader != Some(leader)).await.is_ok() };
+                    async { view.wait_for(|view| view.leader != Some(leader)).await.is_ok() };
                 let answer = tokio::select! {
                     answer = self.ask(leader, query) => answer,
                     true = replaced => continue,
@@ -243,7 +244,8 @@ impl Node for EtcdNode {
         deadline: Instant,
     ) -> Result<ChangedMembers, MemberError> {
         let changed = members::change(&self.context, &change, deadline).await?;
-        // Clients expect the change in this node's next list, which needs no leader.
+        // Clients expect to see the change in this node's next member list, which is served
+        // locally.
         if changed.members.iter().any(|member| member.id == self.context.node.id.0) {
             let limit = CATCH_UP_TIMEOUT.max(self.context.election_timeout());
             let deadline = deadline.min(Instant::now() + limit);
@@ -259,9 +261,11 @@ impl Node for EtcdNode {
 }
 
 impl EtcdNode {
-    /// Waits until this node has applied a write that the leader of `term` has answered. Reads on
-    /// this node then see every write that it has acknowledged, even if the other members fail.
-    /// Usually the log already has the entry, and the leader's answer proves that it is committed.
+    /// Waits until this node has applied a write acknowledged by the leader of `term`.
+    ///
+    /// Local reads then see every write that this node has acknowledged, even if the other members
+    /// fail. The entry is usually already in the log, and the leader's response proves that it is
+    /// committed.
     async fn apply(&self, written: &ServedRequest, term: Term) -> Result<(), NodeError> {
         let handle = &self.context.handle;
         let index = written.index;
@@ -269,21 +273,24 @@ impl EtcdNode {
         while *applied.borrow() < index.0 {
             match handle.learn_commit(index, term).await {
                 Ok(Outcome::Read { applied, .. }) if index <= applied => break,
-                // The node serves no further read.
+                // The node will not serve any more reads.
                 Err(Rejection::Stopping) => break,
                 Ok(_) | Err(_) => (),
             }
             let lacks_memory = SMALL_MAX < written.result.len() && self.free_memory() == 0;
             if lacks_memory || handle.view().removed {
-                // The write is done, so the only correct error is the one for an unknown outcome.
+                // The write has taken effect, so the only correct error is an unknown outcome.
                 return Err(NodeError::TimedOut);
             }
-            drop(timeout(POLL_INTERVAL, applied.subscribe().wait_for(|it| index.0 <= *it)).await);
+            drop(
+                timeout(POLL_INTERVAL, applied.subscribe().wait_for(|applied| index.0 <= *applied))
+                    .await,
+            );
         }
         Ok(())
     }
 
-    /// Sends an inspection to the driver until it has run, also across elections and overloads.
+    /// Retries an inspection until it has run, even across elections and overload.
     async fn repeat(
         &self,
         freshness: Freshness,
@@ -349,7 +356,7 @@ fn error_of(failure: ForwardError) -> NodeError {
         pb::Refusal::Overloaded => NodeError::Overloaded,
         pb::Refusal::DiskFull => NodeError::NoSpace,
         pb::Refusal::TooLarge => NodeError::TooLarge,
-        // etcd's services have already ruled out the leader's other reasons for this refusal.
+        // The etcd services have already ruled out the other causes of this error.
         pb::Refusal::Invalid => NodeError::NotUpgraded,
         pb::Refusal::Stopping | pb::Refusal::Removed => NodeError::Stopped,
         _ => NodeError::TimedOut,

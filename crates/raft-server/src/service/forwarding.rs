@@ -1,12 +1,14 @@
-//! Serves the requests of `raft.v1.Kv` on every node, and the writes of clients that cannot reach the
+//! Leader forwarding with exactly-once retries.
+//!
+//! This serves `raft.v1.Kv` on every node, as well as writes from clients that cannot reach the
 //! leader.
 //!
-//! A follower forwards a write to the leader and serves a read itself. The node repeats a request
-//! until its outcome is known or its time is over. All attempts of a write carry the same session
-//! and sequence number, so the write is applied once, however many attempts reach a leader.
+//! A follower forwards writes to the leader, and serves reads itself. A request is retried until
+//! its outcome is known or its deadline expires. All attempts of a write carry the same session and
+//! sequence number, so it is applied once, however many of them reach a leader.
 //!
-//! Each request first reserves memory, and is refused at once if there is none. If a busy leader
-//! delays or refuses the request, the request keeps its memory and waits.
+//! Each request first reserves memory, and is rejected immediately if none is available. If a busy
+//! leader delays or rejects the request, it keeps its reservation and waits.
 
 mod error;
 
@@ -39,24 +41,25 @@ use super::owners::{ForwardedRequest, NODES};
 use super::{ServiceContext, command, mismatch};
 use crate::handle::{NodeView, Rejection, SMALL_MAX, Write};
 
-/// How long the node still tries requests when it is stopping.
+/// The grace period for requests during shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long a write waits for a leader with enough disk space, unless two election timeouts are longer.
+/// How long a write waits for a leader with enough disk space, unless two election timeouts are
+/// longer.
 const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The pauses between two attempts. They end early when the leader changes.
+/// The bounds of the exponential backoff between attempts. A leader change cuts the wait short.
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// The memory that a request needs in addition to its own bytes.
+/// The memory overhead per request, on top of its payload.
 const OVERHEAD: usize = 1 << 10;
 
-/// A time limit that is in effect unlimited. The wait for a new session uses it, because that wait
-/// is dropped when its last waiting request ends.
+/// An effectively infinite timeout for opening a session. That future is dropped once no request is
+/// waiting for it.
 const UNLIMITED: Duration = Duration::from_hours(24);
 
-/// A wait for a session that has a free sequence number.
+/// Resolves once a session has a free sequence number.
 type Opening = BoxFuture<'static, Result<(), ForwardError>>;
 
 /// Serves requests on this node or on the leader.
@@ -65,14 +68,14 @@ pub(crate) struct Forwarder {
     pub(super) context: ServiceContext,
     pub(super) leader: LeaderChannel,
     sessions: OwnSessions,
-    /// Simultaneous writes need only one new session. They share the wait, so the deadline of one write
+    /// Concurrent writes need only one new session. They share this future, so one write's deadline
     /// does not cancel it for the others.
     opening: Mutex<Option<WeakShared<Opening>>>,
-    /// The memory for the requests in progress.
+    /// The memory budget for in-flight requests.
     room: LimitedSemaphore,
     pub(super) message_bytes_max: usize,
     stop: CancellationToken,
-    /// When this node began to stop.
+    /// When shutdown started.
     stopping_since: OnceLock<Instant>,
 }
 
@@ -88,18 +91,18 @@ enum Task {
 #[derive(Debug, Default)]
 pub(super) struct ServedRequest {
     pub(super) index: Index,
-    /// The term of the leader that has answered a forwarded write.
+    /// The term of the leader that acknowledged a forwarded write.
     pub(super) leader_term: Option<Term>,
     pub(super) result: Bytes,
-    /// Whether an earlier attempt had done the write.
+    /// Whether an earlier attempt had already applied the write.
     pub(super) duplicate: bool,
-    /// The id of the new session, if the request opened a session. Otherwise 0.
+    /// The ID of the session that the request opened, or 0.
     session: u64,
 }
 
 impl Forwarder {
-    /// Creates a forwarder. It still works for a short time after `stop`. No message may be larger
-    /// than `message_bytes_max`.
+    /// Creates a forwarder, which keeps working for a short grace period after `stop`. Messages are
+    /// limited to `message_bytes_max`.
     pub(crate) fn new(
         context: ServiceContext,
         message_bytes_max: usize,
@@ -118,8 +121,7 @@ impl Forwarder {
         }
     }
 
-    /// Appends a command to the log, under the client's session or otherwise under a session of
-    /// this node.
+    /// Appends a command to the log under the client's session, or else under one of this node's.
     pub(super) async fn write(
         self: &Arc<Self>,
         command: Bytes,
@@ -138,7 +140,7 @@ impl Forwarder {
                 .await;
         }
         loop {
-            // The boxes keep the future of a usual write small.
+            // Boxing the rare paths keeps the future small.
             let ticket = match self.sessions.ticket(bytes) {
                 Some(ticket) => ticket,
                 None => Box::pin(self.ticket(bytes, deadline)).await?,
@@ -146,8 +148,7 @@ impl Forwarder {
             let session = ticket.header();
             let task = Task::Write { command: command.clone(), session, client: NODES };
             match self.execute(&task, deadline).await {
-                // The session has expired, or the cluster closed it to make space for new sessions.
-                // The write had no effect.
+                // The session has expired or was evicted. The write had no effect.
                 Err(ForwardError { header, in_doubt: false, .. })
                     if header.refusal() == pb::Refusal::SessionUnknown
                         && !self.is_over(deadline) =>
@@ -159,9 +160,8 @@ impl Forwarder {
         }
     }
 
-    /// Reads the state of this node. For a linearizable read, the node first catches up. If the
-    /// client has too many unread responses, the read waits until there is memory for its response,
-    /// and is executed again.
+    /// Reads the local state, catching up first for a linearizable read. If the client has too many
+    /// unread responses, the read waits for response budget, and is then executed again.
     pub(super) async fn read(
         &self,
         query: Bytes,
@@ -190,7 +190,7 @@ impl Forwarder {
         }
     }
 
-    /// Opens a session. Returns the index of its log entry and its id.
+    /// Opens a session, and returns its log index and ID.
     pub(super) async fn open_session(
         &self,
         client: Owner,
@@ -207,13 +207,13 @@ impl Forwarder {
         self.refused(Rejection::Replica(Refused::Invalid(why.to_owned())))
     }
 
-    /// The error if the unread responses of a client leave no memory for another response.
+    /// The error for a client whose unread responses have exhausted its budget.
     pub(super) fn unread(&self) -> ForwardError {
         let message = "the client has not read its earlier responses".to_owned();
         self.failure(pb::Refusal::Overloaded, message)
     }
 
-    /// Reserves the memory for a request. Large requests that wait leave some memory to small requests.
+    /// Reserves memory for a request. Large requests cannot use the reserve for small ones.
     fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
         let room = self.room.current();
         let left = room.available_permits().saturating_sub(bytes);
@@ -245,7 +245,7 @@ impl Forwarder {
         }
     }
 
-    /// Joins the wait for a session with a free sequence number, or begins it.
+    /// Joins or starts the shared wait for a session with a free sequence number.
     fn opening(self: &Arc<Self>) -> Shared<Opening> {
         let mut current = self.opening.lock();
         if let Some(running) = current.as_ref().and_then(WeakShared::upgrade)
@@ -258,7 +258,7 @@ impl Forwarder {
         opening
     }
 
-    /// Opens a session, or waits for the oldest writes if the node may open no more.
+    /// Opens a session or, at the session limit, waits for the oldest writes to complete.
     async fn provide_session(self: Arc<Self>) -> Result<(), ForwardError> {
         while self.sessions.ticket(0).is_none() {
             if self.sessions.has_room() {
@@ -272,11 +272,11 @@ impl Forwarder {
         Ok(())
     }
 
-    /// Repeats the request until the outcome is known or the time is over.
+    /// Retries the request until the outcome is known or the deadline expires.
     async fn execute(&self, task: &Task, deadline: Instant) -> Result<ServedRequest, ForwardError> {
         let began = Instant::now();
-        // The leader must append or refuse a write early enough for its answer to arrive. Otherwise
-        // the client would get an unknown outcome instead of a refusal.
+        // The leader must append or reject a write early enough for its response to arrive.
+        // Otherwise the client would see an unknown outcome instead of a definite failure.
         let round_trip = self.context.election_timeout() / 3;
         let append_deadline =
             deadline - round_trip.min(deadline.saturating_duration_since(began) / 10);
@@ -302,7 +302,7 @@ impl Forwarder {
                 | pb::Refusal::Transferring
                 | pb::Refusal::Stopping
                 | pb::Refusal::OutcomeUnknown => true,
-                // This refusal says nothing about an earlier attempt.
+                // This error says nothing about earlier attempts.
                 pb::Refusal::Overloaded => in_doubt || Instant::now() + pause < append_deadline,
                 pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => in_doubt,
                 // The leader is transferring its leadership to another node.
@@ -319,7 +319,7 @@ impl Forwarder {
         }
     }
 
-    /// Waits for this time, unless the view changes or the time of the request is over.
+    /// Sleeps for `length`, or until the view changes or the deadline expires.
     async fn pause(&self, length: Duration, before: NodeView, deadline: Instant) {
         let mut view = self.context.handle.watch();
         tokio::select! {
@@ -335,9 +335,10 @@ impl Forwarder {
             && !self.context.node.address_book.other_members().is_empty()
     }
 
-    /// Tries the request once. A write or a linearizable read first waits until a leader is known.
-    /// `is_sent` becomes true when the leader gets a write, because the write may take effect from
-    /// then on. The leader may delay the write until `append_deadline`.
+    /// Makes one attempt. Writes and linearizable reads first wait until a leader is known.
+    ///
+    /// `is_sent` is set when a write is handed to the leader, after which it may take effect. The
+    /// leader may delay the write until `append_deadline`.
     async fn attempt(
         &self,
         task: &Task,
@@ -402,8 +403,8 @@ impl Forwarder {
         }
     }
 
-    /// Sends a write to the leader and returns its answer. If another node becomes the leader in
-    /// the meantime, the write must be sent to that node.
+    /// Sends a write to the leader, and returns its response. If the leader changes in the
+    /// meantime, the write must be resent to the new one.
     async fn forward(
         &self,
         leader: NodeId,
@@ -413,7 +414,7 @@ impl Forwarder {
         is_sent: &AtomicBool,
     ) -> Result<ServedRequest, ForwardError> {
         let mut view = self.context.handle.watch();
-        // An error means that this node is exiting. The leader can still answer.
+        // An error means that this node is exiting. The leader can still respond.
         let mut leader_changed = pin!(
             async {
                 view.wait_for(|view| view.leader.is_some_and(|now| now != leader)).await.is_ok()
@@ -421,7 +422,7 @@ impl Forwarder {
             .fuse()
         );
         let replaced = |refusal| {
-            self.failure(refusal, format!("{leader} was replaced as the leader before it answered"))
+            self.failure(refusal, format!("{leader} lost leadership before it responded"))
         };
 
         let open = tokio::select! {
@@ -486,7 +487,7 @@ impl Forwarder {
                     .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,
                 Err(Loss::Broken(status)) => return Err(status),
                 Err(Loss::NotSent) => {
-                    let message = "the leader has ended the stream of writes".to_owned();
+                    let message = "the leader closed the write stream".to_owned();
                     let refused = self.failure(pb::Refusal::NotLeader, message);
                     ProposeAnswer::refused(refused.header, refused.reason)
                 }
@@ -523,32 +524,32 @@ impl Forwarder {
         }
     }
 
-    /// The error for an attempt that took too long. If a leader has received the write, the write
-    /// may take effect even if that leader has lost its leadership.
+    /// The error for an attempt that timed out. A write that reached a leader may take effect even
+    /// if that node has since lost leadership.
     fn out_of_time(&self, is_sent: &AtomicBool) -> ForwardError {
         if is_sent.load(Ordering::Relaxed) {
-            let message = "the leader did not answer in time".to_owned();
+            let message = "the leader did not respond in time".to_owned();
             return self.failure(pb::Refusal::OutcomeUnknown, message);
         }
         self.unsent()
     }
 
-    /// The error for a request whose time was over before a leader received it.
+    /// The error for a request that timed out before reaching a leader.
     fn unsent(&self) -> ForwardError {
         let leader = self.context.handle.view().leader;
         if leader.is_none() {
             return self.refused(Rejection::Replica(Refused::NotLeader { leader }));
         }
-        self.failure(pb::Refusal::NotLeader, "the leader did not answer in time".to_owned())
+        self.failure(pb::Refusal::NotLeader, "the leader did not respond in time".to_owned())
     }
 
-    /// Converts the error for a session that may have been opened. No client knows the id of such a
-    /// session, so the outcome does not matter.
+    /// Turns an unknown outcome of opening a session into a definite failure. This is safe because
+    /// no client knows the session's ID.
     fn without_doubt(&self, failure: ForwardError) -> ForwardError {
         if !failure.in_doubt {
             return failure;
         }
-        let message = format!("no session could be opened: {}", failure.header.message);
+        let message = format!("could not open a session: {}", failure.header.message);
         self.failure(pb::Refusal::NotLeader, message)
     }
 

@@ -1,4 +1,4 @@
-//! The health service of gRPC, for load balancers.
+//! The gRPC health checking protocol, for load balancers.
 
 use futures_util::stream::{self, BoxStream, StreamExt as _};
 use raft_core::RoleName;
@@ -14,7 +14,8 @@ use crate::handle::NodeView;
 /// Only the leader serves this name, so that a load balancer can send writes to the leader.
 const LEADER_SERVICE: &str = "raft.Leader";
 
-/// A node serves all its services while it is a member, has its data and does not stop.
+/// Reports all services as serving while the node is a member, has its data and is not shutting
+/// down.
 #[derive(Clone, Debug)]
 pub(crate) struct GrpcHealthService {
     /// The names of the node's services.
@@ -40,7 +41,8 @@ impl GrpcHealthService {
         }
     }
 
-    /// Returns the status as soon as it differs from `reported`, or `None` if it can no longer change.
+    /// Returns the status as soon as it differs from `reported`, or `None` if it can no longer
+    /// change.
     async fn next(
         &mut self,
         service: &str,
@@ -67,7 +69,7 @@ impl Health for GrpcHealthService {
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<HealthCheckResponse>, Status> {
         match self.status(&request.get_ref().service) {
-            ServingStatus::ServiceUnknown => Err(Status::not_found("there is no such service")),
+            ServingStatus::ServiceUnknown => Err(Status::not_found("unknown service")),
             status => Ok(Response::new(HealthCheckResponse { status: status.into() })),
         }
     }

@@ -1,4 +1,4 @@
-//! `raft.v1.Kv`: the included key-value store with typed methods, on every node.
+//! `raft.v1.Kv`: typed methods for the built-in key-value store, served by every node.
 
 use std::fmt::Debug;
 use std::sync::Arc;
@@ -19,12 +19,12 @@ use super::forwarding::Forwarder;
 use super::rights::identity_of;
 use super::{consistency, owners};
 
-/// `raft.v1.Kv`. A request that was not served ends with an error, and never with a response that
-/// looks like an answer from the store.
+/// `raft.v1.Kv`. A failed request returns an error status, never a response that could be mistaken
+/// for a result from the store.
 #[derive(Debug)]
 pub(crate) struct KvService(pub(crate) Arc<Forwarder>);
 
-/// What the service knows about a call besides its message.
+/// The context of a call.
 struct KvCall {
     identity: Identity,
     client: Owner,
@@ -101,7 +101,7 @@ impl Kv for KvService {
         let (header, reply) = self.write(&command, session, call).await?;
         let Reply::Cas { swapped, actual } = reply else { return Err(reply_mismatch(&reply)) };
         let reservation = match (&actual, room) {
-            // The swap failed, so an error that means "not done" is correct.
+            // The swap failed, so it is correct to report that the write had no effect.
             (Some(actual), Some(room)) => {
                 let reservation = room.try_take(actual.len());
                 Some(reservation.ok_or_else(|| self.0.unread().into_status(deadline))?)
@@ -164,13 +164,13 @@ impl KvService {
     }
 }
 
-/// The memory for the responses of the call's connection.
+/// The response budget of the call's connection.
 fn response_budget_of<T>(request: &Request<T>) -> Option<ResponseBudget> {
     request.extensions().get().cloned()
 }
 
-/// Shortens the header of a response if the response then fits into the default message limit of
-/// gRPC clients. So these clients can read every value that the default `command_max` allows.
+/// Trims the header if that makes the response fit gRPC's default message size limit. Clients with
+/// that limit can then read any value that the default `command_max` allows.
 fn fit_message_limit<M>(message: M, header: impl Fn(&mut M) -> &mut Option<pb::Header>) -> M
 where
     M: Message + Clone,
@@ -197,8 +197,8 @@ fn unreadable(error: &impl ToString) -> Status {
     Status::internal(error.to_string())
 }
 
-/// The error for a repeated sequence number with another kind of command. The session returns the
-/// reply to the first command.
+/// The error for a sequence number that is reused with a different command type. The session
+/// returns the cached reply to the first command.
 fn reply_mismatch(reply: &impl Debug) -> Status {
     Status::failed_precondition(format!(
         "the sequence number belongs to another command, whose reply was {reply:?}"

@@ -1,7 +1,7 @@
 //! The connection over which a node forwards requests to the leader.
 //!
-//! It leads to the leader's port for peers, which every member can reach. A cluster that may still
-//! have older programs uses the port for clients.
+//! It uses the leader's peer port, which every member can reach. A cluster that may still contain
+//! older versions uses the client port.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,12 +22,12 @@ use super::{ServiceContext, peer};
 use crate::handle::SMALL_MAX;
 use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
 
-/// The methods for forwarding on one of the leader's ports.
+/// The forwarding methods on one of the leader's ports.
 #[derive(Debug)]
 pub(super) struct ForwardPaths {
     pub(super) propose: PathAndQuery,
-    /// The method for writes that share a stream. At the port for clients, older programs would not learn
-    /// which clients the writes belong to.
+    /// The method for streamed writes. Not used on the client port, where older versions could not
+    /// attribute the writes to their clients.
     stream: Option<PathAndQuery>,
     pub(super) open_session: PathAndQuery,
     get_identity: PathAndQuery,
@@ -47,22 +47,22 @@ static AT_CLIENT_PORT: ForwardPaths = ForwardPaths {
     get_identity: PathAndQuery::from_static("/raft.v1.ClusterRpc/GetIdentity"),
 };
 
-/// From this level on, all members serve forwarded writes on their ports for peers.
+/// Since this format version, all members accept forwarded writes on the peer port.
 const LEVEL_OF_PEER_PORT: u32 = 4;
 
 const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/GetLeader");
 
-/// The least time limit for connecting to the leader and checking its identity.
+/// The minimum timeout for connecting to the leader and verifying its identity.
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
-/// How long the node tries only the leader's first address. Then it also tries the other addresses,
-/// and the IP address from which the leader has connected.
+/// The head start for the leader's first address. After it, the node also tries the other
+/// addresses, and the IP address that the leader connected from.
 const FALLBACK_DELAY: Duration = Duration::from_millis(100);
 
-/// A larger write is forwarded in a call of its own, whose cost is small beside that of its bytes.
+/// Larger writes are forwarded as unary calls, whose overhead is negligible at that size.
 const MEDIUM_MAX: usize = 32 << 10;
 
-/// The maximum size of a response with a node's identity.
+/// The maximum size of an identity response.
 const IDENTITY_BYTES_MAX: usize = 1 << 20;
 
 /// Holds at most one connection: to the current leader, or to the last known leader.
@@ -78,8 +78,8 @@ enum Target {
     ClientPort(NodeId),
 }
 
-/// An attempt to connect, and then its result. All requests share this future, and any of them can
-/// poll it. So the attempt can succeed even if it takes longer than any single request may wait.
+/// A connection attempt and its cached result. All requests share this future and any of them can
+/// poll it, so the attempt can outlive the deadline of any single request.
 type Connecting = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String>>>;
 
 /// A connection to a node whose identity has been checked.
@@ -87,13 +87,13 @@ type Connecting = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String
 pub(super) struct LeaderConnection {
     pub(super) paths: &'static ForwardPaths,
     pub(super) channel: Channel,
-    /// The streams for small and for medium writes. A stream keeps its order, so on a single stream
-    /// a medium write that the leader delays would hold up the small writes.
+    /// Separate streams for small and medium writes, so that a delayed medium write does not cause
+    /// head-of-line blocking for small ones.
     writes: Option<[CallStream<ForwardedRequest>; 2]>,
 }
 
 impl LeaderConnection {
-    /// The stream that a command of this size shares with others, if there is one.
+    /// The shared stream for a command of this size, if any.
     pub(super) fn stream_for(&self, bytes: usize) -> Option<&CallStream<ForwardedRequest>> {
         if bytes > MEDIUM_MAX {
             return None;
@@ -104,8 +104,7 @@ impl LeaderConnection {
 }
 
 impl LeaderChannel {
-    /// Returns the connection to this leader, and opens one if necessary. The error says why that
-    /// failed.
+    /// Returns the connection to this leader, opening one if necessary.
     pub(super) async fn get(
         &self,
         context: &ServiceContext,
@@ -113,7 +112,7 @@ impl LeaderChannel {
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
         let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
-        // After an upgrade, the port for clients may need a password.
+        // After an upgrade, the client port may require a password.
         let target = if is_old && !context.node.security.separates_ports() {
             Target::ClientPort(leader)
         } else {
@@ -160,13 +159,13 @@ async fn open(
     Ok(Arc::new(LeaderConnection { paths, channel, writes }))
 }
 
-/// Opens a separate connection to the leader's port for peers.
+/// Opens a separate connection to the leader's peer port.
 pub(super) async fn at_peer_port(context: &ServiceContext, leader: NodeId) -> Option<Channel> {
     let addresses = context.node.address_book.peer_addresses(leader);
     Box::pin(reach(context, leader, &addresses, &AT_PEER_PORT)).await.ok()
 }
 
-/// Connects to the leader at one of its addresses, even if DNS does not know its present IP address.
+/// Connects to the leader at one of its addresses, even if its DNS record is stale.
 async fn reach(
     context: &ServiceContext,
     leader: NodeId,
@@ -174,7 +173,8 @@ async fn reach(
     paths: &ForwardPaths,
 ) -> Result<Channel, String> {
     let known = addresses.iter().filter(|address| !address.is_empty());
-    let detours = known.clone().filter_map(|it| context.node.address_book.detour(leader, it));
+    let detours =
+        known.clone().filter_map(|address| context.node.address_book.detour(leader, address));
     let all = known.cloned().chain(detours.map(|(detour, _)| detour.to_string()));
     let attempts: Vec<_> = (all.enumerate())
         .map(|(rank, address)| {
@@ -231,8 +231,8 @@ async fn check(
         Ok(pb::GetIdentityResponse { node_id, cluster, cluster_id, .. }) => {
             (node_id, cluster, cluster_id)
         }
-        // The leader runs an older version, which does not have this call. The cluster's random id
-        // then stays 0, for unknown.
+        // The leader is running an older version without this method. The cluster ID stays 0
+        // (unknown).
         Err(status) if status.code() == Code::Unimplemented => {
             let request = pb::GetLeaderRequest {};
             let answer: Result<pb::GetLeaderResponse, Status> =
@@ -243,10 +243,10 @@ async fn check(
         Err(status) => return Err(status.message().to_owned()),
     };
     if context.node.identity.is_other_cluster(cluster_id) || cluster != context.node.config.name {
-        return Err("a node of another cluster answers there".to_owned());
+        return Err("the address belongs to a node of another cluster".to_owned());
     }
     if node_id != leader.0 {
-        return Err(format!("{} answers there", NodeId(node_id)));
+        return Err(format!("the address belongs to {}", NodeId(node_id)));
     }
     Ok(())
 }

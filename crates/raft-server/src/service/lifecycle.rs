@@ -1,4 +1,4 @@
-//! The requests of clients that concern the start and the stop of this node.
+//! Client requests to bootstrap a cluster or to announce a shutdown.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -12,10 +12,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::NodeFacts;
 
-/// An announced stop that has not happened within this time is forgotten.
+/// The TTL of a stop notice.
 const NOTICE_MAX: Duration = Duration::from_secs(30);
 
-/// Stores whether the node shall found a cluster, and whether its stop is announced.
+/// Tracks whether the node should bootstrap a cluster, and whether it has a stop notice.
 #[derive(Debug, Default)]
 pub(crate) struct Lifecycle {
     /// Stops the driver.
@@ -30,7 +30,7 @@ impl Lifecycle {
         Self { stop: stop.child_token(), ..Self::default() }
     }
 
-    /// Whether the node shall start again, as the only member of a new cluster.
+    /// Whether the node should restart as the only member of a new cluster.
     pub(crate) fn founds(&self) -> bool {
         self.founds.load(Ordering::Relaxed)
     }
@@ -45,11 +45,12 @@ impl Lifecycle {
     }
 }
 
-/// Stops the node, so that it starts again as the only member of a new cluster. The error is the reason
-/// for a refusal.
+/// Stops the node so that it restarts as the only member of a new cluster, or returns why it
+/// cannot.
 ///
-/// Only one node of a cluster file may found, and only with the data directory that the client saw
-/// before it found all other nodes empty. So several clients never found two clusters.
+/// Only one node per cluster file may bootstrap, and only with the data directory that the client
+/// saw before it verified that all other nodes are empty. Concurrent clients therefore cannot cause
+/// a split brain.
 pub(super) fn found(
     node: &NodeFacts,
     status: &raft_replica::Status,
@@ -58,18 +59,18 @@ pub(super) fn found(
     let id = node.id;
     let listed: BTreeSet<u64> = node.config.nodes.iter().map(|node| node.id.0).collect();
     if listed != request.empty_nodes.iter().copied().collect() {
-        return Err(format!("the cluster file of {id} lists other nodes"));
+        return Err(format!("the cluster file of {id} lists different nodes"));
     }
     if listed.first() != Some(&id.0) {
-        return Err(format!("{id} does not have the lowest id of its cluster file"));
+        return Err(format!("{id} does not have the lowest ID in its cluster file"));
     }
     if request.incarnation != node.incarnation.0 {
-        return Err(format!("{id} has another data directory by now"));
+        return Err(format!("{id} now has a different data directory"));
     }
     if status.term != Term(0) || !status.membership.is_empty() {
-        return Err(format!("{id} belongs to a cluster already"));
+        return Err(format!("{id} already belongs to a cluster"));
     }
-    tracing::info!(node = %id, "founding a cluster at the request of a client: starting again");
+    tracing::info!(node = %id, "restarting to bootstrap a cluster at a client's request");
     node.lifecycle.founds.store(true, Ordering::Relaxed);
     node.lifecycle.stop.cancel();
     Ok(())

@@ -181,8 +181,8 @@ impl Management {
 
     pub(super) fn members(&self, membership: &Membership) -> Vec<pb::Member> {
         let mut members = members_to_wire(membership);
-        // If the cluster began with an older version, the log lacks some addresses that the cluster
-        // file contains.
+        // If an older version bootstrapped the cluster, some addresses are only in the cluster
+        // file, not in the log.
         for member in &mut members {
             if let Some(node) = self.context.node.config.node(NodeId(member.id))
                 && member.peer_addr.is_empty()
@@ -196,7 +196,7 @@ impl Management {
         members
     }
 
-    /// Returns the response to a request for the status, without the stages.
+    /// Builds a status response without the latency stages.
     pub(crate) fn status_response(&self, status: &raft_replica::Status) -> pb::StatusResponse {
         let node = &self.context.node;
         let peer = |peer: &raft_replica::PeerStatus| pb::PeerStatus {
@@ -263,7 +263,7 @@ fn role(status: &raft_replica::Status) -> pb::Role {
     }
 }
 
-/// Converts a request for a membership change. The driver replaces the token.
+/// Converts a membership change request. The driver replaces the token.
 fn requested_change(request: pb::SetConfigurationRequest) -> Result<MembershipChange, Rejection> {
     let pb::SetConfigurationRequest { members, expected, force } = request;
     let target = members_from_wire(members).map_err(invalid)?;

@@ -1,7 +1,7 @@
-//! Lists and changes the members in etcd's terms, at any node.
+//! etcd's membership API, served by any node.
 //!
-//! A node passes a change to the leader's port for peers. The leader turns it into an ordinary change
-//! of the configuration.
+//! A node forwards each change to the leader's peer port. The leader turns it into an ordinary
+//! configuration change.
 
 mod discovery;
 mod plan;
@@ -27,16 +27,16 @@ pub(crate) use self::plan::published;
 use super::{ServiceContext, Services, leader_channel, peer};
 use crate::handle::{OperationKind, Rejection, SharedInspection};
 
-/// The time limit for a change that no client waits for. The node then tries again.
+/// The timeout for a background change, after which the node retries.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The pause before a refused change is tried again, and between two checks of the followers.
+/// The delay before retrying a rejected change, and the interval for polling the followers.
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// The maximum size of an answer with all members.
+/// The maximum size of a member list response.
 const ANSWER_BYTES_MAX: usize = 1 << 20;
 
-/// The leader's answer to a change.
+/// The leader's response to a change.
 #[derive(Clone, PartialEq, prost::Message)]
 struct ChangeAnswer {
     #[prost(message, optional, tag = "1")]
@@ -59,9 +59,10 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
         let MemberRecord { mut peer, client, mut name, peer_urls, client_urls, wants_vote, .. } =
             MemberRecord::of(membership, id);
         if peer.is_empty() {
-            peer = node.config.node(id).map(|it| it.peer.clone()).unwrap_or_default();
+            peer = node.config.node(id).map(|listed| listed.peer.clone()).unwrap_or_default();
         }
-        // A member that etcd's API has added counts as started when it has published its addresses.
+        // A member added through the etcd API counts as started once it has published its
+        // addresses.
         let is_unstarted = client.is_empty() && !peer_urls.is_empty();
         let client =
             if is_unstarted { String::new() } else { node.address_book.client_address(id) };
@@ -82,7 +83,7 @@ pub(super) fn list(context: &ServiceContext, membership: &Membership) -> Vec<Mem
     membership.members().into_iter().map(member).collect()
 }
 
-/// Makes a change at the leader. The node repeats it only as long as no leader has accepted it.
+/// Performs a change on the leader. It is only retried as long as no leader has accepted it.
 pub(crate) async fn change(
     context: &ServiceContext,
     change: &MemberChange,
@@ -118,7 +119,7 @@ async fn forward(
     leader: NodeId,
     change: &MemberChange,
 ) -> Result<ChangedMembers, MemberError> {
-    // On a new connection, a failure shows whether the leader can have received the change.
+    // On a fresh connection, a failure shows whether the leader may have received the change.
     let channel = leader_channel::at_peer_port(context, leader).await;
     let channel = channel.ok_or(MemberError::NoLeader)?;
     let path = PathAndQuery::from_static(peer::CHANGE_MEMBERS);
@@ -128,7 +129,7 @@ async fn forward(
     answer.changed.ok_or(error)
 }
 
-/// Serves a change that another member passes on. That member ends the call at the deadline of its client.
+/// Serves a change forwarded by another member, which cancels the call at its client's deadline.
 pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream) {
     let message = stream.message().await.and_then(Result::ok);
     let attempt = async {
@@ -166,15 +167,20 @@ async fn at_leader(
     target.seats.retain(|&id, seat| seat.contact != present.contact(id));
     let request =
         MembershipChange { token: Token::default(), target, from: Some(present), force: false };
-    context.handle.change_membership(request).await.map(|_done| changed).map_err(|it| error_of(&it))
+    context
+        .handle
+        .change_membership(request)
+        .await
+        .map(|_done| changed)
+        .map_err(|error| error_of(&error))
 }
 
-/// Returns the node's status if its configuration is committed, and contains all changes that ended
-/// before this call.
+/// Returns the node's status if its configuration is committed, and includes all changes that
+/// completed before this call.
 pub(super) async fn settled(context: &ServiceContext) -> Option<Status> {
     let handle = &context.handle;
     // Only the key-value store supports inspections. With other state machines, the only change is
-    // that a node publishes its addresses, which it repeats until they are in the log.
+    // a node publishing its addresses, which it retries until they are in the log.
     if context.node.services == Services::WithKv {
         let nothing = SharedInspection::new(Box::new(|_store| ()));
         handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own).await.ok()?;
@@ -184,9 +190,8 @@ pub(super) async fn settled(context: &ServiceContext) -> Option<Status> {
     (is_committed && !status.membership.is_joint()).then_some(status)
 }
 
-/// Waits until a majority of the voters of `target` has answered the leader again, and a promoted
-/// learner has the log up to `commit`. The core accepts older answers, so it would count a member that
-/// has failed a moment ago.
+/// Waits for fresh responses from a quorum of `target`, and for a promoted learner to replicate up
+/// to `commit`. The core accepts older responses, so it would count a member that has just failed.
 async fn await_voters(
     context: &ServiceContext,
     target: &Membership,
@@ -198,15 +203,15 @@ async fn await_voters(
     let silence = |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
     loop {
         let waited = began.elapsed();
-        let status = context.handle.status().await.filter(|it| it.role == RoleName::Leader);
+        let status = context.handle.status().await.filter(|status| status.role == RoleName::Leader);
         let Status { id: me, peers, .. } = status.ok_or(MemberError::NoLeader)?;
         let answers =
             |peer: &&PeerStatus| target.voters.contains(&peer.id) && silence(peer) < waited;
         let count = peers.iter().filter(answers).count() + usize::from(target.voters.contains(&me));
         let learner = peers.iter().find(|peer| Some(peer.id) == promoted);
         let error = match learner {
-            // Fail at once, because callers repeat a promotion with short time limits until the
-            // learner runs.
+            // Fail fast, because callers retry a promotion with short timeouts until the learner is
+            // running.
             Some(peer) if peer.matched == Index(0) || limit < silence(peer) => {
                 return Err(MemberError::NotInSync);
             }

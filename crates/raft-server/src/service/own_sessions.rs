@@ -1,4 +1,4 @@
-//! Sessions that a node uses for writes of clients without a session.
+//! The node's session pool, used for writes from clients without a session.
 
 use std::sync::Arc;
 
@@ -7,11 +7,11 @@ use raft_sdk::internal::{Session, Ticket};
 
 use crate::handle::SMALL_MAX;
 
-/// The maximum number of open sessions of a node.
+/// The maximum number of open sessions per node.
 pub(super) const SESSIONS_MAX: usize = 8;
 
-/// The maximum distance between a session's next sequence number and its oldest write in flight.
-/// The cluster keeps the results of all writes in this range.
+/// The maximum distance between a session's next sequence number and its oldest in-flight write.
+/// The cluster caches all results in this sliding window.
 const WINDOW: usize = 1024;
 
 /// The sessions of this node.
@@ -21,9 +21,11 @@ pub(super) struct OwnSessions {
 }
 
 impl OwnSessions {
-    /// Returns a sequence number for a new write of this size, or `None` if another session must be opened
-    /// first. Large writes prefer the newest session and small writes the oldest, because a large write
-    /// that the leader delays keeps the window of its session from moving.
+    /// Returns a sequence number for a write of this size, or `None` if another session must be
+    /// opened first.
+    ///
+    /// Large writes prefer the newest session and small writes the oldest, because a delayed large
+    /// write stalls its session's window.
     pub(super) fn ticket(&self, bytes: usize) -> Option<Ticket> {
         let open = self.open.lock();
         if bytes <= SMALL_MAX {
@@ -43,7 +45,7 @@ impl OwnSessions {
         self.open.lock().push(Session::new(id, WINDOW));
     }
 
-    /// Removes a session that the cluster no longer knows.
+    /// Removes a session that has expired or was evicted.
     pub(super) fn remove(&self, id: u64) {
         self.open.lock().retain(|session| session.state().id != id);
     }
@@ -76,7 +78,7 @@ mod tests {
         assert_eq!(numbers(&sessions.ticket(1).unwrap()), (7, 4, 4));
     }
 
-    /// A write that takes long does not make the cluster keep an unlimited number of results.
+    /// A slow write does not make the cluster cache an unbounded number of results.
     #[test]
     fn sessions_and_their_windows_are_bounded() {
         let sessions = OwnSessions::default();

@@ -1,7 +1,7 @@
-//! Determines the client to which a session belongs.
+//! Determines which client owns a session.
 //!
-//! The name comes from the token of the call, or else from the certificate of the connection. A node that forwards a
-//! request passes the name on, and the leader accepts a name in a request only from a sender that may use all sessions.
+//! The name comes from the call's token, or else from the connection's certificate. Forwarded
+//! requests carry the name, which the leader only accepts from a sender that may use all sessions.
 
 use std::time::Duration;
 
@@ -14,15 +14,15 @@ use raft_replica::Owner;
 use crate::handle::DELAY_MAX_DEFAULT;
 use crate::security::access::Access;
 
-/// The owner of the sessions that nodes open for themselves. No client's name begins with a dot.
+/// The owner of the sessions that nodes open for themselves. Client names never start with a dot.
 pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
 
-/// The prefix of the owner's name for a user with a token.
+/// The owner name prefix for token-authenticated users.
 const USER: &[u8] = b".user.";
 
-/// A request that a node forwards: a `ProposeRequest`, or an `OpenSessionRequest` if it has no data
-/// and no session. Two additional fields name the client and say how long the leader may delay the
-/// request. Older programs skip both fields.
+/// A forwarded `ProposeRequest`, or an `OpenSessionRequest` if it has neither data nor a session.
+/// Two extra fields, which older versions ignore, specify the client and how long the leader may
+/// delay the request.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(super) struct ForwardedRequest {
     #[prost(bytes = "bytes", tag = "1")]
@@ -51,7 +51,7 @@ impl ForwardedRequest {
         self.patience_ms.map_or(DELAY_MAX_DEFAULT, |ms| Duration::from_millis(ms.into()))
     }
 
-    /// The client of the request, if it has arrived on a connection of `sender`.
+    /// The owner of this request when received from `sender`.
     pub(super) fn owner(&self, sender: &Owner) -> Owner {
         match &self.client {
             Some(name) if *sender == NODES => Owner::named(name.clone()),
@@ -64,7 +64,7 @@ impl ForwardedRequest {
     }
 }
 
-/// The owner for a connection with these names in its certificate and with these rights.
+/// The owner for a connection with these certificate names and permissions.
 pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -> Owner {
     if matches!(access, Access::Full) && names.contains(&of_any_node(cluster)) {
         return NODES;
@@ -99,7 +99,7 @@ pub(super) fn of_call<T>(request: &tonic::Request<T>) -> Owner {
     request.extensions().get().cloned().unwrap_or(UNKNOWN)
 }
 
-/// A client whose name is in doubt. Unlike an anonymous client, it cannot use the sessions of others.
+/// An unidentified client. Unlike an anonymous client, it cannot use other clients' sessions.
 const UNKNOWN: Owner = Owner::named(Bytes::from_static(b".unknown"));
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! Serves the requests at the port for clients that are not gRPC calls: etcd's JSON gateway, and the pages for
-//! health checks and monitoring.
+//! Serves non-gRPC requests on the client port: etcd's JSON gateway, and the health and monitoring
+//! endpoints.
 
 use bytes::Bytes;
 use http_body_util::Full;
@@ -12,10 +12,10 @@ use tonic::body::Body;
 
 use super::calls::Calls;
 
-/// A client that may ask for the health with gRPC may also read the pages.
+/// Any client that may call the gRPC health check may also read the pages.
 const HEALTH_CHECK: &str = "/grpc.health.v1.Health/Check";
 
-/// A request to the thread that writes the pages.
+/// A request to the thread that renders the pages.
 #[derive(Debug)]
 pub(crate) struct PageQuery {
     pub(crate) method: Method,
@@ -23,7 +23,7 @@ pub(crate) struct PageQuery {
     pub(crate) answer: oneshot::Sender<Response<String>>,
 }
 
-/// The queue to the thread that writes the pages.
+/// The queue to the thread that renders the pages.
 pub(crate) type PageQueries = mpsc::Sender<PageQuery>;
 
 pub(super) async fn respond(calls: &Calls, etcd: &Backend, request: HttpRequest) -> Response<Body> {
@@ -36,7 +36,7 @@ pub(super) async fn respond(calls: &Calls, etcd: &Backend, request: HttpRequest)
 async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Status> {
     calls.admit(HEALTH_CHECK, &HeaderMap::new()).handler().await?;
     let HttpRequest { head, budget, .. } = request;
-    let busy = || Status::resource_exhausted("too many requests for pages at a time");
+    let busy = || Status::resource_exhausted("too many concurrent monitoring requests");
     let (answer, page) = oneshot::channel();
     let query = PageQuery { method: head.method, uri: head.uri, answer };
     calls.connection.pages.try_send(query).map_err(|_full| busy())?;

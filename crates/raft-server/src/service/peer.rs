@@ -1,7 +1,7 @@
-//! Serves the port for peers: their streams, and the requests that they forward to the leader.
+//! Serves the peer port: Raft streams, and requests forwarded to the leader.
 //!
-//! The calls of `raft.v1.Forward` for writes have the messages of the calls with the same names on the port for
-//! clients. Their paths differ, so that a client at the wrong port still gets an explanation.
+//! The write methods of `raft.v1.Forward` use the same messages as their counterparts on the client
+//! port. The paths differ so that a client on the wrong port still receives a helpful error.
 
 use bytes::{Bytes, BytesMut};
 use prost::Message as _;
@@ -33,21 +33,21 @@ pub(super) const CHANGE_MEMBERS: &str = "/raft.v1.Forward/ChangeMembers";
 pub(super) const LIST_MEMBERS: &str = "/raft.v1.Forward/ListMembers";
 pub(super) const ASK_LEADER: &str = "/raft.v1.Forward/AskLeader";
 
-/// The maximum size of the messages of [`ASK_LEADER`].
+/// The maximum message size for [`ASK_LEADER`].
 pub(super) const QUERY_BYTES_MAX: usize = 1 << 10;
 
-/// The services for one connection of a peer.
+/// The services for one peer connection.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerService {
     pub(crate) context: ServiceContext,
     pub(crate) inbound: Inbound,
     pub(crate) etcd: Option<Backend>,
     pub(crate) remote: Remote,
-    /// Ends the stream, so that the peer opens a new connection.
+    /// Closes the stream, so that the peer reconnects.
     pub(crate) stop: CancellationToken,
 }
 
-/// A call of `raft.v1.Forward`.
+/// A `raft.v1.Forward` method.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum ForwardMethod {
     Write(Method),
@@ -63,7 +63,7 @@ impl PeerService {
 impl Handler for PeerService {
     type Method = ForwardMethod;
     type Ended = ReplyMessage;
-    /// The memory that the request occupies, or `None` if the call has already ended.
+    /// The request's memory permit, or `None` if the call has already completed.
     type Held = Option<OwnedSemaphorePermit>;
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
@@ -79,8 +79,8 @@ impl Handler for PeerService {
             };
             let context = self.context.clone();
             let sender = self.sender();
-            return Some(StreamHandler::new(|it| {
-                RequestStream::<Write>::new(context, sender, None, it, stop).serve()
+            return Some(StreamHandler::new(|stream| {
+                RequestStream::<Write>::new(context, sender, None, stream, stop).serve()
             }));
         }
         if path == CHANGE_MEMBERS {
@@ -104,8 +104,8 @@ impl Handler for PeerService {
         let etcd = self.etcd.clone()?;
         let deadline = Instant::now() + time_limit(headers);
         Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
-            let query =
-                LeaderQuery::decode(message).map_err(|it| Status::internal(it.to_string()))?;
+            let query = LeaderQuery::decode(message)
+                .map_err(|error| Status::internal(error.to_string()))?;
             let answer = etcd.answer_as_leader(query, deadline).await?;
             let mut out = BytesMut::new();
             raft_rpc::put(&answer, &mut out);

@@ -1,8 +1,8 @@
-//! Serves `OpenSession` and `Propose` of `raft.v1.ManagementRpc` for a client that cannot reach the
-//! leader, and asks this node to forward them.
+//! Proxies the `OpenSession` and `Propose` methods of `raft.v1.ManagementRpc` at the request of a
+//! client that cannot reach the leader.
 //!
-//! Such a call has the same path as any other, so the same check of the client's rights precedes it.
-//! The node forwards it without the client's metadata, so no request is forwarded twice.
+//! These calls use the regular paths, so the usual permission checks apply. The client's metadata
+//! is stripped, so a request is never forwarded twice.
 
 use std::sync::Arc;
 
@@ -15,7 +15,7 @@ use super::forwarding::{Forwarder, ServedRequest};
 use super::owners;
 use super::rights::Denial;
 
-/// Returns the forwarder if the client has asked for it.
+/// Returns the forwarder if the client requested forwarding.
 pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
     if !request.metadata().contains_key(pb::FORWARD) {
         return None;

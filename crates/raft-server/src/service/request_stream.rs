@@ -1,8 +1,8 @@
-//! Serves a stream of writes, or a stream of reads. The answers have the order of the requests.
+//! Serves a pipelined stream of writes or reads, responding in request order.
 //!
-//! Small requests that arrive together go to the driver as one batch. The same task reads the requests
-//! and sends the answers. So if a client does not read its answers, the task soon stops reading its
-//! requests.
+//! Small requests that arrive together reach the driver as one batch. A single task reads requests
+//! and sends responses, which provides backpressure: if a client stops reading responses, the task
+//! soon stops reading its requests.
 
 mod kinds;
 
@@ -29,26 +29,26 @@ use super::ServiceContext;
 use crate::handle::{Rejection, ReplyMessage, RequestResult, SMALL_MAX, StreamResults};
 use crate::latency::StdInstant;
 
-/// The maximum number of requests of a stream that are in flight. At this limit, the task reads no
-/// further requests. One session may have the same number of writes in flight.
+/// The maximum number of in-flight requests per stream, at which the task stops reading. A session
+/// has the same limit for in-flight writes.
 const IN_FLIGHT_MAX: usize = 4096;
 
-/// A batch takes no further request when it has this many requests, or this many bytes.
+/// A batch is full once it reaches this many requests or bytes.
 const BATCH_REQUESTS: usize = 128;
 const BATCH_BYTES: usize = 64 << 10;
 
-/// The number of rounds in one poll of the task. If all requests of a client are refused immediately,
-/// the task could otherwise run forever.
+/// The number of rounds per poll. Without this limit, the task might never yield if all requests
+/// are rejected immediately.
 const ROUNDS_MAX: usize = 4;
 
-/// The maximum size of the answers that the client has not read. At this limit, the task sends no
-/// further answers, and soon reads no further requests.
+/// The high watermark for unread response bytes. Above it, the task stops sending responses, and
+/// soon stops reading requests.
 const UNSENT_MAX: usize = 64 << 10;
 
-/// The number of streams so far.
+/// The next stream ID.
 static STREAMS: AtomicU64 = AtomicU64::new(0);
 
-/// A stream of requests of one kind, and its answers.
+/// A stream of requests of one type, and their responses.
 pub(super) struct RequestStream<R> {
     context: ServiceContext,
     /// The sender of the requests.
@@ -58,25 +58,25 @@ pub(super) struct RequestStream<R> {
     identity: Option<Identity>,
     /// The client's token. Requests on this stream extend its lifetime.
     token: Option<(Backend, TokenHash)>,
-    /// The number of the stream.
+    /// The stream ID.
     id: u64,
     stream: BidiStream,
     /// Whether the task has stopped reading requests.
     has_stopped_reading: bool,
-    /// The requests that have arrived and are not accepted yet, or the reasons to refuse them.
+    /// Requests that have been received but not yet submitted, or their errors.
     arrived: VecDeque<Result<R, Rejection>>,
-    /// The number of requests that were accepted and not answered.
+    /// The number of submitted requests that are awaiting a response.
     in_flight: usize,
-    /// For each batch in flight: the number of its unanswered requests, and its memory.
+    /// The pending request count and memory permit of each in-flight batch.
     batches: VecDeque<(usize, Option<OwnedSemaphorePermit>)>,
     results: StreamResults,
-    /// The results that are next in order.
+    /// Results that are ready to send, in order.
     unsent: VecDeque<ReplyMessage>,
-    /// A long result keeps its memory reserved until the client has read most of it.
+    /// A large result keeps its memory reserved until the client has read most of it.
     long_result: Option<Bytes>,
-    /// The error that ended the requests. `None` if they ended normally.
+    /// The error that terminated the request stream, if any.
     read_error: Option<Status>,
-    /// Completes when the stream must accept no further requests.
+    /// Completes when the stream must stop accepting requests.
     stop: Option<BoxFuture<'static, ()>>,
 }
 
@@ -88,7 +88,7 @@ impl<R: StreamedRequest> RequestStream<R> {
         stream: BidiStream,
         stop: impl Future<Output = ()> + Send + 'static,
     ) -> Self {
-        let budget = stream.response_budget().expect("this is the server's end").clone();
+        let budget = stream.response_budget().expect("this is the server side").clone();
         Self {
             context,
             client,
@@ -119,8 +119,7 @@ impl<R: StreamedRequest> RequestStream<R> {
         }
     }
 
-    /// Reads and answers as much as possible. The result is ready when the stream must end, and
-    /// contains the final status.
+    /// Makes as much progress as possible. Resolves to the final status when the stream must close.
     fn poll(
         &mut self,
         context: &mut Context<'_>,
@@ -129,7 +128,7 @@ impl<R: StreamedRequest> RequestStream<R> {
             return Poll::Ready(Err(Disconnected));
         }
         for _ in 0..ROUNDS_MAX {
-            // Answers come first, because they make space for further requests.
+            // Respond first, because that frees capacity for more requests.
             if let Err(status) = self.answer(context) {
                 return Poll::Ready(Ok(Err(status)));
             }
@@ -151,12 +150,12 @@ impl<R: StreamedRequest> RequestStream<R> {
                 return Poll::Pending;
             }
         }
-        // Lets other tasks run before the next round.
+        // Yield to other tasks before the next round.
         let _pending = pin!(tokio::task::yield_now()).poll(context);
         Poll::Pending
     }
 
-    /// Answers completed requests as long as the client has space for answers.
+    /// Responds to completed requests until the send buffer is full.
     fn answer(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
         self.take_results(context);
         let mut last_answer = None;
@@ -192,7 +191,7 @@ impl<R: StreamedRequest> RequestStream<R> {
         Ok(())
     }
 
-    /// Answers a request that has succeeded. Such answers differ only in a few fields, so this reuses the `last` one.
+    /// Sends a success response. These differ in only a few fields, so the `last` one is reused.
     fn put_result(
         &mut self,
         last: &mut Option<ProposeAnswer>,
@@ -217,12 +216,12 @@ impl<R: StreamedRequest> RequestStream<R> {
         if before < self.unsent.len() {
             let now = StdInstant::now();
             let new = self.unsent.range(before..);
-            let waits = new.filter_map(|it| Some(now.saturating_duration_since(it.applied?)));
+            let waits = new.filter_map(|reply| Some(now.saturating_duration_since(reply.applied?)));
             self.context.node.stages.reply.record_all(waits);
         }
     }
 
-    /// Reads requests and passes them to the driver. A large request is a batch of its own.
+    /// Reads requests and submits them to the driver. A large request is submitted alone.
     fn accept_requests(&mut self, context: &mut Context<'_>) {
         if self.stop.take_if(|stop| stop.as_mut().poll(context).is_ready()).is_some() {
             self.read_no_more();
@@ -233,7 +232,7 @@ impl<R: StreamedRequest> RequestStream<R> {
             };
             let count = self.arrived.iter().take_while(is_small).count().max(1);
             let bytes = self.arrived.range(..count).flatten().map(R::bytes).sum();
-            // The earlier requests of this stream free space when they complete, and wake this task.
+            // Earlier requests on this stream free capacity and wake this task when they complete.
             if self.in_flight != 0 && !self.context.handle.has_room_for(count, bytes) {
                 return;
             }
@@ -255,14 +254,16 @@ impl<R: StreamedRequest> RequestStream<R> {
             && bytes < BATCH_BYTES
             && let Poll::Ready(message) = self.stream.poll_message(context)
         {
-            let decode = |it| R::Message::decode(it).map_err(|it| Status::internal(it.to_string()));
+            let decode = |data| {
+                R::Message::decode(data).map_err(|error| Status::internal(error.to_string()))
+            };
             match message.map(|message| message.and_then(decode)) {
                 Some(Ok(request)) => {
                     let checked = self.check(request);
                     bytes += checked.as_ref().map_or(0, R::bytes);
                     self.arrived.push_back(checked);
                 }
-                // Refuse only this request. An error status would end the stream, and hide the
+                // Reject only this request. An error status would close the stream, and hide the
                 // outcome of earlier writes.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
                     self.arrived.push_back(Err(Rejection::Denied(
@@ -292,7 +293,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     }
 }
 
-/// Whether this node will also refuse all later requests.
+/// Whether this node will also reject all later requests.
 fn leads_no_longer(ended: &RequestResult) -> bool {
     let Err(rejection) = ended else { return false };
     match rejection {

@@ -1,5 +1,5 @@
-//! Lets the key-value store check the rights for the requests of `raft.v1`. Other state machines have no users, and
-//! get all commands and queries unchanged.
+//! Applies the key-value store's RBAC to `raft.v1` requests. Other state machines have no users,
+//! and receive commands and queries unchanged.
 
 use bytes::Bytes;
 use raft_api::reason::Reason;
@@ -13,13 +13,13 @@ use tonic::Status;
 use super::{ServiceContext, Services};
 use crate::handle::{OperationKind, Rejection, RequestResult, SharedInspection};
 
-/// The client lacks a right or valid credentials, and nothing was done.
+/// An RBAC check failed: permission denied, or invalid credentials. The request had no effect.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Denial(pub(super) StoreError);
 
-/// The client of a call that tonic serves. An unknown client has no rights.
+/// The caller's identity for a call served by tonic. An unknown client has no permissions.
 pub(super) fn identity_of<T>(request: &tonic::Request<T>) -> Identity {
-    request.extensions().get().map_or(Identity::Invalid, |it: &Client| it.identity.clone())
+    request.extensions().get().map_or(Identity::Invalid, |client: &Client| client.identity.clone())
 }
 
 impl ServiceContext {
@@ -27,7 +27,7 @@ impl ServiceContext {
         self.node.services == Services::WithKv
     }
 
-    /// The command that the log gets for this client.
+    /// The command to append to the log on behalf of this client.
     pub(super) fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, Denial> {
         if !self.has_users() {
             return Ok(command);
@@ -35,12 +35,13 @@ impl ServiceContext {
         self.handle.signals().auth.borrow().command_for(identity, command).map_err(Denial)
     }
 
-    /// The query that the state machine gets for this client.
+    /// The query to run on behalf of this client.
     pub(super) fn query_for(&self, identity: &Identity, query: Bytes) -> Result<Bytes, Denial> {
         if self.has_users() { identity.query(query).map_err(Denial) } else { Ok(query) }
     }
 
-    /// Fails if the store has denied a request. The client must not take such a result for a success.
+    /// Fails if the store denied the request, so that the client does not mistake the result for a
+    /// success.
     pub(super) fn check_result(&self, result: &[u8]) -> Result<(), Denial> {
         match StoreError::denial_in(result) {
             Some(error) if self.has_users() => Err(Denial(error)),
@@ -48,7 +49,7 @@ impl ServiceContext {
         }
     }
 
-    /// Like [`ServiceContext::check_result`], for any result of a request.
+    /// Like [`ServiceContext::check_result`], but for a [`RequestResult`].
     pub(super) fn denial_of(&self, ended: &RequestResult) -> Option<Denial> {
         let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = ended else {
             return None;
@@ -56,7 +57,7 @@ impl ServiceContext {
         self.check_result(result).err()
     }
 
-    /// Fails unless the client has all rights in the state that this node has applied.
+    /// Fails unless the client has full access according to this node's applied state.
     pub(super) fn check_admin(&self, identity: &Identity) -> Result<(), Denial> {
         let rights = self.handle.signals().auth.borrow().rights(identity);
         rights.and_then(|rights| rights.check_all()).map_err(Denial)
@@ -85,7 +86,7 @@ impl Denial {
         count_denial();
         match self.0 {
             StoreError::PermissionDenied => {
-                (Reason::Denied, format!("{DENIED}: the client lacks a right for this request"))
+                (Reason::Denied, format!("{DENIED}: insufficient permissions"))
             }
             error => (Reason::Credentials, format!("{DENIED}: {error}")),
         }

@@ -1,4 +1,4 @@
-//! Serves the port for clients and the port for peers.
+//! Serves the client and peer ports.
 
 use std::io;
 use std::sync::Arc;
@@ -34,19 +34,19 @@ use crate::transport::security::{PortRole, Security};
 use crate::transport::socket::Socket;
 use crate::transport::{KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW, inflight_bytes_max};
 
-/// The minimum of the size limit for clients' messages. The limit exceeds the largest command, so a
-/// command that is slightly too large gets a specific error.
+/// The lower bound for the client message size limit. The limit exceeds the largest command, so a
+/// slightly oversized command produces a specific error.
 const CLIENT_MESSAGE_MIN: usize = 16 << 20;
 
-/// The usual memory for incomplete messages of all clients, and of all peers. If a chunk
-/// would exceed the limit, its call is refused.
+/// The default memory budget per port for partially received messages. A call is rejected if its
+/// next chunk would exceed it.
 const UNFINISHED_BYTES_MAX: usize = 256 << 20;
 
-/// The flow-control window of a client's connection on a node with little memory.
+/// The flow-control window for client connections on a low-memory node.
 const WINDOW_MIN: u32 = 1 << 20;
 
-/// The maximum number of simultaneous requests on a connection of a client, or of a peer that
-/// forwards writes. At this limit, the caller's gRPC library waits.
+/// The maximum number of concurrent requests per connection from a client or forwarding peer. At
+/// this limit, the caller's gRPC library waits.
 const CLIENT_STREAMS_MAX: u32 = 4096;
 
 /// The number of cancelled requests after which h2 closes a connection. A client with short
@@ -55,11 +55,11 @@ const CLIENT_STREAMS_MAX: u32 = 4096;
 const CLIENT_RESETS_MAX: usize = 1 << 20;
 const CLIENT_PENDING_RESETS_MAX: usize = 1 << 14;
 
-/// The interval and the time limit of the pings that detect disconnected clients.
+/// The interval and timeout for the keepalive pings that detect disconnected clients.
 const CLIENT_KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
 const CLIENT_KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The state that the services for clients share.
+/// State shared by the client services.
 #[derive(Debug)]
 pub(crate) struct ClientServices {
     forwarder: Arc<Forwarder>,
@@ -69,7 +69,7 @@ pub(crate) struct ClientServices {
 }
 
 impl ClientServices {
-    /// Prepares services that end at `stop`. Fails if a thread cannot start.
+    /// Sets up services that run until `stop` is cancelled. Fails if a thread cannot be spawned.
     pub(crate) fn start(
         context: &ServiceContext,
         token_key: SigningKey,
@@ -87,8 +87,8 @@ fn message_max(context: &ServiceContext) -> usize {
     CLIENT_MESSAGE_MIN.max(context.handle.command_bytes_max().saturating_mul(2))
 }
 
-/// Serves clients until the services stop, with a limited number of connections. Then it answers the
-/// open requests and returns.
+/// Serves a bounded number of client connections. On shutdown, drains the in-flight requests and
+/// returns.
 pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, pages: PageQueries) {
     let mut tasks = JoinSet::new();
     let routes = client_routes(&services, &mut tasks);
@@ -127,7 +127,7 @@ pub(crate) async fn serve_clients(services: ClientServices, port: LimitedPort, p
     tasks.shutdown().await;
 }
 
-/// Returns the limits of the port for clients, if each kind of buffer may have `memory` bytes.
+/// Returns the client port's limits, given `memory` bytes per buffer type.
 fn client_options(
     memory: usize,
     message_max: usize,
@@ -152,13 +152,13 @@ fn client_options(
     }
 }
 
-/// Returns the routes to the services that tonic serves, and starts the tasks of these services.
+/// Builds the routes for the tonic services, and spawns their background tasks.
 fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
-    const COMPILED: &str = "the descriptors were compiled together with this program";
+    const COMPILED: &str = "the descriptors are compiled into this binary";
     let ClientServices { forwarder, etcd, stop } = services;
     let context = &forwarder.context;
     let message_max = message_max(context);
-    /// Configures a service for compressed messages and for messages up to this size.
+    /// Enables compression and sets the message size limit for a service.
     macro_rules! limited {
         ($service:expr) => {
             $service
@@ -196,7 +196,7 @@ fn client_routes(services: &ClientServices, tasks: &mut JoinSet<()>) -> Routes {
     };
     routes.add_service(limited!(HealthServer::new(health)));
 
-    // Many tools only know the older name of the reflection service.
+    // Many tools only support the reflection service's older name.
     let reflection = || {
         let reflection = tonic_reflection::server::Builder::configure()
             .register_encoded_file_descriptor_set(tonic_reflection::pb::v1::FILE_DESCRIPTOR_SET)
@@ -228,8 +228,7 @@ pub(crate) async fn serve_peers(
         stream_window,
         connection_window: stream_window + STREAM_WINDOW,
         streams_max: CLIENT_STREAMS_MAX,
-        // A peer uses the same connection for a long time, so the number of broken streams must not
-        // close it.
+        // Peer connections are long-lived, so accumulated stream resets must not close them.
         resets_max: usize::MAX,
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
         frame_bytes_max: PIECE_BYTES_MAX,
@@ -252,8 +251,8 @@ pub(crate) async fn serve_peers(
     raft_rpc::server::serve_with_renewals(incoming, ends, options, (never_stop, renewals)).await;
 }
 
-/// Ends the streams of all connections when the certificates or the rights of the clients change.
-/// Calls end by themselves, but a stream can last for ever.
+/// Closes all streams when certificates or client permissions change. Unary calls complete on their
+/// own, but a stream can last forever.
 #[derive(Clone, Debug)]
 struct Generation {
     stop: CancellationToken,
@@ -261,18 +260,19 @@ struct Generation {
 }
 
 impl Generation {
-    /// `stop` ends all streams for good.
+    /// `stop` closes all streams permanently.
     fn new(stop: CancellationToken) -> Self {
         let current = Arc::new(Mutex::new(stop.child_token()));
         Self { stop, current }
     }
 
-    /// Returns the token for a new connection. The next change cancels it, which ends the streams.
+    /// Returns the token for a new connection. The next change cancels it, which closes the
+    /// streams.
     fn token(&self) -> CancellationToken {
         self.current.lock().clone()
     }
 
-    /// Returns an item for each change, after it has ended the streams.
+    /// Closes the streams on each change, and then yields an item.
     fn renewals(&self, security: &Security) -> impl Stream<Item = ()> + use<> {
         let generation = self.clone();
         security.changes().map(move |()| {

@@ -1,8 +1,7 @@
 //! Accepts connections.
 //!
-//! With TLS, a thread of its own performs the handshakes. After a failover, thousands of clients
-//! may connect at once, and their handshakes would delay the heartbeats for longer than an election
-//! timeout.
+//! TLS handshakes are offloaded to a dedicated thread. After a failover, thousands of clients may
+//! connect simultaneously, and their handshakes would delay heartbeats beyond the election timeout.
 
 use std::future::pending;
 use std::io;
@@ -29,7 +28,7 @@ use super::socket::{MovableStream, Socket, enable_keepalive};
 use crate::logging::throttle::LogThrottle;
 use crate::process::fatal;
 
-/// An open port with its maximum number of connections.
+/// An open port and its connection limit.
 pub(crate) struct LimitedPort {
     pub(crate) port: OpenPort,
     pub(crate) limit: Arc<ConnectionLimit>,
@@ -55,7 +54,7 @@ struct Listener {
     waiting: Option<NewConnection>,
 }
 
-/// The channels to the thread for the handshakes. Each connection in them holds a slot of the port.
+/// The channels to the handshake thread. Each queued connection holds one of the port's slots.
 struct Handshakes {
     begun: Sender<PendingConnection>,
     done: Receiver<AdmittedConnection>,
@@ -76,19 +75,20 @@ struct AdmittedConnection {
     tls: Option<Box<TlsStream<MovableStream>>>,
     remote: Remote,
     slot: ConnectionSlot,
-    /// The generation of the certificates when the handshake began.
+    /// The certificate generation when the handshake started.
     generation: u64,
 }
 
-/// The time limit for a handshake.
+/// The handshake timeout.
 const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
 
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
 
-/// Returns the connections that a port accepts. A connection that gets no slot is
-/// closed. After an error, the port logs it and continues after a pause. Most errors concern a single
-/// connection, and a lack of file descriptors is temporary.
+/// Returns a stream of accepted connections, closing those for which there is no slot.
+///
+/// Errors are logged and retried after a delay: most affect a single connection, and file
+/// descriptor exhaustion is temporary.
 pub(crate) fn accepted(
     LimitedPort { port, limit, threads }: LimitedPort,
     role: PortRole,
@@ -107,7 +107,7 @@ pub(crate) fn accepted(
 
 impl Listener {
     async fn next(&mut self) -> io::Result<Socket> {
-        /// The pause avoids a busy loop while there are no free file descriptors.
+        /// Avoids a busy loop while file descriptors are exhausted.
         const PAUSE: Duration = Duration::from_millis(100);
         loop {
             let Self { port, limit, handshakes, waiting, .. } = self;
@@ -133,7 +133,7 @@ impl Listener {
         }
     }
 
-    /// Lets a new connection wait for a slot.
+    /// Parks a new connection until it has a slot.
     fn wait(&mut self, connection: NewConnection) {
         let whom = self.whom;
         let max = self.limit.max();
@@ -141,14 +141,14 @@ impl Listener {
             tracing::warn!(
                 whom,
                 places = max,
-                "too many connections: closing silent ones, or else new ones"
+                "too many connections: closing silent ones first, then new ones"
             );
         }
         self.waiting = Some(connection);
     }
 
-    /// Gives the slot to the waiting connection, or closes the connection if there is no slot.
-    /// Returns a connection without TLS, and passes any other to the thread for the handshakes.
+    /// Assigns the slot to the waiting connection, or closes it if there is none. Returns a
+    /// plaintext connection directly, and passes any other to the handshake thread.
     fn receive(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
         let Some(NewConnection { stream, address, is_plain }) = self.waiting.take() else {
             return Ok(None);
@@ -164,13 +164,13 @@ impl Listener {
         };
         let connection = PendingConnection { stream, address, slot };
         let begun = handshakes.begun.try_send(connection);
-        begun.map_err(|error| io::Error::other(format!("the TLS thread: {error}")))?;
+        begun.map_err(|error| io::Error::other(format!("TLS thread: {error}")))?;
         Ok(None)
     }
 }
 
 /// Returns the next connection that has completed its handshake. Closes a connection if the
-/// certificates have changed during the handshake, because its authority may no longer be trusted.
+/// certificates changed during the handshake, because its CA may no longer be trusted.
 async fn admitted(handshakes: Option<&mut Handshakes>) -> AdmittedConnection {
     if let Some(Handshakes { done, tls, .. }) = handshakes {
         while let Some(admitted) = done.recv().await {
@@ -223,7 +223,7 @@ impl Handshakes {
     }
 }
 
-/// Performs all handshakes of a port, until the port is closed.
+/// Performs a port's handshakes until it is closed.
 async fn perform(
     mut connections: Receiver<PendingConnection>,
     done: Sender<AdmittedConnection>,
@@ -251,14 +251,14 @@ async fn perform(
                     drop(done.send(admitted).await);
                     return;
                 }
-                // No warning: peers and proxies test a port by connecting and leaving. This case
-                // also covers a connection whose slot another connection needs.
+                // No warning: peers and proxies probe a port by connecting and disconnecting. This
+                // also covers evicted connections.
                 Ok(Err(TlsError::Lost(_))) => {
                     limit.note_silent();
                     return;
                 }
                 Ok(Err(error)) => error.to_string(),
-                Err(_elapsed) => "the handshake took too long".to_owned(),
+                Err(_elapsed) => "the handshake timed out".to_owned(),
             };
             limit.note_untrusted();
             if throttle.allows(address.ip()) {
@@ -303,8 +303,7 @@ async fn admit(
     Ok(AdmittedConnection { stream, tls: Some(Box::new(secured)), remote, slot, generation })
 }
 
-/// Returns the first byte of a connection, and leaves it there. Fails if another connection needs the slot before the
-/// byte has arrived.
+/// Peeks at the first byte. Fails if the connection is evicted before it arrives.
 async fn first_byte(stream: &TcpStream, slot: &ConnectionSlot) -> io::Result<u8> {
     let mut first = [0];
     tokio::select! {

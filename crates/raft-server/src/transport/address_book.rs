@@ -1,14 +1,14 @@
 //! The address book: the addresses of all nodes.
 //!
-//! The log contains the addresses of the members. The cluster file may contain newer addresses,
-//! because an operator who moves a node edits the file. A node dials a member only at these
-//! addresses, because votes and acknowledgements travel on the streams that it opens: a process on
-//! a copy of the member's data directory announces the same id, and must not get them. The address
-//! that a node announces itself counts only if neither the log nor the file contains an address for
-//! it. Otherwise this node could not answer a node that is about to join.
+//! Member addresses are stored in the log. The cluster file may have newer ones, because an
+//! operator edits it when moving a node. Members are only dialled at these addresses, because votes
+//! and acknowledgements travel on outbound streams: a process running on a copy of a member's data
+//! directory announces the same ID, and must not receive them. A self-announced address is only
+//! used if neither the log nor the file has one. Without it, this node could not respond to a node
+//! that is about to join.
 //!
-//! A host name can lead to an old IP address, or to none. If the member does not answer there, a
-//! node replaces the name by the IP address from which the member has connected. The record of such
+//! A host name may resolve to a stale IP address, or not at all. If the member does not respond
+//! there, the node falls back to the IP address that the member connected from. The record of such
 //! a connection is a *sighting*, and the resulting address is a *detour*.
 
 mod sightings;
@@ -27,21 +27,21 @@ pub(crate) use self::sightings::Sighting;
 use self::sightings::{Sightings, name_and_port};
 use crate::process::clock::wall_ms;
 
-/// The addresses of all nodes that this node knows. No node is ever removed, because a removed
-/// member may have to be informed of its removal.
+/// The addresses of all known nodes. Entries are never deleted, because a removed member may have
+/// to be notified of its removal.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AddressBook {
     known: BTreeMap<NodeId, KnownAddresses>,
     /// The members of the latest configuration.
     members: BTreeSet<NodeId>,
-    /// Addresses from the option --dial. They replace all other addresses of these nodes, for
-    /// example to reach a node through a proxy.
+    /// Addresses from `--dial`. They override all others, for example to reach a node through a
+    /// proxy.
     dial_overrides: BTreeMap<NodeId, String>,
-    /// Where the peers that are dialled by a host name have connected from.
+    /// The source addresses of peers that are dialled by host name.
     seen: Sightings,
 }
 
-/// The addresses of one node, by their source.
+/// A node's addresses, by source.
 #[derive(Clone, Debug, Default)]
 struct KnownAddresses {
     log: NodeAddresses,
@@ -54,14 +54,14 @@ struct KnownAddresses {
 pub(crate) struct SharedAddressBook {
     me: NodeId,
     now: watch::Sender<AddressBook>,
-    /// The cluster file, if it can be read again. A task holds the lock while it reads the file, so
-    /// that only one thread reads it at a time.
+    /// The cluster file, if it can be reloaded. The lock ensures that only one thread reads it at a
+    /// time.
     file: Option<Mutex<PathBuf>>,
     data_dir: PathBuf,
 }
 
 impl SharedAddressBook {
-    /// Creates the address book from the cluster file and the addresses of the option --dial.
+    /// Creates the address book from the cluster file and the `--dial` overrides.
     pub(crate) fn new(
         config: &ClusterSpec,
         me: &NodeConfig,
@@ -90,27 +90,26 @@ impl SharedAddressBook {
         self.now.borrow().members.clone()
     }
 
-    /// Returns the other members of the latest configuration and their addresses for clients.
+    /// Returns the other members of the latest configuration and their client addresses.
     pub(crate) fn other_members(&self) -> Vec<(NodeId, String)> {
         let address_book = self.now.borrow();
         let others = address_book.members.iter().filter(|id| **id != self.me);
         others.map(|&id| (id, self.address_in(&address_book, id))).collect()
     }
 
-    /// Returns the address at which a node serves clients, as host:port, or an empty string if it
-    /// is unknown.
+    /// Returns a node's client address as host:port, or an empty string if it is unknown.
     pub(crate) fn client_address(&self, id: NodeId) -> String {
         self.address_in(&self.now.borrow(), id)
     }
 
     fn address_in(&self, address_book: &AddressBook, id: NodeId) -> String {
         let Some(known) = address_book.known.get(&id) else { return String::new() };
-        // For this node itself, the cluster file has priority over the log. For other nodes, the
-        // log has priority.
+        // The cluster file takes precedence for this node, and the log for all others.
         let order =
             if id == self.me { [&known.file, &known.log] } else { [&known.log, &known.file] };
-        let mut addresses = order.into_iter().chain([&known.announced]).map(|it| &it.client);
-        addresses.find(|it| !it.is_empty()).cloned().unwrap_or_default()
+        let mut addresses =
+            order.into_iter().chain([&known.announced]).map(|source| &source.client);
+        addresses.find(|address| !address.is_empty()).cloned().unwrap_or_default()
     }
 
     /// Whether the address book contains this node.
@@ -151,9 +150,10 @@ impl SharedAddressBook {
         let named: Vec<&str> = [&log.peer, &file.peer]
             .into_iter()
             .map(String::as_str)
-            .filter(|it| !it.is_empty())
+            .filter(|peer| !peer.is_empty())
             .collect();
-        let is_override = address_book.dial_overrides.get(&id).is_some_and(|it| it == address);
+        let is_override =
+            address_book.dial_overrides.get(&id).is_some_and(|dialled| dialled == address);
         if address.is_empty() || named.is_empty() || named.contains(&address) || is_override {
             Place::Expected
         } else {
@@ -166,18 +166,18 @@ impl SharedAddressBook {
         self.now.borrow().peer_addresses(id)
     }
 
-    /// Returns the addresses for peers that the log and the cluster file contain for a node.
+    /// Returns a node's peer addresses from the log and the cluster file.
     pub(crate) fn named_addresses(&self, id: NodeId) -> Vec<String> {
         self.now.borrow().named_addresses(id)
     }
 
-    /// Reads the cluster file again. If the file now contains `address` for the peer `id`, uses
-    /// that address and returns true.
+    /// Reloads the cluster file. If it now lists `address` for peer `id`, adopts it and returns
+    /// true.
     pub(crate) async fn adopt_address_from_file(&self, id: NodeId, address: &str) -> bool {
         let Some(file) = &self.file else { return false };
         let path = file.lock().await;
         let file = path.clone();
-        // The file may be on a network disk that does not answer, so another thread reads it.
+        // Use a blocking thread, because the file may be on an unresponsive network disk.
         let read = spawn_blocking(move || ClusterSpec::load(&file)).await;
         drop(path);
         let Ok(Ok(config)) = read else { return false };
@@ -206,7 +206,7 @@ impl SharedAddressBook {
         });
     }
 
-    /// Records where an accepted stream of a peer comes from.
+    /// Records the source of a stream accepted from a peer.
     pub(crate) fn record_sighting(&self, id: NodeId, sighting: Sighting) {
         self.now.send_if_modified(|address_book| {
             let addresses = address_book.peer_addresses(id);
@@ -220,8 +220,8 @@ impl SharedAddressBook {
         self.now.borrow().detour(id, address)
     }
 
-    /// Adds the sightings of the previous process, and stores all changes for the next process. The
-    /// disk may be slow, so another thread accesses it.
+    /// Loads the previous process's sightings, and persists every change. I/O runs on a blocking
+    /// thread, because the disk may be slow.
     pub(crate) async fn keep_sightings(&self) {
         let path = self.data_dir.join(sightings::FILE);
         let from = path.clone();
@@ -246,12 +246,12 @@ impl SharedAddressBook {
     }
 }
 
-/// The address book accepts no further unknown nodes when it contains this number of nodes, because
-/// any process can announce any node id.
+/// The address book ignores unknown nodes once it reaches this size, because any process can
+/// announce any node ID.
 const KNOWN_NODES_MAX: usize = 64;
 
 impl AddressBook {
-    /// Returns the ids of all known nodes.
+    /// Returns the IDs of all known nodes.
     pub(crate) fn ids(&self) -> impl Iterator<Item = NodeId> {
         self.known.keys().copied()
     }
@@ -282,12 +282,13 @@ impl AddressBook {
     }
 
     fn named_addresses(&self, id: NodeId) -> Vec<String> {
-        let named = self.known.get(&id).into_iter().flat_map(|it| [&it.log.peer, &it.file.peer]);
+        let named =
+            self.known.get(&id).into_iter().flat_map(|known| [&known.log.peer, &known.file.peer]);
         named.filter(|address| !address.is_empty()).cloned().collect()
     }
 
-    /// Returns the address whose host the certificate of a peer must name, if this node reaches the peer
-    /// at `dialled`, which may be a detour or a proxy.
+    /// Returns the address to verify a peer's certificate against. It may differ from `dialled`,
+    /// which can be a detour or a proxy.
     pub(crate) fn certified_address(&self, id: NodeId, dialled: &str) -> String {
         let mut own = self.named_addresses(id);
         if own.is_empty() {
@@ -297,18 +298,18 @@ impl AddressBook {
         same.or(own.first()).map_or(dialled, String::as_str).to_owned()
     }
 
-    /// Replaces the host name in one of a peer's addresses by the IP address from which the peer has
-    /// connected. Also returns the incarnation that must answer there.
+    /// Replaces the host name in a peer's address with the IP address that the peer connected from.
+    /// Also returns the incarnation expected there.
     ///
-    /// An IP address is never outdated, and no connection may bypass the proxy of --dial. So these
-    /// addresses have no detour.
+    /// There is no detour for an IP address, which cannot be stale, or for a `--dial` proxy, which
+    /// must not be bypassed.
     pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
         if self.dial_overrides.contains_key(&id) {
             return None;
         }
         let seen = self.seen.get(&id)?;
         let (name, port) = name_and_port(address)?;
-        // The address for clients may be on another host or network.
+        // The client address may be on another host or network.
         let is_same = |peer: &String| name_and_port(peer).is_some_and(|(host, _)| host == name);
         let detour = (SocketAddr::new(seen.ip, port), seen.incarnation);
         self.peer_addresses(id).iter().any(is_same).then_some(detour)

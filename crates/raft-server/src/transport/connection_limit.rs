@@ -1,7 +1,7 @@
 //! Limits and counts the connections to a port.
 //!
-//! A connection is *silent* until the other end has sent a request or finished its handshake. A full
-//! port closes a silent connection whose time is over, so that idle connections keep nobody out.
+//! A connection is *silent* until it has sent a request or completed its handshake. A full port
+//! evicts silent connections after a grace period, so that they cannot lock others out.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
 use super::socket::Traffic;
 
-/// The slots for the connections to a port.
+/// A port's connection slots.
 #[derive(Debug)]
 pub(crate) struct ConnectionLimit {
     pub(crate) traffic: Arc<Traffic>,
@@ -32,12 +32,12 @@ pub(crate) struct ConnectionLimit {
     untrusted: AtomicU64,
 }
 
-/// Orders the silent connections, so that a full port closes the first one.
+/// The eviction order of silent connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct SilentKey {
-    /// The time until which the connection keeps its slot in any case.
+    /// The end of the connection's grace period.
     kept_until: Instant,
-    /// The number of the connection.
+    /// A sequence number that breaks ties.
     number: u64,
 }
 
@@ -50,19 +50,19 @@ pub(crate) struct ConnectionSlot {
     _permit: OwnedSemaphorePermit,
 }
 
-/// The time that a connection to a full gRPC port has for its first bytes. They follow the last packet of TCP's
-/// handshake, so this time does not depend on the distance.
+/// The grace period for the first bytes on a full gRPC port. They directly follow the last packet
+/// of the TCP handshake, so this does not depend on network latency.
 const FIRST_BYTES_GRACE: Duration = Duration::from_millis(250);
 
-/// The time that a connection has for its TLS handshake. It covers two round trips around the
-/// world, a lost packet, and many other handshakes on the same thread.
+/// The grace period for a TLS handshake. It covers two round trips around the world, a lost packet,
+/// and many other handshakes on the same thread.
 const HANDSHAKE_GRACE: Duration = Duration::from_secs(3);
 
-/// The interval at which a full port looks for a connection to close.
+/// How often a full port looks for a connection to evict.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 impl ConnectionLimit {
-    /// Creates slots for this number of simultaneous gRPC connections.
+    /// Creates slots for `max` concurrent gRPC connections.
     pub(crate) fn new(max: impl Into<Limit>) -> Arc<Self> {
         Self::with_grace(max, FIRST_BYTES_GRACE)
     }
@@ -92,7 +92,7 @@ impl ConnectionLimit {
                 self.refused.fetch_add(1, Ordering::Relaxed);
                 return None;
             }
-            // Only wait here. The limit may fall meanwhile, so the next round takes the slot.
+            // Only wait here. The limit may shrink meanwhile, so the next iteration takes the slot.
             drop(timeout(POLL_INTERVAL, self.slots.current().acquire()).await);
         };
         let key = SilentKey {
@@ -104,7 +104,8 @@ impl ConnectionLimit {
         Some(ConnectionSlot { limit: Arc::clone(self), key, close, _permit: permit })
     }
 
-    /// Tells a silent connection to close if its time is over. Returns whether any connection is silent.
+    /// Evicts the first silent connection if its grace period has expired. Returns whether any
+    /// connection is silent.
     fn close_first_silent(&self) -> bool {
         let connections = self.silent_connections.lock();
         let Some((key, close)) = connections.first_key_value() else { return false };
@@ -114,18 +115,18 @@ impl ConnectionLimit {
         true
     }
 
-    /// Notes that a connection is closed because the other end has not sent HTTP/2's connection
-    /// preface in time, or has left before the end of the TLS handshake.
+    /// Counts a connection that did not send the HTTP/2 preface in time, or disconnected during the
+    /// TLS handshake.
     pub(crate) fn note_silent(&self) {
         self.silent.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Notes a failed TLS handshake.
+    /// Counts a failed TLS handshake.
     pub(crate) fn note_untrusted(&self) {
         self.untrusted.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// The number of failed TLS handshakes since the start.
+    /// The number of failed TLS handshakes since startup.
     pub(crate) fn untrusted(&self) -> u64 {
         self.untrusted.load(Ordering::Relaxed)
     }
@@ -135,35 +136,34 @@ impl ConnectionLimit {
         self.slots.held()
     }
 
-    /// The number of slots. If it falls, the open connections stay.
+    /// The number of slots. Lowering it does not close open connections.
     pub(crate) fn max(&self) -> usize {
         self.slots.max()
     }
 
-    /// The number of connections that were refused since the start, because all slots were taken.
+    /// The number of connections refused since startup because all slots were taken.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }
 
-    /// The number of connections that were closed since the start, because they were silent.
+    /// The number of silent connections closed since startup.
     pub(crate) fn silent(&self) -> u64 {
         self.silent.load(Ordering::Relaxed)
     }
 }
 
 impl ConnectionSlot {
-    /// The slots of the same port.
+    /// The limit that this slot belongs to.
     pub(crate) fn limit(&self) -> &ConnectionLimit {
         &self.limit
     }
 
-    /// Notes that the connection is no longer silent, so that it keeps its slot.
+    /// Marks the connection as no longer silent, which exempts it from eviction.
     pub(crate) fn keep(&self) {
         self.limit.silent_connections.lock().remove(&self.key);
     }
 
-    /// Gives the connection the time for a TLS handshake that it has begun. An earlier request to close no longer
-    /// counts.
+    /// Extends the grace period once a TLS handshake has started, and cancels any pending eviction.
     pub(crate) fn note_handshake(&mut self) {
         let mut connections = self.limit.silent_connections.lock();
         connections.remove(&self.key);
@@ -172,7 +172,7 @@ impl ConnectionSlot {
         connections.insert(self.key, self.close.clone());
     }
 
-    /// Completes when the connection must close, because a new connection needs its slot.
+    /// Completes when the connection is evicted in favour of a new one.
     pub(crate) fn needed(&self) -> WaitForCancellationFutureOwned {
         self.close.clone().cancelled_owned()
     }
@@ -220,7 +220,7 @@ mod tests {
         let mut distant = limit.take().await.unwrap();
         let idle = limit.take().await.unwrap();
         assert!(limit.take().now_or_never().is_none());
-        assert!(distant.needed().now_or_never().is_some(), "its first byte is unknown so far");
+        assert!(distant.needed().now_or_never().is_some(), "no byte has been read yet");
 
         let began = Instant::now();
         distant.note_handshake();

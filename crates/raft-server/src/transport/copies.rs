@@ -1,14 +1,13 @@
-//! Detects that this process runs on a copy of a data directory while the original node runs as
-//! well.
+//! Detects that this process is running on a copy of a live node's data directory.
 //!
-//! The log contains the address of every member, including this node. If this node listens at
-//! another address, it has moved, or it runs on a copy. In the second case, another process answers
-//! at the address in the log with this node's id and incarnation. That process is the member, so
-//! this process ends. A process at the address in its log never ends for this reason, so two
-//! processes that find each other do not both end.
+//! The log records every member's address, including this node's. If this node is listening
+//! elsewhere, it has either moved or is running on a copy. In the latter case, another process
+//! responds at the recorded address with this node's ID and incarnation. That process is the real
+//! member, so this one exits. A process at its recorded address never exits for this reason, so two
+//! processes that find each other do not both exit.
 //!
 //! A copy on another machine can have the same host name in its cluster file as the original. A
-//! process that has found such a duplicate tells its peers, which then dial it only by that name.
+//! process that detects such a duplicate notifies its peers, which then dial it only by that name.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -24,23 +23,22 @@ use super::greeting::ask;
 use crate::process::fatal;
 use crate::program;
 
-/// The first and the longest interval between checks, as long as the log contains another address
-/// than this node's.
+/// The backoff bounds for checks while this node's address differs from the one in the log.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 
-/// Looks for the original node, in case this process runs on a copy of its data directory.
+/// Looks for the original node, in case this process is running on a copy of its data directory.
 pub(crate) struct Watch {
     pub(crate) me: LocalNode,
-    /// The address of this node for peers.
+    /// This node's peer address.
     pub(crate) address: String,
     pub(crate) address_book: Arc<SharedAddressBook>,
-    /// The address at which, according to a peer, another process is the member with this node's id.
+    /// The address at which a peer reports another process with this node's ID.
     pub(crate) suspected_duplicate: watch::Receiver<String>,
 }
 
 impl Watch {
-    /// Checks again and again. Ends the process when it finds the original node.
+    /// Checks periodically, and terminates the process if it finds the original node.
     pub(crate) async fn run(mut self) {
         let mut address_book = self.address_book.watch();
         let mut pause = PAUSE_MIN;
@@ -64,38 +62,40 @@ impl Watch {
         }
     }
 
-    /// Checks the report of a peer. After a restart, the peer may mean the previous process, which no
-    /// longer answers.
+    /// Verifies a peer's report. After a restart, it may refer to the previous process, which no
+    /// longer responds.
     async fn find_duplicate(&self) {
         let address = self.suspected_duplicate.borrow().clone();
         if !self.me.may_be_copy() && find_original(&self.me, &address).await.is_some() {
-            tracing::warn!(node = %self.me.id, address, "found another process with this node's id and data directory");
+            tracing::warn!(node = %self.me.id, address, "found another process with this node's ID and data directory");
             self.me.has_duplicate.store(true, Ordering::Relaxed);
         }
     }
 }
 
-/// Asks the address in the log. Returns the address of the original node if another process with
-/// this node's identity answers there.
+/// Probes the address in the log. Returns the original node's address if another process with this
+/// node's identity responds there.
 pub(crate) async fn find_original(me: &LocalNode, in_log: &str) -> Option<SocketAddr> {
     let answer = ask(me, in_log).await?;
     let speaker = answer.speaker;
     let same =
         (answer.cluster, speaker.node, speaker.incarnation) == (me.cluster, me.id, me.incarnation);
-    // The answer may come from this process itself, because an address can be written in several
+    // The response may come from this very process, because an address can be written in several
     // ways.
     (same && speaker.process.0 != me.identity.process).then_some(answer.address)
 }
 
-/// Describes the problem.
+/// The error message for a duplicate process.
 pub(crate) fn runs_elsewhere(me: &LocalNode, address: SocketAddr) -> String {
     format!(
-        "{} already runs at {address}, and this process has a copy of its data directory",
+        "{} is already running at {address}, and this process has a copy of its data directory",
         me.id
     )
 }
 
-/// Describes what the operator can do about it.
+/// The hint for a duplicate process.
 pub(crate) fn duplicate_hint() -> String {
-    program::named("to use the copy, make a new cluster from it: see `raft-server recover --help`")
+    program::named(
+        "to use the copy, create a new cluster from it: see `raft-server recover --help`",
+    )
 }

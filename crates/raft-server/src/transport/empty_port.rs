@@ -1,4 +1,4 @@
-//! The port for peers of a process that has no data directory yet. It only finds out who dials it.
+//! The peer port of a process that has no data directory yet. It only records who dials it.
 
 use std::convert::Infallible;
 use std::future::pending;
@@ -19,7 +19,7 @@ use super::security::{PortRole, Remote};
 use super::socket::Socket;
 use super::{CONNECTION_WINDOW, KEEPALIVE, LocalNode, PIECE_BYTES_MAX, STREAM_WINDOW, outbound};
 
-/// A running node dials an absent peer again within this time.
+/// A running node redials an absent peer within this time.
 pub(crate) const DIALLED_WITHIN: Duration =
     outbound::PAUSE_MAX.saturating_add(Duration::from_millis(100));
 
@@ -37,7 +37,7 @@ const OPTIONS: Options = Options {
     keepalive: KEEPALIVE,
 };
 
-/// Reports each caller with the name of this cluster as the `claimant` of `me`. Never returns.
+/// Reports each caller that has this cluster's name as the `claimant` of `me`. Never returns.
 pub(crate) async fn listen(me: &LocalNode, port: OpenPort) {
     let port = LimitedPort::new(port, CONNECTIONS_MAX);
     let incoming = accepted(port, PortRole::Peers, &me.security);
@@ -77,7 +77,8 @@ impl Handler for Connection {
     }
 }
 
-/// Ends the stream without a refusal. A refused caller would pause for seconds, and miss the next start.
+/// Closes the stream without rejecting it. A rejected caller would back off for seconds, and miss
+/// the next startup.
 async fn note_caller(me: LocalNode, mut stream: BidiStream) {
     stream.put(&me.greeting());
     if stream.flush().await.is_ok()

@@ -1,4 +1,4 @@
-//! Finds out after a broken connection whether the process at the other end has exited.
+//! Fast failure detection: probes whether a peer's process has exited after its connection breaks.
 
 use std::io::{self, ErrorKind};
 use std::time::Duration;
@@ -6,15 +6,15 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use tokio::time::{sleep, timeout};
 
-/// When the attempts to reach the port begin, in milliseconds. A killed process closes its sockets
-/// step by step, so the first attempts may be too early.
+/// The probe schedule in milliseconds. A killed process closes its sockets one by one, so the first
+/// attempts may be too early.
 const ATTEMPTS_MS: [u64; 4] = [0, 1, 4, 12];
 
-/// Returns the error if the port refuses a connection. Any other result proves nothing, because the
-/// process may run or the network may be down.
+/// Returns the error if the port refuses a connection. Any other result is inconclusive, because
+/// the process may be running or the network may be down.
 ///
-/// No attempt waits for an earlier one. While the kernel closes the port, it can drop a request for a
-/// connection without an answer, and TCP repeats the request only after a second.
+/// Attempts run concurrently. While the kernel is closing the port, it can silently drop a SYN,
+/// which TCP only retransmits after a second.
 pub(super) async fn refusal<T, F>(limit: Duration, connect: impl Fn() -> F) -> Option<io::Error>
 where
     F: Future<Output = io::Result<T>>,

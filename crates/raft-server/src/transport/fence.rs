@@ -1,4 +1,5 @@
-//! Decides which processes this node accepts messages from. See [`raft_core::ProcessFence`].
+//! Fencing: decides which processes this node accepts messages from. See
+//! [`raft_core::ProcessFence`].
 
 use std::sync::Arc;
 
@@ -9,7 +10,7 @@ use raft_core::{Opening, Place, ProcessFence, ProcessId, Speaker, Verdict};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PeerFence(Arc<Mutex<ProcessFence>>);
 
-/// A stream of an accepted process. The stream is registered until this value is dropped.
+/// A guard that keeps a stream from an accepted process registered until it is dropped.
 #[derive(Debug)]
 pub(super) struct FencedStream {
     fence: PeerFence,
@@ -17,8 +18,8 @@ pub(super) struct FencedStream {
 }
 
 impl PeerFence {
-    /// See [`ProcessFence::begin`]. `None` means that the caller must find out which process answers at
-    /// the member's address.
+    /// See [`ProcessFence::begin`]. `None` means that the caller must probe which process is at the
+    /// member's address.
     pub(super) fn begin(&self, speaker: Speaker, place: Place) -> Option<FencedStream> {
         let is_accepted = self.0.lock().begin(speaker, place) == Opening::Heard;
         is_accepted.then(|| self.fenced(speaker))
@@ -48,13 +49,12 @@ impl PeerFence {
 }
 
 impl FencedStream {
-    /// Whether the message comes from the process of this stream, and this process is still
-    /// accepted as its member.
+    /// Whether `speaker` is this stream's process, and has not been fenced off.
     pub(super) fn may_speak(&self, speaker: Speaker) -> bool {
         speaker == self.speaker && self.fence.0.lock().may_speak(speaker)
     }
 
-    /// Whether no other process has replaced the process of this stream.
+    /// Whether this stream's process has not been superseded.
     pub(super) fn is_current(&self) -> bool {
         self.may_speak(self.speaker)
     }

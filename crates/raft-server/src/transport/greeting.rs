@@ -1,4 +1,4 @@
-//! Opens streams to peers, and finds out which process answers at an address.
+//! The peer handshake: opens streams, and identifies the process at an address.
 
 use std::error::Error;
 use std::future::poll_fn;
@@ -18,17 +18,17 @@ use super::socket::Socket;
 use super::with_sender::WithSender;
 use super::{CONNECTION_WINDOW, KEEPALIVE, LocalNode, PIECE_BYTES_MAX, STREAM_WINDOW};
 
-/// The maximum size of a notice at the beginning of a stream.
+/// The maximum size of a stream's first notice.
 pub(super) const GREETING_BYTES_MAX: usize = 64 << 10;
 
 pub(super) const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.PeerRpc/Stream");
 
-/// The process that answered at an address.
+/// The process that responded to a probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Answer {
     pub(crate) cluster: ClusterId,
     pub(crate) speaker: Speaker,
-    /// The address of the connection, after the dialled name was resolved.
+    /// The resolved remote address.
     pub(crate) address: SocketAddr,
 }
 
@@ -42,7 +42,7 @@ pub(super) async fn open(
     Ok(channel.open_stream(STREAM, message_bytes_max).await?)
 }
 
-/// Begins HTTP/2 on a connection to the node at `address`.
+/// Performs the HTTP/2 handshake with the node at `address`.
 pub(crate) async fn channel(
     socket: Socket,
     address: &str,
@@ -57,8 +57,8 @@ pub(crate) async fn channel(
     Ok(Channel::open(socket, authority, options).await?)
 }
 
-/// Finds out which process answers at `address`, without announcing this node. Returns `None` if no
-/// node answers in time.
+/// Identifies the process at `address` without announcing this node. Returns `None` if no node
+/// responds in time.
 pub(crate) async fn ask(me: &LocalNode, address: &str) -> Option<Answer> {
     let answer = async {
         let socket = me.security.connect(address, None).await.ok()?;

@@ -1,5 +1,4 @@
-//! Receives the streams that peers open, checks their senders, and passes their messages to the
-//! driver.
+//! Accepts peer streams, verifies their senders, and passes their messages to the driver.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -28,12 +27,13 @@ use crate::identity::Supported;
 use crate::logging::throttle::LogThrottle;
 use crate::program;
 
-/// The time limit for a peer's first frame.
+/// The timeout for a peer's first frame.
 const FIRST_FRAME_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Receives messages from peers and trusts none of them. If a frame does not come from another node
-/// of this cluster, or is not for this node, its stream ends. A frame that cannot be decoded is
-/// dropped. Both are counted.
+/// Receives untrusted messages from peers.
+///
+/// A stream is closed if a frame is not from another node in this cluster, or not addressed to this
+/// node. An undecodable frame is dropped. Both are counted.
 #[derive(Clone, Debug)]
 pub(crate) struct Inbound {
     me: LocalNode,
@@ -42,7 +42,7 @@ pub(crate) struct Inbound {
     fence: PeerFence,
     driver: mpsc::Sender<Vec<Message>>,
     counters: Arc<InboundCounters>,
-    /// Limits the log lines about refused streams.
+    /// Rate-limits logging of rejected streams.
     refusals: Arc<LogThrottle<(Option<IpAddr>, Option<NodeId>)>>,
 }
 
@@ -52,16 +52,16 @@ struct Caller {
     process: pb::PeerProcess,
 }
 
-/// The reason why a stream ends.
+/// Why a peer's stream was rejected. Sent to the peer in the final notice.
 #[derive(Debug, Default)]
 struct Refusal {
     why: String,
-    /// The address of another process that already runs with the caller's node id. Empty if the
-    /// refusal has another reason.
+    /// The address of another process that is already running with the caller's node ID. Empty for
+    /// other errors.
     in_use_at: String,
 }
 
-/// The numbers of refused streams and unreadable frames since the start.
+/// Counts of rejected streams and undecodable frames since startup.
 #[derive(Debug, Default)]
 pub(crate) struct InboundCounters {
     refused: AtomicU64,
@@ -88,7 +88,7 @@ impl Inbound {
         }
     }
 
-    /// The numbers of refused streams and unreadable frames since the start.
+    /// Counts of rejected streams and undecodable frames since startup.
     pub(crate) fn counters(&self) -> Arc<InboundCounters> {
         Arc::clone(&self.counters)
     }
@@ -98,21 +98,21 @@ impl Inbound {
         &self.me.security
     }
 
-    /// Refuses a process whose certificate does not belong to a node.
+    /// Rejects a process whose certificate does not belong to a node.
     pub(crate) fn permit(&self, remote: &Remote) -> Result<(), Status> {
         self.me.security.check_node(remote).map_err(|why| {
             self.counters.refused.fetch_add(1, Ordering::Relaxed);
             if self.refusals.allows((remote.ip(), None)) {
                 let node = self.me.id;
                 let address = remote.ip().map(tracing::field::display);
-                tracing::warn!(%node, address, why, "refused a connection to the port for peers");
+                tracing::warn!(%node, address, why, "refused a connection to the peer port");
             }
             Reason::PeerPort.attach(Status::permission_denied(why))
         })
     }
 
-    /// Announces this node to the caller, and receives messages until the stream ends or must be
-    /// ended.
+    /// Announces this node to the caller, and receives messages until the stream is closed,
+    /// rejected or cancelled.
     pub(crate) async fn receive(
         self,
         mut stream: BidiStream,
@@ -136,7 +136,7 @@ impl Inbound {
     ) -> Option<WithSender<pb::PeerNotice>> {
         let mut caller = None;
         let mut arena = BytesArena::default();
-        // A stream without any frame would occupy a place that other peers need.
+        // A stream that never sends a frame would hold a slot that other peers need.
         let mut next = timeout(FIRST_FRAME_TIMEOUT, stream.message()).await.ok().flatten();
         while let Some(message) = next {
             let decoded = message.and_then(|message| {
@@ -166,7 +166,7 @@ impl Inbound {
                 Err(error) => {
                     let before = self.counters.unreadable.fetch_add(1, Ordering::Relaxed);
                     if before == 0 {
-                        tracing::warn!(node = %self.me.id, %from, %error, "dropped an unreadable message");
+                        tracing::warn!(node = %self.me.id, %from, %error, "dropped an undecodable message");
                     }
                 }
             }
@@ -185,8 +185,8 @@ impl Inbound {
         remote: &Remote,
     ) -> Result<(), Refusal> {
         let from = NodeId(frame.from);
-        // A caller with this cluster's name that is not a member may show that this node has lost
-        // its data: see `start::claims`. Its address is noted even if the checks below refuse it.
+        // A non-member calling with this cluster's name may indicate that this node has lost its
+        // data: see `start::claims`. Record its address even if the checks below reject it.
         if let Some(contact) = &frame.contact
             && frame.cluster == self.me.cluster.0
             && !self.address_book.members().contains(&from)
@@ -218,7 +218,8 @@ impl Inbound {
         if is_announced(&sender) {
             *process = sender;
         }
-        // Either side may have learned the cluster's random id or level since the stream began.
+        // Either side may have learned the cluster ID or format version since the stream was
+        // opened.
         self.me.check_caller(from, process)?;
         if fenced.may_speak(speaker(frame, process)) {
             return Ok(());
@@ -243,10 +244,12 @@ impl Inbound {
             return Ok(());
         }
         let answer = Box::pin(ask(&self.me, announced)).await;
-        if answer.is_some_and(|it| it.cluster == self.me.cluster && it.speaker == speaker) {
+        if answer
+            .is_some_and(|probed| probed.cluster == self.me.cluster && probed.speaker == speaker)
+        {
             return Ok(());
         }
-        Err(format!("{from} is unknown here, and does not answer at the address that it announces"))
+        Err(format!("{from} is unknown here, and does not respond at its announced address"))
     }
 
     /// Decides whether a new stream is accepted. Only one process can be a member, and its address
@@ -299,10 +302,10 @@ impl Inbound {
         None
     }
 
-    /// Logs a refused stream. Such lines are limited, because a refused node dials again and again.
+    /// Logs a rejected stream. This is rate-limited, because a rejected node keeps redialling.
     fn log_refusal(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, why: &str) {
         let address = remote.map_or_else(String::new, |remote| remote.to_string());
-        // Several nodes may share an address. The id that an unknown node claims does not count.
+        // Several nodes may share an address. Ignore the ID that an unknown node claims.
         let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.knows(peer));
         if self.refusals.allows((remote, peer)) {
             let node = self.me.id;
@@ -328,17 +331,16 @@ impl Inbound {
         if frame.to != me.id.0 {
             return Err(format!("this is {}, not {}", me.id, NodeId(frame.to)));
         }
-        // The core checks whether the sender is a member, because a node that waits to be added
-        // knows no members yet.
+        // Membership is checked by the core, because a node waiting to be added has no member list
+        // yet.
         if frame.from == me.id.0 || frame.from == 0 {
-            return Err(format!("{} knows no peer {}", me.id, NodeId(frame.from)));
+            return Err(format!("{} has no peer {}", me.id, NodeId(frame.from)));
         }
         Ok(())
     }
 
-    /// The first notice of a stream. If this process may run on a copy of a data directory, the
-    /// notice contains this node's own address. The caller then does not accept this process at a
-    /// detour.
+    /// A stream's first notice. If this process may be running on a copy of a data directory, the
+    /// notice includes this node's address, and the caller will not accept it through a detour.
     fn greeting(&self) -> WithSender<pb::PeerNotice> {
         let in_use_at = if self.me.may_be_copy() {
             self.address_book.peer_addresses(self.me.id).into_iter().next().unwrap_or_default()
@@ -364,8 +366,8 @@ impl From<String> for Refusal {
     }
 }
 
-/// Whether a frame contains a description of its sender's process. A peer sends one with its first
-/// frame, and after a change. In other frames, and from older programs, the process id is 0.
+/// Whether a frame describes its sender's process. A peer does so in its first frame and after a
+/// change. In other frames, and from older versions, the process ID is 0.
 fn is_announced(sender: &pb::PeerProcess) -> bool {
     sender.process != 0
 }
@@ -381,8 +383,8 @@ fn speaker(frame: &pb::PeerFrame, process: &pb::PeerProcess) -> Speaker {
 
 fn in_use(node: NodeId, address: String) -> Refusal {
     let why = format!(
-        "another process runs as {node} at {address}, and one of the two has a copy of the data directory. To \
-         use a copy, make a new cluster from it with `{} recover`",
+        "another process is running as {node} at {address}, and one of the two has a copy of the \
+         data directory. To use a copy, create a new cluster from it with `{} recover`",
         program::name()
     );
     Refusal { why, in_use_at: address }
@@ -390,16 +392,16 @@ fn in_use(node: NodeId, address: String) -> Refusal {
 
 fn misplaced(node: NodeId, expected: &str, announced: &str) -> Refusal {
     let why = format!(
-        "{node} is expected at {expected}, but this process has the address {announced}. If {node} has moved, \
-         run `raft-client set-config --file FILE`. If this process has a copy of its data directory, make a new \
-         cluster from it with `{} recover`",
+        "{node} is expected at {expected}, but this process has the address {announced}. If \
+         {node} has moved, run `raft-client set-config --file FILE`. If this process has a copy \
+         of its data directory, create a new cluster from it with `{} recover`",
         program::name()
     );
     why.into()
 }
 
 impl InboundCounters {
-    /// Number of streams that were refused because of their sender.
+    /// Number of streams rejected because of their sender.
     pub(crate) fn refused(&self) -> u64 {
         self.refused.load(Ordering::Relaxed)
     }

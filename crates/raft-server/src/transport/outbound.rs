@@ -1,5 +1,5 @@
-//! Opens the stream to each peer, checks the peer's identity, sends messages, and opens a new
-//! stream when the old one breaks.
+//! Dials each peer, verifies its identity and sends it messages. Reconnects with exponential
+//! backoff and jitter.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
@@ -43,7 +43,7 @@ pub(crate) struct Dialing {
     pub(crate) frame_bytes_max: usize,
     /// Receives the peers whose processes have exited.
     pub(crate) gone: mpsc::Sender<NodeId>,
-    /// The address at which, according to a peer, another process is the member with this node's id.
+    /// The address at which a peer reports another process with this node's ID.
     pub(crate) suspected_duplicate: watch::Sender<String>,
 }
 
@@ -61,24 +61,23 @@ struct Dialer {
     frame_bytes_max: usize,
     gone: mpsc::Sender<NodeId>,
     suspected_duplicate: watch::Sender<String>,
-    /// The last logged error for each address. It is cleared when a stream works.
+    /// The last error logged for each address. Cleared once a stream is established.
     logged_errors: BTreeMap<String, String>,
-    /// Whether the peer refused the last stream after it had accepted the connection.
+    /// Whether the peer accepted the last connection, but rejected the stream.
     was_refused: bool,
 }
 
 /// The reason why a stream ended or could not be opened.
 #[derive(Debug, PartialEq, Eq)]
 enum StreamEnd {
-    /// No process answers at the address.
+    /// No process responds at the address.
     Unreachable(String),
-    /// Another node answers at the address, or the peer refuses this node. Only an operator can
-    /// change that.
+    /// Another node is at the address, or the peer rejects this node. Only an operator can fix
+    /// that.
     Refused(String),
-    /// The peer accepts another process as this node. If this node was restarted, this problem ends
-    /// soon.
+    /// The peer has accepted another process as this node. After a restart, this is transient.
     InUse { why: String, at: String },
-    /// The stream worked and then broke.
+    /// An established stream broke.
     Lost(String),
     /// The peer is not a member, and this node has no more messages for it.
     Unwanted,
@@ -89,20 +88,18 @@ enum StreamEnd {
 /// grow with the election timeout.
 const SILENT_AFTER: Duration = Duration::from_secs(2);
 
-/// How long this node still dials a peer after the peer was a member or there was a message for it,
-/// such as the notice of its removal. It dials the peer again when the peer connects.
+/// How long to keep dialling a peer after its removal or the last message for it, such as its
+/// removal notice. Dialling resumes if the peer connects.
 const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 
-/// The maximum size of unsent data for a peer that does not read. Further messages wait in the
-/// outbox.
+/// The send buffer limit for a peer that is not reading. Any more messages wait in the outbox.
 const UNSENT_MAX: usize = 64 << 10;
 
-/// The first and the longest pause between attempts. Each pause is twice as long as the previous
-/// pause.
+/// The bounds of the reconnect backoff, which doubles with each attempt.
 const PAUSE_MIN: Duration = Duration::from_millis(50);
 pub(super) const PAUSE_MAX: Duration = Duration::from_millis(500);
 
-/// The pause after a refusal.
+/// The backoff after a rejection.
 const PAUSE_REFUSED: Duration = Duration::from_secs(5);
 
 impl Dialing {
@@ -146,8 +143,8 @@ impl Dialer {
     async fn run(mut self) {
         let mut pause = PAUSE_MIN;
         let mut last_wanted_at = Some(Instant::now());
-        // The address at which the last stream broke, if its port was still open then. On a busy
-        // machine, a killed process can take long to close all its sockets.
+        // The address of the last broken stream, if its port was still open at the time. On a busy
+        // machine, a killed process can take a while to close all its sockets.
         let mut broken_at_address = None;
         for attempt in 0_usize.. {
             self.until_wanted(&mut last_wanted_at).await;
@@ -192,7 +189,7 @@ impl Dialer {
             tokio::select! {
                 () = sleep(delay.mul_f64(rand::random_range(0.5..1.0))) => (),
                 () = self.outbox.wait_for_peer(), if delay <= PAUSE_MAX => {
-                    // The peer runs. If its port does not answer yet, it will do so soon.
+                    // The peer is running, so its port will accept connections soon.
                     pause = PAUSE_MIN;
                     last_wanted_at = Some(Instant::now());
                 }
@@ -232,23 +229,22 @@ impl Dialer {
         }
     }
 
-    /// Selects the address for this attempt. If there are several addresses, they are tried in
-    /// turn.
+    /// Selects the address for this attempt, round-robin.
     fn choose_address(&mut self, attempt: usize) {
         let addresses = self.address_book.borrow_and_update().peer_addresses(self.peer);
         let position = attempt.checked_rem(addresses.len()).unwrap_or_default();
         self.address = addresses.into_iter().nth(position).unwrap_or_default();
     }
 
-    /// Tells the driver after a broken connection if the peer's process has exited, and returns
-    /// whether it has.
+    /// Probes whether the peer's process has exited after a broken connection. If so, notifies the
+    /// driver and returns true.
     async fn probe_exit(&self) -> bool {
         let connect = || TcpStream::connect(&self.address);
         let Some(error) = refusal(self.me.connect_timeout, connect).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
         if self.gone.try_send(self.peer).is_err() {
             // The driver is busy, and will notice the missing heartbeats instead.
-            tracing::debug!(node = %self.me.id, peer = %self.peer, "the driver is busy, and was not told about the exit of the peer's process");
+            tracing::debug!(node = %self.me.id, peer = %self.peer, "could not notify the busy driver that the peer has exited");
         }
         true
     }
@@ -310,14 +306,14 @@ impl Dialer {
         self.send(sending).await
     }
 
-    /// Opens a stream to this address, and checks that the peer answers there.
+    /// Opens a stream to this address, and verifies the peer's identity.
     async fn greet(
         &self,
         address: &str,
     ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
         let unreachable = |why: &str| StreamEnd::Unreachable(why.to_owned());
-        // After a timeout, the peer's reachability stays as it was, because the port of a paused
-        // process accepts no more connections when its backlog is full.
+        // A timeout leaves reachability unchanged, because a paused process stops accepting
+        // connections once its backlog is full.
         let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
         let stream = connected.map_err(|_late| unreachable("timeout"))?.map_err(|error| {
             let is_refused = self.is_not_listening(&error);
@@ -327,8 +323,8 @@ impl Dialer {
         })?;
 
         // A process counts as silent only if the greeting times out. An accepted connection alone
-        // proves nothing: a proxy also accepts connections for a process that does not run, and
-        // then closes them.
+        // proves nothing: a proxy accepts connections even if the process is down, and then closes
+        // them.
         let mut reading = pin!(self.read_greeting(stream, address));
         let greeted = match timeout(SILENT_AFTER, &mut reading).await {
             Ok(greeted) => {
@@ -348,7 +344,7 @@ impl Dialer {
         let is_other = message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
         if is_other && message.cluster == self.me.cluster.0 {
             // The process may have lost the peer's data, and must learn that this cluster exists. A
-            // running node refuses the frame. A process that has not founded yet sends no refusal.
+            // running node rejects the frame, but a process that has yet to bootstrap does not.
             stream.put(&self.first_frame());
             let answer = async {
                 stream.flush().await.ok()?;
@@ -361,7 +357,8 @@ impl Dialer {
         Err(StreamEnd::Refused(why))
     }
 
-    /// The time limit for the peer's first notice, with the handshakes, and for its refusal of a stream.
+    /// The timeout for the peer's first notice, including handshakes, and for its rejection of a
+    /// stream.
     fn answer_timeout(&self) -> Duration {
         2 * self.me.connect_timeout
     }
@@ -378,9 +375,9 @@ impl Dialer {
         };
         let own = self.address_book.borrow().certified_address(self.peer, address);
         let socket = self.me.security.secure(stream, address, Some((self.peer, &own))).await;
-        let socket = socket.map_err(|it| broken(&it))?.counted(&self.outbox.traffic);
+        let socket = socket.map_err(|error| broken(&error))?.counted(&self.outbox.traffic);
         let opened = open(socket, address, self.frame_bytes_max).await;
-        let mut stream = opened.map_err(|it| broken(&*it))?;
+        let mut stream = opened.map_err(|error| broken(&*error))?;
         let why = match next_notice(&mut stream).await {
             Some(Ok(greeting)) => return Ok((stream, greeting)),
             Some(Err(status)) => describe_status(&status),
@@ -389,12 +386,14 @@ impl Dialer {
         Err(StreamEnd::Unreachable(why))
     }
 
-    /// Opens a stream to the IP address from which the peer has connected, after its host name has
-    /// failed. Only the name proves that a process is the member. So the process at this address
-    /// never replaces another process, and is refused if it may run on a copy of a data directory.
+    /// Falls back to the IP address that the peer connected from after its host name has failed.
+    ///
+    /// Only the name proves that a process is the member. The process at this address therefore
+    /// never supersedes another, and is rejected if it may be running on a copy of a data
+    /// directory.
     async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
-        // A refusal at an outdated address says nothing about the peer.
+        // A refused connection at a stale address says nothing about the peer.
         self.outbox.forget_refusal();
         let (stream, WithSender { message, process, .. }) =
             self.greet(&address.to_string()).await.ok()?;
@@ -403,7 +402,7 @@ impl Dialer {
         }
         let may_be_copy = !process.in_use_at.is_empty();
         if may_be_copy {
-            let why = "the process there may run on a copy";
+            let why = "the process there may be running on a copy";
             let address = address.to_string();
             if self.logged_errors.insert(address.clone(), why.to_owned()).is_none() {
                 tracing::warn!(node = %self.me.id, peer = %self.peer, address, why, "connection rejected");
@@ -413,13 +412,13 @@ impl Dialer {
         let fenced = self.fence.begin(speaker(&message, &process), Place::Expected)?;
         let name = std::mem::replace(&mut self.address, address.to_string());
         if !self.was_refused {
-            tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer does not answer at its name, but at the address from which it connected");
+            tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer is unreachable by name: using the address that it connected from");
         }
         Some((stream, process, fenced))
     }
 
-    /// Whether an error shows that the peer's process does not listen. If the peer has several
-    /// addresses, it may listen at another one.
+    /// Whether an error proves that the peer is not listening. A peer with several addresses may be
+    /// listening on another one.
     fn is_not_listening(&self, error: &io::Error) -> bool {
         let book = self.address_book.borrow();
         error.kind() == io::ErrorKind::ConnectionRefused
@@ -430,8 +429,8 @@ impl Dialer {
     /// Sends messages until the stream ends.
     async fn send(&mut self, mut sending: OutboundStream) -> StreamEnd {
         if self.was_refused {
-            // The peer refuses a stream only after it knows the caller. If it refuses again, the
-            // log needs no new line.
+            // The peer only rejects a stream once it has identified the caller. Avoid logging a
+            // repeated rejection.
             let broken = poll_fn(|context| sending.poll(context));
             if let Ok(broken) = timeout(self.answer_timeout(), broken).await {
                 return broken;
@@ -446,7 +445,7 @@ impl Dialer {
         }
     }
 
-    /// Returns the first frame of a stream, which announces this node. It is sent at once, because
+    /// Returns a stream's first frame, which announces this node. It is sent immediately, because
     /// there may be no messages for a long time.
     fn first_frame(&self) -> WithSender<pb::PeerFrame> {
         let contact = Some(self.contact.clone().into());
@@ -454,7 +453,7 @@ impl Dialer {
         self.me.with_sender(message)
     }
 
-    /// Checks that the answering process is the dialled peer.
+    /// Checks that the remote process is the dialled peer.
     fn check_greeting(
         &self,
         WithSender { message: greeting, process, machine, .. }: &WithSender<pb::PeerNotice>,
@@ -463,10 +462,10 @@ impl Dialer {
             return Err(greeting.refusal.clone());
         }
         if greeting.cluster != self.me.cluster.0 {
-            return Err("a node of another cluster answers there".to_owned());
+            return Err("the address belongs to a node of another cluster".to_owned());
         }
         if greeting.node_id != self.peer.0 {
-            return Err(format!("{} answers there", NodeId(greeting.node_id)));
+            return Err(format!("the address belongs to {}", NodeId(greeting.node_id)));
         }
         self.me.check_machine(self.peer, machine)?;
         self.me.check_dialled_peer(self.peer, process)
@@ -494,7 +493,7 @@ struct OutboundStream {
     /// The process at the other end, while it is accepted as the peer.
     fenced: FencedStream,
     process: pb::PeerProcess,
-    /// The values that this node has last announced to the peer.
+    /// The values last announced to the peer.
     announced: ChangingValues,
 }
 
@@ -512,8 +511,8 @@ impl ChangingValues {
 }
 
 impl OutboundStream {
-    /// Sends messages until the stream ends. After its first notice, the peer only sends the reason
-    /// for a refusal.
+    /// Sends messages until the stream closes. After its greeting, the peer only ever sends a
+    /// rejection notice.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<StreamEnd> {
         loop {
             while self.stream.unsent() < UNSENT_MAX
@@ -554,7 +553,7 @@ impl OutboundStream {
     /// Announces the values that have changed.
     fn check(&mut self) -> Result<(), StreamEnd> {
         if !self.fenced.is_current() {
-            return Err(StreamEnd::Lost("another process speaks for the peer now".to_owned()));
+            return Err(StreamEnd::Lost("another process has taken over as the peer".to_owned()));
         }
         self.me.check_dialled_peer(self.peer, &self.process).map_err(StreamEnd::Refused)?;
         let known = ChangingValues::of(&self.me);

@@ -16,9 +16,8 @@ use tokio::sync::Notify;
 use super::socket::Traffic;
 use crate::latency::LatencyBuckets;
 
-/// Queues the messages for a single peer. The driver adds messages, and never waits. If the queue
-/// is full or the peer is not connected, the message is dropped and counted. The protocol repeats
-/// important messages.
+/// A bounded, non-blocking send queue for one peer. If it is full or the peer is disconnected,
+/// messages are dropped and counted. Raft retransmits the important ones.
 #[derive(Debug, Default)]
 pub(crate) struct Outbox {
     state: Mutex<OutboxState>,
@@ -29,9 +28,9 @@ pub(crate) struct Outbox {
     wake_dialer: Notify,
     /// Notified when a message is dropped because there is no connection to the peer.
     missed: Notify,
-    /// The bytes on the connections that this node has opened to the peer.
+    /// Traffic on outbound connections to the peer.
     pub(super) traffic: Arc<Traffic>,
-    /// The times from heartbeats to their replies.
+    /// Heartbeat round-trip times.
     pub(super) round_trips: LatencyBuckets,
 }
 
@@ -40,16 +39,15 @@ struct OutboxState {
     messages: VecDeque<Message>,
     /// The size of the entries and snapshot chunks in `messages`.
     bytes: usize,
-    /// The last pre-vote request that could not be sent because there was no connection. A node
-    /// that starts sends this request before it has reached any peer, and would repeat it only
-    /// after an election timeout.
+    /// The last PreVote request sent while disconnected. A starting node sends it before it has
+    /// reached any peer, and would only retry after an election timeout.
     unsent_pre_vote: Option<Message>,
     /// The term and the round of the oldest heartbeat without a reply, and when it was queued.
     unanswered_heartbeat: Option<((Term, u64), Instant)>,
     /// Whether the peer is connected and accepted.
     open: bool,
-    /// The number of connections so far, so that the task of an old connection takes no messages of
-    /// a new connection.
+    /// Incremented for each connection, so that an old connection's task cannot take a new one's
+    /// messages.
     generation: u64,
     /// What the dialer knows about the peer's port while there is no connection.
     port: Reachability,
@@ -62,8 +60,8 @@ struct OutboxState {
 const MESSAGES_MAX: usize = 4096;
 const BYTES_MAX: usize = 64 << 20;
 
-/// The maximum size of a frame with several messages. A single message may be larger. The frame
-/// fits into one frame of HTTP/2, so the peer need not reassemble it.
+/// The maximum size of a batch, although a single message may be larger. A batch fits in one HTTP/2
+/// frame, so the peer need not reassemble it.
 const BATCH_BYTES_MAX: usize = 768 << 10;
 
 /// The approximate size of a message without entries and snapshot chunks.
@@ -111,14 +109,14 @@ impl Outbox {
         true
     }
 
-    /// Begins a connection. Drops the messages for the previous connection, and accepts no new
-    /// messages before [`Outbox::open`].
+    /// Starts a new connection. Drops the previous connection's messages, and accepts none until
+    /// [`Outbox::open`].
     pub(crate) fn begin(self: &Arc<Self>) -> Batches {
         let generation = self.shut();
         Batches { outbox: Arc::clone(self), generation }
     }
 
-    /// Accepts messages, because the peer is connected and its identity is checked.
+    /// Starts accepting messages once the peer is connected and verified.
     pub(crate) fn open(&self) {
         let mut state = self.state.lock();
         state.open = true;
@@ -131,13 +129,13 @@ impl Outbox {
         }
     }
 
-    /// Drops the pre-vote request that waits for a connection.
+    /// Drops the pending PreVote request.
     pub(super) fn withdraw_pre_vote(&self) {
         self.state.lock().unsent_pre_vote = None;
     }
 
-    /// Records the round trip if this reply answers the oldest unanswered heartbeat. A reply to a
-    /// later heartbeat means that the oldest one was lost, and ends its measurement.
+    /// Records the round trip if this reply matches the oldest outstanding heartbeat. A reply to a
+    /// later one means that the oldest was lost, so its sample is discarded.
     pub(super) fn note_reply(&self, term: Term, round: u64) {
         let answered = (term, round);
         let mut state = self.state.lock();
@@ -148,13 +146,13 @@ impl Outbox {
         }
     }
 
-    /// Ends the connection and drops its messages.
+    /// Closes the connection and drops its messages.
     pub(crate) fn close(&self) {
         self.shut();
     }
 
-    /// Reports that a message from the peer has arrived. The peer is reachable, so the next attempt
-    /// to connect need not wait.
+    /// Signals that a message arrived from the peer. It is evidently reachable, so the dialer can
+    /// skip its backoff.
     pub(crate) fn wake_dialer(&self) {
         if !self.state.lock().open {
             self.wake_dialer.notify_one();
@@ -166,12 +164,12 @@ impl Outbox {
         self.state.lock().open
     }
 
-    /// Stores the result of a failed attempt to connect.
+    /// Records the result of a failed connection attempt.
     pub(crate) fn note_port(&self, port: Reachability) {
         self.state.lock().port = port;
     }
 
-    /// Notes that a new attempt to connect begins. An earlier refusal says nothing about it.
+    /// Clears an earlier "connection refused" result at the start of a new attempt.
     pub(crate) fn forget_refusal(&self) {
         let mut state = self.state.lock();
         if state.port == Reachability::Refused {
@@ -179,13 +177,13 @@ impl Outbox {
         }
     }
 
-    /// The result of the last attempt to connect.
+    /// The result of the last connection attempt.
     pub(crate) fn reachability(&self) -> Reachability {
         let state = self.state.lock();
         if state.open { Reachability::Connected } else { state.port }
     }
 
-    /// The number of messages since the start, including dropped messages.
+    /// The number of messages since startup, including dropped ones.
     pub(crate) fn pushed(&self) -> u64 {
         self.pushed.load(Ordering::Relaxed)
     }
@@ -203,12 +201,12 @@ impl Outbox {
         }
     }
 
-    /// The number of dropped messages since the start.
+    /// The number of messages dropped since startup.
     pub(crate) fn dropped(&self) -> u64 {
         self.dropped.load(Ordering::Relaxed)
     }
 
-    /// Ends the current connection, and returns the generation of the next one.
+    /// Closes the current connection, and returns the next generation.
     fn shut(&self) -> u64 {
         let mut state = self.state.lock();
         let generation = state.generation + 1;
@@ -217,7 +215,7 @@ impl Outbox {
             OutboxState { unsent_pre_vote, generation, port: state.port, ..OutboxState::default() };
         let old = std::mem::replace(&mut *state, new);
         drop(state);
-        // Wakes the task of the old connection, so that it ends.
+        // Wake the old connection's task so that it exits.
         if let Some(waker) = old.waker {
             waker.wake();
         }
@@ -281,26 +279,26 @@ mod tests {
         }
     }
 
-    /// Messages are only queued for a connected peer. A batch contains all queued messages. A new
-    /// connection gets no messages of the old connection, which ends.
+    /// Messages are only queued for a connected peer, and a batch drains the queue. A new
+    /// connection closes the old one, and does not inherit its messages.
     #[test]
     fn outbox_belongs_to_one_connection() {
         let outbox = Arc::new(Outbox::default());
-        assert!(!outbox.push(heartbeat(1)), "nobody is connected");
+        assert!(!outbox.push(heartbeat(1)), "not connected");
         let mut first = outbox.begin();
-        assert!(!outbox.push(heartbeat(2)), "nobody has greeted");
+        assert!(!outbox.push(heartbeat(2)), "no greeting yet");
         outbox.open();
         assert!(outbox.push(heartbeat(3)));
         assert!(outbox.push(heartbeat(4)));
         let batch = first.next().now_or_never().flatten();
         assert_eq!(batch, Some(vec![heartbeat(3), heartbeat(4)]));
-        assert_eq!(first.next().now_or_never(), None, "nothing waits");
+        assert_eq!(first.next().now_or_never(), None, "the queue is empty");
 
         assert!(outbox.push(heartbeat(5)));
         let mut second = outbox.begin();
         outbox.open();
         assert!(outbox.push(heartbeat(6)));
-        assert_eq!(first.next().now_or_never(), Some(None), "the first connection is over");
+        assert_eq!(first.next().now_or_never(), Some(None), "the first connection is closed");
         assert_eq!(second.next().now_or_never().flatten(), Some(vec![heartbeat(6)]));
         assert_eq!(outbox.dropped(), 2);
     }
@@ -320,14 +318,14 @@ mod tests {
         };
         let outbox = Arc::new(Outbox::default());
         for message in [question(1), heartbeat(1), question(2)] {
-            assert!(!outbox.push(message), "nobody is connected");
+            assert!(!outbox.push(message), "not connected");
         }
         let mut batches = outbox.begin();
         outbox.open();
         assert_eq!(batches.next().now_or_never().flatten(), Some(vec![question(2)]));
         let mut batches = outbox.begin();
         outbox.open();
-        assert_eq!(batches.next().now_or_never(), None, "it is asked once");
+        assert_eq!(batches.next().now_or_never(), None, "it is sent only once");
         let mut batches = outbox.begin();
         outbox.push(question(3));
         outbox.withdraw_pre_vote();
@@ -335,7 +333,7 @@ mod tests {
         assert_eq!(batches.next().now_or_never(), None, "the election is over");
     }
 
-    /// Messages for a peer that reads nothing use a limited amount of memory.
+    /// Memory stays bounded if a peer stops reading.
     #[test]
     fn full_outbox_drops_messages() {
         let outbox = Arc::new(Outbox::default());

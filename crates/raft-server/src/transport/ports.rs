@@ -1,4 +1,4 @@
-//! The ports on which a node listens. A node binds them first and opens them last.
+//! Listening ports. A node binds them at the beginning of startup, and starts listening at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::poll_fn;
@@ -27,7 +27,7 @@ pub(crate) struct Port {
     sockets: Sockets,
     /// The addresses that are exempt from TLS.
     plain: BTreeSet<SocketAddr>,
-    /// The paths of Unix sockets, each with whether it is exempt from TLS.
+    /// Maps Unix socket paths to whether they are exempt from TLS.
     paths: BTreeMap<String, bool>,
     whom: &'static str,
     address: String,
@@ -42,17 +42,17 @@ enum Listener {
 /// A port that accepts connections at all addresses of its host name.
 #[derive(Debug)]
 pub(crate) struct OpenPort {
-    /// The listeners, each with whether its address is exempt from TLS.
+    /// The listeners, and whether each is exempt from TLS.
     listeners: Vec<(Listener, bool)>,
-    /// The listener that is polled first. It changes with every call, so that no busy listener
-    /// delays the other listeners.
+    /// The listener to poll first. It rotates on every call, so that a busy listener cannot starve
+    /// the others.
     next: AtomicUsize,
 }
 
 /// A connection that a port has just accepted.
 pub(super) struct NewConnection {
     pub(super) stream: TcpStream,
-    /// The address of the other end.
+    /// The remote address.
     pub(super) address: SocketAddr,
     /// Whether the connection has arrived at an address that is exempt from TLS.
     pub(super) is_plain: bool,
@@ -62,13 +62,12 @@ pub(super) struct NewConnection {
 const TIME_LIMIT: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The maximum number of connections that wait to be accepted. After a failover, all clients connect
-/// at once. The kernel lowers this number to `net.core.somaxconn`.
+/// The listen backlog. After a failover, all clients connect simultaneously. The kernel caps it at
+/// `net.core.somaxconn`.
 const BACKLOG: u32 = 8192;
 
 impl Port {
-    /// Binds a port of `node` at all these addresses, and at the addresses `plain`, which are exempt
-    /// from TLS.
+    /// Binds to `addresses`, and to the TLS-exempt addresses in `plain`.
     pub(crate) async fn bind(
         whom: &'static str,
         addresses: &[String],
@@ -95,7 +94,7 @@ impl Port {
         Ok(Self { sockets, plain, paths, whom, address: addresses.join(", ") })
     }
 
-    /// Binds to one address, and waits for a while if it is in use.
+    /// Binds to one address, retrying for a while if it is in use.
     async fn bind_one(
         whom: &'static str,
         address: &str,
@@ -127,7 +126,7 @@ impl Port {
         self.sockets.keys().copied().collect()
     }
 
-    /// Starts to accept connections.
+    /// Starts accepting connections.
     pub(crate) fn listen(self) -> Result<OpenPort, ServerError> {
         let Self { sockets, plain, paths, whom, address } = self;
         let failed = |address, error| ServerError::Listen { whom, address, error };
@@ -141,10 +140,10 @@ impl Port {
 }
 
 impl Listener {
-    /// Listens at a Unix socket. It replaces the socket of a process that has ended, and no other file.
+    /// Listens on a Unix socket. Replaces a stale socket, but no other file.
     fn at_path(path: &str) -> io::Result<Self> {
         let is_refused = |error: io::Error| error.kind() == io::ErrorKind::ConnectionRefused;
-        if fs::symlink_metadata(path).is_ok_and(|it| it.file_type().is_socket())
+        if fs::symlink_metadata(path).is_ok_and(|metadata| metadata.file_type().is_socket())
             && std::os::unix::net::UnixStream::connect(path).is_err_and(is_refused)
         {
             fs::remove_file(path)?;
@@ -154,7 +153,7 @@ impl Listener {
 
     fn poll_accept(&self, context: &mut Context<'_>) -> Poll<io::Result<(TcpStream, SocketAddr)>> {
         match self {
-            // A socket for both families shows an IPv4 address in the form of IPv6.
+            // A dual-stack socket reports IPv4-mapped IPv6 addresses.
             Self::Tcp(listener) => listener.poll_accept(context).map_ok(|(stream, address)| {
                 (stream, SocketAddr::new(address.ip().to_canonical(), address.port()))
             }),
@@ -170,7 +169,7 @@ impl Listener {
 }
 
 impl OpenPort {
-    /// Binds and opens a port at those addresses of each host name at which it is free.
+    /// Listens on every resolved address where the port is free.
     pub(crate) async fn bind(addresses: &[String]) -> io::Result<Self> {
         let mut all = Sockets::new();
         for address in addresses {
@@ -195,7 +194,7 @@ impl OpenPort {
         self.accept_connection().await.map(|connection| (connection.stream, connection.address))
     }
 
-    /// Like [`OpenPort::accept`], and also says whether the connection is exempt from TLS.
+    /// Like [`OpenPort::accept`], but also reports whether the connection is exempt from TLS.
     pub(super) async fn accept_connection(&self) -> io::Result<NewConnection> {
         let first = self.next.fetch_add(1, Ordering::Relaxed) % self.listeners.len();
         let (before, after) = self.listeners.split_at(first);
@@ -216,7 +215,7 @@ impl OpenPort {
 /// The sockets for a port at the addresses of a host name.
 struct BoundSockets {
     sockets: Sockets,
-    /// An address at which another process uses the port, with the error.
+    /// An address that is already in use, and the bind error.
     taken: Option<(SocketAddr, io::Error)>,
 }
 
@@ -224,8 +223,8 @@ async fn bind(name: &str) -> io::Result<BoundSockets> {
     bind_all(lookup_host(name).await?.collect())
 }
 
-/// Binds to those of the addresses that belong to this machine. Despite `SO_REUSEADDR`, binding
-/// fails at an address where another process listens.
+/// Binds to the addresses that are local to this machine. Despite `SO_REUSEADDR`, binding fails
+/// where another process is listening.
 fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<BoundSockets> {
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
     let mut bound = BoundSockets { sockets: Sockets::new(), taken: None };
@@ -241,13 +240,15 @@ fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<BoundSockets> {
         }
     }
     if bound.sockets.is_empty() && bound.taken.is_none() {
-        return Err(failed.unwrap_or_else(|| io::Error::other("the name has no address")));
+        return Err(
+            failed.unwrap_or_else(|| io::Error::other("the name does not resolve to any address"))
+        );
     }
     Ok(bound)
 }
 
-/// Binds to an address. `has_ipv4` says that IPv4 addresses have their own sockets. Otherwise, a
-/// socket for `::` also accepts IPv4 connections.
+/// Binds to an address. `has_ipv4` means that IPv4 has separate sockets. Otherwise, a socket for
+/// `::` is dual-stack.
 fn bind_to(address: SocketAddr, has_ipv4: bool) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     socket.set_reuseaddr(true)?;
@@ -281,7 +282,7 @@ mod tests {
         for hosts in [&["127.0.0.1", "127.0.0.2", "[::1]"][..], &["0.0.0.0", "[::]"]] {
             let wanted = addresses(free_port(), hosts);
             let BoundSockets { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {
-                panic!("nobody else has this port");
+                panic!("the port should be free");
             };
             let port = OpenPort::open(sockets, &BTreeSet::new()).unwrap();
             for address in wanted {
@@ -294,7 +295,8 @@ mod tests {
     #[tokio::test]
     async fn unix_socket_replaces_only_that_of_an_ended_process() {
         let dir = tempfile::tempdir().unwrap();
-        let [path, file] = ["socket", "file"].map(|it| dir.path().join(it).display().to_string());
+        let [path, file] =
+            ["socket", "file"].map(|name| dir.path().join(name).display().to_string());
         let running = Listener::at_path(&path).unwrap();
         assert_eq!(Listener::at_path(&path).unwrap_err().kind(), io::ErrorKind::AddrInUse);
         drop(running);
@@ -304,8 +306,8 @@ mod tests {
         assert_eq!(fs::read(&file).unwrap(), b"data");
     }
 
-    /// A host name can have addresses of other machines, and another program can use the port at an
-    /// address of this machine.
+    /// A host name can resolve to other machines, and another process can be using the port on a
+    /// local address.
     #[tokio::test]
     async fn bind_distinguishes_foreign_from_taken_addresses() {
         let port = free_port();

@@ -1,4 +1,4 @@
-//! Opens connections with the certificate of this node, and decides who the other end is.
+//! mTLS: opens connections with this node's certificate, and authenticates the remote end.
 
 mod in_use;
 mod node_tls;
@@ -43,21 +43,21 @@ pub(crate) enum PortRole {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Remote {
     pub(crate) address: Option<SocketAddr>,
-    /// `None` if the connection does not use TLS, or the port does not ask for a certificate.
+    /// `None` if the connection does not use TLS, or the port does not request a certificate.
     pub(crate) certificate: Option<Arc<PresentedCertificate>>,
-    /// The port whose authorities vouch for the certificate.
+    /// The port whose CAs verified the certificate.
     pub(crate) role: PortRole,
-    /// The generation of the certificates with which the node checked it.
+    /// The certificate generation that it was verified against.
     pub(crate) generation: u64,
 }
 
 /// What a certificate proves about the sender of a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum PeerProof {
-    /// The certificate suffices for the node that the sender claims to be.
+    /// The certificate proves the sender's claimed identity.
     Complete,
-    /// This node knows no address of the sender, whose certificate fits the address that it announces.
-    /// The sender must also answer there, which needs the certificate of a server.
+    /// No address is on record for the sender, but its certificate matches the one that it
+    /// announces. It must also respond there, which requires a server certificate.
     IfItAnswers,
 }
 
@@ -74,9 +74,10 @@ impl Security {
         let verified = tls.naming.port(PortRole::Peers).filter(|peers| peers.ca.is_some());
         let Some(peers) = verified else { return true };
         let in_use = tls.in_use();
-        let [server, client] = [in_use.peers, in_use.dialing].map(|it| it?.presented().ok());
-        server.is_some_and(|it| it.covers(address))
-            && client.is_some_and(|it| it.may_be_peer_at(peers, &[address.to_owned()]))
+        let [server, client] =
+            [in_use.peers, in_use.dialing].map(|certificates| certificates?.presented().ok());
+        server.is_some_and(|server| server.covers(address))
+            && client.is_some_and(|client| client.may_be_peer_at(peers, &[address.to_owned()]))
     }
 
     /// The TLS settings, or `None` if the cluster does not use TLS.
@@ -84,7 +85,7 @@ impl Security {
         self.0.as_ref()
     }
 
-    /// Returns an item whenever the certificates or the rights of the clients have changed.
+    /// Yields whenever the certificates or client permissions change.
     pub(crate) fn changes(&self) -> impl Stream<Item = ()> + use<> {
         match &self.0 {
             Some(tls) => WatchStream::from_changes(tls.generation.subscribe())
@@ -94,7 +95,7 @@ impl Security {
         }
     }
 
-    /// The name of the cluster in certificates. `None` without TLS, and if certificates name hosts.
+    /// The cluster name used in certificates. `None` without TLS, or with host-based certificates.
     pub(crate) fn cluster(&self) -> Option<&str> {
         match &self.0.as_ref()?.naming {
             Naming::Cluster(files) => Some(&files.name),
@@ -102,42 +103,44 @@ impl Security {
         }
     }
 
-    /// Whether each port has its own settings, so that a node has no certificate for the port for clients.
+    /// Whether TLS is configured per port, in which case a node has no certificate for dialling the
+    /// client port.
     pub(crate) fn separates_ports(&self) -> bool {
         self.tls().is_some_and(|tls| matches!(tls.naming, Naming::Hosts(_)))
     }
 
-    /// Reads the files again and again, until the node stops.
+    /// Reloads the files periodically until the node stops.
     pub(crate) async fn follow_files(self) {
         if let Some(tls) = self.0 {
             tls.follow_files().await;
         }
     }
 
-    /// Connects to a node and checks its certificate. `whom` has the id of the expected node and
-    /// that node's own address, which differs from `address` for a detour or a proxy. Without
-    /// `whom`, the certificate may belong to any node at `address`.
+    /// Connects to a node and verifies its certificate.
+    ///
+    /// `expected` holds the node's ID and real address, which differs from `address` for a detour
+    /// or a proxy. If it is `None`, the certificate may belong to any node at `address`.
     pub(crate) async fn connect(
         &self,
         address: &str,
-        whom: Option<(NodeId, &str)>,
+        expected: Option<(NodeId, &str)>,
     ) -> io::Result<Socket> {
-        self.secure(TcpStream::connect(address).await?, address, whom).await
+        self.secure(TcpStream::connect(address).await?, address, expected).await
     }
 
-    /// Like [`Security::connect`], for a connection that is open already.
+    /// Like [`Security::connect`], but for an established connection.
     pub(crate) async fn secure(
         &self,
         stream: TcpStream,
         address: &str,
-        whom: Option<(NodeId, &str)>,
+        expected: Option<(NodeId, &str)>,
     ) -> io::Result<Socket> {
         let Some(tls) = &self.0 else { return Socket::new(stream) };
         let Some(own) = tls.in_use().dialing else { return Socket::new(stream) };
-        let name = match (&tls.naming, whom) {
+        let name = match (&tls.naming, expected) {
             (Naming::Cluster(files), Some((id, _))) => of_node(&files.name, id.0),
             (Naming::Cluster(files), None) => of_any_node(&files.name),
-            (Naming::Hosts(_), _) => host_of(whom.map_or(address, |(_, own)| own)).to_owned(),
+            (Naming::Hosts(_), _) => host_of(expected.map_or(address, |(_, own)| own)).to_owned(),
         };
         let stream = match own.credentials.connect(Socket::prepared(stream)?, &name).await {
             Ok(stream) => stream,
@@ -148,13 +151,15 @@ impl Security {
         };
         if let Some(peers) = tls.naming.port(PortRole::Peers) {
             let certificate =
-                PresentedCertificate::of(&stream).ok_or_else(|| "there is none".to_owned());
-            certificate.and_then(|it| it.check_allowed(peers)).map_err(TlsError::Untrusted)?;
+                PresentedCertificate::of(&stream).ok_or_else(|| "none was presented".to_owned());
+            certificate
+                .and_then(|certificate| certificate.check_allowed(peers))
+                .map_err(TlsError::Untrusted)?;
         }
         Ok(Socket::secured(stream))
     }
 
-    /// Checks that a certificate at the port for peers can belong to a node of this cluster.
+    /// Checks that a certificate presented on the peer port could belong to a node in this cluster.
     pub(crate) fn check_node(&self, remote: &Remote) -> Result<(), String> {
         let Some(tls) = &self.0 else { return Ok(()) };
         let Some(certificate) = &remote.certificate else { return Ok(()) };
@@ -164,7 +169,7 @@ impl Security {
             }
             Naming::Cluster(_) => certificate.names.join(", "),
             Naming::Hosts(ports)
-                if ports.peers.as_ref().is_some_and(|it| certificate.may_be_peer(it)) =>
+                if ports.peers.as_ref().is_some_and(|peers| certificate.may_be_peer(peers)) =>
             {
                 return Ok(());
             }
@@ -173,8 +178,8 @@ impl Security {
         Err(format!("{PEER_PORT}, and the certificate is for {names}"))
     }
 
-    /// Checks that a connection to the port for peers comes from the node `from`, which has announced this
-    /// address. Without TLS, every process can claim to be any node.
+    /// Checks that a peer connection comes from node `from`, which announced this address. Without
+    /// TLS, any process can claim to be any node.
     pub(crate) fn check_peer(
         &self,
         remote: &Remote,
@@ -190,24 +195,27 @@ impl Security {
             }
             Naming::Cluster(_) => certificate.names.join(", "),
             Naming::Hosts(ports) => {
-                // A node that is behind must accept a leader that it does not know yet.
+                // A lagging node must accept a leader that it does not know yet.
                 let (addresses, proof) = match address_book.named_addresses(from) {
                     named if named.is_empty() => {
                         (vec![announced.to_owned()], PeerProof::IfItAnswers)
                     }
                     named => (named, PeerProof::Complete),
                 };
-                if ports.peers.as_ref().is_some_and(|it| certificate.may_be_peer_at(it, &addresses))
+                if ports
+                    .peers
+                    .as_ref()
+                    .is_some_and(|peers| certificate.may_be_peer_at(peers, &addresses))
                 {
                     return Ok(proof);
                 }
-                format!("{}, and not for {}", certificate.describe(), host_of(&addresses[0]))
+                format!("{}, not for {}", certificate.describe(), host_of(&addresses[0]))
             }
         };
-        Err(format!("{from} needs a certificate of its own, and this one is for {names}"))
+        Err(format!("{from} needs its own certificate, but this one is for {names}"))
     }
 
-    /// Looks up the rights of the other end. `has_keys` says whether the commands contain keys.
+    /// Looks up the remote end's permissions. `has_keys` is true if commands contain keys.
     pub(crate) fn access_of(
         &self,
         remote: &Remote,
@@ -239,7 +247,7 @@ impl Security {
                 else {
                     let names = names.join(", ");
                     return refused(format!(
-                        "the certificate is for {names}, and for no client of {cluster}"
+                        "the certificate is for {names}, not for a client of {cluster}"
                     ));
                 };
                 Some(client)
@@ -248,12 +256,15 @@ impl Security {
                 let members = address_book.members().into_iter();
                 let addresses: Vec<_> =
                     members.flat_map(|id| address_book.named_addresses(id)).collect();
-                if ports.peers.as_ref().is_some_and(|it| certificate.may_be_peer_at(it, &addresses))
+                if ports
+                    .peers
+                    .as_ref()
+                    .is_some_and(|peers| certificate.may_be_peer_at(peers, &addresses))
                 {
                     return Access::Full;
                 }
                 let hosts = certificate.describe();
-                return refused(format!("the certificate is for {hosts}, and for no member"));
+                return refused(format!("the certificate is for {hosts}, not for a member"));
             }
             (Naming::Hosts(_), PortRole::Clients) => certificate.common_name.as_deref(),
         };
@@ -269,7 +280,7 @@ impl Security {
         Access::of(client, rights, has_keys)
     }
 
-    /// Whether the authorities have changed since the node checked the certificate of a connection.
+    /// Whether the trusted CAs have changed since the connection's certificate was verified.
     pub(crate) fn is_outdated(&self, remote: &Remote) -> bool {
         let since = |tls: &Arc<NodeTls>| tls.authorities_since.load(Ordering::Acquire);
         self.0.as_ref().is_some_and(|tls| remote.generation < since(tls))
@@ -277,14 +288,14 @@ impl Security {
 }
 
 impl Remote {
-    /// The IP address of the other end.
+    /// The remote IP address.
     pub(crate) fn ip(&self) -> Option<IpAddr> {
         self.address.map(|address| address.ip())
     }
 }
 
 impl PortRole {
-    /// The word for the log.
+    /// The label used in logs.
     pub(crate) fn whom(self) -> &'static str {
         match self {
             Self::Clients => "clients",

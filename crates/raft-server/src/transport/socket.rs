@@ -22,50 +22,52 @@ use tokio_util::sync::WaitForCancellationFutureOwned;
 use super::connection_limit::ConnectionSlot;
 use super::security::Remote;
 
-/// A connection without vectored writes. With vectored writes, h2 would use a system call of its
-/// own for every frame of 256 bytes or more. Without them, it first collects the frames in a
-/// buffer, which makes small requests up to 1.6 times cheaper.
+/// A connection with vectored writes disabled.
+///
+/// With vectored writes, h2 would make a separate system call for every frame of 256 bytes or more.
+/// Without them, it coalesces frames in a buffer, which makes small requests up to 1.6 times
+/// cheaper.
 #[derive(Debug)]
 pub(crate) struct Socket {
     stream: Stream,
     remote: Remote,
     /// Set until the other end has sent HTTP/2's connection preface, or as many bytes of HTTP/1.
     preface: Option<Preface>,
-    /// Counts the connection towards the maximum number of connections.
+    /// Counts the connection towards the connection limit.
     slot: Option<ConnectionSlot>,
     traffic: Option<Arc<Traffic>>,
     thread: Option<ConnectionThread>,
 }
 
-/// The bytes that a group of connections has carried, without the overhead of TLS.
+/// Byte counters for a group of connections, excluding TLS overhead.
 #[derive(Debug, Default)]
 pub(crate) struct Traffic {
     pub(crate) received: AtomicU64,
     pub(crate) sent: AtomicU64,
 }
 
-/// A stream without TLS, or with it.
+/// A plaintext or TLS stream.
 type Stream = Either<TcpStream, Box<TlsStream<MovableStream>>>;
 
-/// The missing part of HTTP/2's connection preface.
+/// The outstanding bytes of the HTTP/2 connection preface.
 #[derive(Debug)]
 struct Preface {
     missing: usize,
-    /// Completes at the time limit, or when another connection needs the slot.
+    /// Completes on timeout or eviction.
     give_up: Pin<Box<Timeout<WaitForCancellationFutureOwned>>>,
 }
 
 /// The length of HTTP/2's connection preface.
 const PREFACE: usize = 24;
 
-/// The time limit for the preface.
+/// The timeout for the preface.
 const PREFACE_TIME_LIMIT: Duration = Duration::from_secs(10);
 
-/// TCP's probes of an idle connection: their interval, and how many may stay without an answer.
+/// The TCP keepalive interval and probe count.
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
 const PROBES_MAX: u32 = 3;
 
-/// Lets TCP detect a client whose machine is gone, because HTTP/1 has no pings.
+/// Enables TCP keepalive to detect dead clients, because HTTP/1 has no pings.
 pub(super) fn enable_keepalive(stream: &TcpStream) -> io::Result<()> {
     if_tcp(sockopt::set_tcp_keepidle(stream, PROBE_INTERVAL))?;
     if_tcp(sockopt::set_tcp_keepintvl(stream, PROBE_INTERVAL))?;
@@ -73,7 +75,7 @@ pub(super) fn enable_keepalive(stream: &TcpStream) -> io::Result<()> {
     Ok(sockopt::set_socket_keepalive(stream, true)?)
 }
 
-/// Ignores that a Unix socket lacks the options of TCP.
+/// Ignores the error from setting a TCP option on a Unix socket.
 fn if_tcp(set: Result<(), Errno>) -> io::Result<()> {
     if set == Err(Errno::OPNOTSUPP) { Ok(()) } else { Ok(set?) }
 }
@@ -81,7 +83,7 @@ fn if_tcp(set: Result<(), Errno>) -> io::Result<()> {
 impl Socket {
     /// Creates a socket without TLS.
     pub(crate) fn new(stream: TcpStream) -> io::Result<Self> {
-        // Small writes are sent at once, because a request waits for its answer.
+        // Disable Nagle's algorithm, because the caller is waiting for a response.
         if_tcp(sockopt::set_tcp_nodelay(&stream, true))?;
         Ok(Self::of(Either::Left(stream)))
     }
@@ -108,12 +110,12 @@ impl Socket {
         }
     }
 
-    /// Lets the socket add its bytes to these counters.
+    /// Records the socket's traffic in these counters.
     pub(crate) fn counted(self, traffic: &Arc<Traffic>) -> Self {
         Self { traffic: Some(Arc::clone(traffic)), ..self }
     }
 
-    /// Completes a socket that was accepted and not dialled.
+    /// Finishes setting up an inbound socket.
     pub(crate) fn accepted(
         self,
         remote: Remote,
@@ -131,18 +133,18 @@ impl Socket {
         self.thread.clone()
     }
 
-    /// The other end, if the connection was accepted and not dialled.
+    /// The remote end of an inbound connection.
     pub(crate) fn remote(&self) -> &Remote {
         &self.remote
     }
 
-    /// The version of HTTP, if the TLS handshake has chosen one.
+    /// The HTTP version, if negotiated through ALPN.
     pub(crate) fn http_version(&self) -> Option<Version> {
         let Either::Right(stream) = &self.stream else { return None };
         stream.alpn().map(|name| if name == b"h2" { Version::HTTP_2 } else { Version::HTTP_11 })
     }
 
-    /// The address of the other end.
+    /// The remote address.
     pub(crate) fn peer_addr(&self) -> io::Result<SocketAddr> {
         match &self.stream {
             Either::Left(stream) => stream.peer_addr(),
@@ -210,15 +212,15 @@ impl AsyncWrite for Socket {
 #[derive(Debug)]
 pub(crate) struct MovableStream(Option<TcpStream>);
 
-const MOVING: &str = "nobody uses the stream while it moves";
+const MOVING: &str = "the stream is not used while detached";
 
 impl MovableStream {
-    /// Removes the stream from the current runtime.
+    /// Deregisters the stream from the current runtime.
     pub(crate) fn detach(&mut self) -> io::Result<std::net::TcpStream> {
         self.0.take().expect(MOVING).into_std()
     }
 
-    /// Adds the stream to the current runtime.
+    /// Registers the stream with the current runtime.
     pub(crate) fn attach(&mut self, stream: std::net::TcpStream) -> io::Result<()> {
         self.0 = Some(TcpStream::from_std(stream)?);
         Ok(())

@@ -5,17 +5,16 @@ use prost::encoding::{self, DecodeContext, WireType, string};
 use prost::{DecodeError, Message};
 use raft_api::pb;
 
-/// A message and its sender in the same bytes. The field numbers of `PeerProcess` are greater than
-/// those of the messages that it is combined with, so a program that knows only one of the two
-/// parts skips the other.
+/// A message and its sender in a single Protobuf encoding. `PeerProcess` uses higher field numbers
+/// than the messages that it is combined with, so a decoder for either one skips the other.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct WithSender<M> {
     pub(crate) message: M,
-    /// All fields are 0 if the sender is an older program or did not announce them.
+    /// All fields are 0 if the sender is an older version or did not announce them.
     pub(crate) process: pb::PeerProcess,
     /// The name of the sender's state machine. Empty if the sender has not announced it.
     pub(crate) machine: String,
-    /// Whether the sender has watchers, so that it wants to hear of each commit at once.
+    /// Whether the sender has watchers, and therefore wants immediate commit notifications.
     pub(crate) has_watchers: bool,
 }
 
@@ -82,7 +81,7 @@ impl<M: Message> Message for WithSender<M> {
 mod tests {
     use super::*;
 
-    /// Both parts arrive, and a program that knows only the message reads it as before.
+    /// Both parts round-trip, and a decoder that only supports the message reads it as before.
     #[test]
     fn older_programs_skip_the_process() {
         let message = pb::PeerNotice { node_id: 3, incarnation: 7, ..pb::PeerNotice::default() };

@@ -1,5 +1,5 @@
-//! Measures syncs like those of the log: each block overwrites zeros that are already on the disk,
-//! through the same calls, and is synced before the next block is written.
+//! Measures fsync latency with the WAL's write pattern and system calls: each block overwrites
+//! preallocated zeros, and is synced before the next one is written.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,20 +10,19 @@ use raft_replica::{Disk as _, DiskError, DiskFile, RealDisk};
 
 use super::{Figures, ProbeError, Stop, cannot_probe};
 
-/// The largest block size. The log never syncs more bytes at a time.
+/// The maximum block size. The WAL never syncs more than this at a time.
 pub(crate) const BLOCK_BYTES_MAX: u64 = 16 << 20;
 
-/// The maximum length of each writer's file. At its end, the writer starts again at the beginning,
-/// as the log reuses its segments.
+/// The maximum file size per writer. Writers wrap around, just as the WAL recycles its segments.
 const FILE_BYTES_MAX: u64 = 64 << 20;
 
-/// The number of zeros that are written and synced at a time.
+/// The chunk size for zero-filling. Each chunk is synced.
 const PIECE: u64 = 1 << 20;
 
-/// A directory for the files of the measurement. It is removed when this value is dropped.
+/// A scratch directory that is removed on drop.
 struct Scratch(PathBuf);
 
-/// A writer with a file of its own.
+/// Writes blocks to a dedicated file.
 struct BlockWriter {
     path: PathBuf,
     file: Box<dyn DiskFile>,
@@ -32,8 +31,7 @@ struct BlockWriter {
     block_count: u64,
 }
 
-/// Measures how long a block of this size takes to become durable, `count` times for each of
-/// `writers` simultaneous threads.
+/// Times `count` durable block writes on each of `writers` concurrent threads.
 pub(crate) fn syncs(
     dir: &Path,
     block_bytes: u64,
@@ -59,11 +57,11 @@ pub(crate) fn syncs(
         start.wait();
         let began = Instant::now();
         for thread in threads {
-            took.extend(thread.join().expect("a panic ends the process")?);
+            took.extend(thread.join().expect("a panic aborts the process")?);
         }
         Ok::<_, ProbeError>(began.elapsed())
     })?;
-    Ok(Figures::of(took, whole))
+    Ok(Figures::from_samples(took, whole))
 }
 
 impl Scratch {
@@ -76,7 +74,7 @@ impl Scratch {
 
 impl Drop for Scratch {
     fn drop(&mut self) {
-        // If the directory cannot be removed, it stays. Its name says which program created it.
+        // Best effort. The name of a leftover directory shows where it came from.
         drop(fs::remove_dir_all(&self.0));
     }
 }
@@ -89,7 +87,7 @@ impl BlockWriter {
         let block_count = count.min(FILE_BYTES_MAX / block_bytes).max(1);
         let len = block_count * block_bytes;
         let mut filled = 0;
-        let zeros = vec![0; usize::try_from(PIECE.min(len)).expect("a piece fits into memory")];
+        let zeros = vec![0; usize::try_from(PIECE.min(len)).expect("a chunk fits in memory")];
         while filled < len {
             stop.check()?;
             let piece =
@@ -98,10 +96,10 @@ impl BlockWriter {
             file.sync_data().map_err(failed("sync"))?;
             filled += piece.len() as u64;
         }
-        // The block contains no zeros, because some disks do not write blocks of zeros.
+        // Avoid zeros, because some disks skip writing all-zero blocks.
         let block = (1..=u8::MAX)
             .cycle()
-            .take(usize::try_from(block_bytes).expect("a block fits into memory"));
+            .take(usize::try_from(block_bytes).expect("a block fits in memory"));
         Ok(Self { path: path.to_owned(), file, block: block.collect(), block_count })
     }
 

@@ -12,25 +12,24 @@ use nix::unistd::Pid;
 
 use super::{Figures, ProbeError, Stop};
 
-/// The approximate size of a small request on the network.
+/// The approximate wire size of a small request.
 pub(crate) const MESSAGE_BYTES: usize = 200;
 
-/// An answer that takes longer counts as a failure.
+/// The socket read and write timeout.
 const TIME_LIMIT: Duration = Duration::from_secs(10);
 
-/// The processors on which the two processes run.
+/// The CPU affinity of the two processes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Placement {
-    /// The system chooses the processors, as it does for servers and clients.
+    /// The scheduler picks the CPUs, as it does for servers and clients.
     Anywhere,
-    /// Both processes run on the same processor, so no other processor has to be woken.
+    /// Both processes are pinned to the same CPU, which avoids cross-CPU wakeups.
     Together,
-    /// Each process runs on its own processor.
+    /// The processes are pinned to different CPUs.
     Apart,
 }
 
-/// The process at the other end. It exits when the connection closes. When this value is dropped,
-/// the process is killed and waited for.
+/// The echo process. It exits when the connection closes, and is killed and reaped on drop.
 struct OtherProcess(Child);
 
 /// Measures round trips between two threads of this process.
@@ -39,15 +38,16 @@ pub(crate) fn between_threads(count: u64, stop: &Stop) -> Result<Figures, ProbeE
     std::thread::scope(|scope| {
         let answering = scope.spawn(move || answer(far));
         let figures = trips(near, count, stop);
-        answering.join().expect("a panic ends the process").map_err(ProbeError::Loopback)?;
+        answering.join().expect("a panic aborts the process").map_err(ProbeError::Loopback)?;
         figures
     })
 }
 
-/// Measures round trips between this process and a second process, which runs this program with
-/// `arguments`. The arguments must make that process call [`answer_on_stdin`]. It inherits an open
-/// connection, so neither process has to wait for a connection. Returns `None` if there are too few
-/// processors for the placement.
+/// Measures round trips to a child process, which runs this binary with `arguments`.
+///
+/// The arguments must make the child call [`answer_on_stdin`]. It inherits a connected socket, so
+/// neither process has to wait for a connection. Returns `None` if there are too few CPUs for the
+/// placement.
 pub(crate) fn between_processes(
     arguments: &[&str],
     placement: Placement,
@@ -64,23 +64,23 @@ pub(crate) fn between_processes(
     };
     let peer = std::env::current_exe().and_then(start).map_err(ProbeError::Loopback)?;
     let peer = OtherProcess(peer);
-    let pid = i32::try_from(peer.0.id()).expect("the system's ids are small");
+    let pid = i32::try_from(peer.0.id()).expect("a PID fits in an i32");
     let pin = |pid, set: &CpuSet| {
         sched_setaffinity(Pid::from_raw(pid), set)
             .map_err(|error| ProbeError::Loopback(error.into()))
     };
     pin(pid, &there)?;
-    // The measurement runs in a thread of its own, so that the calling thread keeps its processors.
+    // Use a separate thread to leave the caller's CPU affinity unchanged.
     std::thread::scope(|scope| {
         let measuring = scope.spawn(|| {
             pin(0, &here)?;
             trips(near, count, stop)
         });
-        measuring.join().expect("a panic ends the process").map(Some)
+        measuring.join().expect("a panic aborts the process").map(Some)
     })
 }
 
-/// Selects the processors for this process and for the second process.
+/// Selects the CPUs for this process and for the child.
 fn cpu_sets(placement: Placement) -> io::Result<Option<(CpuSet, CpuSet)>> {
     let allowed = sched_getaffinity(Pid::from_raw(0))?;
     let is_allowed = |cpu: &usize| allowed.is_set(*cpu).unwrap_or(false);
@@ -99,8 +99,7 @@ fn cpu_sets(placement: Placement) -> io::Result<Option<(CpuSet, CpuSet)>> {
     })
 }
 
-/// The work of the second process: it answers on the connection that is its standard input, until
-/// the connection closes.
+/// The child's entry point. Echoes messages on the socket passed as standard input until it closes.
 pub(crate) fn answer_on_stdin() -> io::Result<()> {
     answer(TcpStream::from(io::stdin().as_fd().try_clone_to_owned()?))
 }
@@ -125,7 +124,7 @@ fn connected() -> io::Result<(TcpStream, TcpStream)> {
     Ok((near, far))
 }
 
-/// Returns each message to the sender, until the other end closes the connection.
+/// Echoes messages until the peer closes the connection.
 fn answer(mut far: TcpStream) -> io::Result<()> {
     let mut message = [0; MESSAGE_BYTES];
     loop {
@@ -150,7 +149,7 @@ fn trips(mut near: TcpStream, count: u64, stop: &Stop) -> Result<Figures, ProbeE
         round_trip(&mut near, &mut message)?;
         took.push(began.elapsed());
     }
-    Ok(Figures::of(took, whole.elapsed()))
+    Ok(Figures::from_samples(took, whole.elapsed()))
 }
 
 fn round_trip(near: &mut TcpStream, message: &mut [u8; MESSAGE_BYTES]) -> Result<(), ProbeError> {

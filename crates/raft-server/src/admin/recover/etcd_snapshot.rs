@@ -1,4 +1,4 @@
-//! Recognises and reads a snapshot of etcd.
+//! Detects and reads etcd snapshots.
 
 use std::any::TypeId;
 
@@ -7,7 +7,7 @@ use raft_replica::{Disk as _, DiskFile, KvStore, StateMachine};
 
 use super::BackupSource;
 
-/// Opens the backup if it is a snapshot of etcd, and `S` is the key-value store.
+/// Opens the backup if it is an etcd snapshot and `S` is the key-value store.
 pub(crate) fn open_etcd_snapshot<S: StateMachine>(
     source: &BackupSource,
 ) -> Option<Box<dyn DiskFile>> {
@@ -18,7 +18,8 @@ pub(crate) fn open_etcd_snapshot<S: StateMachine>(
     is_database(&|offset, buffer| file.read_at(offset, buffer)).then_some(file)
 }
 
-/// The strictest settings for a state of at most `bytes_max` bytes, as the quota counts them.
+/// An importer with the strictest settings. `bytes_max` limits the state size as counted by the
+/// quota.
 pub(crate) fn importer(bytes_max: u64) -> Importer {
     let item_overhead = KvStore::default().item_overhead();
     Importer { skips_checksum: false, drops_auth: false, bytes_max, item_overhead }

@@ -1,7 +1,7 @@
 //! Reads a backup from a file, a pipe or standard input.
 //!
-//! A backup is read twice: its state is decoded only after its checksum has been verified. So the
-//! content of a pipe is copied to a file without a name, which disappears when the process ends.
+//! A backup is read twice, because its checksum is verified before its state is decoded. Piped
+//! input is therefore spooled to an unlinked file, which disappears when the process exits.
 
 use std::fs::{self, File};
 use std::io::{self, IsTerminal as _, Read as _, Write as _};
@@ -15,33 +15,32 @@ use parking_lot::Mutex;
 use raft_replica::disk::{DirLock, DiskFile};
 use raft_replica::{Disk, LockError, ReadOnlyDisk};
 
-/// The path that stands for standard input.
+/// The path that denotes standard input.
 const STANDARD_INPUT: &str = "-";
 
-/// The maximum number of bytes that are copied at once.
+/// The maximum number of bytes copied at a time.
 const PART_BYTES: u64 = 1 << 20;
 
-/// A disk that cannot be changed, and whose only file is the backup.
+/// A read-only disk whose only file is the backup.
 #[derive(Debug)]
 pub(crate) struct BackupSource {
     path: PathBuf,
-    /// The directory for the copy of a pipe's content.
+    /// The directory for the spool file.
     scratch: PathBuf,
-    /// The pipe, once it is open. Each reader gets it from its beginning.
+    /// The pipe, once opened. Every reader sees it from the start.
     pipe: OnceLock<Pipe>,
 }
 
-/// A pipe whose content is copied only as far as it is needed. So an endless input that is no
-/// backup does not fill the disk.
+/// A lazily spooled pipe, so that endless input that is not a backup cannot fill the disk.
 #[derive(Clone, Debug)]
 struct Pipe {
     input: Arc<File>,
-    /// Reads `input`, if that is compressed.
+    /// Decompresses `input` if it is gzipped.
     gunzip: Option<Arc<Mutex<MultiGzDecoder<Arc<File>>>>>,
     copy: Arc<File>,
-    /// The directory of the copy.
+    /// The directory containing `copy`.
     scratch: PathBuf,
-    /// The error of a write to the copy. A part of the input is then lost, so all later reads fail too.
+    /// Set if a write to `copy` failed. Some input has then been lost, so all later reads fail too.
     failure: Arc<OnceLock<io::Error>>,
 }
 
@@ -50,10 +49,10 @@ impl BackupSource {
         Self { path: path.to_owned(), scratch: scratch.to_owned(), pipe: OnceLock::new() }
     }
 
-    /// Whether the path leads to something that can be read only once.
+    /// Whether the path refers to a stream that can only be read once.
     pub(crate) fn is_pipe(path: &Path) -> bool {
         path.as_os_str() == STANDARD_INPUT
-            || path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir())
+            || path.metadata().is_ok_and(|metadata| !metadata.is_file() && !metadata.is_dir())
             || is_gzip(path)
     }
 
@@ -77,7 +76,10 @@ fn is_gzip(path: &Path) -> bool {
 }
 
 fn copy_error(scratch: &Path, error: &io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("no copy can be made in {}: {error}", scratch.display()))
+    io::Error::new(
+        error.kind(),
+        format!("cannot create a temporary copy in {}: {error}", scratch.display()),
+    )
 }
 
 impl Disk for BackupSource {
@@ -138,7 +140,7 @@ impl Disk for BackupSource {
 }
 
 impl Pipe {
-    /// Copies the input up to this offset, or up to its end. Returns the length of the copy.
+    /// Spools the input up to offset `end` or EOF. Returns the spooled length.
     fn copy_up_to(&self, end: u64) -> io::Result<u64> {
         loop {
             if let Some(error) = self.failure.get() {
@@ -149,7 +151,7 @@ impl Pipe {
             let missing = end.saturating_sub(copied).min(PART_BYTES);
             let count = match &self.gunzip {
                 Some(gunzip) => match (&mut *gunzip.lock()).take(missing).read_to_end(&mut part) {
-                    // The input is truncated. The code that parses the backup reports that.
+                    // The input is truncated, which the backup parser reports.
                     Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => part.len(),
                     count => count?,
                 },

@@ -1,5 +1,7 @@
-//! Puts a new data directory in its place. The process can fail or end at any moment: no node starts
-//! from a directory that is incomplete, and the next recovery removes the incomplete files.
+//! Crash-safe installation of a new data directory.
+//!
+//! The process may fail or be killed at any point: a node never starts from an incomplete
+//! directory, and the next recovery cleans it up.
 
 use std::ffi::OsString;
 use std::fs::{self, Metadata};
@@ -16,7 +18,7 @@ use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, Stor
 use super::{RecoveryError, during};
 use crate::process::private_files;
 
-/// The file that makes a directory the data directory of a node.
+/// The file that marks a directory as a node's data directory.
 const IDENTITY: &str = "IDENTITY";
 
 const ROOT: u32 = 0;
@@ -26,14 +28,14 @@ const CONTENT: [&str; 2] = ["snapshots", "wal"];
 
 /// Creates the data directory `dir`, which must be missing or empty.
 ///
-/// `fill` writes the content into the subdirectory [`UNFINISHED_RECOVERY`], and not beside `dir`,
-/// because `dir` may be the mount point of a disk. The content then moves up, `IDENTITY` last. A
-/// node does not start in a directory that contains other files but no `IDENTITY`. After an error,
-/// the empty subdirectory stays as a mark, because a node would begin a new cluster in an empty
+/// `fill` writes to the staging subdirectory [`UNFINISHED_RECOVERY`] rather than to a sibling of
+/// `dir`, because `dir` may be a mount point. The contents are then moved up, `IDENTITY` last. A
+/// node does not start in a non-empty directory without `IDENTITY`. On error, the empty
+/// subdirectory remains as a marker, because a node would bootstrap a new cluster in an empty
 /// `dir`.
 ///
-/// The new directory belongs to the first of these owners that is not root: the owner of `dir` if
-/// it exists, of `old`, and of the directory above.
+/// The new directory inherits the first non-root owner among `dir` (if it exists), `old` and the
+/// parent directory.
 pub(super) fn create<T, E: From<RecoveryError>>(
     dir: &Path,
     old: Option<&Path>,
@@ -42,7 +44,7 @@ pub(super) fn create<T, E: From<RecoveryError>>(
     let above = dir.ancestors().skip(1).find(|dir| dir.exists()).unwrap_or(dir);
     let missing = missing_dirs(dir);
     let done = create_in(dir, |unfinished| {
-        // The owner comes first: after a failure, the next attempt finds `dir` and keeps its owner.
+        // Set the owner first, because a retry finds `dir` and preserves its owner.
         let mut owner = metadata(dir)?;
         if !missing.is_empty() || owner.uid() == ROOT {
             owner = metadata(old.unwrap_or(above))?;
@@ -51,10 +53,10 @@ pub(super) fn create<T, E: From<RecoveryError>>(
             }
             missing.iter().chain([&dir]).try_for_each(|dir| set_owner(dir, &owner))?;
         }
-        // This can fail for a mount point. Its content is private nevertheless.
+        // This can fail for a mount point, but the contents are still private.
         drop(private_files::narrow_one(dir));
         let filled = fill(unfinished);
-        // After a failure, the owner must be able to repeat the command.
+        // The owner must be able to rerun the command after a failure.
         let owner_set = set_owner_of_all(unfinished, &owner);
         let done = filled?;
         owner_set?;
@@ -66,12 +68,12 @@ pub(super) fn create<T, E: From<RecoveryError>>(
     done
 }
 
-/// This directory and those above it, as far as they do not exist.
+/// Returns the missing directories among `dir` and its ancestors.
 pub(crate) fn missing_dirs(dir: &Path) -> Vec<&Path> {
     dir.ancestors().take_while(|dir| !dir.exists()).collect()
 }
 
-/// Removes those of the directories that are empty, in their order.
+/// Removes the directories in order, skipping non-empty ones.
 pub(crate) fn remove_empty(dirs: &[&Path]) {
     for dir in dirs {
         drop(fs::remove_dir(dir));
@@ -82,10 +84,11 @@ fn create_in<T, E: From<RecoveryError>>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
-    // Check before locking: if a node runs here, the error should name its data and not its lock.
+    // Check before locking: if a node is running here, the error should report its data, not its
+    // lock.
     refuse_complete(dir)?;
 
-    // No sync comes before the mark below, because a node would start in an empty directory.
+    // Do not sync until the marker exists, because a node would start in an empty directory.
     let is_missing = |dir: &&Path| !dir.exists() && !dir.as_os_str().is_empty();
     let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
     let make = |dir: &Path| RealDisk.create_dir(dir).map_err(|error| during("create", dir, error));
@@ -96,12 +99,13 @@ fn create_in<T, E: From<RecoveryError>>(
     refuse_other_files(dir)?;
 
     let unfinished = dir.join(UNFINISHED_RECOVERY);
-    // `fill` may read for a long time before it writes. If the process ends meanwhile, this directory
-    // keeps a node from starting without data.
+    // `fill` may read for a long time before it writes. If the process dies meanwhile, this marker
+    // prevents a node from starting without data.
     make(&unfinished)?;
-    // The directories exist, so this only makes their names durable.
+    // The directories exist, so this only syncs their directory entries.
     for path in unfinished.ancestors().take(missing.len() + 2) {
-        create_dir_all(&RealDisk, path).map_err(|it| during(it.op, &it.path, it.source))?;
+        create_dir_all(&RealDisk, path)
+            .map_err(|error| during(error.op, &error.path, error.source))?;
     }
 
     let done = fill(&unfinished).and_then(|done| {
@@ -137,10 +141,10 @@ fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
     }
 }
 
-/// Moves the complete content of `unfinished` to `dir`.
+/// Moves the finished contents of `unfinished` to `dir`.
 fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
     let sync = || RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error));
-    // A node that waits to join has no snapshots.
+    // A node waiting to join has no snapshots.
     for name in CONTENT.into_iter().filter(|name| unfinished.join(name).exists()) {
         rename(&unfinished.join(name), &dir.join(name))?;
     }
@@ -152,20 +156,20 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
         drop(rename(&to, &from));
         return Err(error);
     }
-    // The data directory is complete. An empty directory in it does no harm.
+    // The data directory is complete, and a leftover empty subdirectory is harmless.
     drop(fs::remove_dir(unfinished));
     Ok(())
 }
 
-/// Removes the files of an incomplete recovery from `dir`. The directory that marks it stays.
+/// Removes the files of an incomplete recovery from `dir`, but keeps the marker directory.
 fn clear(dir: &Path) -> Result<(), RecoveryError> {
     let unfinished = dir.join(UNFINISHED_RECOVERY);
-    // As long as `IDENTITY` is still there, the content of `dir` can only come from `publish`.
+    // While `IDENTITY` is still staged, the contents of `dir` can only have come from `publish`.
     if unfinished.join(IDENTITY).exists() {
         CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))?;
         RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
     }
-    if !fs::symlink_metadata(&unfinished).is_ok_and(|it| it.is_dir()) {
+    if !fs::symlink_metadata(&unfinished).is_ok_and(|metadata| metadata.is_dir()) {
         return remove(&unfinished);
     }
     for name in RealDisk.list(&unfinished).map_err(|error| during("read", &unfinished, error))? {
@@ -175,22 +179,21 @@ fn clear(dir: &Path) -> Result<(), RecoveryError> {
     Ok(())
 }
 
-/// Replaces the data directory `dir` by a new directory, which `fill` writes beside it. Returns the
-/// new path of the old directory. The new directory has the owner of the old
-/// one. After an error, `dir` is as it was before.
+/// Replaces the data directory `dir` with a sibling directory written by `fill`, preserving the
+/// owner. Returns the old directory's new path. On error, `dir` is unchanged.
 pub(super) fn replace<T, E: From<RecoveryError>>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<(T, PathBuf), E> {
     refuse_mount_points(dir)?;
-    // No other data ever has this name, so a directory with this name can be removed.
+    // This name is reserved for staging, so the directory is safe to remove.
     let unfinished = beside(dir, &format!(".{UNFINISHED_RECOVERY}"));
     remove(&unfinished)?;
     let done = fill(&unfinished).and_then(|done| {
         let old = metadata(dir)?;
         set_owner_of_all(&unfinished, &old)?;
         let backup = swap(&unfinished, dir)?;
-        // No node starts in the old directory again, so no start would correct its mode.
+        // Startup normally fixes the mode, but no node will start in the old directory again.
         drop(private_files::narrow_one(&backup));
         Ok((done, backup))
     });
@@ -207,11 +210,11 @@ pub(super) fn replace_unless<T, E: From<RecoveryError>>(
     must_stay: impl Fn(&Path) -> Result<bool, E>,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<Option<(T, PathBuf)>, E> {
-    // Check before locking: a running node's directory that must stay is no reason for an error.
+    // Check before locking: if the directory must stay, a running node is not an error.
     if must_stay(dir)? {
         return Ok(None);
     }
-    // The canonical path, so that new directories can be created beside the directory.
+    // Canonicalise the path so that sibling directories can be created.
     let dir = dir.canonicalize().map_err(|error| during("read", dir, error))?;
     let _lock = ReadOnlyDisk::hold(&dir).map_err(RecoveryError::from)?;
     if must_stay(&dir)? {
@@ -224,15 +227,15 @@ pub(super) fn replace_unless<T, E: From<RecoveryError>>(
 fn refuse_mount_points(dir: &Path) -> Result<(), RecoveryError> {
     let device = metadata(dir)?.dev();
     for path in CONTENT.map(|name| dir.join(name)) {
-        if fs::symlink_metadata(&path).is_ok_and(|it| it.dev() != device) {
+        if fs::symlink_metadata(&path).is_ok_and(|metadata| metadata.dev() != device) {
             return Err(during("set aside", &path, Errno::EBUSY.into()));
         }
     }
     Ok(())
 }
 
-/// Puts the new directory in the place of the old directory, atomically if the file system supports
-/// that. Returns the new path of the old directory.
+/// Replaces `dir` with `new`, atomically if the file system supports it. Returns the old
+/// directory's new path.
 fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     let backup = beside(dir, &format!(".before-recovery-{}", since.as_millis()));
@@ -243,7 +246,7 @@ fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
         if ![Errno::EINVAL, Errno::ENOSYS].contains(&error) {
             return Err(during("replace", dir, error.into()));
         }
-        // If the process ends between these two steps, no directory has the original name.
+        // A crash between these two renames leaves nothing at the original path.
         rename(dir, &backup)?;
         if let Err(error) = rename(new, dir) {
             drop(rename(&backup, dir));
@@ -256,15 +259,15 @@ fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
     Ok(backup)
 }
 
-/// Gives a new data directory and its content to the owner of `like`. This command often runs as
-/// root, and the node as another user.
+/// Recursively changes the owner of `path` to that of `like`. This command often runs as root,
+/// while the node runs as another user.
 fn set_owner_of_all(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
     if path.is_dir() {
         for name in RealDisk.list(path).map_err(|error| during("read", path, error))? {
             set_owner_of_all(&path.join(name), like)?;
         }
     }
-    // The directory comes last, so that its new owner cannot change it in the meantime.
+    // Change the directory last, so that its new owner cannot modify it in the meantime.
     set_owner(path, like)
 }
 
@@ -309,7 +312,7 @@ fn beside(dir: &Path, suffix: &str) -> PathBuf {
 mod tests {
     use super::*;
 
-    /// Writes a directory with the names of a data directory.
+    /// Creates the layout of a data directory.
     fn fill(dir: &Path) -> Result<(), RecoveryError> {
         for name in CONTENT {
             fs::create_dir_all(dir.join(name)).unwrap();
@@ -348,7 +351,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let error = create(&root.path().join("data/n1"), None, fill_until_full).unwrap_err();
         let hint = error.hint().unwrap();
-        assert!(hint.starts_with("free some space, then repeat the command"), "{hint}");
+        assert!(hint.starts_with("free some space, then rerun the command"), "{hint}");
         let dir = root.path().join("data/n1");
         assert_eq!(names(&dir), [UNFINISHED_RECOVERY]);
         assert!(names(&dir.join(UNFINISHED_RECOVERY)).is_empty());
@@ -362,7 +365,7 @@ mod tests {
         assert_eq!(fs::read_to_string(old.join(IDENTITY)).unwrap(), "old");
     }
 
-    /// The process ended after it had moved `moved` parts of the content.
+    /// Simulates a crash after `moved` subdirectories have been moved.
     #[test]
     fn the_next_recovery_removes_an_incomplete_one() {
         for moved in 0..=CONTENT.len() {
@@ -375,7 +378,11 @@ mod tests {
                 fs::rename(unfinished.join(name), dir.join(name)).unwrap();
             }
             clear(dir).unwrap();
-            assert_eq!(names(dir), [UNFINISHED_RECOVERY], "no node starts between two attempts");
+            assert_eq!(
+                names(dir),
+                [UNFINISHED_RECOVERY],
+                "the marker must remain between attempts"
+            );
             create(dir, None, fill).unwrap();
             assert_eq!(names(dir), [IDENTITY, "snapshots", "wal"]);
             assert_eq!(names(&dir.join("wal")), ["log"]);
@@ -389,7 +396,7 @@ mod tests {
         assert_eq!(names(&old), [IDENTITY, "snapshots", "wal"]);
     }
 
-    /// The command runs as root, and the node as the user to whom the directory above belongs.
+    /// The command runs as root, while the node runs as the owner of the parent directory.
     #[test]
     fn a_new_directory_belongs_to_the_owner_of_the_one_above() {
         let root = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Prepares a node of an old cluster to join the new cluster.
+//! Prepares a node from an old cluster to join the new one.
 
 use std::path::{Path, PathBuf};
 
@@ -8,19 +8,19 @@ use raft_replica::{ForceNewClusterError, Identity, ReadOnlyDisk, RealDisk};
 
 use super::{RecoveryError, has_served, place};
 
-/// What a reset has found in the data directory.
+/// What a reset found in the data directory.
 #[derive(Debug)]
 pub(crate) enum FormerContent {
     /// The directory was missing or empty.
     Nothing,
-    /// The directory belongs to the cluster of the file, and is unchanged.
+    /// The directory already belongs to the configured cluster, and was left unchanged.
     OwnCluster,
-    /// The directory of another cluster, which has this path now.
+    /// The directory belonged to another cluster, and was moved to this path.
     OtherCluster(PathBuf),
 }
 
-/// Gives the node a data directory of the cluster that `config` describes. In a new directory, the node waits until the
-/// cluster adds it, even without `--join`.
+/// Ensures that the node's data directory belongs to the cluster in `config`. With a new directory,
+/// the node waits to be added, even without `--join`.
 pub(crate) fn reset(
     config: &ClusterSpec,
     node: &NodeConfig,
@@ -43,9 +43,9 @@ pub(crate) fn reset(
     }
     let is_own = |dir: &Path| {
         let present = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
-        // An earlier reset may have had a wrong id.
-        Ok(present.is_some_and(|it| {
-            it.cluster == waiting.cluster && (it.node == node.id || has_served(dir))
+        // An earlier reset may have used the wrong ID.
+        Ok(present.is_some_and(|identity| {
+            identity.cluster == waiting.cluster && (identity.node == node.id || has_served(dir))
         }))
     };
     let replaced = place::replace_unless(dir, is_own, fill)?;

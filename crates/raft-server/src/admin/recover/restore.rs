@@ -1,4 +1,4 @@
-//! Makes a new cluster from a backup, or from a snapshot of etcd.
+//! Restores a backup or an etcd snapshot into a new cluster.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -20,31 +20,31 @@ use super::{
 };
 use crate::memory::budget::MemoryBudget;
 
-/// The choices of the operator that concern etcd.
+/// The etcd-specific restore options.
 #[derive(Debug, Default)]
 pub(crate) struct RestoreOptions {
     pub(crate) skips_checksum: bool,
     pub(crate) drops_auth: bool,
-    /// Whether etcd's flags describe the new cluster.
+    /// Whether the new cluster is configured with etcd flags.
     pub(crate) has_etcd_flags: bool,
-    /// The contacts of further members, if the file is a snapshot of etcd.
+    /// The contacts of additional members. Only used for an etcd snapshot.
     pub(crate) learners: BTreeMap<NodeId, Bytes>,
 }
 
-/// The result of a restoration.
+/// The result of a restore.
 #[derive(Debug)]
 pub(crate) struct RestoredCluster {
-    /// The state that the new cluster begins with.
+    /// The initial state of the new cluster.
     pub(crate) state: ForcedNewCluster,
     /// The data directory of the new cluster's first node.
     pub(crate) data_dir: PathBuf,
-    /// Set if the file is a snapshot of etcd.
+    /// Set if the file is an etcd snapshot.
     pub(crate) from_etcd: Option<EtcdSummary>,
-    /// The new path of an earlier data directory, in which no node had served.
+    /// Where an existing but unused data directory was moved.
     pub(crate) kept: Option<PathBuf>,
 }
 
-/// What a restored snapshot of etcd contained besides its keys.
+/// What a restored etcd snapshot contained besides keys.
 #[derive(Debug)]
 pub(crate) struct EtcdSummary {
     pub(crate) revision: i64,
@@ -52,23 +52,25 @@ pub(crate) struct EtcdSummary {
     pub(crate) auth: AuthSummary,
 }
 
-/// An error that prevented the restoration.
+/// Why a restore failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreError {
-    /// The cluster file or the new data directory does not fit.
+    /// The cluster file or the new data directory is unsuitable.
     #[error(transparent)]
     Place(#[from] RecoveryError),
     /// The backup cannot be used, or the disk failed.
     #[error(transparent)]
     Backup(#[from] BackupError),
-    /// The snapshot of etcd with this name cannot be used.
+    /// The etcd snapshot at this path is unusable.
     #[error("{} {}", .0.display(), .1)]
     Etcd(PathBuf, SnapshotError),
 }
 
-/// Makes a new cluster, which `config` describes and whose only member is node `id`, from a backup.
-/// `S` is the type of its state machine. A refused snapshot of etcd leaves nothing behind. After any other
-/// failure, an earlier data directory is unchanged, or a mark keeps the node from starting without data.
+/// Restores a backup into the new cluster described by `config`, with node `id` as its only member.
+/// `S` is the state machine type.
+///
+/// A rejected etcd snapshot leaves nothing behind. After any other failure, either the existing
+/// data directory is unchanged, or a marker prevents the node from starting without data.
 pub(crate) fn restore<S: StateMachine>(
     backup: &Path,
     id: NodeId,
@@ -107,7 +109,7 @@ pub(crate) fn restore<S: StateMachine>(
     let mark = data_dir.join(UNFINISHED_RECOVERY);
     let missing = place::missing_dirs(&mark);
     let (state, from_etcd) = place::create(&data_dir, None, fill).inspect_err(|error| {
-        // A snapshot that has lost its beginning is not recognised.
+        // A snapshot with a missing header is not recognised.
         let is_unknown = matches!(error, RestoreError::Backup(BackupError::NotABackup { .. }));
         if matches!(error, RestoreError::Etcd(..)) || (has_etcd_flags && is_unknown) {
             place::remove_empty(&missing);
@@ -116,20 +118,20 @@ pub(crate) fn restore<S: StateMachine>(
     Ok(RestoredCluster { state, data_dir, from_etcd, kept: None })
 }
 
-/// Keeps the node for which a restoration was meant from starting without data.
+/// Prevents the target node of a failed restore from starting without data.
 fn mark_as_failed(config: &ClusterSpec, id: NodeId) {
     let meant = match config.nodes.as_slice() {
         [only] => Some(only),
         _ => config.node(id),
     };
     if let Some(node) = meant {
-        // A directory with data stays as it is.
+        // A directory that contains data is left unchanged.
         drop(place::create(&node.data_dir, None, |_| Err::<(), _>(wrong_nodes(config, id.0))));
     }
 }
 
 impl RestoreError {
-    /// Converts an error of the import. A failed read is a disk error, and not a refused snapshot.
+    /// Converts an import error. A failed read is a disk error, not a rejected snapshot.
     fn of_snapshot(name: &Path, error: SnapshotError) -> Self {
         match error {
             SnapshotError::Unreadable(error) => {
@@ -139,12 +141,12 @@ impl RestoreError {
         }
     }
 
-    /// A hint for the operator how to resolve the error.
+    /// A hint on how to resolve the error.
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Place(RecoveryError::Refound(ForceNewClusterError::Exists { .. })) => {
-                "it contains the data of a node. If an earlier restoration succeeded there, start its node. \
-                 Otherwise give the cluster a new name, and run `raft-server reset` first"
+                "it contains a node's data. If an earlier restore succeeded there, start that \
+                 node. Otherwise give the cluster a new name, and run `raft-server reset` first"
             }
             Self::Place(error) => return error.hint(),
             Self::Etcd(_, error) => error.hint()?,
@@ -154,12 +156,13 @@ impl RestoreError {
     }
 }
 
-/// A hint for the operator about a backup that cannot be used.
+/// A hint on what to do about an unusable backup.
 pub(crate) fn hint_for(error: &BackupError) -> Option<&'static str> {
     let storage = match error {
         BackupError::NotABackup { .. } => {
             return Some(
-                "`raft-client backup` makes backups. `raft-server recover` uses a data directory",
+                "create backups with `raft-client backup`. For a data directory, use `raft-server \
+                 recover`",
             );
         }
         BackupError::SameCluster { .. } => {
@@ -174,10 +177,11 @@ pub(crate) fn hint_for(error: &BackupError) -> Option<&'static str> {
     match storage {
         StorageError::Damaged(_) => Some("use another backup, or another copy of this one"),
         StorageError::Version { .. } => Some(
-            "use the program that the nodes of the cluster ran when the backup was made, or a newer version",
+            "use the binary that the cluster was running when the backup was taken, or a newer \
+             version",
         ),
         StorageError::Disk(error) if error.is_full() => {
-            Some("free some space, then repeat the command")
+            Some("free some space, then rerun the command")
         }
         _ => None,
     }

@@ -1,7 +1,7 @@
-//! Changes the files in the directory of the certificates.
+//! Staged updates to the certificate directory.
 //!
-//! All changes are collected first. So an error in any file leaves the whole directory as it was, and
-//! a single check protects the private keys from every change.
+//! All changes are staged before any is applied. An error in any file therefore leaves the
+//! directory untouched, and a single check protects the private keys from every change.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions};
@@ -16,11 +16,11 @@ use super::key::Key;
 use super::stored::StoredCertificate;
 use super::{CA_KEY, IssueError};
 
-/// The directory with its planned changes. No other `raft-server certs` uses it meanwhile.
+/// The directory and its staged changes, locked against concurrent `raft-server certs` runs.
 pub(super) struct Directory {
     path: PathBuf,
     _lock: File,
-    /// The names and the new contents of files.
+    /// The staged file names and contents.
     planned: Vec<(String, String)>,
 }
 
@@ -37,8 +37,8 @@ impl Directory {
         Ok(directory)
     }
 
-    /// The certificate for a key, if an earlier process has replaced the key and ended before it
-    /// replaced the certificate.
+    /// Returns the staged certificate for a key, if an earlier run was interrupted between
+    /// replacing the key and the certificate.
     fn prepared_certificate(&self, owner: &str) -> Option<String> {
         let target = target_of(&self.path(&format!("{owner}.crt"))).ok()?;
         let prepared = read(&Replacement::beside(&target)).ok()??;
@@ -51,7 +51,7 @@ impl Directory {
         self.path.join(name)
     }
 
-    /// The names of the existing and planned files with this ending. The ending is removed.
+    /// The names of existing and staged files with this suffix, which is stripped.
     pub(super) fn names_before(&self, ending: &str) -> Result<BTreeSet<String>, IssueError> {
         let mut names: Vec<String> = self.planned.iter().map(|(name, _)| name.clone()).collect();
         for entry in fs::read_dir(&self.path).map_err(at(&self.path))? {
@@ -61,7 +61,7 @@ impl Directory {
         Ok(owners.filter(|name| !name.starts_with('.')).map(str::to_owned).collect())
     }
 
-    /// The content of a file after the planned changes. `None` if there is no such file.
+    /// Reads a file, including staged changes. Returns `None` if it does not exist.
     pub(super) fn read(&self, name: &str) -> Result<Option<Vec<u8>>, IssueError> {
         match self.planned.iter().find(|(planned, _)| planned == name) {
             Some((_, content)) => Ok(Some(content.clone().into_bytes())),
@@ -69,7 +69,7 @@ impl Directory {
         }
     }
 
-    /// The certificates in a file. Only a missing file contains none.
+    /// The certificates in a file. The result is empty only if the file is missing.
     pub(super) fn certificates(&self, name: &str) -> Result<Vec<StoredCertificate>, IssueError> {
         let Some(content) = self.read(name)? else { return Ok(Vec::new()) };
         let damaged = |why| IssueError::Damaged { path: self.path(name), why };
@@ -84,8 +84,8 @@ impl Directory {
         self.planned.push((name.to_owned(), content));
     }
 
-    /// Writes the planned files, and returns their paths. It replaces only private keys that belong to
-    /// one of the certificates `own`.
+    /// Writes the staged files, and returns their paths. Only private keys that match a certificate
+    /// in `own` may be replaced.
     pub(super) fn commit(self, own: &[StoredCertificate]) -> Result<Vec<PathBuf>, IssueError> {
         let paths: Vec<PathBuf> = self.planned.iter().map(|(name, _)| self.path(name)).collect();
         for path in &paths {
@@ -100,7 +100,7 @@ impl Directory {
             let target = target_of(path).map_err(at(path))?;
             let is_authority = name != CA_KEY && authority.as_ref() == Some(&target);
             if is_authority || replacements.iter().any(|other| other.target == target) {
-                return Err(at(path)(io::Error::other("another name leads to the same file")));
+                return Err(at(path)(io::Error::other("another path resolves to the same file")));
             }
             replacements.push(Replacement::prepare(target, content).map_err(at(path))?);
         }
@@ -120,16 +120,16 @@ fn at(path: &Path) -> impl Fn(io::Error) -> IssueError {
     move |error| IssueError::File { path: path.to_owned(), error }
 }
 
-/// The file that gets the new content for this path. A symbolic link is followed and not replaced,
-/// because it may lead to a safer disk.
+/// Resolves the file to overwrite. A symlink is followed rather than replaced, because it may point
+/// to a more secure disk.
 fn target_of(path: &Path) -> io::Result<PathBuf> {
     if path.is_symlink() || path.exists() { path.canonicalize() } else { Ok(path.to_owned()) }
 }
 
 fn read(path: &Path) -> Result<Option<Vec<u8>>, IssueError> {
-    // Reading a pipe would wait for ever.
-    if path.metadata().is_ok_and(|it| !it.is_file()) {
-        return Err(at(path)(io::Error::other("it is not a regular file")));
+    // Reading a pipe would block forever.
+    if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
+        return Err(at(path)(io::Error::other("not a regular file")));
     }
     match fs::read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
@@ -137,31 +137,33 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, IssueError> {
     }
 }
 
-/// Whether each private key in a file belongs to one of these certificates. A file that is not
-/// understood may contain any key.
+/// Whether every private key in a file matches one of these certificates. An unparsable file could
+/// contain any key.
 pub(super) fn has_only_keys_of(content: &[u8], own: &[StoredCertificate]) -> bool {
     let Ok(Blocks { certificates, keys }) = Blocks::read(content) else { return false };
-    let is_own = |key| Key::of(key).is_ok_and(|key| own.iter().any(|it| key.belongs_to(it)));
+    let is_own = |key| {
+        Key::of(key).is_ok_and(|key| own.iter().any(|certificate| key.belongs_to(certificate)))
+    };
     !(certificates.is_empty() && keys.is_empty()) && keys.iter().all(is_own)
 }
 
-/// A complete new file beside the file that it replaces.
+/// A fully written temporary file next to the file that it replaces.
 struct Replacement {
     new: PathBuf,
     target: PathBuf,
-    /// Whether the new file stays after an error.
+    /// Whether to keep the temporary file on error.
     is_kept: bool,
 }
 
 impl Replacement {
-    /// The path of the new file for a target.
+    /// The temporary path for `target`.
     fn beside(target: &Path) -> PathBuf {
         let name = target.file_name().unwrap_or_default().to_string_lossy();
         target.with_file_name(format!(".{name}.new"))
     }
 
-    /// Writes the new file, with the owner and the mode of the file that it replaces. Without such
-    /// a file, a private key is readable only by its owner.
+    /// Writes the temporary file with the target's owner and mode. If the target does not exist, a
+    /// private key is readable only by its owner.
     fn prepare(target: PathBuf, content: &str) -> io::Result<Self> {
         let replacement = Self { new: Self::beside(&target), target, is_kept: false };
         let Self { new, target, .. } = &replacement;
@@ -173,7 +175,7 @@ impl Replacement {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(new)?;
         if target.exists() {
             copy_rights(target, &file).map_err(|error| {
-                io::Error::new(error.kind(), format!("cannot keep its owner and mode: {error}"))
+                io::Error::new(error.kind(), format!("cannot preserve its owner and mode: {error}"))
             })?;
         }
         file.write_all(content.as_bytes())?;
@@ -181,7 +183,7 @@ impl Replacement {
         Ok(replacement)
     }
 
-    /// Replaces the file, so that a reader sees the old or the new content.
+    /// Atomically replaces the target.
     fn finish(&self) -> io::Result<()> {
         fs::rename(&self.new, &self.target)?;
         File::open(self.target.parent().unwrap_or(Path::new("/")))?.sync_all()
@@ -196,7 +198,7 @@ impl Drop for Replacement {
     }
 }
 
-/// Gives a file the owner, the group, the mode and the access control list of another file.
+/// Copies a file's owner, group, mode and ACL.
 fn copy_rights(from: &Path, to: &File) -> io::Result<()> {
     const ACL: &str = "system.posix_acl_access";
     let old = from.metadata()?;
@@ -205,7 +207,7 @@ fn copy_rights(from: &Path, to: &File) -> io::Result<()> {
         fchown(to, Some(old.uid()), Some(old.gid()))?;
     }
     let mut list = vec![0; 64 << 10];
-    // Most files have no list, and some file systems know none.
+    // Most files have no ACL, and some file systems do not support them.
     if let Ok(length) = getxattr(from, ACL, &mut list[..]) {
         fsetxattr(to, ACL, &list[..length], XattrFlags::empty())?;
     }

@@ -1,4 +1,4 @@
-//! Why certificates could not be created, and what the operator can do.
+//! Certificate issuance errors and their hints.
 
 use std::io;
 use std::path::PathBuf;
@@ -12,53 +12,52 @@ pub(crate) enum IssueError {
     File { path: PathBuf, error: io::Error },
     #[error("{}: {why}", path.display())]
     Damaged { path: PathBuf, why: String },
-    #[error("{} is missing, and only its owner can issue certificates", path.display())]
+    #[error("{} is missing, but is required to issue certificates", path.display())]
     NoKey { path: PathBuf },
-    #[error("{} is not the key of the first authority in ca.crt", path.display())]
+    #[error("{} does not match the first CA in ca.crt", path.display())]
     WrongKey { path: PathBuf },
     #[error("{}: {why}", path.display())]
     UnusableKey { path: PathBuf, why: String },
     #[error(
-        "{} would be replaced, but no certificate shows that this command has created its private key",
+        "cannot overwrite {}: no certificate shows that this command created its private key",
         path.display()
     )]
     ForeignKey { path: PathBuf },
-    #[error("the first authority in {} has expired or expires within 90 days", path.display())]
+    #[error("the first CA in {} has expired or expires within 90 days", path.display())]
     OldAuthority { path: PathBuf },
-    #[error("a certificate from the first authority in {} would be refused: {why}", path.display())]
+    #[error("a certificate issued by the first CA in {} would be rejected: {why}", path.display())]
     UnusableAuthority { path: PathBuf, why: String },
-    #[error("{} lacks the authority that issued the certificates beside it", path.display())]
+    #[error("{} does not contain the CA that issued the certificates in its directory", path.display())]
     WrongAuthorities { path: PathBuf },
-    #[error("{} is not a certificate of the cluster `{cluster}`", path.display())]
+    #[error("{} is not a certificate for cluster `{cluster}`", path.display())]
     OtherCluster { path: PathBuf, cluster: String },
     /// `unlisted` is the owner of the file, if it is a node that is not in the cluster file.
-    #[error("the old authority is still trusted, because it issued {}", path.display())]
+    #[error("the old CA is still trusted, because it issued {}", path.display())]
     InUse { path: PathBuf, unlisted: Option<NodeId> },
     #[error("could not create a certificate: {0}")]
     Library(#[from] rcgen::Error),
 }
 
 impl IssueError {
-    /// What the operator can do about the error. Any file may contain a private key, so no hint
-    /// advises to delete one.
+    /// A hint on how to resolve the error. Any file may contain a private key, so hints never
+    /// suggest deleting one.
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Damaged { .. } | Self::WrongAuthorities { .. } => {
-                "correct this file, or move it to another directory, and repeat the command"
+                "fix this file or move it to another directory, then rerun the command"
             }
             Self::NoKey { .. } | Self::WrongKey { .. } => {
-                "run this command on the machine that has the key, or get the certificates from their \
-                 source. If the key is lost, replace the authority: `raft-server certs --new-authority`"
+                "run this command on the machine that has the key, or get the certificates from \
+                 their issuer. If the key is lost, rotate the CA: `raft-server certs \
+                 --new-authority`"
             }
-            Self::UnusableKey { .. } => {
-                "this command needs the key of the authority in PEM format, without a passphrase"
-            }
+            Self::UnusableKey { .. } => "the CA key must be in PEM format, without a passphrase",
             Self::ForeignKey { .. } => {
-                "nothing was changed. Renew the certificate at its source. Or move this file to another \
-                 directory, and repeat the command"
+                "nothing was changed. Renew the certificate with its issuer, or move this file to \
+                 another directory and rerun the command"
             }
             Self::OldAuthority { .. } | Self::UnusableAuthority { .. } => {
-                "renew the authority at its source, or replace it: `raft-server certs --new-authority`"
+                "renew the CA with its issuer, or rotate it: `raft-server certs --new-authority`"
             }
             Self::OtherCluster { .. } => {
                 "set `tls: {dir: DIR}` in the cluster file to use another directory, or \

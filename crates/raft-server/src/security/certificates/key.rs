@@ -1,4 +1,4 @@
-//! Private keys in all formats that a node reads. rcgen itself reads only PKCS #8.
+//! Signing keys in every format that a node supports. rcgen itself only reads PKCS #8.
 
 use raft_rpc::tls::pem::{Blocks, signing_key};
 use rcgen::{PublicKeyData, SignatureAlgorithm, SubjectPublicKeyInfo};
@@ -12,13 +12,13 @@ use super::stored::StoredCertificate;
 pub(super) struct Key {
     signer: Box<dyn Signer>,
     algorithm: &'static SignatureAlgorithm,
-    /// The public key, as it stands in a certificate.
+    /// The public key as encoded in a certificate.
     public_der: Vec<u8>,
     public: SubjectPublicKeyInfo,
 }
 
 impl Key {
-    /// Reads the only key of a file.
+    /// Parses a PEM file that contains exactly one key.
     pub(super) fn read(pem: &[u8]) -> Result<Self, String> {
         Self::of(Blocks::read(pem)?.key()?)
     }

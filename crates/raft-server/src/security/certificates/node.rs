@@ -1,4 +1,4 @@
-//! Reads and checks the certificates that a node uses.
+//! Loads and validates a node's certificates.
 
 use std::fs;
 use std::io;
@@ -14,7 +14,7 @@ use time::OffsetDateTime;
 use super::CA;
 use super::stored::StoredCertificate;
 
-/// The files of a node: its certificate, its key and the authorities.
+/// A node's certificate, key and CA bundle.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NodeFiles {
     pub(super) paths: [PathBuf; 3],
@@ -26,9 +26,9 @@ pub(crate) struct NodeFiles {
 pub(crate) struct NodeCertificates {
     pub(crate) files: NodeFiles,
     pub(crate) credentials: Credentials,
-    /// The first expiry in the node's chain. After it, nobody can connect.
+    /// The earliest expiry in the node's chain, after which all new connections fail.
     pub(crate) own: Expiry,
-    /// The expiry of the authority of this chain. After it, some other gRPC clients cannot connect.
+    /// The expiry of the chain's CA, after which some third-party gRPC clients cannot connect.
     pub(crate) authority: Expiry,
 }
 
@@ -40,27 +40,27 @@ pub(crate) struct Expiry {
     pub(crate) file: String,
 }
 
-/// Why the certificates of a node cannot be used.
+/// Why a node's certificates are unusable.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CertificatesError {
     #[error("cannot read {}: {error}", path.display())]
     Unreadable { path: PathBuf, error: io::Error },
     #[error("{}: {error}", path.display())]
     Invalid { path: PathBuf, error: CredentialsError },
-    #[error("{}: peers or clients would refuse this certificate: {why}", path.display())]
+    #[error("{}: peers or clients would reject this certificate: {why}", path.display())]
     Untrusted { path: PathBuf, why: String },
     #[error("{0}")]
     Protocols(String),
 }
 
 impl CertificatesError {
-    /// What the operator of this node can do about the error.
+    /// A hint on how to resolve the error.
     pub(crate) fn hint(&self, mode: &TlsMode, id: NodeId) -> String {
         match self {
             Self::Unreadable { path, error } if error.kind() == io::ErrorKind::PermissionDenied => {
                 format!(
-                    "the user of the node must be able to enter the directory and to read the file: \
-                     `chown USER {}`",
+                    "the user running the node must be able to access the directory and read the \
+                     file: `chown USER {}`",
                     path.display()
                 )
             }
@@ -68,9 +68,10 @@ impl CertificatesError {
                 "see docs/reference/security.md#certificates-that-name-hosts".to_owned()
             }
             _ => format!(
-                "run `raft-server certs --node {}` on the machine that has ca.key, and copy the files here. \
-                 If the cluster has a new name, set `tls.name` to the old one instead. \
-                 For certificates from another source, docs/reference/security.md lists the requirements",
+                "run `raft-server certs --node {}` on the machine that has ca.key, and copy the \
+                 files here. If the cluster was renamed, set `tls.name` to the old name instead. \
+                 For externally issued certificates, docs/reference/security.md lists the \
+                 requirements",
                 id.0
             ),
         }
@@ -96,21 +97,21 @@ impl NodeFiles {
         })
     }
 
-    /// These files, with another content of the file with the authorities.
+    /// Replaces the contents of the CA bundle.
     pub(crate) fn with_authorities(mut self, content: Vec<u8>) -> Self {
         let [_chain, _key, roots] = &mut self.contents;
         *roots = content;
         self
     }
 
-    /// The content of the file with the authorities.
+    /// The contents of the CA bundle.
     pub(crate) fn authorities(&self) -> &[u8] {
         let [_chain, _key, roots] = &self.contents;
         roots
     }
 
-    /// Checks the certificate in every role: as a client of its peers, and as a server for peers and
-    /// clients. The others are assumed to trust the same authorities.
+    /// Validates the certificate in every role: as a client of its peers, and as a server for peers
+    /// and clients. Assumes that they trust the same CAs.
     pub(crate) fn check(
         self,
         cluster: &str,
@@ -146,7 +147,7 @@ impl NodeFiles {
         CertificatesError::Untrusted { path: chain.clone(), why }
     }
 
-    /// Finds the times at which the certificates in these credentials expire.
+    /// Determines when the certificates in these credentials expire.
     pub(super) fn with_expiry(
         self,
         credentials: Credentials,
@@ -157,9 +158,9 @@ impl NodeFiles {
         let roots = StoredCertificate::all(roots);
         let roots = roots.map_err(|why| self.invalid(CredentialsError::Authorities(why)))?;
         let (own, between) = chain.split_first().expect("credentials have a certificate");
-        // The TLS library of the nodes does not check this, but those of other gRPC clients do.
+        // Our TLS library does not check this, but those of third-party gRPC clients do.
         if !own.may_sign {
-            return Err(self.refused("its keyUsage lacks digitalSignature".to_owned()));
+            return Err(self.refused("its keyUsage does not include digitalSignature".to_owned()));
         }
         let path = own.path_to(&roots, between);
         let expiry = |at: Option<OffsetDateTime>, path: &Path| Expiry {
@@ -173,8 +174,7 @@ impl NodeFiles {
 }
 
 impl NodeCertificates {
-    /// The first expiry and the whole days until then, if it is near. The number of days is
-    /// negative after the expiry.
+    /// The earliest expiry, if it is near, and the whole days remaining (negative once expired).
     pub(crate) fn expires_soon(&self) -> Option<(&Expiry, i64)> {
         let first = if self.authority.at < self.own.at { &self.authority } else { &self.own };
         Some((first, few_days_until(first.at.unix_timestamp())?))

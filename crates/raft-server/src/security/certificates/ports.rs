@@ -1,4 +1,4 @@
-//! Reads and checks the certificates of `tls.clients` and `tls.peers`.
+//! Loads and validates the `tls.clients` and `tls.peers` certificates.
 
 use std::fs::{self, DirBuilder};
 use std::io::{self, Write as _};
@@ -14,7 +14,8 @@ use time::OffsetDateTime;
 use super::node::{CertificatesError, NodeCertificates, NodeFiles};
 use crate::security::presented::PresentedCertificate;
 
-/// Writes a self-signed certificate for these hosts, and its key, unless the file exists. It does not expire.
+/// Writes a self-signed certificate for these hosts, and its key, unless the file exists. It does
+/// not expire.
 pub(crate) fn write_self_signed(path: &Path, hosts: Vec<String>) -> io::Result<()> {
     if fs::exists(path)? {
         return Ok(());
@@ -30,7 +31,7 @@ pub(crate) fn write_self_signed(path: &Path, hosts: Vec<String>) -> io::Result<(
 }
 
 impl NodeFiles {
-    /// Reads a certificate and its key, and the authorities of a port.
+    /// Reads a certificate, its key and the port's CA bundle.
     pub(crate) fn read_pair(
         pair: &[PathBuf; 2],
         port: &PortTls,
@@ -41,8 +42,8 @@ impl NodeFiles {
         Ok(Self { paths: [chain, key, port.ca.clone().unwrap_or_default()], contents })
     }
 
-    /// Checks what a node can know of a certificate alone. Its clients may trust other authorities than
-    /// the node does.
+    /// Validates the certificate in isolation, because clients may trust different CAs than the
+    /// node.
     pub(crate) fn check_pair(self, port: &PortTls) -> Result<NodeCertificates, CertificatesError> {
         let protocols = Protocols::new(port.has_tls_1_2, port.has_tls_1_3, &port.cipher_suites);
         let protocols = protocols.map_err(CertificatesError::Protocols)?;
@@ -78,7 +79,7 @@ pub(crate) fn check_as_peer(
     client: &NodeCertificates,
     port: &PortTls,
 ) -> Result<(), CertificatesError> {
-    let no_host = || "it has no host name and no IP address in subjectAltName".to_owned();
+    let no_host = || "it has no host name or IP address in subjectAltName".to_owned();
     let host = server.presented()?.hosts().first().map(|host| host.replace('*', "any"));
     let host = host.ok_or_else(|| server.files.refused(no_host()))?;
     if let Some(why) = client.credentials.flaw() {

@@ -1,4 +1,4 @@
-//! The content of certificates, and their paths to an authority.
+//! X.509 parsing and certification path building.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -19,9 +19,9 @@ pub(super) struct StoredCertificate {
     /// The common name in the subject.
     pub(super) common_name: String,
     pub(super) public_key: Vec<u8>,
-    /// The DNS names, in lower case, and the addresses.
+    /// The subject alternative names: lower-case DNS names and IP addresses.
     pub(super) names: BTreeSet<String>,
-    /// Whether `keyUsage` allows the signature in a handshake.
+    /// Whether `keyUsage` permits signing a handshake.
     pub(super) may_sign: bool,
     pub(super) expires: OffsetDateTime,
 }
@@ -29,23 +29,23 @@ pub(super) struct StoredCertificate {
 /// When the certificates on a path expire.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct PathExpiry {
-    /// The earliest expiry below the authority.
+    /// The earliest expiry, excluding the root CA.
     pub(super) chain: OffsetDateTime,
     pub(super) authority: OffsetDateTime,
 }
 
 impl StoredCertificate {
-    /// Reads all certificates of a file.
+    /// Parses all certificates in a PEM file.
     pub(super) fn all(pem: &[u8]) -> Result<Vec<Self>, String> {
         let numbered = (1..).zip(Blocks::read(pem)?.certificates);
         numbered
-            .map(|(number, der)| Self::of(&der).ok_or(format!("certificate {number} is damaged")))
+            .map(|(number, der)| Self::of(&der).ok_or(format!("certificate {number} is corrupt")))
             .collect()
     }
 
     fn of(der: &[u8]) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(der).ok()?;
-        // Ignore an invalid extension, because old authorities in public bundles have some.
+        // Ignore invalid extensions, which some old CAs in public bundles have.
         let alternatives = parsed.subject_alternative_name().ok().flatten();
         let names = alternatives.iter().flat_map(|names| &names.value.general_names);
         let common_name = parsed.subject().iter_common_name().find_map(|name| name.as_str().ok());
@@ -69,7 +69,7 @@ impl StoredCertificate {
         pem::encode_config(&part, config.set_line_ending(pem::LineEnding::LF))
     }
 
-    /// Whether this authority has signed the certificate. Two authorities can have the same name.
+    /// Whether this CA signed the certificate. Names alone are not unique.
     pub(super) fn has_issued(&self, certificate: &Self) -> bool {
         let verify = || -> Result<(), X509Error> {
             let (_, issuer) = X509Certificate::from_der(&self.der)?;
@@ -79,11 +79,11 @@ impl StoredCertificate {
         self.subject == certificate.issuer && verify().is_ok()
     }
 
-    /// Of all paths from this certificate to an authority, returns the one whose chain expires
-    /// last. `between` are intermediate certificates. Those beside that path do not matter.
+    /// Finds the path from this certificate to a CA whose chain expires last. `intermediates` that
+    /// are not on that path are ignored.
     pub(super) fn path_to(&self, authorities: &[Self], between: &[Self]) -> Option<PathExpiry> {
         let direct = authorities.iter().filter(|authority| authority.has_issued(self));
-        let direct = direct.map(|it| PathExpiry { chain: self.expires, authority: it.expires });
+        let direct = direct.map(|ca| PathExpiry { chain: self.expires, authority: ca.expires });
         let issuers = between.iter().filter(|issuer| issuer.has_issued(self));
         let indirect = issuers.filter_map(|issuer| {
             let rest = between.iter().filter(|other| other.subject != issuer.subject);

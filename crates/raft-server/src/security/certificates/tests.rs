@@ -1,4 +1,4 @@
-//! Creation, renewal and replacement of certificates in a directory.
+//! Tests certificate issuance, renewal and rotation.
 
 mod foreign;
 
@@ -30,7 +30,9 @@ fn names(done: &IssueReport) -> Vec<String> {
 fn contents(dir: &Path) -> BTreeMap<String, String> {
     let entries = fs::read_dir(dir).unwrap().map(Result::unwrap);
     entries
-        .map(|it| (it.file_name().into_string().unwrap(), fs::read_to_string(it.path()).unwrap()))
+        .map(|entry| {
+            (entry.file_name().into_string().unwrap(), fs::read_to_string(entry.path()).unwrap())
+        })
         .collect()
 }
 
@@ -76,8 +78,8 @@ async fn issue_is_idempotent_and_adds_new_nodes() {
     assert!(matches!(error, IssueError::NoKey { .. }), "{error}");
 }
 
-/// In each step of the replacement, all old and new files work together. So the files can be
-/// copied to the machines one by one.
+/// Old and new files interoperate at every step of a rotation, so they can be rolled out one
+/// machine at a time.
 #[tokio::test]
 async fn an_authority_is_replaced_in_three_steps() {
     let dir = tempfile::tempdir().unwrap();
@@ -100,10 +102,10 @@ async fn an_authority_is_replaced_in_three_steps() {
     }
     let other = tempfile::tempdir().unwrap();
     issue(&self::wanted(other.path()), Change::Renew).unwrap();
-    assert!(!trust(&client(other.path(), "admin"), &old_node).await, "another authority");
+    assert!(!trust(&client(other.path(), "admin"), &old_node).await, "a different CA");
 }
 
-/// A machine may skip steps. The first files accept the last certificates, but not the other way round.
+/// A machine may skip steps. The original files accept the final certificates, but not vice versa.
 #[tokio::test]
 async fn old_authority_vouches_for_new_certificates_and_gains_nothing() {
     let dir = tempfile::tempdir().unwrap();
@@ -146,8 +148,8 @@ fn mistakes_replace_no_certificate() {
     assert_eq!(fs::read(path("n1.crt")).unwrap(), before);
 }
 
-/// Such a node may have been removed, or it may have joined. So it gets a new certificate only on
-/// request, and a new authority does not lock it out unnoticed.
+/// Such a node may have been removed, or may have joined later. Its certificate is only renewed on
+/// request, and a CA rotation does not silently lock it out.
 #[test]
 fn a_node_that_is_not_in_the_cluster_file_is_not_renewed() {
     let dir = tempfile::tempdir().unwrap();
@@ -186,7 +188,7 @@ fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
     }
     let rights = || {
         let about = paths.each_ref().map(|path| path.metadata().unwrap());
-        about.map(|it| (it.uid(), it.gid(), it.mode()))
+        about.map(|metadata| (metadata.uid(), metadata.gid(), metadata.mode()))
     };
     let before = rights();
     let old = contents(dir.path());
@@ -210,7 +212,7 @@ fn a_link_does_not_replace_the_key_of_the_authority() {
     }
 }
 
-/// The directory is as a kill leaves it between two renames, at the creation or at a renewal.
+/// Simulates a crash between the two renames, during initial issuance or renewal.
 #[test]
 fn a_call_completes_a_pair_whose_replacement_was_interrupted() {
     for is_renewal in [false, true] {
@@ -270,7 +272,8 @@ fn the_authority_of_another_cluster_does_not_become_trusted() {
         let dir = tempfile::tempdir().unwrap();
         issue(&wanted(dir.path()), Change::Renew).unwrap();
         fs::copy(other.path().join(name), dir.path().join(name)).unwrap();
-        let read = || [CA, "n1.crt", "admin.pem"].map(|it| fs::read(dir.path().join(it)).unwrap());
+        let read =
+            || [CA, "n1.crt", "admin.pem"].map(|file| fs::read(dir.path().join(file)).unwrap());
         let before = read();
         let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err().to_string();
         assert!(error.contains(&format!("{name} ")), "{error}");

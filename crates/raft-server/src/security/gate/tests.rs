@@ -1,4 +1,5 @@
-//! The gate for a node that may lag. `tests/it/users/decisions.txt` has the answers of a node that is up to date.
+//! Tests the gate on a lagging node. `tests/it/users/decisions.txt` has the decisions of an
+//! up-to-date node.
 
 use raft_api::reason::Reason;
 use raft_kv::auth::{ROOT, Rights, User};
@@ -6,10 +7,10 @@ use raft_kv::auth::{ROOT, Rights, User};
 use super::*;
 use crate::security::access::{KeyAccess, need_of};
 
-/// The revision of the users. `web` got its password at the revision before.
+/// The auth revision. The password of `web` was set at the previous revision.
 const REVISION: u64 = 5;
 
-/// A method of each kind.
+/// One method for each `Need` variant.
 const METHODS: [&str; 8] = [
     "/etcdserverpb.Auth/AuthStatus",
     "/etcdserverpb.KV/Range",
@@ -73,7 +74,7 @@ fn users(auth: &Auth, recency: Recency) -> Users<'_> {
     }
 }
 
-/// Every view of these users.
+/// Every possible view of this auth state.
 fn views(auth: &Auth) -> impl Iterator<Item = Users<'_>> {
     RECENCIES.into_iter().flat_map(move |recency| {
         let roots = [RootState::Awaited, RootState::Postponed, RootState::Settled];
@@ -106,7 +107,7 @@ fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Need, Decision
     }
 }
 
-/// So the table of a node that is up to date also limits what any other node admits.
+/// The decision table of an up-to-date node therefore also bounds what any other node admits.
 #[test]
 fn an_older_view_only_makes_calls_wait() {
     assert_always(|access, token, users, need, decision| {
@@ -125,7 +126,8 @@ fn a_node_tries_to_catch_up_before_the_users_refuse_a_call() {
     });
 }
 
-/// The node may have applied any other users before its start. It must decide as it would with each of them.
+/// The node may have applied any auth state before it restarted, so its decision must hold for all
+/// of them.
 #[test]
 fn an_outdated_view_decides_nothing() {
     let others = [auth(false), auth(true), Auth::at_revision(REVISION + 2, true)];
@@ -146,7 +148,7 @@ fn an_outdated_view_decides_nothing() {
     });
 }
 
-/// Otherwise the loop around the gate would not end.
+/// Otherwise the admission loop would not terminate.
 #[test]
 fn the_gate_asks_for_nothing_that_the_node_has() {
     assert_always(|_, token, users, _, decision| match decision {

@@ -1,4 +1,4 @@
-//! The error of a request that the forwarder has not served, and its gRPC status.
+//! Forwarding errors and their gRPC status.
 
 use raft_api::pb;
 use raft_api::reason::Reason;
@@ -6,7 +6,7 @@ use tokio::time::Instant;
 use tonic::metadata::{MetadataMap, MetadataValue};
 use tonic::{Code, Status};
 
-/// The trailing metadata of a request that was not served: a [`pb::Header`].
+/// The trailer that carries the [`pb::Header`] of a failed request.
 const HEADER_KEY: &str = "raft-header-bin";
 
 /// Why a request was not served.
@@ -19,7 +19,8 @@ pub(in crate::service) struct ForwardError {
 }
 
 impl ForwardError {
-    /// Returns the refusal. If any attempt may have taken effect, the outcome is unknown.
+    /// Returns the error header and reason. If any attempt may have taken effect, the outcome is
+    /// unknown.
     pub(in crate::service) fn into_refusal(mut self) -> (pb::Header, Reason) {
         if self.in_doubt {
             self.header.set_refusal(pb::Refusal::OutcomeUnknown);
@@ -28,14 +29,13 @@ impl ForwardError {
         (self.header, self.reason)
     }
 
-    /// Returns the status of the call, with the header as trailing metadata. UNAVAILABLE always
-    /// means that the request had no effect, because gRPC clients automatically retry after this
-    /// code.
+    /// Converts to a gRPC status, with the header in the trailers. UNAVAILABLE always means that
+    /// the request had no effect, because gRPC clients retry it automatically.
     pub(in crate::service) fn into_status(self, deadline: Instant) -> Status {
         let in_doubt = self.in_doubt;
         let (mut header, reason) = self.into_refusal();
         let code = if in_doubt {
-            header.message = format!("the write may or may not be done: {}", header.message);
+            header.message = format!("the write may or may not take effect: {}", header.message);
             if deadline <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
         } else {
             code_of(header.refusal())
@@ -47,7 +47,7 @@ impl ForwardError {
     }
 }
 
-/// Returns the status code for a request that was refused without any effect.
+/// The status code for a rejected request that had no effect.
 fn code_of(refusal: pb::Refusal) -> Code {
     match refusal {
         pb::Refusal::Overloaded | pb::Refusal::DiskFull => Code::ResourceExhausted,

@@ -1,4 +1,4 @@
-//! The call at the port for peers with which a process finds out whether it is a member.
+//! Membership discovery: the peer port call through which a process learns whether it is a member.
 
 use std::time::Duration;
 
@@ -18,13 +18,15 @@ use crate::service::{ServiceContext, peer};
 use crate::transport::greeting;
 use crate::transport::security::Security;
 
-/// How long a node waits for the request, and then for its leader, unless the election timeout is longer.
+/// How long a node waits for the request, and then for its leader, unless the election timeout is
+/// longer.
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The time limit of [`ask`], unless two election timeouts are longer. A call takes up to six round trips.
+/// The timeout for [`ask`], unless two election timeouts are longer. A call takes up to six round
+/// trips.
 const ASK_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Describes a configuration that may be outdated.
+/// Describes a possibly stale configuration.
 pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> ClusterMembers {
     let member = |id: NodeId| ClusterMember {
         id: id.0,
@@ -40,8 +42,8 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
     }
 }
 
-/// Answers [`ask`]. A node without a leader answers at once, so that it does not delay the start of
-/// an initial member.
+/// Serves [`ask`]. A node without a leader responds immediately, so as not to delay an initial
+/// member's startup.
 pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: BidiStream) {
     let limit = SERVE_TIMEOUT.max(context.election_timeout());
     drop(timeout(limit, stream.message()).await);
@@ -58,8 +60,8 @@ pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: 
     stream.finish(Ok(())).await;
 }
 
-/// Asks the nodes at these addresses for the members. Returns a current list if a node has one, and
-/// otherwise any list. The error says why no node has answered.
+/// Requests the member list from these addresses, preferring a current list to a stale one. Fails
+/// if no node returns one.
 pub(crate) async fn ask(
     config: &ClusterSpec,
     security: &Security,
@@ -114,7 +116,7 @@ async fn ask_at(security: &Security, address: &str) -> Result<ClusterMembers, St
     let answer = channel.unary(path, &(), ANSWER_BYTES_MAX).await;
     let cluster: ClusterMembers = answer.map_err(|status| status.message().to_owned())?;
     if cluster.members.is_empty() {
-        return Err("the node knows no members".to_owned());
+        return Err("the node has no member list".to_owned());
     }
     Ok(cluster)
 }

@@ -1,4 +1,4 @@
-//! Turns a change in etcd's terms into the next configuration.
+//! Computes the configuration that results from an etcd membership change.
 
 use prost::Message as _;
 use raft_api::NodeAddresses;
@@ -7,8 +7,8 @@ use raft_api::etcd::Member;
 use raft_core::{Index, Membership, NodeId};
 use raft_etcd::{ChangeKind, MemberChange, MemberError, split_url};
 
-/// The id of a new member is this number plus the commit index. So no id is used twice, and the
-/// small ids remain for initial members and for cluster files.
+/// A new member's ID is this base plus the commit index. IDs are thus never reused, and small ones
+/// remain free for initial members and cluster files.
 const ID_BASE: u64 = 100;
 
 /// The maximum size of the name and the URLs in a change. Every configuration repeats them.
@@ -33,8 +33,8 @@ pub(super) fn check(change: &MemberChange) -> Result<(), MemberError> {
     Ok(())
 }
 
-/// Returns the member that a checked change concerns, and the configuration after the change. `listed`
-/// describes the members of `present`, which is committed at `commit`.
+/// Returns the member affected by a validated change, and the resulting configuration. `listed`
+/// describes the members of `current`, which is committed at `commit`.
 pub(super) fn target(
     change: &MemberChange,
     present: &Membership,
@@ -50,7 +50,7 @@ pub(super) fn target(
         while present.contains(id) {
             id.0 += 1;
         }
-        // Even a requested voter begins as a learner, so that the cluster keeps its quorum.
+        // Even a requested voter starts as a learner, so that the cluster keeps its quorum.
         target.learners.insert(id);
     } else if !present.contains(id) {
         return Err(MemberError::NotFound);
@@ -66,8 +66,8 @@ pub(super) fn target(
         ChangeKind::Promote if !is_learner || old.wants_vote => {
             return Err(MemberError::NotLearner);
         }
-        // A requested voter is promoted first, and gets its name when it publishes again. Clients
-        // take the name as the sign that the member votes.
+        // A requested voter is promoted first, and is named when it publishes again. Clients take
+        // the name as a sign that the member is voting.
         ChangeKind::Publish if !is_learner || !old.wants_vote => published(present, id, given),
         ChangeKind::Promote | ChangeKind::Publish => {
             target.learners.remove(&id);
@@ -89,8 +89,8 @@ pub(super) fn target(
     Ok((id, target))
 }
 
-/// Returns the record of a member after it has published `own`. Only an operator changes the address for
-/// peers, except at the first start after a restore, which may not have known the address.
+/// Returns a member's record after it has published `own`. Only an operator can change the peer
+/// address, except on the first start after a restore, which may not have known it.
 pub(crate) fn published(present: &Membership, id: NodeId, own: &MemberRecord) -> MemberRecord {
     let MemberRecord { mut peer, name, mut peer_urls, .. } = MemberRecord::of(present, id);
     if peer_urls.is_empty() {
@@ -105,7 +105,7 @@ pub(crate) fn published(present: &Membership, id: NodeId, own: &MemberRecord) ->
     MemberRecord { peer, peer_urls, wants_vote: false, ..own.clone() }
 }
 
-/// Gives the record of the member `id` the URLs for peers in `given`. Peers dial the first of them.
+/// Sets the peer URLs of member `id` to those in `given`. Peers dial the first one.
 fn with_peer_urls(
     record: MemberRecord,
     given: &MemberRecord,
@@ -115,10 +115,10 @@ fn with_peer_urls(
     let others = listed.iter().filter(|member| member.id != id.0);
     let peer_urls = others.map(|member| &member.peer_ur_ls);
     let client_urls = listed.iter().map(|member| &member.client_ur_ls);
-    // A cluster file has each address only once, and compares them in this form.
+    // Addresses in a cluster file must be unique after this normalisation.
     let normal = |address: &str| address.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
     let mut taken = peer_urls.chain(client_urls).flat_map(|urls| addresses_of(urls)).map(normal);
-    if taken.any(|it| addresses_of(&given.peer_urls).any(|new| normal(new) == it)) {
+    if taken.any(|address| addresses_of(&given.peer_urls).any(|new| normal(new) == address)) {
         return Err(MemberError::UrlExists);
     }
     let peer = addresses_of(&given.peer_urls).next().ok_or(MemberError::InvalidUrls)?.to_owned();

@@ -1,4 +1,4 @@
-//! The configurations that follow from changes in etcd's terms.
+//! Tests the configurations that result from etcd membership changes.
 
 use raft_api::NodeAddresses;
 use raft_api::contact::keep_details;
@@ -13,7 +13,7 @@ fn with_urls(urls: &[&str]) -> MemberRecord {
     MemberRecord { peer_urls, ..MemberRecord::default() }
 }
 
-/// What a member with the name `m` says about itself.
+/// The record that a member named `m` publishes.
 fn own(peer: &str) -> MemberRecord {
     MemberRecord {
         peer: peer.to_owned(),

@@ -1,4 +1,4 @@
-//! The differences between a stream of writes and a stream of reads.
+//! The differences between write streams and read streams.
 
 use bytes::Bytes;
 use prost::Message;
@@ -15,10 +15,11 @@ use crate::service::{ServiceContext, command};
 pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
     type Message: Message + Default;
     const KIND: OperationKind;
-    /// The refusal that the client gets if the result is lost, or if there is no memory for it.
+    /// The error returned if the result is lost or exceeds the response budget.
     const LOST: Refused;
 
-    /// Converts a message of `sender`. A node has no `identity`, because its messages contain those of its clients.
+    /// Converts a message from `sender`. A node has no `identity`, because its messages carry those
+    /// of its clients.
     fn of(
         message: Self::Message,
         context: &ServiceContext,

@@ -1,8 +1,8 @@
-//! The IP addresses from which peers have connected, and the file that keeps them over a restart.
+//! A persistent cache of the IP addresses that peers have connected from.
 //!
-//! A node that restarts at a new IP address is unknown to DNS for some time. Its peers learn the
-//! address when it connects. In a rolling restart they restart before DNS knows it, so without the
-//! file no node could reach another.
+//! When a node restarts with a new IP address, DNS takes a while to catch up. Its peers learn the
+//! address when it connects. In a rolling restart, they restart before DNS is updated, so without
+//! this file no node could reach another.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,8 +15,8 @@ use serde_json::{Value, json};
 /// The name of the file in the data directory.
 pub(super) const FILE: &str = "PEERS";
 
-/// An older file is ignored. DNS knows its addresses by then, and the data directory may be part of
-/// a copy of the whole cluster, which must not find the original nodes.
+/// An older file is ignored. DNS has caught up by then, and the data directory may belong to a
+/// clone of the whole cluster, which must not find the original nodes.
 const AGE_MAX_MS: u64 = 2 * 60 * 1000;
 
 /// The origin of the last stream that this node has accepted from a peer.
@@ -24,8 +24,7 @@ const AGE_MAX_MS: u64 = 2 * 60 * 1000;
 pub(crate) struct Sighting {
     pub(crate) ip: IpAddr,
     pub(crate) incarnation: Incarnation,
-    /// Makes each restart of the peer a change of the address book, which ends the pause of its
-    /// dialer.
+    /// Makes every peer restart an address book change, which interrupts the dialer's backoff.
     pub(crate) process: ProcessId,
 }
 
@@ -37,7 +36,7 @@ pub(super) fn name_and_port(address: &str) -> Option<(&str, u16)> {
     address.parse::<SocketAddr>().is_err().then_some((host, port.parse().ok()?))
 }
 
-/// Reads the file. A missing, damaged or old file contains nothing.
+/// Reads the file. A missing, corrupt or stale file is treated as empty.
 pub(super) fn read(path: &Path, now_ms: u64) -> Sightings {
     let file = fs::read(path).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok());
     let file: Value = file.unwrap_or_default();
@@ -54,13 +53,13 @@ pub(super) fn read(path: &Path, now_ms: u64) -> Sightings {
     file["peers"].as_array().into_iter().flatten().filter_map(sighting).collect()
 }
 
-/// Writes the file without a sync. If it is lost, the next process only waits for DNS.
+/// Writes the file without fsync. If it is lost, the next process merely waits for DNS.
 pub(super) fn write(path: &Path, sightings: &Sightings, now_ms: u64) {
     let peer = |(id, seen): (&NodeId, &Sighting)| json!({ "id": id.0, "ip": seen.ip.to_string(), "incarnation": seen.incarnation.0 });
     let peers: Vec<Value> = sightings.iter().map(peer).collect();
     let file = json!({ "written_ms": now_ms, "peers": peers });
     if let Err(error) = fs::write(path, format!("{file}\n")) {
-        tracing::debug!(path = %path.display(), %error, "could not store the addresses of the peers");
+        tracing::debug!(path = %path.display(), %error, "could not store peer addresses");
     }
 }
 

@@ -1,4 +1,4 @@
-//! The certificates that a node uses at each of its ports, and for the connections that it opens.
+//! The active certificates for each port and for outbound connections.
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -15,19 +15,19 @@ use crate::security::certificates::ports::check_as_peer;
 /// How certificates identify nodes and clients.
 #[derive(Debug)]
 pub(super) enum Naming {
-    /// By names that contain the cluster and the id, or the client.
+    /// By DNS names that contain the cluster name, and the node ID or client name.
     Cluster(TlsFiles),
     /// Nodes by their hosts, and clients by their common names.
     Hosts(Box<TlsPorts>),
 }
 
-/// The certificates for each kind of connection. `None` means that this kind does not use TLS.
+/// The certificates for each connection type. `None` means that it does not use TLS.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InUse {
     pub(super) clients: Option<Arc<NodeCertificates>>,
     pub(super) peers: Option<Arc<NodeCertificates>>,
     pub(super) dialing: Option<Arc<NodeCertificates>>,
-    /// The last valid content of `tls.dir`, and the authorities that `tls.overlap` adds to it.
+    /// The last valid contents of `tls.dir`, and the former CAs retained by `tls.overlap`.
     directory: Option<Arc<(NodeFiles, FormerAuthorities)>>,
 }
 
@@ -41,7 +41,7 @@ impl Naming {
         }
     }
 
-    /// The settings of a port, if it has its own.
+    /// The port-specific settings, if any.
     pub(super) fn port(&self, role: PortRole) -> Option<&PortTls> {
         match (self, role) {
             (Self::Cluster(_), _) => None,
@@ -52,7 +52,7 @@ impl Naming {
 }
 
 impl InUse {
-    /// Reads and checks all files. Returns `None` if they contain the present certificates.
+    /// Reloads and validates all files. Returns `None` if nothing has changed.
     pub(super) fn read_again(
         &self,
         naming: &Naming,
@@ -75,7 +75,7 @@ impl InUse {
         if let Some((last, kept)) = self.directory.as_deref() {
             former.clone_from(kept);
             if *last != files {
-                // The new files must be valid by themselves, without a former authority.
+                // The new files must be valid without any former CA.
                 files.clone().check(name, id)?;
                 former.keep(last.authorities(), now, *overlap);
             }
@@ -119,9 +119,9 @@ impl InUse {
         [&self.clients, &self.peers, &self.dialing].into_iter().flatten()
     }
 
-    /// The content of all files with authorities.
+    /// The contents of all CA bundles.
     pub(super) fn authorities(&self) -> Vec<&[u8]> {
-        self.all().map(|it| it.files.authorities()).collect()
+        self.all().map(|certificates| certificates.files.authorities()).collect()
     }
 
     /// The certificates for a connection to this port.

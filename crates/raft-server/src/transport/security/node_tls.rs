@@ -1,4 +1,4 @@
-//! The certificates and the rights that a node uses, which follow their files while it runs.
+//! Hot reloading of certificates and client permissions.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -26,36 +26,36 @@ use crate::security::presented::PresentedCertificate;
 #[derive(Debug)]
 pub(crate) struct NodeTls {
     id: NodeId,
-    /// The name of the cluster in its file.
+    /// The cluster name from the cluster file.
     cluster: String,
     pub(super) naming: Naming,
-    /// The file in which the rights can change.
+    /// The file to reload permissions from.
     rights_file: Option<PathBuf>,
-    /// Whether the node has started with a file for the password of root.
+    /// Whether the node was started with a root password file.
     has_root_password: bool,
     certificates: RwLock<InUse>,
-    /// The clients about whose certificates the node has warned since the last reminder.
+    /// Clients whose expiring certificates have been logged in this reminder interval.
     expiring: Mutex<BTreeSet<String>>,
-    /// The rights of the clients. `None` if every client has all rights.
+    /// The client permissions. `None` if every client has full access.
     pub(super) rules: RwLock<Option<AccessRules>>,
-    /// Changes with every new set of certificates or rights.
+    /// Incremented whenever certificates or permissions change.
     pub(super) generation: watch::Sender<u64>,
-    /// The generation in which the authorities changed last.
+    /// The generation in which the CAs last changed.
     pub(super) authorities_since: AtomicU64,
-    /// Why the node could not use the files when it read them last. Empty if it could.
+    /// Why the last reload failed. Empty if it succeeded.
     reload_error: Mutex<String>,
 }
 
-/// The interval at which a node repeats its warning about the certificate of a client.
+/// How often the warning about an expiring client certificate is repeated.
 const REMINDER: Duration = Duration::from_hours(24);
 
-/// The maximum number of clients about which a node warns in this interval.
+/// The maximum number of clients to warn about per interval.
 const EXPIRING_MAX: usize = 256;
 
-/// The interval at which a node compares the files with the certificates in use.
+/// How often the files are polled for changes.
 const REREAD: Duration = Duration::from_secs(2);
 
-/// After this time, a node reports that it still waits for these files.
+/// A reload that takes longer than this is reported as stalled.
 const READ_MAX: Duration = Duration::from_secs(4);
 
 impl NodeTls {
@@ -81,8 +81,8 @@ impl NodeTls {
         })
     }
 
-    /// Performs the handshake of a connection to a port. Also returns the certificate of the other end, if
-    /// the port asks for one.
+    /// Performs the server-side handshake. Also returns the remote certificate, if the port
+    /// requests one.
     pub(crate) async fn accept<T: AsyncRead + AsyncWrite + Unpin>(
         &self,
         stream: T,
@@ -105,7 +105,7 @@ impl NodeTls {
         matches!(self.naming, Naming::Cluster(_)) || self.naming.port(role).is_some()
     }
 
-    /// Reads the files again and again, until the node stops.
+    /// Reloads the files periodically until the node stops.
     pub(super) async fn follow_files(self: Arc<Self>) {
         let mut warned = None;
         let mut reminded = Instant::now();
@@ -117,24 +117,25 @@ impl NodeTls {
             warned = self.warn_of_expiry(warned.as_ref());
             sleep(REREAD).await;
             let reader = Arc::clone(&self);
-            // The files may be on a network disk that does not answer, so another thread reads them.
+            // Use a blocking thread, because the files may be on an unresponsive network disk.
             let mut reading = spawn_blocking(move || reader.reread());
             let read = match timeout(READ_MAX, &mut reading).await {
                 Ok(read) => read,
                 Err(_late) => {
-                    let file = self.rights_file.as_ref().map(|it| format!("{} or ", it.display()));
+                    let file =
+                        self.rights_file.as_ref().map(|path| format!("{} or ", path.display()));
                     let place = match &self.naming {
-                        Naming::Cluster(files) => format!("in {}", files.dir.display()),
-                        Naming::Hosts(_) => "of a certificate".to_owned(),
+                        Naming::Cluster(files) => format!("a file in {}", files.dir.display()),
+                        Naming::Hosts(_) => "a certificate file".to_owned(),
                     };
                     let file = file.unwrap_or_default();
-                    self.note_reload(format!("reading {file}a file {place} does not end"));
+                    self.note_reload(format!("reading {file}{place} has stalled"));
                     reading.await
                 }
             };
             let Ok((has_changed, error)) = read else { return }; // The node is stopping.
             if has_changed {
-                tracing::info!(node = %self.id, "uses new certificates or rights of clients");
+                tracing::info!(node = %self.id, "reloaded certificates or client permissions");
             }
             self.note_reload(error);
         }
@@ -144,15 +145,15 @@ impl NodeTls {
         self.certificates.read().clone()
     }
 
-    /// Of the certificates in use, those that expire first.
+    /// The active certificates that expire first.
     pub(crate) fn certificates(&self) -> Arc<NodeCertificates> {
         let in_use = self.in_use();
-        let first = in_use.all().min_by_key(|it| (it.own.at.min(it.authority.at), it.own.at));
+        let first = in_use.all().min_by_key(|set| (set.own.at.min(set.authority.at), set.own.at));
         Arc::clone(first.expect("at least one port uses TLS"))
     }
 
-    /// Logs that a certificate in use expires soon or has expired, unless this was the last warning.
-    /// Returns the file and the days of the present warning.
+    /// Logs an expiring or expired certificate, unless that would repeat `last`. Returns the file
+    /// name and the days remaining.
     fn warn_of_expiry(&self, last: Option<&(String, i64)>) -> Option<(String, i64)> {
         let certificates = self.certificates();
         let (expiry, days) = certificates.expires_soon()?;
@@ -169,35 +170,36 @@ impl NodeTls {
         Some(warning)
     }
 
-    /// Logs once a day that the certificate of a client expires soon. Most programs do not look at
-    /// their own certificate.
+    /// Warns once a day about an expiring client certificate, because most applications do not
+    /// check their own.
     fn note_expiry(&self, certificate: &PresentedCertificate, expires_at: Option<i64>) {
         let Some(days) = expires_at.and_then(few_days_until) else { return };
         let client = match self.naming {
             Naming::Cluster(_) => {
-                certificate.names.iter().find_map(|it| Some(client_and_cluster(it)?.0))
+                certificate.names.iter().find_map(|name| Some(client_and_cluster(name)?.0))
             }
             Naming::Hosts(_) => certificate.common_name.as_deref(),
         };
         let Some(client) = client else { return };
         let mut warned = self.expiring.lock();
         if warned.len() < EXPIRING_MAX && warned.insert(client.to_owned()) {
-            tracing::warn!(node = %self.id, client, days, "the certificate of a client expires soon");
+            tracing::warn!(node = %self.id, client, days, "a client certificate expires soon");
         }
     }
 
-    /// Stores why the node cannot use the present files, and logs a new reason. `error` is empty if it can.
+    /// Records the reload error, and logs it if it is new. `error` is empty on success.
     fn note_reload(&self, error: String) {
         let mut last_error = self.reload_error.lock();
         if !error.is_empty() && *last_error != error {
-            tracing::warn!(node = %self.id, error, "keeps the old certificates or rights");
+            tracing::warn!(node = %self.id, error, "reload failed: keeping the old certificates or permissions");
         }
         *last_error = error;
     }
 
-    /// Reads the files again. Returns whether the node uses anything new, and the problems of the
-    /// files, which are usually empty. A damaged certificate does not keep the node from revoking a
-    /// client, and a damaged cluster file does not keep it from using a renewed certificate.
+    /// Reloads the files. Returns whether anything changed, and any errors.
+    ///
+    /// A corrupt certificate does not prevent revoking a client, and a corrupt cluster file does
+    /// not prevent loading a renewed certificate.
     fn reread(&self) -> (bool, String) {
         let before = self.in_use();
         let results = [self.reread_certificates(), self.reread_rights()];
@@ -215,7 +217,7 @@ impl NodeTls {
         (has_changed, errors.join("; "))
     }
 
-    /// Uses the certificates in the files if they are new and valid as a whole.
+    /// Activates the certificates on disk if they have changed and are valid as a set.
     fn reread_certificates(&self) -> Result<bool, String> {
         let read = self.in_use().read_again(&self.naming, self.id);
         let Some(new) = read.map_err(|error| error.to_string())? else { return Ok(false) };
@@ -223,11 +225,11 @@ impl NodeTls {
         Ok(true)
     }
 
-    /// Uses the rights in the cluster file if they are new and valid.
+    /// Activates the permissions in the cluster file if they have changed and are valid.
     fn reread_rights(&self) -> Result<bool, String> {
         let Some(cluster_file) = &self.rights_file else { return Ok(false) };
-        // Reading a pipe would wait for ever, and so end all later reloads.
-        if cluster_file.metadata().is_ok_and(|it| !it.is_file()) {
+        // Reading a pipe would block forever, and prevent all later reloads.
+        if cluster_file.metadata().is_ok_and(|metadata| !metadata.is_file()) {
             return Err(format!("{} is no longer a regular file", cluster_file.display()));
         }
         let read = ClusterSpec::load(cluster_file).map_err(|error| error.to_string())?;
@@ -239,7 +241,8 @@ impl NodeTls {
         // The file may be an incomplete or old copy, or the file of another cluster.
         if read.access.is_none() {
             return Err(format!(
-                "{file} has no section `access` any more. To give every client all rights, restart the node"
+                "{file} no longer has an `access` section. To give every client full access, \
+                 restart the node"
             ));
         }
         let (cluster, is_same) = match (&self.naming, &read.tls) {
@@ -253,17 +256,18 @@ impl NodeTls {
             // The running node may admit clients without a certificate.
             (Naming::Hosts(_), _) => {
                 return Err(format!(
-                    "{file} has rights for other settings of TLS: restart the node"
+                    "{file} has permissions for different TLS settings: restart the node"
                 ));
             }
         };
         if !is_same {
-            return Err(format!("{file} has the rights for another cluster than {cluster}"));
+            return Err(format!("{file} has permissions for a cluster other than {cluster}"));
         }
-        // Without authentication, the section would shut out the clients that are to become users.
+        // Without authentication, the section would lock out clients that are meant to become RBAC
+        // users.
         if known.is_none() && !self.has_root_password && read.auth.root_password_file.is_some() {
             return Err(format!(
-                "the section `access` in {file} belongs to the new password of root: restart the node"
+                "the `access` section in {file} depends on the new root password: restart the node"
             ));
         }
         known.clone_from(&read.access);
@@ -274,22 +278,22 @@ impl NodeTls {
         Ok(true)
     }
 
-    /// A number that changes with every new set of certificates or rights.
+    /// A counter that increases whenever certificates or permissions change.
     pub(crate) fn generation(&self) -> u64 {
         *self.generation.borrow()
     }
 
-    /// Whether the node uses a section `access`.
+    /// Whether an `access` section is in effect.
     pub(crate) fn has_access(&self) -> bool {
         self.rules.read().is_some()
     }
 
-    /// A checksum of the rights of the clients, to compare them with those of other nodes.
+    /// A checksum of the client permissions, for comparison across nodes.
     pub(crate) fn rights_checksum(&self) -> u32 {
         checksum_of(self.rules.read().as_ref())
     }
 
-    /// Why the node keeps its old certificates or rights. Empty if it uses the present files.
+    /// Why the last reload failed. Empty if it succeeded.
     pub(crate) fn reload_error(&self) -> String {
         self.reload_error.lock().clone()
     }

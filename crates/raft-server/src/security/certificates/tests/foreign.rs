@@ -1,5 +1,5 @@
-//! Certificates and keys of other programs: a node uses them or says why not, and no change destroys
-//! them.
+//! Externally issued certificates and keys: a node uses them or explains why not, and they are
+//! never overwritten.
 
 use super::*;
 
@@ -10,7 +10,7 @@ struct Pair {
 }
 
 impl Pair {
-    /// Creates a certificate that is valid for a year. Without an issuer, it signs itself.
+    /// Creates a certificate that is valid for a year, self-signed if there is no issuer.
     fn new(
         common_name: &str,
         issuer: Option<&Self>,
@@ -49,7 +49,7 @@ impl Pair {
 
     /// The key as `openssl ecparam -genkey` writes it.
     fn key_in_sec1(&self) -> String {
-        // The key in this format begins at a fixed position of the format PKCS #8.
+        // The SEC 1 key starts at a fixed offset in the PKCS #8 encoding.
         let der = pem::parse(&self.key).unwrap().into_contents().split_off(29);
         block("EC PARAMETERS", b"curve") + &block("EC PRIVATE KEY", &der)
     }
@@ -86,15 +86,18 @@ fn a_node_takes_only_a_certificate_that_works_in_every_role() {
     type Mistake = fn(&mut CertificateParams);
     let root = Pair::authority("root", None, 3650);
     let mistakes: [(Mistake, &str); 9] = [
-        (|it| it.extended_key_usages = vec![ClientAuth], "lacks serverAuth"),
-        (|it| it.extended_key_usages = vec![ServerAuth], "lacks clientAuth"),
-        (|it| it.key_usages = vec![KeyUsagePurpose::KeyEncipherment], "lacks digitalSignature"),
-        (|it| set_names(it, &[&of_node("demo", 1)]), "not for any.demo."),
-        (|it| set_names(it, &["*.demo.raft-node.internal"]), "not for n1.demo."),
-        (|it| set_names(it, &[]), "no DNS name"),
-        (|it| it.is_ca = IsCa::Ca(BasicConstraints::Unconstrained), "CA:true"),
-        (|it| it.not_after = in_days(-2), "has expired"),
-        (|it| it.not_before = in_days(2), "not valid yet"),
+        (|params| params.extended_key_usages = vec![ClientAuth], "is missing serverAuth"),
+        (|params| params.extended_key_usages = vec![ServerAuth], "is missing clientAuth"),
+        (
+            |params| params.key_usages = vec![KeyUsagePurpose::KeyEncipherment],
+            "does not include digitalSignature",
+        ),
+        (|params| set_names(params, &[&of_node("demo", 1)]), "not for any.demo."),
+        (|params| set_names(params, &["*.demo.raft-node.internal"]), "not for n1.demo."),
+        (|params| set_names(params, &[]), "no DNS name"),
+        (|params| params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained), "CA:true"),
+        (|params| params.not_after = in_days(-2), "has expired"),
+        (|params| params.not_before = in_days(2), "not valid yet"),
     ];
     for (mistake, words) in mistakes {
         let node = root.node(mistake);
@@ -106,7 +109,7 @@ fn a_node_takes_only_a_certificate_that_works_in_every_role() {
     with_chain(certificate.clone() + &between.certificate).unwrap();
     for (chain, words) in [
         (certificate.clone(), "intermediate certificate is missing"),
-        (between.certificate.clone() + &certificate, "certificate 2 belongs to the private key"),
+        (between.certificate.clone() + &certificate, "certificate 2 matches the private key"),
         (certificate.clone() + &between.certificate.repeat(300), "64 KiB"),
     ] {
         assert_refused(with_chain(chain), "n1.crt", words);
@@ -131,15 +134,18 @@ fn every_block_of_a_file_is_used_or_the_file_is_refused() {
         with_roots(&roots).unwrap();
     }
     for (addition, words) in [
-        (other_pem.replace("CERTIFICATE", "TRUSTED CERTIFICATE"), "TRUSTED CERTIFICATE in line 1"),
+        (
+            other_pem.replace("CERTIFICATE", "TRUSTED CERTIFICATE"),
+            "TRUSTED CERTIFICATE block on line 1",
+        ),
         (block("X509 CRL", b"list"), "would have no effect"),
-        (block("CERTIFICATE", b"other bytes"), "is damaged"),
+        (block("CERTIFICATE", b"other bytes"), "is corrupt"),
         (other_pem[..100].to_owned(), "no valid END line"),
         (other_pem[1..].to_owned(), "line 1 is part of a block"),
         (format!("#{other_pem}"), "line 2 is part of a block"),
         (other_pem.replace("-----", "\u{2014}\u{2013}"), "line 2 is part of a block"),
         ("0\u{1}\u{2}".to_owned(), "binary"),
-        (other.key.clone(), "a private key that has no use"),
+        (other.key.clone(), "an unused private key"),
     ] {
         assert_refused(with_roots(&(addition + needed)), CA, words);
     }
@@ -151,13 +157,13 @@ fn every_block_of_a_file_is_used_or_the_file_is_refused() {
         (node.key.replacen('\n', "\nProc-Type: 4,ENCRYPTED\n\n", 1), "passphrase"),
         (block("PRIVATE KEY", b"another type"), "P-256"),
         (node.key.clone() + &other.key, "2 private keys"),
-        (node.key.clone() + other_pem, "a certificate that has no use"),
-        (other.key.clone(), "does not belong"),
+        (node.key.clone() + other_pem, "an unused certificate"),
+        (other.key.clone(), "does not match"),
     ] {
         assert_refused(with_key(&key), "n1.key", words);
     }
     let alone = node.certificate.clone() + &node.key;
-    assert_refused(check(&alone, &alone, &alone), CA, "no certificate of an authority");
+    assert_refused(check(&alone, &alone, &alone), CA, "no CA certificate");
 }
 
 #[test]
@@ -166,7 +172,7 @@ fn only_certificates_in_use_expire() {
         let checked = check(&(node.certificate.clone() + chain), &node.key, roots).unwrap();
         checked.expires_soon().map(|(expiry, days)| (expiry.file.clone(), days))
     };
-    // The expired authority has the same name as the valid one.
+    // The expired CA has the same name as the valid one.
     let valid = Pair::authority("root", None, 3650);
     let expired = Pair::authority("root", None, -1);
     let both = expired.certificate.clone() + &valid.certificate;
@@ -183,12 +189,13 @@ fn only_certificates_in_use_expire() {
     );
 }
 
-/// Whatever lies in whichever file, each change either keeps it or fails and changes nothing.
+/// For any secret in any file, each change either preserves it or fails without side effects.
 #[test]
 fn no_change_replaces_the_key_of_another_program() {
     let root = Pair::authority("root", None, 3650);
     let node = root.node(|_| ());
-    let client = Pair::new("web", Some(&root), |it| set_names(it, &[&of_client("demo", "web")]));
+    let client =
+        Pair::new("web", Some(&root), |params| set_names(params, &[&of_client("demo", "web")]));
     let namesake = Pair::authority("authority of demo-2 0123abcd", None, 3650);
     let secrets = [
         root.key_in_sec1(),
@@ -244,15 +251,16 @@ fn the_authority_of_another_program_issues_certificates() {
     assert!(matches!(error, IssueError::OldAuthority { .. }), "{error}");
 }
 
-/// These subjects are in existing directories, and prove that the keys may be replaced.
+/// Existing directories use these subjects, which mark the keys as safe to replace.
 #[test]
 fn old_certificates_of_this_command_are_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name, content: String| fs::write(dir.path().join(name), content).unwrap();
     let root = Pair::authority("authority of demo 0123abcd", None, 10);
-    let node = root.node(|it| it.distinguished_name = named("n1 of demo"));
-    let web =
-        Pair::new("web of demo", Some(&root), |it| set_names(it, &[&of_client("demo", "web")]));
+    let node = root.node(|params| params.distinguished_name = named("n1 of demo"));
+    let web = Pair::new("web of demo", Some(&root), |params| {
+        set_names(params, &[&of_client("demo", "web")])
+    });
     write(CA_KEY, root.key + &root.certificate);
     write("web.pem", web.certificate + &web.key + &root.certificate);
     write(CA, root.certificate);
