@@ -1,7 +1,7 @@
-//! Three nodes in a process: a driver around raft-core with disks and a network in memory. The
-//! program writes, kills the leader, writes again, restarts the killed node from its disk, reads,
-//! and prints each step: `cargo run -p raft-core --example three_nodes`.
-#![expect(clippy::print_stdout, reason = "it tells a story")]
+//! Three nodes in one process: a raft-core driver with in-memory disks and network. The example
+//! writes, kills the leader, writes again, restarts the killed node from its disk, reads, and
+//! prints each step: `cargo run -p raft-core --example three_nodes`.
+#![expect(clippy::print_stdout, reason = "the example prints each step")]
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,19 +23,19 @@ struct World {
     disks: BTreeMap<NodeId, Restored>,
     running: BTreeMap<NodeId, Process>,
     network: VecDeque<Message>,
-    /// The finished requests and their outcomes.
+    /// The outcomes of completed requests.
     outcomes: BTreeMap<Token, String>,
 }
 
 impl World {
-    /// Duty 1: creates the node from its disk. The state machine begins empty and applies the log
-    /// again.
+    /// Duty 1: restores the node from its disk. The state machine starts empty and replays the log.
     fn start(&mut self, id: NodeId) {
         let config = Config {
-            seed: id.0 + self.now.0, // A real driver draws the seed at random.
+            seed: id.0 + self.now.0, // A real driver uses a random seed.
             ..Config::new(ClusterId(1), id, Incarnation(id.0))
         };
-        let node = Node::restore(config, self.disks[&id].clone(), self.now).expect("a sound disk");
+        let node =
+            Node::restore(config, self.disks[&id].clone(), self.now).expect("the disk is valid");
         self.running.insert(id, Process { node, words: Vec::new() });
     }
 
@@ -52,12 +52,12 @@ impl World {
         }
         self.network.extend(send); // Duty 4.
         if let Some(persist) = persist {
-            write(self.disks.get_mut(&id).expect("every node has one"), &persist); // Duty 5.
+            write(self.disks.get_mut(&id).expect("every node has a disk"), &persist); // Duty 5.
             process.node.step(self.now, Input::Persisted { seq: persist.seq }); // Duty 6.
             self.network.extend(persist.then_send);
         }
         for item in apply {
-            let Apply::Entries(committed) = item else { panic!("nobody makes snapshots here") };
+            let Apply::Entries(committed) = item else { panic!("this example has no snapshots") };
             for (entry, token) in committed.iter() {
                 if let raft_core::Payload::Data(data) = &entry.payload {
                     process.words.push(String::from_utf8_lossy(data).into_owned()); // Duty 8.
@@ -73,8 +73,8 @@ impl World {
         self.outcomes.extend(refused.into_iter().map(|(token, why)| (token, why.to_string())));
     }
 
-    /// The event loop. It delivers messages first. When no message is left, it moves the time to
-    /// the next deadline. Messages to stopped nodes are lost.
+    /// The event loop. It delivers all pending messages, then advances the clock to the next
+    /// deadline. Messages to stopped nodes are lost.
     fn run_until(&mut self, done: impl Fn(&Self) -> bool) {
         while !done(self) {
             if let Some(message) = self.network.pop_front() {
@@ -82,14 +82,14 @@ impl World {
                 continue;
             }
             let due = |(id, process): (&NodeId, &Process)| (process.node.next_deadline(), *id);
-            let (at, id) = self.running.iter().map(due).min().expect("somebody runs");
+            let (at, id) = self.running.iter().map(due).min().expect("a node is running");
             self.now = self.now.max(at);
             self.step(id, Input::Tick); // Duty 10.
         }
     }
 
     fn leader(&self) -> Option<NodeId> {
-        let leads = |(_, it): &(&NodeId, &Process)| it.node.role() == RoleName::Leader;
+        let leads = |(_, process): &(&NodeId, &Process)| process.node.role() == RoleName::Leader;
         self.running.iter().find(leads).map(|(id, _)| *id)
     }
 
@@ -102,8 +102,8 @@ impl World {
     }
 }
 
-/// Applies a write in the prescribed order: install, truncate, hard state, entries. A real disk
-/// must keep all of it or nothing.
+/// Applies a write in the required order: install, truncate, hard state, entries. On a real disk,
+/// the write must be atomic.
 fn write(disk: &mut Restored, persist: &Persist) {
     if let Some(from) = persist.truncate_from {
         disk.entries.retain(|entry: &Entry| entry.id.index < from);

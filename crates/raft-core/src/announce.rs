@@ -1,10 +1,10 @@
-//! Tells followers of a commit before the next append or heartbeat would.
+//! Broadcasts the commit index to followers ahead of the next append or heartbeat.
 //!
-//! An announcement is a heartbeat of the current round. It leaves later than the first heartbeat of
-//! this round, so its answer cannot confirm a read too early. It does not change the state of the
-//! protocol, and the driver decides when it is worth a message.
+//! An announcement is a heartbeat in the current round. It is sent after the round's first
+//! heartbeat, so its response cannot confirm a read too early. It does not change the protocol
+//! state, and the driver decides when it is worth a message.
 //!
-//! A follower can also learn of a commit from the leader's answer to a write that it has forwarded.
+//! A follower can also learn of a commit from the leader's response to a forwarded write.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -14,18 +14,18 @@ use crate::node::Node;
 use crate::role::Role;
 use crate::types::{Index, NodeId, Term};
 
-/// Remembers the commit index that a node has sent to each peer. Internal.
+/// Tracks the commit index last sent to each peer. Internal.
 #[derive(Clone, Debug, Default)]
 pub struct CommitAnnouncer {
     sent: BTreeMap<NodeId, Index>,
 }
 
 impl CommitAnnouncer {
-    /// Notes the commit indexes in the messages of a turn.
+    /// Records the commit indexes in a turn's outgoing messages.
     pub fn note_sent(&mut self, messages: &[Message]) {
         for message in messages {
             let commit = if let Body::Append(append) = &message.body {
-                append.commit.min(append.entries.last().map_or(append.prev, |it| it.id).index)
+                append.commit.min(append.entries.last().map_or(append.prev, |entry| entry.id).index)
             } else if let Body::Heartbeat(heartbeat) = &message.body {
                 heartbeat.commit
             } else {
@@ -36,12 +36,12 @@ impl CommitAnnouncer {
         }
     }
 
-    /// Whether the node leads, and has yet to tell a peer that some of its entries are committed.
+    /// Whether the node is the leader, and has a commit to announce to some peer.
     pub fn is_due(&self, node: &Node) -> bool {
         self.unannounced(node).next().is_some()
     }
 
-    /// Returns the announcements for the `wanted` peers that lack the commit index.
+    /// Returns announcements for the `wanted` peers whose commit index is stale.
     pub fn announce(&mut self, node: &Node, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
         let due = self.unannounced(node).filter(|&(to, ..)| wanted(to));
         let messages: Vec<Message> = due
@@ -54,7 +54,7 @@ impl CommitAnnouncer {
         messages
     }
 
-    /// The peers that lack the commit index, with the round and the commit index of their heartbeats.
+    /// The peers whose commit index is stale, each with the round and commit index to send.
     fn unannounced(&self, node: &Node) -> impl Iterator<Item = (NodeId, u64, Index)> {
         let leader = match &node.role {
             Role::Leader(leader) if !node.failed => Some(leader),
@@ -72,9 +72,10 @@ impl CommitAnnouncer {
 impl Node {
     /// Advances the commit index, because a node in `term` reports that `index` is committed.
     ///
-    /// The leaders of that term and of all later terms have these entries (leader completeness, §5.4.3). A log that
-    /// ends with an entry of such a leader is a part of this leader's log (log matching, §5.3). Any other log may
-    /// have different entries at the same indexes. A leader commits only by counting replicas.
+    /// The leaders of that term and of all later terms have these entries (Leader Completeness,
+    /// §5.4.3). A log that ends with an entry from such a leader is a prefix of that leader's log
+    /// (Log Matching, §5.3). Any other log may have different entries at the same indexes. A leader
+    /// commits only by counting replicas.
     pub(crate) fn learn_commit(&mut self, index: Index, term: Term) {
         let last = self.log.last();
         if !self.failed && !matches!(self.role, Role::Leader(_)) && term <= last.term {

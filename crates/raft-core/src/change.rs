@@ -1,14 +1,14 @@
 //! Membership changes by joint consensus (§6; learners and catching up: dissertation §4.2.1).
 //!
-//! A leader derives the next step of a change from the active configuration. As long as that is not
-//! the requested configuration, the leader appends the next configuration on the way there. So any
-//! leader completes a joint configuration, whichever leader began it, and a change of leadership
-//! can lose only the request itself.
+//! A leader derives the next step of a change from the active configuration, and appends
+//! intermediate configurations until it reaches the target. Any leader therefore completes a joint
+//! configuration, regardless of who started it, and a leader change can lose only the request
+//! itself.
 //!
-//! 1. New members that shall vote are added as learners first.
-//! 2. They catch up in rounds. Each round replicates the entries that were appended during the
-//!    round before. If a round takes less than an election timeout, the new voter will not delay
-//!    the other members.
+//! 1. New voters are added as learners first.
+//! 2. They catch up in rounds. Each round replicates the entries appended during the previous one.
+//!    If a round takes less than an election timeout, the new voter will not delay the other
+//!    members.
 //! 3. The leader appends the joint configuration: decisions need a majority of the old voters and a
 //!    majority of the new voters.
 //! 4. Once the joint configuration is committed, the leader appends the new configuration alone.
@@ -27,18 +27,17 @@ use crate::quorum;
 use crate::role::Role;
 use crate::types::{Index, Instant, LogId, NodeId, Payload, Token};
 
-/// An accepted change that is not complete.
+/// A membership change in progress.
 #[derive(Clone, Debug)]
 pub(crate) struct Change {
     pub(crate) token: Token,
     target: Membership,
     force: bool,
-    /// The rounds of the members that shall vote and are not voters yet.
+    /// The catch-up rounds of the learners awaiting promotion.
     rounds: BTreeMap<NodeId, Round>,
 }
 
-/// A round of catching up. The member must reach the last entry that the log had when the round
-/// began.
+/// A catch-up round. The member must reach the last log index as of the start of the round.
 #[derive(Clone, Copy, Debug)]
 struct Round {
     number: u32,
@@ -48,18 +47,18 @@ struct Round {
     caught_up: bool,
 }
 
-/// The number of rounds after which a new member counts as too slow (dissertation §4.2.1).
+/// The number of rounds after which a new member is considered too slow (dissertation §4.2.1).
 const ROUNDS_MAX: u32 = 10;
 
-/// The number of election timeouts after which a silent new member counts as dead. The limit is
-/// generous, because the other nodes must find the new member first, and it may still be starting.
+/// The number of election timeouts after which an unresponsive new member is considered dead. The
+/// limit is generous, because the other nodes must discover the member first, and it may still be
+/// starting.
 const SILENT_TIMEOUTS_MAX: u32 = 10;
 
-/// The number of election timeouts for which a node believes that it was removed. After that, it
-/// asks again.
+/// The number of election timeouts for which a node trusts a removal notice before it checks again.
 const REMOVAL_TRUSTED_TIMEOUTS: u32 = 10;
 
-/// Accepting a request for a change.
+/// Accepting a change request.
 impl Node {
     pub(crate) fn on_change_membership(&mut self, change: MembershipChange) {
         let MembershipChange { token, target, from, force } = change;
@@ -86,8 +85,8 @@ impl Node {
         if target.len() > MEMBERS_MAX {
             return refused(MembershipRefusal::TooMany);
         }
-        // If two leaders each change the membership that they found, without having committed an
-        // entry of their own term, their majorities may not overlap (raft-dev, Ongaro 2015).
+        // If two leaders each change the membership before committing an entry in their own term,
+        // their quorums may not overlap (raft-dev, Ongaro 2015).
         if self.commit < leader.term_start_index {
             return refused(MembershipRefusal::TooEarly);
         }
@@ -180,8 +179,8 @@ impl Node {
         Ok(Some(active.joint_with(&change.target, entry)))
     }
 
-    /// Whether a new member may vote. The leader must know its disk (see [`Node::is_incarnation_known`]), and if
-    /// `waits` is set, a round must have been short enough.
+    /// Whether a new member can be promoted. The leader must know its incarnation (see
+    /// [`Node::is_incarnation_known`]), and if `waits` is set, a round must have been short enough.
     fn has_caught_up(
         &self,
         id: NodeId,
@@ -205,7 +204,7 @@ impl Node {
         if !waits || !self.is_incarnation_known(id) {
             return Ok(self.is_incarnation_known(id));
         }
-        // A match index from before its silence does not show that the member is alive.
+        // An old match index does not prove that the member is still alive.
         if peer.matched < round.goal || !peer.is_alive(now, timeout) {
             return Ok(false);
         }
@@ -222,7 +221,8 @@ impl Node {
     fn hears_majority_of(&self, target: &Membership) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let alive = |id| {
-            // A peer that has not answered this leader yet is not alive, even if the term is new.
+            // A peer is not considered alive until it responds to this leader, even early in the
+            // term.
             let timeout = self.config.election_timeout;
             let peer = leader.peers.get(id);
             id == self.config.id || peer.is_some_and(|peer| peer.is_alive(self.now, timeout))
@@ -230,8 +230,7 @@ impl Node {
         quorum::reached(target, alive)
     }
 
-    /// Adapts the leader to a configuration that was just appended: the leader serves its members,
-    /// and counts majorities by it.
+    /// Switches the leader to a newly appended configuration, for both replication and quorums.
     pub(crate) fn on_new_members(&mut self) {
         let members = self.members.active().members();
         let next = self.log.last().index;
@@ -251,8 +250,8 @@ impl Node {
         self.release_reads();
     }
 
-    /// Tells removed nodes that their removal is committed. If a message is lost, the node hears of
-    /// its removal when it asks for a vote.
+    /// Notifies removed nodes that their removal is committed. If the message is lost, the node
+    /// finds out when it requests a vote.
     fn notify_removed(&mut self) {
         let as_of = self.members.since();
         let Role::Leader(leader) = &mut self.role else { return };
@@ -285,9 +284,9 @@ impl Node {
 
 /// Removed members.
 impl Node {
-    /// Tells a node that asks for a vote, and is not a member, that it was removed. Returns whether
-    /// the request needs no other answer. A candidate with a later log may know a later
-    /// configuration, in which it is a member again.
+    /// Sends a removal notice to a non-member that requests a vote. Returns whether the request is
+    /// fully handled. A candidate with a newer log may have a newer configuration, in which it is a
+    /// member again.
     pub(crate) fn notify_if_removed(&mut self, from: NodeId, last: LogId) -> bool {
         let as_of = self.members.since();
         let removed = !self.members.active().is_empty()
@@ -299,9 +298,8 @@ impl Node {
         removed && last < as_of
     }
 
-    /// The time until which this node starts no election, because it was told that it is removed.
-    /// The node does not believe this for ever: otherwise, false messages could silence the
-    /// remaining nodes when the leader fails.
+    /// The time until which a removal notice keeps this node from campaigning. The notice expires,
+    /// because bogus messages could otherwise silence the remaining nodes when the leader fails.
     pub(crate) fn quiet_until(&self) -> Instant {
         self.removed.map_or(Instant(0), |(_, until)| until)
     }
@@ -321,7 +319,7 @@ impl Node {
             if !is_known {
                 self.effects.events.push(Event::Removed { by: from, as_of });
             }
-            // The node's requests for votes are pointless now.
+            // Campaigning is pointless now.
             if matches!(self.role, Role::PreCandidate(_) | Role::Candidate(..)) {
                 self.follow(None);
                 self.announce_role();

@@ -1,13 +1,13 @@
-//! The flow control of a snapshot on its way to a peer.
+//! Sliding-window flow control for InstallSnapshot.
 //!
-//! The leader sends chunks without waiting for answers, up to a window. The window begins with one chunk,
-//! and doubles in each round trip. It shrinks while a chunk needs more than an election timeout, so a
-//! narrow link or a slow disk gets no long queue.
+//! The leader pipelines chunks up to a window. As in TCP slow start, the window starts at one chunk
+//! and doubles every round trip. It shrinks while chunks take longer than an election timeout, so
+//! no long queue builds up at a slow link or disk.
 //!
-//! The peer answers each chunk with the number of bytes that it has, and does not name the chunk. So an answer
-//! without progress does not prove a loss. If an answer is overdue, the leader sends a *question*,
-//! which is a chunk without data, and begins again with the smallest window. Only if the next
-//! answer shows no progress, the leader goes back to the first missing byte.
+//! Acknowledgements are cumulative: the peer reports how many bytes it has, not which chunk it
+//! received. A duplicate acknowledgement therefore does not prove a loss. If a response is overdue,
+//! the leader sends a *probe* (an empty chunk) and resets the window. Only if the next response
+//! shows no progress does it retransmit from the first missing byte.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
@@ -15,11 +15,11 @@ use core::time::Duration;
 use crate::config::Config;
 use crate::types::Instant;
 
-/// After a loss, the window grows only by the confirmed bytes divided by this number. The peer may
-/// have less memory than the leader, or an older program that takes a single chunk at a time.
+/// After a loss, the window grows only by the acknowledged bytes divided by this number. The peer
+/// may have less memory than the leader, or run an older version that accepts one chunk at a time.
 const GROWTH_AFTER_LOSS_DIVISOR: u64 = 8;
 
-/// When a message left.
+/// When a message was sent.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Departure {
     pub(crate) at: Instant,
@@ -27,39 +27,39 @@ pub(crate) struct Departure {
     pub(crate) round: u64,
 }
 
-/// The chunks of a snapshot that are under way.
+/// Tracks the in-flight chunks of a snapshot.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ChunkFlow {
-    /// The number of bytes that the peer has, as far as the leader knows.
+    /// The number of bytes that the peer has acknowledged.
     confirmed: u64,
-    /// The chunks without an answer, oldest first, each with the position of its end.
+    /// The unacknowledged chunks and their end offsets, oldest first.
     inflight: VecDeque<(u64, Departure)>,
-    /// The question without an answer.
+    /// The outstanding probe.
     question: Option<Departure>,
-    /// The position of the chunk that the leader is reading. It reads one chunk at a time.
+    /// The offset of the chunk being read. The leader reads one chunk at a time.
     reading: Option<u64>,
-    /// The number of bytes that may be under way when a further chunk leaves.
+    /// Another chunk may be sent while at most this many bytes are in flight.
     window: u64,
-    /// The time that the last confirmed chunk has taken.
+    /// The round-trip time of the last acknowledged chunk.
     latency: Duration,
     /// Whether a chunk of this transfer has been lost.
     has_lost: bool,
 }
 
 impl ChunkFlow {
-    /// The number of bytes that the peer has, as far as the leader knows.
+    /// The number of bytes that the peer has acknowledged.
     pub(crate) fn confirmed(&self) -> u64 {
         self.confirmed
     }
 
-    /// The position of the next chunk.
+    /// The offset of the next chunk.
     fn next_offset(&self) -> u64 {
         self.inflight.back().map_or(self.confirmed, |(end, _)| *end)
     }
 
-    /// Returns the position of the next chunk of a snapshot with `size` bytes, if the leader may read
-    /// it now. If nothing is under way, the leader always sends a chunk, because only a chunk lets the
-    /// peer finish.
+    /// Returns the offset of the next chunk of a `size`-byte snapshot, if the leader may read it
+    /// now. If nothing is in flight, the leader always sends a chunk, because the peer cannot
+    /// finish without one.
     pub(crate) fn begin_read(&mut self, size: u64, config: &Config) -> Option<u64> {
         let offset = self.next_offset();
         let under_way = offset.saturating_sub(self.confirmed);
@@ -85,12 +85,12 @@ impl ChunkFlow {
         is_next
     }
 
-    /// Notes that a question leaves.
+    /// Records that a probe was sent.
     pub(crate) fn on_question(&mut self, departure: Departure) {
         self.question = Some(departure);
     }
 
-    /// Handles the answer that the peer has `confirmed` bytes.
+    /// Handles a response that acknowledges `confirmed` bytes.
     pub(crate) fn on_answer(&mut self, confirmed: u64, now: Instant, config: &Config) {
         let was_asked = self.question.take().is_some();
         if self.confirmed < confirmed {
@@ -106,14 +106,14 @@ impl ChunkFlow {
         }
     }
 
-    /// Adjusts the window to the confirmed chunks.
+    /// Adjusts the window for newly acknowledged chunks.
     fn on_progress(&mut self, confirmed: u64, now: Instant, config: &Config) {
         while let Some((end, departure)) = self.inflight.pop_front_if(|(end, _)| *end <= confirmed)
         {
             let bytes = end.saturating_sub(self.confirmed);
             self.confirmed = end;
             let took = now.since(departure.at);
-            // The latency is capped: an outage during this chunk must not delay the next question.
+            // Cap the latency, so that an outage during this chunk does not delay the next probe.
             self.latency = took.min(config.election_timeout);
             self.window = if config.election_timeout < took {
                 self.window.saturating_sub(bytes)
@@ -125,13 +125,14 @@ impl ChunkFlow {
         self.confirmed = confirmed;
     }
 
-    /// Whether an answer is overdue. The peer has answered heartbeat `round`, which left after the oldest
-    /// message without an answer, and this message has taken a heartbeat interval longer than the last
-    /// chunk. It was lost with a connection or in a restart, or is still on its way to the disk.
+    /// Whether a response is overdue: the peer has acknowledged heartbeat `round`, which was sent
+    /// after the oldest outstanding message, and that message has taken a heartbeat interval longer
+    /// than the last chunk. It was lost in a disconnect or a restart, or is still being written to
+    /// disk.
     pub(crate) fn is_overdue(&self, round: u64, now: Instant, config: &Config) -> bool {
         let oldest = self.question.or(self.inflight.front().map(|(_, departure)| *departure));
-        oldest.is_some_and(|it| {
-            it.round < round && it.at.after(self.latency).after(config.heartbeat) <= now
+        oldest.is_some_and(|sent| {
+            sent.round < round && sent.at.after(self.latency).after(config.heartbeat) <= now
         })
     }
 }

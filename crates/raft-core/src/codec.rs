@@ -1,9 +1,9 @@
-//! The binary encoding of entries, messages, inputs and similar types. Entries have the same
-//! encoding on disk and on the wire, so that each entry is encoded once. The rest is for
-//! recordings, see [`crate::record`], and for drivers without an encoding of their own. All numbers
-//! are little-endian. The decoders do not trust their input: they return `None` for invalid bytes,
-//! and the memory that they allocate is limited by the length of the input, whatever counts the
-//! input contains.
+//! The binary encoding of entries, messages, inputs and related types.
+//!
+//! Entries use the same encoding on disk and on the wire, so each entry is encoded once. The rest
+//! is for recordings (see [`crate::record`]), and for drivers without their own encoding. All
+//! numbers are little-endian. The decoders treat their input as untrusted: they return `None` for
+//! invalid bytes, and their allocations are bounded by the input length, whatever counts it claims.
 //!
 //! ```text
 //! entry       len u32 (of what follows) · kind u8 · term u64 · index u64 · body
@@ -52,7 +52,7 @@ pub fn put_entry(out: &mut Vec<u8>, entry: &Entry) {
     out.extend_from_slice(command);
 }
 
-/// Appends an entry without its command, and returns the command, which must follow. So a caller can
+/// Appends an entry's header, and returns the command that must follow it. This lets the caller
 /// copy the command directly to another buffer.
 pub fn put_entry_head<'a>(out: &mut Vec<u8>, entry: &'a Entry) -> &'a [u8] {
     let start = out.len();
@@ -77,7 +77,7 @@ pub fn put_entry_head<'a>(out: &mut Vec<u8>, entry: &'a Entry) -> &'a [u8] {
     command
 }
 
-/// Takes an entry off the front. Its data shares the input's memory.
+/// Decodes the next entry without copying its data.
 pub fn take_entry(input: &mut Bytes) -> Option<Entry> {
     let len = usize::try_from(take_u32(input)?).ok()?;
     if len < ENTRY_HEAD || input.len() < len {
@@ -101,13 +101,13 @@ pub fn take_entry(input: &mut Bytes) -> Option<Entry> {
     Some(Entry { id, payload })
 }
 
-/// Appends a log id.
+/// Appends a log ID.
 pub fn put_log_id(out: &mut Vec<u8>, id: LogId) {
     out.extend_from_slice(&id.term.0.to_le_bytes());
     out.extend_from_slice(&id.index.0.to_le_bytes());
 }
 
-/// Takes a log id off the front.
+/// Decodes the next log ID.
 pub fn take_log_id(input: &mut Bytes) -> Option<LogId> {
     Some(LogId { term: Term(take_u64(input)?), index: Index(take_u64(input)?) })
 }
@@ -127,7 +127,7 @@ pub fn put_membership(out: &mut Vec<u8>, membership: &Membership) {
     }
 }
 
-/// Takes a membership off the front.
+/// Decodes the next membership.
 pub fn take_membership(input: &mut Bytes) -> Option<Membership> {
     let voters = take_ids(input)?;
     let outgoing = take_ids(input)?;
@@ -147,13 +147,13 @@ pub use self::put_member_id as put_seat_id;
 #[deprecated(note = "renamed to `take_member_id`")]
 pub use self::take_member_id as take_seat_id;
 
-/// Appends the identity of a member.
+/// Appends a member ID.
 pub fn put_member_id(out: &mut Vec<u8>, member: MemberId) {
     out.extend_from_slice(&member.node.0.to_le_bytes());
     put_log_id(out, member.since);
 }
 
-/// Takes the identity of a member off the front.
+/// Decodes the next member ID.
 pub fn take_member_id(input: &mut Bytes) -> Option<MemberId> {
     Some(MemberId { node: NodeId(take_u64(input)?), since: take_log_id(input)? })
 }
@@ -170,7 +170,7 @@ pub fn put_hard_state(out: &mut Vec<u8>, state: &HardState) {
     }
 }
 
-/// Takes a hard state off the front.
+/// Decodes the next hard state.
 pub fn take_hard_state(input: &mut Bytes) -> Option<HardState> {
     let term = Term(take_u64(input)?);
     let voted = take_u8(input)?;
@@ -187,7 +187,7 @@ pub fn take_hard_state(input: &mut Bytes) -> Option<HardState> {
     Some(HardState { term, vote, peers })
 }
 
-/// Appends a snapshot's description.
+/// Appends snapshot metadata.
 pub fn put_snapshot_meta(out: &mut Vec<u8>, meta: &SnapshotMeta) {
     put_log_id(out, meta.last);
     put_membership(out, &meta.membership);
@@ -195,7 +195,7 @@ pub fn put_snapshot_meta(out: &mut Vec<u8>, meta: &SnapshotMeta) {
     out.extend_from_slice(&meta.checksum.to_le_bytes());
 }
 
-/// Takes a snapshot's description off the front.
+/// Decodes snapshot metadata.
 pub fn take_snapshot_meta(input: &mut Bytes) -> Option<SnapshotMeta> {
     Some(SnapshotMeta {
         last: take_log_id(input)?,
@@ -222,7 +222,7 @@ fn put_bool(out: &mut Vec<u8>, yes: bool) {
     out.push(u8::from(yes));
 }
 
-/// Appends whether there is a value, and then the value.
+/// Appends a presence flag, followed by the value.
 fn put_option<T>(out: &mut Vec<u8>, value: Option<&T>, put: impl FnOnce(&mut Vec<u8>, &T)) {
     put_bool(out, value.is_some());
     if let Some(value) = value {
@@ -230,7 +230,7 @@ fn put_option<T>(out: &mut Vec<u8>, value: Option<&T>, put: impl FnOnce(&mut Vec
     }
 }
 
-/// Appends the length, and then the bytes.
+/// Appends length-prefixed bytes.
 fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     put_count(out, bytes.len());
     out.extend_from_slice(bytes);
@@ -264,7 +264,7 @@ fn take_bool(input: &mut Bytes) -> Option<bool> {
     }
 }
 
-#[expect(clippy::option_option, reason = "whether it could be read, and whether it is there")]
+#[expect(clippy::option_option, reason = "distinguishes invalid input from an absent value")]
 fn take_option<T>(
     input: &mut Bytes,
     take: impl FnOnce(&mut Bytes) -> Option<T>,

@@ -1,4 +1,4 @@
-//! The settings of a node, and the state that it finds on its disk.
+//! A node's settings, and the state that it restores from disk.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -6,67 +6,67 @@ use core::time::Duration;
 use crate::membership::Membership;
 use crate::types::{ClusterId, Entry, HardState, Incarnation, LogId, NodeId, SnapshotMeta};
 
-/// The identity, the timing and the limits of a node.
+/// A node's identity, timing and limits.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Config {
     /// The node's cluster.
     pub cluster: ClusterId,
-    /// The node's id.
+    /// The node's ID.
     pub id: NodeId,
-    /// The incarnation of the node's data directory, drawn when the directory was created.
+    /// The incarnation of the node's data directory, chosen at random when the directory is
+    /// created.
     pub incarnation: Incarnation,
-    /// The seed of the random election timeouts and of the ids of read requests. It should differ
-    /// at every start.
+    /// Seeds the randomised election timeouts and the ReadIndex request IDs. It should differ on
+    /// every start.
     pub seed: u64,
-    /// The interval between a leader's heartbeats.
+    /// The heartbeat interval.
     pub heartbeat: Duration,
-    /// The minimum time without a leader after which a follower campaigns. It is also the time
-    /// after which a leader without a majority steps down, and the time for which a follower that
-    /// has heard its leader refuses to help depose it.
+    /// The minimum time that a follower waits for a leader before it campaigns. It is also how long
+    /// a leader stays in office without a quorum (CheckQuorum), and how long a follower rejects
+    /// candidates after hearing from its leader (leader stickiness).
     pub election_timeout: Duration,
-    /// The maximum random time that is added to the election timeout, drawn anew for each attempt.
+    /// The maximum random jitter added to the election timeout. It is redrawn for each attempt.
     pub election_jitter: Duration,
-    /// Whether followers replace a leader whose process is known to be gone at once, without
-    /// waiting for an election timeout. The followers of a silent leader then also divide
-    /// `election_jitter` into turns, in the order of their ids.
+    /// Whether followers skip the election timeout when the leader's process is known to have
+    /// exited. If enabled, the followers of an unresponsive leader also divide `election_jitter`
+    /// into slots, in ID order.
     pub fast_failover: bool,
-    /// The delay between the followers that then campaign, in the order of their ids. If they began
-    /// together, they would split the votes.
+    /// The delay between campaigns in a fast failover. Followers campaign in ID order to avoid a
+    /// split vote.
     pub failover_stagger: Duration,
-    /// The maximum number of bytes of entries in an append (a single entry always fits).
+    /// The maximum size of the entries in an AppendEntries message (a single entry always fits).
     pub append_bytes_max: usize,
-    /// The maximum number of entries in an append.
+    /// The maximum number of entries in an AppendEntries message.
     pub append_entries_max: usize,
-    /// The maximum number of appends, or chunks of a snapshot, under way to a peer.
+    /// The maximum number of in-flight appends or snapshot chunks per peer.
     pub inflight_messages_max: usize,
-    /// The number of bytes of entries, or of a snapshot, under way to a peer at which the leader sends
-    /// no further message.
+    /// The leader pauses replication to a peer once this many entry or snapshot bytes are in
+    /// flight.
     pub inflight_bytes_max: usize,
-    /// The number of bytes of uncommitted entries at which the leader refuses proposals.
+    /// The leader rejects proposals once this many bytes are uncommitted.
     pub uncommitted_bytes_max: usize,
-    /// The maximum number of bytes of committed entries that the state machine has received and not
-    /// applied yet (a single entry always fits).
+    /// The maximum size of the entries handed to the state machine but not yet applied (a single
+    /// entry always fits).
     pub apply_bytes_max: usize,
-    /// The number of bytes of committed entries that are not applied yet at which the leader
-    /// refuses proposals.
+    /// The leader rejects proposals once this many bytes are committed but not yet applied.
     pub apply_lag_bytes_max: usize,
-    /// The maximum number of log bytes that the target of a leadership transfer may lack.
+    /// How far the target of a leadership transfer may lag, in log bytes.
     pub transfer_lag_bytes_max: usize,
-    /// The maximum number of bytes of a snapshot in a message.
+    /// The maximum size of a snapshot chunk.
     pub snapshot_chunk_bytes: usize,
-    /// The number of entries that stay in the log after a snapshot covers them, for peers that are
-    /// a little behind.
+    /// The number of entries retained behind a snapshot, so that slightly lagging peers can catch
+    /// up from the log.
     pub trailing_entries: u64,
-    /// The maximum number of bytes of these entries.
+    /// The maximum total size of the trailing entries.
     pub trailing_bytes_max: u64,
 }
 
-/// The state that a node finds on its disk.
+/// The state that a node restores from disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restored {
     /// Term, vote and known peers.
     pub hard_state: HardState,
-    /// The configuration with which the cluster began. The configuration of a snapshot replaces it.
+    /// The cluster's initial configuration. A snapshot's configuration supersedes it.
     pub bootstrap: Membership,
     /// The newest snapshot.
     pub snapshot: Option<SnapshotMeta>,

@@ -1,5 +1,5 @@
-//! The text form of messages, entries, effects and events in logs and traces. It is for people, and
-//! may change with every version.
+//! Human-readable formatting of messages, entries, effects and events for logs and traces. The
+//! format may change in any version.
 
 use core::fmt::{self, Display, Formatter};
 
@@ -8,7 +8,7 @@ use crate::input::Input;
 use crate::message::{Append, AppendReply, Body, HeartbeatReply, Message};
 use crate::types::{Entry, HardState, Payload};
 
-/// The maximum number of bytes of a command in the text.
+/// The maximum number of command bytes to display.
 const DATA_SHOWN: usize = 48;
 
 impl Display for Message {
@@ -231,7 +231,7 @@ impl Display for Input {
             }
             Self::Read(token) => write!(f, "read #{}", token.0),
             Self::ChangeMembership(change) => {
-                write!(f, "change #{} the membership to {}", change.token.0, change.target)
+                write!(f, "change membership #{} to {}", change.token.0, change.target)
             }
             Self::Transfer { token, to: None } => write!(f, "transfer #{}", token.0),
             Self::Transfer { token, to: Some(to) } => write!(f, "transfer #{} to {to}", token.0),
@@ -242,7 +242,11 @@ impl Display for Input {
             Self::SnapshotBuilt(meta) => write!(f, "built snapshot {}", meta.last),
             Self::SnapshotRead { to, meta, offset, data, checksum: _ } => {
                 let len = data.len();
-                write!(f, "have read {len} bytes of snapshot {} at {offset} for {to}", meta.last)
+                write!(
+                    f,
+                    "finished reading {len} bytes of snapshot {} at {offset} for {to}",
+                    meta.last
+                )
             }
             Self::SnapshotStaged { meta, next_offset, complete } => {
                 let complete = if *complete { ", complete" } else { "" };
@@ -253,7 +257,7 @@ impl Display for Input {
     }
 }
 
-/// Entries with spaces between them.
+/// Displays entries separated by spaces.
 struct Spaced<'a>(&'a [Entry]);
 
 impl Display for Spaced<'_> {

@@ -1,4 +1,4 @@
-//! The work that a node wants done.
+//! The outputs of a node, like `Ready` in etcd's Raft library.
 
 use alloc::vec::Vec;
 
@@ -11,17 +11,16 @@ use crate::types::{
     Entry, HardState, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term, Token,
 };
 
-/// The work that the driver must do, in the order of the fields. A driver that processes the fields
-/// from top to bottom is correct.
+/// The work that the driver must do. Processing the fields from top to bottom is always correct.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Effects {
-    /// Messages that promise nothing about this node's disk (a leader's appends, heartbeats and
-    /// their answers, and requests), or whose promise is already durable. They travel while the
-    /// disk works (dissertation §10.2.1).
+    /// Messages that do not depend on this node's disk (a leader's appends, heartbeats and their
+    /// responses, and requests), or whose data is already durable. They are sent in parallel with
+    /// the disk write (dissertation §10.2.1).
     pub send: Vec<Message>,
     /// The data to make durable, and the messages to send afterwards. A single writer processes
-    /// persists in the order of `seq`. It may merge several of them into a single write and sync,
-    /// and report only the last.
+    /// persists in `seq` order. It may merge several into one write and fsync (group commit), and
+    /// report only the last.
     pub persist: Option<Persist>,
     /// Committed entries and installed snapshots, in log order, for the state machine.
     pub apply: Vec<Apply>,
@@ -29,9 +28,9 @@ pub struct Effects {
     pub reads: Vec<ReadReady>,
     /// Completed membership changes and leadership transfers.
     pub done: Vec<Token>,
-    /// Requests that ended without an entry to apply.
+    /// Requests that were rejected, or whose outcome is unknown.
     pub refused: Vec<(Token, Refusal)>,
-    /// Work on snapshot files.
+    /// Snapshot file I/O.
     pub snapshots: Vec<SnapshotCommand>,
     /// Events for logs and metrics.
     pub events: Vec<Event>,
@@ -55,7 +54,7 @@ impl Effects {
     }
 }
 
-/// Moves a list to a place whose memory is reused. Usually both lists are empty.
+/// Moves `from` into `to`, reusing the allocation. Usually both are empty.
 fn exchange<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
     if !to.is_empty() {
         to.clear();
@@ -65,7 +64,7 @@ fn exchange<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
     }
 }
 
-/// Empty lists from earlier effects. They save an allocation for each write and each commit.
+/// Buffers recycled from earlier effects. They save one allocation per write and per commit.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Spare {
     pub(crate) messages: Vec<Message>,
@@ -73,7 +72,7 @@ pub(crate) struct Spare {
 }
 
 impl Spare {
-    /// Takes the memory of these lists, and discards their contents.
+    /// Takes the buffers from `effects`, and clears them.
     pub(crate) fn take_from(&mut self, effects: &mut Effects) {
         if let Some(persist) = &mut effects.persist {
             self.messages = core::mem::take(&mut persist.then_send);
@@ -86,14 +85,14 @@ impl Spare {
     }
 }
 
-/// A write to the log file. Its parts apply in this order: install, compact, truncate, hard state,
-/// entries. After a crash, the file must contain all of them or none.
+/// A WAL write, which must be atomic across crashes. It applies in this order: install, compact,
+/// truncate, hard state, entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Persist {
-    /// The number of the write. It grows by one each time.
+    /// The sequence number, which increases by one with each write.
     pub seq: u64,
-    /// A snapshot that replaces the log up to `last`, and also the entries after it unless they
-    /// continue the snapshot. The file of the snapshot is already durable.
+    /// A snapshot that replaces the log up to `last`. Later entries are discarded too, unless they
+    /// follow on from the snapshot. The snapshot file is already durable.
     pub install: Option<SnapshotMeta>,
     /// A snapshot of this node's state. The entries before `Compact::first_kept` are no longer
     /// needed.
@@ -108,7 +107,7 @@ pub struct Persist {
     pub then_send: Vec<Message>,
 }
 
-/// Allows the log file to drop its first entries.
+/// Allows the WAL to discard a prefix of the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Compact {
     /// The snapshot that covers the dropped entries.
@@ -117,7 +116,7 @@ pub struct Compact {
     pub first_kept: Index,
 }
 
-/// An input of the state machine.
+/// An input to the state machine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Apply {
     /// Committed entries.
@@ -126,17 +125,17 @@ pub enum Apply {
     Install(SnapshotMeta),
 }
 
-/// Committed entries, and the requests that wait for them.
+/// Committed entries, and the requests waiting for them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Committed {
     /// The entries.
     pub entries: Entries,
-    /// The requests of this node's clients, to be answered with the results, by ascending index.
+    /// The local client requests waiting for results, in index order.
     pub tokens: Vec<(Index, Token)>,
 }
 
 impl Committed {
-    /// The entries in log order, each with the request to answer with its result.
+    /// Iterates over the entries in log order, each with the request waiting for its result.
     #[inline]
     pub fn iter(&self) -> impl Iterator<Item = (&Entry, Option<Token>)> {
         let mut tokens = self.tokens.iter().peekable();
@@ -156,97 +155,100 @@ pub struct ReadReady {
     pub index: Index,
 }
 
-/// The reason why a request was refused.
+/// Why the Raft core rejected a request, or cannot report its outcome.
+///
+/// This is the lowest layer, and covers consensus only. The next layer is `Refused` in
+/// `raft-replica`, which adds the replica's reasons. Above that, `Reason` in `raft-api` is the code
+/// that clients receive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// This node is not the leader, and did nothing. The client should ask the leader, if it is
-    /// known.
+    /// This node is not the leader. The request had no effect, and the client should retry on the
+    /// leader, if known.
     NotLeader {
         /// The leader, as far as this node knows.
         leader: Option<NodeId>,
     },
-    /// Too many entries wait to be committed or applied. Nothing was done.
+    /// Too many entries are waiting to be committed or applied. The request had no effect.
     Overloaded,
-    /// The leadership ended in the meantime. The request may or may not take effect.
+    /// Leadership was lost while the request was pending. It may or may not take effect.
     Unknown,
-    /// The leader is transferring its leadership. Nothing was done, and the client should try again
-    /// in a moment.
+    /// A leadership transfer is in progress. The request had no effect, and the client should retry
+    /// shortly.
     Transferring {
         /// The target of the transfer.
         to: NodeId,
     },
-    /// The membership change was refused, or has ended before its last step.
+    /// The membership change was rejected, or aborted before its last step.
     Membership(MembershipRefusal),
-    /// The leadership was not transferred.
+    /// The leadership transfer failed.
     Transfer(TransferRefusal),
 }
 
-/// The reason why a membership change was refused or ended early.
+/// Why a membership change was rejected or aborted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MembershipRefusal {
-    /// The requested membership is invalid: it has no voter, or a member is voter and learner at
-    /// the same time.
+    /// The requested membership is invalid: it has no voters, or a member is both voter and
+    /// learner.
     Senseless,
     /// The requested membership has more than [`MEMBERS_MAX`](crate::MEMBERS_MAX) members.
     TooMany,
-    /// The leader has not committed an entry of its own term yet. The client should try again in a
-    /// moment.
+    /// The leader has not yet committed an entry in its term. The client should retry shortly.
     TooEarly,
-    /// Another change is under way.
+    /// Another change is in progress.
     InProgress,
-    /// The active membership is not the membership that the request was based on.
+    /// The active membership differs from the one that the request was based on.
     Changed,
-    /// The leader has not heard from a quorum of the new membership lately.
+    /// The leader has not heard from a quorum of the new membership recently.
     Unreachable,
-    /// This new voter does not catch up, or is silent. It stays a learner.
+    /// A new voter is not catching up, or is unresponsive. It remains a learner.
     Behind {
         /// The new voter.
         id: NodeId,
     },
 }
 
-/// The reason why a leader does not transfer its leadership.
+/// Why a leadership transfer was rejected or aborted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TransferRefusal {
-    /// Another transfer is under way.
+    /// Another transfer is in progress.
     InProgress,
-    /// The requested node is not a voter, or is no longer a voter.
+    /// The target is not, or is no longer, a voter.
     NotAVoter,
-    /// The requested node has not answered lately.
+    /// The target has not responded recently.
     Silent,
-    /// The requested node lacks too much of the log.
+    /// The target's log is too far behind.
     Behind,
-    /// The disk of the requested node stalls or is full.
+    /// The target's disk is stalled or full.
     Slow,
     /// No node could take over.
     Nobody,
-    /// The target did not take over in time. The leader continues.
+    /// The target did not take over in time. The leader is unchanged.
     TimedOut,
 }
 
-/// Work on snapshot files. It can run in parallel to the log's writer.
+/// Snapshot file I/O. It may run in parallel with the WAL writer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SnapshotCommand {
-    /// Read a chunk of this node's own snapshot. Answer with `Input::SnapshotRead`.
+    /// Read a chunk of the local snapshot. Respond with `Input::SnapshotRead`.
     Read {
         /// The peer that needs the chunk.
         to: NodeId,
         /// The snapshot.
         meta: SnapshotMeta,
-        /// The position of the chunk, in bytes.
+        /// The chunk's byte offset.
         offset: u64,
         /// The maximum number of bytes.
         len: usize,
     },
-    /// Write a chunk to the staging file of this snapshot. Answer with `Input::SnapshotStaged`. A
-    /// chunk with a wrong checksum, or for another position than the file's end, is not written,
-    /// and the answer contains the file's end. Staging files of other snapshots are discarded.
+    /// Write a chunk to this snapshot's staging file. Respond with `Input::SnapshotStaged`. If the
+    /// checksum is wrong, or the offset is not the end of the file, skip the write and report the
+    /// file length. Staging files of other snapshots are discarded.
     Stage {
         /// The snapshot.
         meta: SnapshotMeta,
-        /// The position of the chunk, in bytes.
+        /// The chunk's byte offset.
         offset: u64,
-        /// The data of the chunk.
+        /// The chunk data.
         data: Bytes,
         /// The CRC32C of the data.
         checksum: u32,
@@ -264,45 +266,46 @@ pub enum Event {
         /// The term.
         term: Term,
     },
-    /// The node learned who leads its term, or no longer knows a leader.
+    /// The node discovered or lost the leader of its term.
     LeaderChanged {
         /// The leader.
         leader: Option<NodeId>,
         /// The term.
         term: Term,
     },
-    /// The leader stepped down because it did not hear from a majority (CheckQuorum).
+    /// The leader stepped down because it did not hear from a quorum (CheckQuorum).
     QuorumLost,
-    /// The node starts an election.
+    /// The node is starting an election.
     Campaigning {
         /// The reason.
         cause: ElectionCause,
         /// The term in which the node would lead.
         term: Term,
     },
-    /// The leader's process is gone: its connection broke, and a new connection was refused.
+    /// The leader's process has exited: its connection broke, and a new connection was refused.
     LeaderLost {
         /// The leader.
         leader: NodeId,
         /// The leader's term.
         term: Term,
     },
-    /// The leader begins to transfer its leadership.
+    /// The leader started a leadership transfer.
     Transferring {
         /// The target.
         to: NodeId,
     },
-    /// The leader gave up a transfer.
+    /// The leader aborted a leadership transfer.
     TransferFailed {
         /// The target.
         to: NodeId,
         /// The reason.
         reason: TransferRefusal,
     },
-    /// This leader's disk has not finished a write for an election timeout, so it transfers leadership.
+    /// The leader is transferring leadership, because its disk has not completed a write for an
+    /// election timeout.
     DiskStalled,
-    /// A peer says that this node is no longer a member. The node starts no election for a while,
-    /// unless a leader sends it a message.
+    /// A peer reported that this node is no longer a member. The node does not campaign for a
+    /// while, unless it hears from a leader.
     Removed {
         /// The peer.
         by: NodeId,
@@ -321,20 +324,20 @@ pub enum Event {
     },
     /// The node dropped a message.
     Dropped {
-        /// The sender, as named in the message.
+        /// The claimed sender.
         from: NodeId,
         /// The reason.
         reason: DropReason,
     },
-    /// A peer says that this node has lost its disk. The node must not act as the member that it
-    /// was.
+    /// A peer reported that this node has lost its disk. The node must not act under its former
+    /// identity.
     Stranger {
         /// The peer.
         by: NodeId,
-        /// The incarnation of this node that the peer knows.
+        /// The incarnation that the peer has recorded for this node.
         known: Incarnation,
     },
-    /// The leader sends a snapshot to a peer that needs entries which the log no longer has.
+    /// The leader started sending a snapshot to a peer that needs compacted entries.
     SnapshotStarted {
         /// The peer.
         to: NodeId,
@@ -348,58 +351,57 @@ pub enum Event {
     },
 }
 
-/// The reason why a node dropped a message.
+/// Why a node dropped a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DropReason {
-    /// The message names another cluster.
+    /// The cluster ID does not match.
     WrongCluster,
-    /// The message is meant for another node.
+    /// The message is addressed to another node.
     WrongRecipient,
     /// The message claims to come from this node itself.
     FromSelf,
     /// The sender is not a member, and the message is valid only from a member.
     NotAMember,
-    /// The sender has another incarnation than the recorded incarnation.
+    /// The sender's incarnation differs from the recorded one.
     WrongIncarnation,
-    /// The parts of the message do not fit together, or no elections could have led to its term.
+    /// The message is inconsistent, or its term is implausibly high.
     Malformed,
-    /// The message contradicts committed entries, or a second leader sends messages in the same
-    /// term.
+    /// The message contradicts committed entries, or comes from a second leader in the same term.
     Contradiction,
-    /// The leader and this node have recorded different disks for this member. One of the two disks
-    /// has forgotten the member's promises.
+    /// The leader and this node have recorded different incarnations for a member. One of the two
+    /// disks is missing the member's votes and acknowledged entries.
     OtherDisk {
         /// The member.
         of: NodeId,
     },
-    /// According to the leader, this node had entries that it no longer has. So its disk is an
-    /// older copy of itself, or a new disk.
+    /// According to the leader, this node has lost entries that it once had. Its disk was restored
+    /// from an older copy, or replaced.
     Forgotten,
 }
 
-/// The reason why a node starts an election.
+/// Why a node starts an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ElectionCause {
-    /// The node has not heard a leader for an election timeout.
+    /// The node has not heard from a leader for an election timeout.
     Timeout,
-    /// The leader's process is known to be gone.
+    /// The leader's process is known to have exited.
     LeaderLost,
-    /// The leader transfers its leadership to this node.
+    /// The leader is transferring leadership to this node.
     Transfer,
-    /// The node was told that it is removed, and asks whether this is still true.
+    /// The node received a removal notice, and is checking whether it still holds.
     Doubt,
 }
 
 /// The name of a role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RoleName {
-    /// The node follows a leader, or waits for a leader.
+    /// The node is following a leader, or waiting for one.
     Follower,
-    /// The node asks the others whether it could win an election.
+    /// The node is checking whether it could win an election (PreVote).
     PreCandidate,
-    /// The node asks for votes.
+    /// The node is requesting votes.
     Candidate,
-    /// The node leads.
+    /// The node is the leader.
     Leader,
 }

@@ -1,20 +1,24 @@
-//! Elections (Raft paper §5.2, §5.4.1; pre-vote: dissertation §9.6).
+//! Leader election: RequestVote (Raft paper §5.2, §5.4.1) and PreVote (dissertation §9.6).
 //!
-//! A follower that hears no leader for an election timeout tries to replace it, in two rounds. In the *pre-vote*, it
-//! asks whether the other nodes would vote for it, which changes no term and no vote. If a majority would, it raises
-//! its term, votes for itself, and asks for real votes. So a node that is cut off never raises its term, and does not
-//! depose the leader when it returns.
+//! A follower that does not hear from a leader for an election timeout campaigns in two phases.
+//! With *PreVote*, it asks whether the other nodes would vote for it, which changes neither terms
+//! nor votes. If a majority would, it increments its term, votes for itself, and sends RequestVote.
+//! A partitioned node therefore never increments its term, and does not depose the leader when it
+//! rejoins.
 //!
-//! Any two majorities share a node. That node votes only once in a term, so a term has at most one leader. It also
-//! refuses a candidate whose log is less up to date than its own log, so the winner has every committed entry.
+//! Any two quorums share a node. That node votes only once per term, so a term has at most one
+//! leader. It also rejects a candidate whose log is less up to date than its own, so the winner has
+//! every committed entry.
 //!
 //! # Invariants
 //!
-//! * A vote leaves a node only when it is durable. Otherwise the node could vote again after a crash.
-//! * A candidate asks for votes, and leads, only when its own term, vote and log are durable.
-//! * A node that hears its leader supports no candidate, except in a transfer of leadership.
-//! * A new leader appends an empty entry at once. The commit of this entry also commits the entries of earlier terms.
-//! * Timeouts decide only how soon a leader is found, never whether the election is safe.
+//! * A vote is sent only once it is durable. Otherwise the node could vote again after a crash.
+//! * A candidate requests votes, and becomes leader, only once its term, vote and log are durable.
+//! * A node in contact with its leader rejects all candidates (leader stickiness), except during a
+//!   leadership transfer.
+//! * A new leader immediately appends a no-op entry. Committing it also commits the entries from
+//!   earlier terms.
+//! * Timeouts affect only liveness, never safety.
 
 use alloc::collections::{BTreeSet, VecDeque};
 use core::time::Duration;
@@ -27,28 +31,28 @@ use crate::quorum::{self, Tally};
 use crate::role::{Campaign, Follower, Leader, Role};
 use crate::types::{Instant, LogId, NodeId, Payload, Term};
 
-/// The number of election timeouts for which a node that is not a voter may campaign, after it had
-/// to refuse a vote because its own log is more complete. The refused candidate asks again after
-/// one or two timeouts, and this node's own campaign may take as long to begin.
+/// The number of election timeouts for which a non-voter may campaign after rejecting a candidate
+/// with a less up-to-date log. That candidate retries after one or two timeouts, and this node's
+/// campaign may take as long to start.
 const NON_VOTER_CAMPAIGN_TIMEOUTS: u32 = 4;
 
-/// The number of disk writes for which an election has time: the writes under way, the candidate's
-/// vote, and the votes of the other nodes.
+/// The number of disk writes that an election allows for: the pending writes, the candidate's vote,
+/// and the other nodes' votes.
 pub(crate) const SYNCS_PER_ELECTION: u32 = 3;
 
-/// How often the time for an election can double. It doubles after each election that no node has
-/// won.
+/// Caps the exponential backoff: the time allowed for an election doubles after each election
+/// without a winner.
 const DOUBLINGS_MAX: u32 = 4;
 
-/// The maximum additional time for a first election, in election timeouts. A single stall of the disk must
-/// not delay elections for long. But every sync may be that slow, so this limit also doubles after
-/// each election that no node has won.
+/// The maximum extra time for a first election, in election timeouts. A single disk stall must not
+/// delay elections for long. But every fsync may be that slow, so this limit also doubles after
+/// each election without a winner.
 const SLACK_TIMEOUTS_MAX: u32 = 20;
 
 impl Node {
-    /// Asks the other nodes whether they would vote for this node, because the leader is silent.
-    /// The request does not change the term of any node. A node that is cut off asks in vain for
-    /// ever, and does not disturb the leader when it returns.
+    /// Starts the PreVote phase, because the leader is unresponsive. PreVote does not change any
+    /// node's term, so a partitioned node can retry indefinitely without disrupting the leader when
+    /// it rejoins.
     pub(crate) fn start_pre_vote(&mut self) {
         self.refuse_pending();
         if matches!(self.role, Role::Candidate(..)) {
@@ -70,10 +74,10 @@ impl Node {
         self.campaign_if_pre_vote_won();
     }
 
-    /// Asks for votes, once the term, the node's own vote and the log that the requests describe
-    /// are durable. Otherwise, a crash could take them back. The node could then campaign in the
-    /// same term again with a shorter log, and win with votes for the longer log, without entries
-    /// that were committed since.
+    /// Sends RequestVote once the term, the node's vote and the advertised log are durable.
+    /// Otherwise, a crash could roll them back. The node could then campaign again in the same term
+    /// with a shorter log, and win with votes cast for the longer log, while missing entries
+    /// committed since.
     pub(crate) fn campaign(&mut self, handed_over: bool) {
         self.hard_state.term = self.next_term();
         self.hard_state.vote = Some(self.config.id);
@@ -94,15 +98,16 @@ impl Node {
         self.hard_state.term.max(self.heard_term).next()
     }
 
-    /// Asks again, because another node has reached a later term. This node does not wait for its
-    /// next timeout, and does not write the term down, which would delay its vote on a slow disk.
+    /// Restarts PreVote, because another node has reached a higher term. This node does not wait
+    /// for its next timeout, and does not persist the term, which would delay its vote on a slow
+    /// disk.
     pub(crate) fn ask_in_later_term(&mut self, reached: Term) {
         self.heard_term = reached;
         self.start_pre_vote();
     }
 
-    /// Answers whether this node would vote for the sender. It would do so only for a later term,
-    /// for a log that is as complete as its own, and if it does not hear a leader either.
+    /// Handles PreVote. It is granted only if the term is higher, the sender's log is at least as
+    /// up to date, and this node has not heard from a leader either.
     pub(crate) fn on_pre_vote(&mut self, from: NodeId, asked: Term, request: &VoteRequest) {
         let later = self.hard_state.term < asked;
         let complete = self.is_up_to_date(request.last);
@@ -121,15 +126,15 @@ impl Node {
         }
     }
 
-    /// Whether this node has voted for another candidate than `id`, or for itself, and the votes are
-    /// probably still being written. Another campaign would only depose the winner.
+    /// Whether this node has voted for a candidate other than `id` (possibly itself), and the votes
+    /// are probably still being persisted. Another campaign would only depose the winner.
     fn awaits_other_winner(&self, id: NodeId) -> bool {
         self.hard_state.vote.is_some_and(|vote| vote != id)
             && self.voted_at.is_some_and(|at| self.now < at.after(self.time_for_writes()))
     }
 
-    /// Begins this node's next campaign soon, because another node would like a leader, but its log
-    /// is less complete than this node's log.
+    /// Brings the next campaign forward, because a node with a less up-to-date log is trying to
+    /// start an election.
     fn campaign_soon(&mut self, asker: NodeId) {
         let soon = self.in_turn(self.now, asker);
         if let Role::Follower(Follower { deadline, .. })
@@ -141,11 +146,11 @@ impl Node {
         }
     }
 
-    /// Allows this node to campaign for a while although it is not a voter in its own log. Another
-    /// candidate needs this node's vote and cannot have it, because the candidate's log is less
-    /// complete. Without this rule, perhaps no node could ever win. Any server may campaign
-    /// (dissertation §4.2.2). This node does not count its own vote then, and if it wins, it
-    /// transfers leadership as soon as its configuration is committed.
+    /// Temporarily allows this node to campaign although its own log does not list it as a voter.
+    /// Another candidate needs its vote, but has a less up-to-date log. Without this rule, it is
+    /// possible that no node ever wins. Any server may campaign (dissertation §4.2.2). This node
+    /// then does not count its own vote, and if it wins, it transfers leadership as soon as its
+    /// configuration is committed.
     fn allow_campaign(&mut self) {
         if self.is_promotable() {
             return;
@@ -160,9 +165,9 @@ impl Node {
         self.answer_pre_vote(to, VoteReply { granted: false, asked });
     }
 
-    /// Answers a pre-vote request. The answer promises nothing, so it does not wait for earlier
-    /// writes. But if the disk hangs, the answer waits, because a vote would not arrive either. The
-    /// answer contains a term that a crash cannot take back.
+    /// Responds to PreVote. The response is not binding, so it does not wait for pending writes. It
+    /// does wait if the disk is hung, because a real vote would not arrive either. It always
+    /// carries a durable term.
     fn answer_pre_vote(&mut self, to: NodeId, reply: VoteReply) {
         let hangs = self.disk.hangs(self.now, self.config.election_timeout);
         if hangs {
@@ -181,15 +186,14 @@ impl Node {
         }
     }
 
-    /// Grants at most a single vote per term (§5.2), and only to a candidate whose log is at least
-    /// as complete as this node's log (§5.4.1). Together, these rules allow at most a single leader
-    /// per term, and never a leader without a committed entry.
+    /// Handles RequestVote. Grants at most one vote per term (§5.2), and only to a candidate whose
+    /// log is at least as up to date as this node's (§5.4.1). These rules ensure Election Safety
+    /// and Leader Completeness.
     pub(crate) fn on_vote(&mut self, from: NodeId, request: &VoteRequest) {
         let asked = self.hard_state.term;
         let can_vote = self.hard_state.vote.is_none_or(|vote| vote == from);
         let complete = self.is_up_to_date(request.last);
-        // Only a follower without a leader may still have its vote, because a candidate has voted
-        // for itself.
+        // Only a leaderless follower can still vote, because a candidate has voted for itself.
         let leaderless = matches!(&self.role, Role::Follower(Follower { leader: None, .. }));
         if !(can_vote && complete && leaderless && self.is_meant_for_this_disk(request.yours)) {
             self.refuse_vote(from, asked);
@@ -206,8 +210,8 @@ impl Node {
         self.send_after_persist(from, Body::VoteReply(VoteReply { granted: true, asked }));
     }
 
-    /// Internal, for traces. If this node refuses a request for a vote or a pre-vote that it has just received, returns
-    /// the name of the most important reason.
+    /// Internal, for traces. Returns the main reason why this node rejects a RequestVote or PreVote
+    /// that it has just received, if it does.
     #[doc(hidden)]
     pub fn reason_to_refuse(&self, message: &Message) -> Option<&'static str> {
         let (Body::PreVote(request) | Body::Vote(request)) = &message.body else { return None };
@@ -219,7 +223,7 @@ impl Node {
         let has_voted = if is_pre_vote {
             self.awaits_other_winner(message.from)
         } else {
-            is_own_term && vote.is_some_and(|it| it != message.from)
+            is_own_term && vote.is_some_and(|candidate| candidate != message.from)
         };
         let has_leader = is_own_term && self.leader().is_some();
         let reasons = [
@@ -235,8 +239,8 @@ impl Node {
         reasons.into_iter().find(|(_, applies)| *applies).map(|(name, _)| name)
     }
 
-    /// Whether a log that ends with `last` is as complete as this node's log (§5.4.1), and also
-    /// reaches the entries that this node has acknowledged and then lost.
+    /// Whether a log that ends with `last` is at least as up to date as this node's (§5.4.1), and
+    /// also covers any entries that this node acknowledged and then lost.
     fn is_up_to_date(&self, last: LogId) -> bool {
         self.log.last() <= last && self.lost_commit <= last.index
     }
@@ -258,8 +262,7 @@ impl Node {
         let Role::PreCandidate(campaign) = &self.role else { return };
         match quorum::tally(self.members.active(), &campaign.votes) {
             Tally::Won => self.campaign(false),
-            // Too many nodes refused. The node waits for the leader that they hear, or for its next
-            // timeout.
+            // Too many rejections. Wait for the others' leader, or for the next timeout.
             Tally::Lost => self.lose_election(),
             Tally::Open => (),
         }
@@ -312,16 +315,16 @@ impl Node {
         let event =
             Event::LeaderChanged { leader: Some(self.config.id), term: self.hard_state.term };
         self.effects.events.push(event);
-        // A leader can commit only entries of its own term by counting replicas (§5.4.2, Figure 8),
-        // and reads must wait for such an entry (§8). So the leader appends an empty entry at once.
+        // A leader can commit only entries from its own term by counting replicas (§5.4.2, Figure
+        // 8), and reads must wait for such an entry (§8). It therefore appends a no-op immediately.
         self.append_own(Payload::Noop);
         self.advance_commit();
     }
 
-    /// Draws the time at which this node gives up an election. A candidate needs its own vote on
-    /// its disk, and then the other votes on the disks of the other nodes, which are probably about
-    /// as fast. If they are slower, no node wins, and the next election gets more time. Otherwise,
-    /// nodes with slow disks would depose each other's candidates for ever.
+    /// Draws the election deadline. The candidate must persist its vote, and then the other nodes
+    /// must persist theirs, probably on similar disks. If theirs are slower, nobody wins, and the
+    /// next election is given more time. Without this backoff, nodes with slow disks would depose
+    /// each other's candidates indefinitely.
     fn draw_decision_deadline(&mut self) -> Instant {
         let timeout = self.config.election_timeout;
         let extra_timeouts = (1 << self.undecided.min(DOUBLINGS_MAX)) - 1;
@@ -330,20 +333,22 @@ impl Node {
         self.draw_campaign_deadline().after(slack)
     }
 
-    /// The time that the disk writes of an election take.
+    /// The expected duration of an election's disk writes.
     fn time_for_writes(&self) -> Duration {
         let writes = self.disk.expected_latency(self.now).saturating_mul(SYNCS_PER_ELECTION);
         let timeouts_max = SLACK_TIMEOUTS_MAX << self.undecided.min(DOUBLINGS_MAX);
         writes.min(self.config.election_timeout.saturating_mul(timeouts_max))
     }
 
-    /// Gives the election under way as much time as the disk needs. A node that has just started
-    /// learns from its first write how long a write takes. Before that, it expected a fast disk.
+    /// Extends the current election to allow for disk latency. After startup, a node assumes a fast
+    /// disk until it has timed its first write.
     pub(crate) fn extend_election(&mut self) {
         let deadline = match &self.role {
             Role::Candidate(campaign, _) => campaign.deadline,
-            Role::Follower(it) if it.leader.is_none() && self.hard_state.vote.is_some() => {
-                it.deadline
+            Role::Follower(follower)
+                if follower.leader.is_none() && self.hard_state.vote.is_some() =>
+            {
+                follower.deadline
             }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Leader(_) => return,
         };

@@ -1,5 +1,5 @@
-//! Ranges of the log that share their memory. The log, the write to the disk, the messages to the
-//! peers and the state machine all use the same entries, without copying them.
+//! Reference-counted log slices. The log, disk writes, peer messages and the state machine all
+//! share the same entries without copying.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -8,8 +8,8 @@ use core::ops::{Deref, Range};
 
 use crate::types::{Entry, Index};
 
-/// Consecutive entries of the log. They are cheap to clone and to divide, because entries that were
-/// appended together share their memory. Use them like a slice.
+/// Consecutive log entries that dereference to a slice. Cloning and slicing are cheap, because
+/// entries appended together share one allocation.
 #[derive(Clone, Default)]
 pub struct Entries {
     shared: Option<Arc<[Entry]>>,
@@ -17,7 +17,7 @@ pub struct Entries {
 }
 
 impl Entries {
-    /// The entries at the positions `range`, as far as they exist.
+    /// Returns the subslice `range`, clamped to the available entries.
     #[must_use]
     pub fn part(&self, range: Range<usize>) -> Self {
         let end = range.end.min(self.len());
@@ -30,7 +30,7 @@ impl Entries {
         Self { shared: self.shared.clone(), range }
     }
 
-    /// The number of entries, without an access to the entries themselves.
+    /// The number of entries, without dereferencing them.
     pub(crate) fn count(&self) -> usize {
         self.range.end.saturating_sub(self.range.start)
     }
@@ -47,8 +47,7 @@ impl Entries {
         self.part(self.partition_point(|entry| entry.id.index <= last)..self.len())
     }
 
-    /// Takes all ranges out of the list and joins them. The entries are copied, unless the list
-    /// contains a single range.
+    /// Drains and concatenates `batches`. The entries are copied, unless there is only one batch.
     pub(crate) fn concat(batches: &mut Vec<Self>) -> Self {
         if batches.len() < 2 {
             return batches.pop().unwrap_or_default();

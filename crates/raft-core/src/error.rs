@@ -1,30 +1,30 @@
-//! Errors in the state from which a node is created. Nothing else in this crate can fail.
+//! Errors from restoring a node. Nothing else in this crate can fail.
 
 use core::fmt;
 
 use crate::types::{LogId, Term};
 
-/// The reason why no node can be created from the contents of its disk.
+/// Why a node cannot be restored from its persisted state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RestoreError {
     /// The entries are not contiguous after `base`, or their terms decrease.
     Disorder {
-        /// The last entry that fits.
+        /// The last valid entry.
         after: LogId,
-        /// The next entry, which does not fit.
+        /// The out-of-order entry that follows it.
         found: LogId,
     },
-    /// The log begins after an entry that no snapshot covers.
+    /// The log starts after an entry that no snapshot covers.
     Gap {
-        /// The entry after which the log begins.
+        /// The entry that precedes the log.
         base: LogId,
         /// The last entry that the snapshot covers.
         snapshot: Option<LogId>,
     },
-    /// The log has an entry of a later term than the recorded term.
+    /// The log has an entry with a higher term than the persisted term.
     TermBehind {
-        /// The recorded term.
+        /// The persisted term.
         term: Term,
         /// The last entry.
         last: LogId,
@@ -38,10 +38,10 @@ impl fmt::Display for RestoreError {
                 write!(f, "the log has {found} after {after}")
             }
             Self::Gap { base, snapshot: None } => {
-                write!(f, "the log begins after {base}, and there is no snapshot")
+                write!(f, "the log starts after {base}, but there is no snapshot")
             }
             Self::Gap { base, snapshot: Some(covered) } => {
-                write!(f, "the log begins after {base}, and the snapshot ends at {covered}")
+                write!(f, "the log starts after {base}, but the snapshot ends at {covered}")
             }
             Self::TermBehind { term, last } => {
                 write!(f, "the log ends with {last}, but the recorded term is {term}")

@@ -1,14 +1,13 @@
-//! Failover with as little waiting as possible.
+//! Fast failover: crash detection and staggered elections.
 //!
-//! When a process ends, the operating system closes its sockets at once and refuses new
-//! connections. A follower that notices both forgets the leader without changing its term. Soon
-//! afterwards, when its turn comes, it asks the other nodes whether they would vote for it. They
-//! would do so only if they have lost the leader as well, or if their own election timeout has
-//! expired. So a broken link does no harm. No safety rule depends on the time at which an election
-//! begins, so a wrong hint costs at most an election.
+//! When a process exits, the operating system immediately closes its sockets and refuses new
+//! connections. A follower that observes both forgets the leader without changing its term. Shortly
+//! afterwards, in its time slot, it sends PreVote. The other nodes grant it only if they have lost
+//! the leader as well, or if their election timeout has expired, so a broken link is harmless.
+//! Safety never depends on when an election starts, so a false hint costs at most an election.
 //!
-//! A leader that is frozen or cut off gives no such hint. Its followers wait for an election timeout,
-//! and then also take turns.
+//! A paused or partitioned leader gives no such hint. Its followers wait for an election timeout,
+//! and then also stagger their campaigns.
 
 use core::time::Duration;
 
@@ -18,12 +17,11 @@ use crate::role::{Follower, Role};
 use crate::types::{Instant, NodeId};
 
 impl Node {
-    /// Handles the report that a peer's process is gone.
+    /// Handles a report that a peer's process has exited.
     pub(crate) fn on_peer_down(&mut self, peer: NodeId) {
         match &mut self.role {
             Role::Leader(leader) => {
-                // The messages under way are lost. The leader sends no appends to the peer until it
-                // answers again.
+                // In-flight messages are lost. Pause replication until the peer responds again.
                 if let Some(peer) = leader.peers.get_mut(peer) {
                     peer.on_unreachable();
                 }
@@ -42,8 +40,8 @@ impl Node {
         self.follow(None);
         self.failed_leader = Some((leader, self.now));
         let mut deadline = self.in_turn(self.now, leader);
-        // The random delay gives the other followers time to notice the exit, because their refusals
-        // would end the campaign. A single refusal does not end it, so the first of two remaining
+        // The jitter gives the other followers time to notice the exit, because their rejections
+        // would defeat the campaign. A single rejection does not, so the first of two remaining
         // voters need not wait.
         if self.members.active().voters.len() <= 3 && self.turn(leader) == 0 {
             let delay = deadline.since(self.now).checked_div(NO_WAIT_DIVISOR).unwrap_or_default();
@@ -55,15 +53,14 @@ impl Node {
         self.effects.events.push(Event::LeaderChanged { leader: None, term });
     }
 
-    /// Whether the leader's process was found gone not long ago, and no leader has sent a message
-    /// since.
+    /// Whether the leader's exit was detected recently, and no leader has been heard from since.
     pub(crate) fn leader_is_lost(&self) -> bool {
         self.failed_leader.is_some_and(|(_, at)| self.now < at.after(self.config.election_timeout))
     }
 
-    /// Draws the time at which this node campaigns if `leader` stays silent from now on. The other voters
-    /// divide the range of the election timeout into equal turns, in the order of their ids. So the first
-    /// begins earlier than after a random time, and has won before the second begins.
+    /// Draws the time at which this node campaigns if it hears nothing more from `leader`. The
+    /// other voters divide the jitter range into equal slots, in ID order. The first thus starts
+    /// earlier than with a random timeout, and wins before the second starts.
     pub(crate) fn draw_silence_deadline(&mut self, leader: NodeId) -> Instant {
         let voters = &self.members.active().voters;
         if !self.config.fast_failover || !voters.contains(&self.config.id) {
@@ -75,14 +72,15 @@ impl Node {
             range.checked_div(u32::try_from(turns).unwrap_or(u32::MAX)).unwrap_or_default();
         let start = self.now.after(self.config.election_timeout);
         let turn = start.after(length.saturating_mul(self.turn(leader)));
-        // The other followers may have heard the leader a little later, and refuse until their own timeout.
+        // The other followers may have heard from the leader slightly later, and reject candidates
+        // until their own timeouts expire.
         let margin = micros((range / MARGIN_DIVISOR).min(length / 2));
         Instant(turn.0.saturating_add(margin).saturating_add(self.rng.up_to(margin)))
     }
 
-    /// Draws the time at which this node gives up a campaign or begins the next. Usually that takes
-    /// an election timeout. While the other nodes are still finding out that the leader is gone, it
-    /// takes only a few moments.
+    /// Draws the time at which this node abandons a campaign or starts the next. This is usually an
+    /// election timeout away, but much sooner while the other nodes are still detecting the
+    /// leader's exit.
     pub(crate) fn draw_campaign_deadline(&mut self) -> Instant {
         match self.failed_leader {
             Some((leader, _)) if self.leader_is_lost() => {
@@ -93,9 +91,9 @@ impl Node {
         }
     }
 
-    /// The time that a candidate allows for the round trip of its vote requests in a failover. The
-    /// pre-votes have made the same round trip since the leader's process was found gone. A
-    /// candidate that gave up earlier would discard votes that are on their way from distant nodes.
+    /// The time that a candidate allows for the RequestVote round trip during a failover. PreVote
+    /// has made the same round trip since the leader's exit was detected. Giving up earlier would
+    /// discard votes still in flight over WAN links.
     pub(crate) fn time_for_distant_votes(&self) -> Duration {
         match self.failed_leader {
             Some((_, at)) if self.leader_is_lost() => self.now.since(at).saturating_mul(2),
@@ -103,16 +101,15 @@ impl Node {
         }
     }
 
-    /// The time between two turns. If two nodes vote for themselves at the same time, the next
-    /// election begins several writes later. So the turns are further apart on a slow disk.
+    /// The interval between slots. A split vote delays the next election by several writes, so the
+    /// slots are further apart on a slow disk.
     fn stagger(&self) -> Duration {
         let part = self.disk.latency().checked_div(LATENCY_DIVISOR).unwrap_or_default();
         self.config.failover_stagger.max(part)
     }
 
-    /// Draws the start of this node's campaign. The remaining voters campaign in the order of their
-    /// ids, each with a small random delay. Usually the first voter has won before the second
-    /// begins.
+    /// Draws the start time of this node's campaign. The remaining voters campaign in ID order,
+    /// with a little jitter. Usually the first wins before the second starts.
     pub(crate) fn in_turn(&mut self, from: Instant, lost: NodeId) -> Instant {
         let turn = self.turn(lost);
         let stagger = self.stagger();
@@ -121,8 +118,8 @@ impl Node {
         Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
     }
 
-    /// The number of voters that campaign before this node. `lost` has no turn, and neither has a leader
-    /// that is silent or whose process has just exited.
+    /// The number of voters that campaign before this node. This excludes `lost`, and a leader that
+    /// is unresponsive or has just exited.
     fn turn(&self, lost: NodeId) -> u32 {
         let leader = match self.failed_leader {
             Some((exited, _)) if self.leader_is_lost() => Some(exited),
@@ -134,22 +131,22 @@ impl Node {
     }
 }
 
-/// The number of turns after which a campaign is given up.
+/// The number of slots after which a campaign is abandoned.
 const STAGGERS_MAX: u32 = 2;
 
-/// A turn lasts at least as long as a write divided by this number.
+/// A slot lasts at least the write latency divided by this number.
 const LATENCY_DIVISOR: u32 = 4;
 
-/// The maximum random delay is a turn divided by this number.
+/// The maximum jitter is a slot divided by this number.
 const JITTER_DIVISOR: u32 = 4;
 
-/// After an election timeout, a voter campaigns one to two margins after the start of its turn. A
-/// margin is `election_jitter` divided by this number, but at most half a turn.
+/// After an election timeout, a voter campaigns one to two margins into its slot. A margin is
+/// `election_jitter` divided by this number, but at most half a slot.
 const MARGIN_DIVISOR: u32 = 32;
 
-/// A node that need not wait divides its delay by this number, which gives zero with usual
-/// settings. The simulator's exploration uses very long turns, so that a delay remains in which
-/// other events can come first.
+/// A node that need not wait divides its delay by this number, which yields zero with typical
+/// settings. The simulator's exploration uses very long slots, so that other events can still
+/// interleave.
 const NO_WAIT_DIVISOR: u32 = 10_000;
 
 fn micros(duration: Duration) -> u64 {

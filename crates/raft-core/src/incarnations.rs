@@ -1,10 +1,11 @@
-//! The identity of members. `docs/dev/protocol.md` explains the rules in order.
+//! Member identity: incarnations fence off members that have lost their disks. See
+//! `docs/dev/protocol.md` for the rules.
 //!
-//! A member is identified by its node id and its membership entry, which is the log entry that
-//! added it. Every node records the incarnation of each member's disk. A disk with another
-//! incarnation has forgotten the promises of the member, so other nodes do not accept its messages.
-//! If an id is removed and added again, the new member has a new membership entry. It has nothing
-//! to do with the earlier member, neither for other nodes nor for itself.
+//! A member is identified by its node ID and its membership entry, which is the log entry that
+//! added it. Every node records the incarnation of each member's disk. A disk with a different
+//! incarnation has lost the member's votes and acknowledged entries, so other nodes reject its
+//! messages. If an ID is removed and re-added, it has a new membership entry. All nodes, including
+//! the new member, treat it as unrelated to the earlier member.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -19,9 +20,9 @@ use crate::progress::Peer;
 use crate::role::Role;
 use crate::types::{Incarnation, LogId, NodeId};
 
-/// The members whose messages need no further check, with their recorded incarnations. This value
-/// follows from the rest of a node's state. Its `Debug` text is always the same, because the order
-/// of the list would change if an exploration renamed the nodes.
+/// A cache of verified members and their incarnations, derived from the rest of the node's state.
+/// Its `Debug` output is constant, because the order of the list would change if an exploration
+/// renamed the nodes.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct VerifiedSenders(Vec<(NodeId, Incarnation)>);
 
@@ -31,16 +32,15 @@ impl fmt::Debug for VerifiedSenders {
     }
 }
 
-/// Verifying the senders of messages.
+/// Sender verification.
 impl Node {
-    /// Decides whether this node accepts a message, before it looks at the body: the message must
-    /// be meant for this node, and must come from the member that it names (etcd #17081).
+    /// Decides whether to accept a message, before its body is processed. It must be addressed to
+    /// this node, and must come from the member that it claims to be from (etcd #17081).
     ///
-    /// For each id, this node knows the incarnation of the latest recorded member. If the sender
-    /// has another incarnation and names a later membership entry, it is a later member with the
-    /// same id. Any other sender with another incarnation has lost its disk, and with it all its
-    /// promises. This node tells it so. (In another project, a node that obeyed such a sender split
-    /// the database.)
+    /// For each ID, this node knows the incarnation of the latest recorded member. A sender with a
+    /// different incarnation and a later membership entry has been re-added under the same ID. Any
+    /// other sender with a different incarnation has lost its disk, and with it all its promises,
+    /// and is notified. (In another project, following such a sender caused a split brain.)
     pub(crate) fn verify_sender(&mut self, message: &Message) -> Result<(), DropReason> {
         if message.cluster != self.config.cluster {
             return Err(DropReason::WrongCluster);
@@ -90,13 +90,13 @@ impl Node {
     /// Verifies a sender that is not a member in the active configuration. This node accepts:
     ///
     /// * a member of another configuration in its log;
-    /// * a member of a later configuration. Its messages must name its membership entry, unless
-    ///   this node already follows it as the leader;
-    /// * every sender, while this node has no configuration.
+    /// * a member of a later configuration. Its messages must specify its membership entry, unless
+    ///   this node is already following it;
+    /// * any sender, while this node has no configuration.
     ///
-    /// Every other sender is unknown. No node asked it for anything, so its replies do not count,
-    /// and it can neither lead nor change the term. It may only send pre-vote requests, which
-    /// change nothing. A removed node learns of its removal from the answer.
+    /// Any other sender is unknown. Its replies are unsolicited and do not count, and it can
+    /// neither lead nor change the term. It may only send PreVote, which changes nothing. A removed
+    /// node learns of its removal from the response.
     fn verify_non_member(&self, message: &Message) -> Result<(), DropReason> {
         let names_membership_entry =
             claimed_member_id(message).is_some_and(|member| !member.is_initial());
@@ -109,11 +109,11 @@ impl Node {
         }
     }
 
-    /// Verifies a member whose incarnation this node does not know yet. This node records the first
-    /// incarnation that it accepts. No other disk can replace it later, so a delayed message from a
-    /// disk that had the id before must not count. Rejections of appends promise nothing, and may
-    /// pass without being recorded. The same is true if an initial member refuses a vote, or tells
-    /// this node that it is removed or has the wrong incarnation.
+    /// Verifies a member whose incarnation is not known yet (trust on first use). The first
+    /// accepted incarnation is recorded permanently, so a delayed message from an earlier disk with
+    /// the same ID must not count. Append rejections promise nothing, and pass without being
+    /// recorded. So do an initial member's vote rejections, removal notices and incarnation
+    /// mismatch reports.
     fn verify_new_member(&mut self, message: &Message, member: MemberId) -> Result<(), DropReason> {
         let is_member = match member.since {
             LogId::ZERO => is_from_bootstrap_member(member, message),
@@ -136,10 +136,10 @@ impl Node {
     }
 
     /// Whether a message proves that its sender is the member with this membership entry. This
-    /// node's configuration may be old, and the sender may be the empty disk of a machine that has
-    /// been removed since. So a leader records the incarnation of a member while the member is a
-    /// learner, from the answer to a heartbeat that the leader sent after adding it. All other
-    /// messages must name the membership entry. The leader then tells every node that learns of the
+    /// node's configuration may be stale, and the sender may be a since-removed machine with an
+    /// empty disk. A leader therefore records a member's incarnation while it is a learner, from
+    /// the response to a heartbeat sent after it was added. All other messages must specify the
+    /// membership entry. The leader then passes the incarnation to every node that learns of the
     /// new voter: see [`Node::is_incarnation_known`].
     fn is_from_member(&self, member: MemberId, message: &Message) -> bool {
         match (&message.body, &self.role) {
@@ -155,18 +155,18 @@ impl Node {
         }
     }
 
-    /// Whether this node knows which disk belongs to a member. A leader makes no member a voter
-    /// without knowing its disk, because any disk with the member's id could then vote.
+    /// Whether this node knows a member's incarnation. A leader never promotes a member without it,
+    /// because any disk with the member's ID could then vote.
     pub(crate) fn is_incarnation_known(&self, id: NodeId) -> bool {
         let is_known =
             |member: MemberId| member.is_initial() || self.hard_state.peers.contains_key(&member);
         id == self.config.id || self.members.active().member_id(id).is_some_and(is_known)
     }
 
-    /// Verifies a sender whose id was removed and added again, by a configuration that this node
-    /// has not received. The sender may be elected, and may lead. But it does not count where this
-    /// node counts the earlier member with this id. And if this node has voted for the earlier
-    /// member, it does not vote for the sender in the same term.
+    /// Verifies a sender whose ID was removed and re-added by a configuration that this node has
+    /// not received. The sender may be elected, and may lead. But it does not count towards quorums
+    /// in place of the earlier member. If this node has voted for the earlier member, it does not
+    /// vote for the sender in the same term.
     fn verify_readded_member(&self, message: &Message) -> Result<(), DropReason> {
         let voted =
             self.hard_state.term == message.term && self.hard_state.vote == Some(message.from);
@@ -190,13 +190,13 @@ impl Node {
         }
     }
 
-    /// The latest recorded member with this id, and its incarnation.
+    /// The latest recorded member with this ID, and its incarnation.
     fn last_member_with_id(&self, id: NodeId) -> Option<(&MemberId, &Incarnation)> {
         self.hard_state.peers.iter().rev().find(|(recorded, _)| recorded.node == id)
     }
 
-    /// Finds the members whose messages need no further check. Their current membership entry is
-    /// the latest that this node has recorded for their id.
+    /// Finds the members that qualify for the fast path: their current membership entry is the
+    /// latest one recorded for their ID.
     pub(crate) fn compute_verified_senders(&self) -> VerifiedSenders {
         let active = self.members.active();
         let present = |id| {
@@ -209,14 +209,15 @@ impl Node {
     fn record_incarnation(&mut self, member: MemberId, incarnation: Incarnation) {
         self.hard_state.peers.insert(member, incarnation);
         self.persist_hard_state();
-        // The other members must soon know the incarnation: see `Heartbeat::met`.
+        // Propagate the incarnation promptly: see `Heartbeat::met`.
         if let Role::Leader(leader) = &mut self.role {
             leader.heartbeat_due = self.now;
         }
     }
 
-    /// Tells the sender that another disk has its id. While this node's log is empty, the cluster has
-    /// not begun. Then the node says nothing, because the sender may still be needed to begin it.
+    /// Reports an incarnation mismatch to the sender. While this node's log is empty, the cluster
+    /// has not been bootstrapped. Nothing is sent then, because the bootstrap may still need the
+    /// sender.
     fn notify_stranger(&mut self, message: &Message, member: MemberId) {
         let known = self.hard_state.peers.get(&member).copied();
         if let Some(known) = known.filter(|known| *known != message.incarnation)
@@ -227,12 +228,12 @@ impl Node {
         }
     }
 
-    /// Handles the message that another disk has this node's id. If this node's log is empty, the
-    /// cluster began with that disk, and this disk is a replacement. It then gives up its place as an
-    /// initial member: it neither campaigns nor votes until the cluster adds it. Otherwise, a
-    /// majority of lost disks could begin a new, empty cluster beside a member that still has the
-    /// data. The node records the other disk, so that it also knows this after a restart: see
-    /// [`is_bootstrap_member`].
+    /// Handles a report that this node's ID belongs to another incarnation. If this node's log is
+    /// empty, the cluster was bootstrapped with that disk, and this one is a replacement. The node
+    /// then stops acting as an initial member: it neither campaigns nor votes until the cluster
+    /// adds it. Otherwise, a majority of wiped nodes could bootstrap an empty cluster while another
+    /// member still has the data (split brain). The other incarnation is persisted, so this
+    /// survives restarts: see [`is_bootstrap_member`].
     pub(crate) fn on_stranger(&mut self, from: NodeId, known: Incarnation) {
         if known == self.config.incarnation {
             return;
@@ -249,10 +250,10 @@ impl Node {
         }
     }
 
-    /// Compares the leader's table of incarnations with this node's table, and merges it. Returns
-    /// false if both tables name different disks for a member on which the cluster may have
-    /// counted. Then either the leader or this node trusts a disk that has forgotten its promises,
-    /// and the leader may have been elected without regard to acknowledged entries.
+    /// Checks the leader's incarnation table against the local one, and merges it. Returns false if
+    /// they disagree on a member that the cluster may have relied on. In that case, either the
+    /// leader or this node trusts a disk that has lost its state, and the leader may have been
+    /// elected without some acknowledged entries.
     pub(crate) fn check_incarnations(
         &mut self,
         from: NodeId,
@@ -276,11 +277,10 @@ impl Node {
         true
     }
 
-    /// Whether a node may have counted on the recorded disk of this member. This is true for
-    /// initial members and for the voters of the committed configuration. It is not true for
-    /// learners: two leaders may have recorded different disks of a learner, if the first leader
-    /// failed before it told any other node. If that leader also made the learner a voter, this
-    /// change was never committed.
+    /// Whether a node may have relied on this member's recorded incarnation. This holds for initial
+    /// members and for voters in the committed configuration. It does not hold for learners: two
+    /// leaders may record different incarnations for one, if the first fails before propagating it.
+    /// If that leader also promoted the learner, the change was never committed.
     fn counts_on(&self, member: &MemberId) -> bool {
         let settled = self.members.at(self.commit);
         if member.is_initial() {
@@ -301,18 +301,20 @@ impl Node {
         let is_own_initial_disk = |member: &MemberId, met: Incarnation| {
             self.is_bootstrap_member && member.is_initial() && met == self.config.incarnation
         };
-        let holds = |it: &Membership, member: &MemberId| it.member_id(member.node) == Some(*member);
+        let holds =
+            |config: &Membership, member: &MemberId| config.member_id(member.node) == Some(*member);
         let votes = |member: &MemberId| {
-            let votes_in = |it: &Membership| it.is_voter(member.node) && holds(it, member);
+            let votes_in =
+                |config: &Membership| config.is_voter(member.node) && holds(config, member);
             member.is_initial() || members.all().any(votes_in)
         };
-        // A report about this node's own id matters even before the configuration that it concerns
+        // A report about this node's ID matters even before the corresponding configuration
         // arrives.
         let concerns = |member: &MemberId, met: Incarnation| {
             if member.node == own {
                 !is_own_initial_disk(member, met)
             } else {
-                members.all().any(|it| holds(it, member))
+                members.all().any(|config| holds(config, member))
             }
         };
         let is_news = |member: &MemberId, met: Incarnation| match peers.get(member) {
@@ -338,17 +340,18 @@ impl Node {
         let present =
             |member: &MemberId| *member == own || active.member_id(member.node) == Some(*member);
         let known = self.hard_state.peers.iter().filter(|(member, _)| present(member));
-        known.map(|(&member, &it)| (member, it)).collect()
+        known.map(|(&member, &incarnation)| (member, incarnation)).collect()
     }
 
-    /// Deletes the incarnations of members that have left all known configurations, because they
-    /// can never return with the same membership entry. Reports about configurations that have not
-    /// arrived here yet stay.
+    /// Prunes the incarnations of members that have left all known configurations, because they can
+    /// never return with the same membership entry. Keeps those from configurations that have not
+    /// arrived yet.
     pub(crate) fn forget_removed_members(&mut self) {
         let members = &self.members;
         let last = self.log.last();
-        let is_configured =
-            |member: &MemberId| members.all().any(|it| it.member_id(member.node) == Some(*member));
+        let is_configured = |member: &MemberId| {
+            members.all().any(|config| config.member_id(member.node) == Some(*member))
+        };
         let before = self.hard_state.peers.len();
         self.hard_state.peers.retain(|member, _| last < member.since || is_configured(member));
         if self.hard_state.peers.len() != before {
@@ -359,32 +362,32 @@ impl Node {
 
 /// The identity of this node.
 impl Node {
-    /// Whether this node may campaign now: [`Node::is_eligible`] allows it, and the node was not told
-    /// lately that it is removed.
+    /// Whether this node may campaign now: [`Node::is_eligible`] allows it, and there was no recent
+    /// removal notice.
     pub(crate) fn is_promotable(&self) -> bool {
         self.is_eligible() && self.quiet_until() <= self.now
     }
 
-    /// Whether this node may be elected, as far as it knows. The node must be a voter, or other
-    /// nodes must have asked for its vote in vain (see `Node::allow_campaign`).
+    /// Whether this node may be elected, as far as it knows. It must be a voter, or must have
+    /// rejected a candidate that needed its vote (see `Node::allow_campaign`).
     ///
-    /// A voter of an earlier configuration may be elected as long as the node does not know that a
-    /// later configuration is committed. It may be the only node with the entry of the later
-    /// configuration, and the nodes without this entry would never get its vote (dissertation
-    /// §4.2.2). In that case, it does not count its own vote.
+    /// A voter in an earlier configuration may be elected until it learns that a later
+    /// configuration is committed. It may be the only node with that configuration entry, and would
+    /// never vote for nodes without it (dissertation §4.2.2). In that case, it does not count its
+    /// own vote.
     ///
-    /// A node that has lost entries which a leader counted on must not be elected until it has them
-    /// again.
+    /// A node that has lost acknowledged entries must not be elected until it has recovered them.
     pub(crate) fn is_eligible(&self) -> bool {
         let mut unsettled = self.members.unsettled(self.commit);
-        let may_campaign = unsettled.any(|it| it.is_voter(self.config.id) && self.is_member_in(it))
+        let may_campaign = unsettled
+            .any(|config| config.is_voter(self.config.id) && self.is_member_in(config))
             || self.now < self.promotable_until;
         may_campaign && !self.has_lost_entries()
     }
 
-    /// Whether this disk is the member that a configuration has under this node's id. A log that
-    /// arrives from its beginning also contains earlier members with the same id, and this disk
-    /// must not vote in their place.
+    /// Whether this incarnation is the member that a configuration lists under this node's ID. A
+    /// log replicated from the start also contains earlier members with the same ID, and this node
+    /// must not vote on their behalf.
     pub(crate) fn is_member_in(&self, membership: &Membership) -> bool {
         let Some(member) = membership.member_id(self.config.id) else { return false };
         match self.hard_state.peers.get(&member) {
@@ -393,10 +396,10 @@ impl Node {
         }
     }
 
-    /// Whether a vote request is meant for this disk. `since` is the recipient's membership entry,
-    /// as far as the candidate knows. A new member must not answer for an earlier member with the
-    /// same id, which may have made other promises. But this node may have been added with a later
-    /// membership entry without having heard of it.
+    /// Whether a vote request is meant for this incarnation. `since` is the recipient's membership
+    /// entry, as far as the candidate knows. A new member must not respond on behalf of an earlier
+    /// member with the same ID, which may have made other promises. However, this node may have
+    /// been added by a later membership entry that it has not seen yet.
     pub(crate) fn is_meant_for_this_disk(&self, since: LogId) -> bool {
         match self.hard_state.peers.get(&MemberId { node: self.config.id, since }) {
             Some(incarnation) => *incarnation == self.config.incarnation,
@@ -429,8 +432,8 @@ impl Node {
     }
 }
 
-/// Whether the disk of a node belongs to an initial member. If its log is empty, a peer may have
-/// told the node before its restart that another disk was the member.
+/// Whether a disk belongs to an initial member. If its log is empty, a peer may have reported an
+/// incarnation mismatch before the restart.
 pub(crate) fn is_bootstrap_member(disk: &Restored, own: &Config) -> bool {
     let initial = MemberId { node: own.id, since: LogId::ZERO };
     let known = disk.hard_state.peers.get(&initial);
@@ -439,11 +442,11 @@ pub(crate) fn is_bootstrap_member(disk: &Restored, own: &Config) -> bool {
         && (!is_empty || known.is_none_or(|known| *known == own.incarnation))
 }
 
-/// Whether a message comes from the disk of an initial member. No other disk had this membership
-/// before. But after the initial member has left, an empty disk may wait under the same id to be
-/// added again, and may answer a node that does not know yet that the initial member has left. Such
-/// a disk grants no vote (see [`Node::is_meant_for_this_disk`]) and does not lead, and its answers to heartbeats
-/// say that it is not an initial member.
+/// Whether a message comes from an initial member's disk. No earlier disk can have had this
+/// identity. But after the initial member has left, an empty node with the same ID may be waiting
+/// to be re-added, and may respond to a node that is unaware of the removal. Such a node never
+/// votes (see [`Node::is_meant_for_this_disk`]) or leads, and its heartbeat responses state that it
+/// is not an initial member.
 fn is_from_bootstrap_member(member: MemberId, message: &Message) -> bool {
     match &message.body {
         Body::PreVoteReply(reply) | Body::VoteReply(reply) => reply.granted,
@@ -462,7 +465,7 @@ fn is_from_bootstrap_member(member: MemberId, message: &Message) -> bool {
     }
 }
 
-/// The membership that the sender claims to have, if the message names it.
+/// The member ID that the sender claims, if the message includes one.
 fn claimed_member_id(message: &Message) -> Option<MemberId> {
     let node = message.from;
     let own_in = |met: &BTreeMap<MemberId, Incarnation>| {

@@ -8,23 +8,23 @@ use crate::membership::Membership;
 use crate::message::Message;
 use crate::types::{Index, LogId, NodeId, SnapshotMeta, Token};
 
-/// An input of a node. Only inputs change a node, so a recorded list of inputs repeats a run.
+/// An input to a node. Only inputs change a node's state, so replaying them reproduces a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Input {
-    /// Time has passed. Every input tells the time; this input says nothing else.
+    /// Time has passed. Every step advances the clock; this input does nothing else.
     Tick,
     /// A message arrived from a peer.
     Message(Message),
     /// Clients propose these commands.
     Propose(Vec<Proposal>),
-    /// A client wants to read. The node answers with the index that must be applied first
-    /// (ReadIndex). Every member accepts reads; a follower asks the leader.
+    /// A client requests a linearizable read (ReadIndex). The node returns the index that must be
+    /// applied first. Any member accepts reads; a follower queries the leader.
     Read(Token),
     /// An operator requests a membership change.
     ChangeMembership(MembershipChange),
-    /// The leader shall transfer its leadership.
+    /// Requests a leadership transfer.
     Transfer {
-        /// Names the request in the outcome.
+        /// Identifies the request in its outcome.
         token: Token,
         /// The target. Without a target, the leader chooses the voter with the longest log.
         to: Option<NodeId>,
@@ -34,15 +34,15 @@ pub enum Input {
         /// The last entry applied.
         index: Index,
     },
-    /// The connection from this peer broke, and a new connection was refused at once. So the peer's
-    /// process is gone. This is only a hint. A connection that times out is no such hint.
+    /// The peer's process has exited: its connection broke, and a new connection was refused
+    /// immediately. This is only a hint. A connection timeout does not qualify.
     PeerDown {
         /// The peer.
         peer: NodeId,
     },
-    /// All persists up to and including this number are durable.
+    /// All persists up to and including this sequence number are durable.
     Persisted {
-        /// The number of the [`crate::Persist`].
+        /// The sequence number of the [`crate::Persist`].
         seq: u64,
     },
     /// The disk failed, and all data that was not reported as durable may be lost. The node sends
@@ -50,36 +50,36 @@ pub enum Input {
     PersistFailed,
     /// A snapshot of this node's state machine is durable.
     SnapshotBuilt(SnapshotMeta),
-    /// The requested chunk of this node's own snapshot.
+    /// The requested chunk of the local snapshot.
     SnapshotRead {
         /// The peer it is for.
         to: NodeId,
-        /// The snapshot of the chunk.
+        /// The snapshot that the chunk belongs to.
         meta: SnapshotMeta,
-        /// The position of the chunk, in bytes.
+        /// The chunk's byte offset.
         offset: u64,
         /// The chunk.
         data: Bytes,
         /// Its CRC32C.
         checksum: u32,
     },
-    /// The staging file contains a chunk from the leader, or was started anew.
+    /// A chunk from the leader was written to the staging file, or the file was reset.
     SnapshotStaged {
-        /// The snapshot of the chunk.
+        /// The snapshot that the chunk belongs to.
         meta: SnapshotMeta,
-        /// The position of the next missing byte.
+        /// The offset of the first missing byte.
         next_offset: u64,
         /// Whether the snapshot is complete, verified and durable.
         complete: bool,
     },
-    /// The snapshot could not be read or staged. The transfer starts again.
+    /// The snapshot could not be read or staged. The transfer restarts.
     SnapshotFailed {
         /// The last entry of the snapshot.
         last: LogId,
     },
 }
 
-/// A command that a client proposes.
+/// A command proposed by a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Proposal {
     /// Identifies the request in its outcome.
@@ -88,19 +88,19 @@ pub struct Proposal {
     pub data: Bytes,
 }
 
-/// A request for a membership change.
+/// A membership change request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MembershipChange {
     /// Identifies the request in its outcome.
     pub token: Token,
-    /// The requested membership: voters, learners and contacts. Members that stay keep their
-    /// membership entries. An empty contact means that the contact does not change.
+    /// The requested membership: voters, learners and contacts. Existing members keep their
+    /// membership entries. An empty contact leaves the current one unchanged.
     pub target: Membership,
-    /// The membership that the requester saw. The leader refuses the change if the active
-    /// membership has other members or roles by now.
+    /// The membership that the requester saw. The leader rejects the change if the members or their
+    /// roles have changed since.
     pub from: Option<Membership>,
-    /// Skips the check that the new quorum can be reached, and does not wait until new voters have
-    /// caught up. Even then, each new voter must have answered once, because otherwise any disk
-    /// with its id could vote.
+    /// Skips the check that the new quorum is reachable, and does not wait for new voters to catch
+    /// up. Each new voter must still have responded once, because otherwise any disk with its ID
+    /// could vote.
     pub force: bool,
 }

@@ -1,14 +1,16 @@
-//! Raft as a pure state machine: inputs in, effects out, no I/O, no clock, no threads.
+//! Raft consensus as a pure (sans-I/O) state machine: inputs in, effects out, no clock, no threads.
 //!
 //! ```
-//! use raft_core::{ClusterId, Config, Incarnation, Input, Instant, Membership, Node, NodeId, Restored};
+//! use raft_core::{
+//!     ClusterId, Config, Incarnation, Input, Instant, Membership, Node, NodeId, Restored,
+//! };
 //!
 //! let id = NodeId(1);
 //! let now = Instant::default();
 //! let disk = Restored { bootstrap: Membership::of_voters([id]), ..Restored::default() };
 //! let mut node = Node::restore(Config::new(ClusterId(1), id, Incarnation(1)), disk, now).unwrap();
 //!
-//! // The only voter starts an election, and leads when its vote is durable.
+//! // The only voter starts an election, and becomes leader once its vote is durable.
 //! let now = node.next_deadline();
 //! node.step(now, Input::Tick);
 //! let vote = node.take_effects().persist.unwrap();
@@ -19,87 +21,92 @@
 //!
 //! # How Raft works
 //!
-//! A cluster keeps a log of commands in the same order on each member, as long as a majority of the
-//! members works. Time is divided into *terms*. Each term has at most one *leader*, which a
-//! majority elects. Before an election, a [`Node`] asks the others whether it would win, so that a
-//! hopeless candidate does not disturb the leader. The leader appends commands to its log and sends
-//! them to the other members. An entry that a majority has on disk is *committed*: it never changes
-//! again, and the members apply it. Only a node with all committed entries can become leader. It
-//! replaces entries of other members that conflict with its own log.
+//! A cluster replicates an ordered log of commands to every member, and makes progress as long as a
+//! *quorum* (a majority) is available. Time is divided into *terms*. Each term has at most one
+//! *leader*, elected by a majority. Before an election, a [`Node`] asks the others whether it would
+//! win (PreVote), so that a candidate that cannot win does not disrupt the leader. The leader
+//! appends commands to its log and replicates them with AppendEntries. Once a quorum has an entry
+//! on disk, it is *committed*: it never changes again, and the members apply it. Only a node with
+//! all committed entries can become leader. It overwrites conflicting entries in its followers'
+//! logs.
 //!
-//! The rules are those of Ongaro and Ousterhout, "In Search of an Understandable Consensus
-//! Algorithm" (cited as §n), and of Ongaro's dissertation.
+//! The implementation follows Ongaro and Ousterhout, "In Search of an Understandable Consensus
+//! Algorithm" (cited as §n), and Ongaro's dissertation.
 //!
 //! # The driver's duties
 //!
-//! 1. Create a [`Node`] with [`Node::restore`] from the contents of its disk, all of it durable.
-//! 2. Call [`Node::step`] for every input, with the time of a monotonic clock.
+//! 1. Create a [`Node`] with [`Node::restore`] from its on-disk state, all of which must be
+//!    durable.
+//! 2. Call [`Node::step`] for every input, with the time from a monotonic clock.
 //! 3. After one or more steps, call [`Node::take_effects`], or [`Node::take_effects_into`] to reuse
-//!    the memory, and process the fields in their order.
-//! 4. Send `send` at once. Messages may be lost, repeated and reordered.
-//! 5. Give `persist` to a single writer that works in order. The writer may merge several persists
-//!    into a single sync.
+//!    allocations, and process the fields in order.
+//! 4. Send `send` immediately. Messages may be lost, duplicated and reordered.
+//! 5. Pass `persist` to a single, sequential writer. It may merge several persists into one fsync
+//!    (group commit).
 //! 6. When a persist is durable, send its `then_send`, and step [`Input::Persisted`].
-//! 7. If a write or a sync fails, step [`Input::PersistFailed`], and end the process. Never retry.
-//! 8. Apply `apply` in order, answer each token with the result of its entry, and step
+//! 7. If a write or an fsync fails, step [`Input::PersistFailed`], and exit the process. Never
+//!    retry.
+//! 8. Apply `apply` in order, respond to each token with its entry's result, and step
 //!    [`Input::Applied`].
-//! 9. Serve `reads` once their index is applied, answer `done` and `refused`, and carry out
+//! 9. Serve `reads` once their index is applied, respond to `done` and `refused`, and execute
 //!    `snapshots`.
 //! 10. Step [`Input::Tick`] no later than [`Node::next_deadline`].
 //!
-//! `examples/three_nodes.rs` fulfils these duties in 140 lines, except for snapshots. A driver may
-//! also step [`Input::PeerDown`] when a peer's process is known to be gone, and record the run, see
-//! [`record`].
+//! `examples/three_nodes.rs` does all of this, except snapshots, in about 150 lines. A driver may
+//! also step [`Input::PeerDown`] when a peer's process is known to have exited, and record the run
+//! (see [`record`]).
 //!
 //! # Features
 //!
-//! * Elections with pre-vote, and leaders that step down when a majority stops answering. So a node
-//!   that was cut off does not disturb the leader ([`Config::election_timeout`]).
-//! * Failover before the timeout, when the leader's process is known to be gone
-//!   ([`Config::fast_failover`]). A leader transfers its leadership on request
-//!   ([`Input::Transfer`]), and also if its disk stalls or if it is no longer a voter.
-//! * Pipelined replication within limits ([`Config::inflight_bytes_max`] and the fields around it).
-//! * Linearizable reads without a log entry, on any member ([`Input::Read`]).
-//! * Any membership change by joint consensus. New voters catch up as learners first, and removed
-//!   members are told ([`Input::ChangeMembership`]).
-//! * Snapshots in chunks. An interrupted transfer continues where it stopped ([`SnapshotCommand`]).
-//! * Protection from members whose disk was wiped: the other members recognise them and ignore
-//!   their votes ([`Incarnation`]).
+//! * Leader election with PreVote and CheckQuorum: a partitioned node does not disrupt the leader,
+//!   and a leader without a quorum steps down ([`Config::election_timeout`]).
+//! * Fast failover, which skips the election timeout when the leader's process is known to have
+//!   exited ([`Config::fast_failover`]). A leader transfers leadership on request
+//!   ([`Input::Transfer`]), if its disk stalls, or if it is no longer a voter.
+//! * Pipelined replication with flow control ([`Config::inflight_bytes_max`] and related fields).
+//! * Linearizable reads on any member with ReadIndex, which bypasses the log ([`Input::Read`]).
+//! * Arbitrary membership changes by joint consensus. New voters catch up as learners first, and
+//!   removed members are notified ([`Input::ChangeMembership`]).
+//! * Chunked, resumable snapshot transfer ([`SnapshotCommand`]).
+//! * Protection against wiped disks: the other members detect such a member and ignore its votes
+//!   ([`Incarnation`]).
 //!
 //! # Guarantees
 //!
-//! * A vote, an acknowledgement or a refusal leaves a node only after the data that it depends on
-//!   is durable.
-//! * A node does not lead before its own vote is durable, and it counts itself by its durable log.
-//! * Every request has exactly one outcome: applied, done, refused, or unknown.
-//! * The same inputs give the same effects, bit for bit.
+//! * A vote, acknowledgement or rejection is sent only after the data that it depends on is
+//!   durable.
+//! * A node does not become leader until its own vote is durable, and only its durable entries
+//!   count towards a quorum.
+//! * Every request has exactly one outcome: applied, done, rejected, or unknown.
+//! * The same inputs produce the same effects, bit for bit.
 //! * No message can make a node panic. A node drops invalid messages with an [`Event::Dropped`]. A
-//!   panic is a failed assertion of the protocol, and so a bug, after which the process should end.
+//!   panic means that a protocol invariant was violated. That is a bug, and the process should
+//!   exit.
 //!
 //! # Limitations
 //!
-//! * Members trust each other. If a well-formed message fits, a node believes it. An attacker that
-//!   can forge messages of members can break the cluster, but cannot make it panic. The transport
-//!   must keep attackers out.
-//! * A node learns a member's incarnation from the member's first message, or from a leader that
-//!   knows it. If a majority of the disks is lost or was never used, no node knows the
-//!   incarnations, and the members begin anew.
-//! * A new member with an empty disk must be created without a bootstrap membership. With a
-//!   bootstrap membership, it would consider itself an initial member.
-//! * The log since the last snapshot is in memory. A driver that makes no snapshots runs out of
-//!   memory.
-//! * If no node notices that the leader's process ended, the followers notice only its silence,
-//!   after an election timeout.
-//! * There are no reads by a leader's lease, because a lease depends on clocks. A read needs a
-//!   round of heartbeats, which all waiting reads share.
+//! * Byzantine faults are not tolerated: a node trusts any well-formed, consistent message. An
+//!   attacker who can forge members' messages can break the cluster, but cannot make it panic. The
+//!   transport must keep attackers out.
+//! * A node learns a member's incarnation from the member's first message, or from a leader. If a
+//!   majority of the disks are lost or were never used, no node knows the incarnations, and the
+//!   members bootstrap a new cluster.
+//! * A new member with an empty disk must be created without a bootstrap membership. Otherwise, it
+//!   would consider itself an initial member.
+//! * The log since the last snapshot is kept in memory. A driver that never takes snapshots runs
+//!   out of memory.
+//! * If no node detects that the leader's process has exited, failover takes an election timeout.
+//! * Lease-based reads are not supported, because leases depend on clocks. A read takes one
+//!   heartbeat round, which all pending reads share.
 //!
-//! # Versions
+//! # Stability
 //!
-//! [`Input`], [`Effects`], [`Body`], [`SnapshotCommand`] and [`Refusal`] are exhaustive on purpose:
-//! a driver that ignored a new variant or field would be wrong, and should fail to compile. So an
-//! addition to them is a new major version. [`Event`] and [`DropReason`] only inform, and may grow
-//! at any time, as may the errors. Create a [`Config`] with [`Config::new`] and change its fields.
-//! The encoding of messages and the text of values may change with every version.
+//! [`Input`], [`Effects`], [`Body`], [`SnapshotCommand`] and [`Refusal`] are deliberately
+//! exhaustive: a driver that ignored a new variant or field would be incorrect, and should fail to
+//! compile. Extending them therefore requires a new major version. [`Event`] and [`DropReason`] are
+//! informational, and may gain variants at any time, as may the errors. Create a [`Config`] with
+//! [`Config::new`] and change its fields. The message encoding and the text formatting of values
+//! may change in any version.
 #![no_std]
 #![deny(clippy::wildcard_enum_match_arm, clippy::indexing_slicing, clippy::as_conversions)]
 #![cfg_attr(test, expect(clippy::as_conversions, reason = "tests may be brief"))]
@@ -165,7 +172,7 @@ pub use types::{
     Term, Token,
 };
 
-// Former names of public items, for programs that use them.
+// Former names of public items, kept for backward compatibility.
 #[doc(hidden)]
 #[deprecated(note = "renamed to `Member`")]
 pub use membership::Member as Seat;

@@ -1,7 +1,8 @@
-//! The part of the log that is in memory.
+//! The in-memory Raft log.
 //!
-//! The log is a list of commands, numbered from 1. Each entry also has the term of the leader that created it. Index
-//! and term together identify an entry in all nodes, because a term has one leader, which uses each index once.
+//! The log is a list of commands, numbered from 1. Each entry also carries the term of the leader
+//! that created it. Index and term identify an entry across the cluster, because a term has one
+//! leader, which uses each index once.
 //!
 //! ```text
 //! index   … 5 │ 6  7  8  9
@@ -9,15 +10,17 @@
 //!   snapshot  │ in memory        base is entry 5
 //! ```
 //!
-//! A snapshot covers at least the entries up to `base`. A running node never reads its log file, so the core needs no
-//! access to storage. The entries stay in the batches in which they arrived, so that the disk and the messages can
-//! share them.
+//! A snapshot covers at least the entries up to `base`. A running node never reads its WAL, so the
+//! core does not need access to storage. Entries stay in the batches in which they arrived, so that
+//! disk writes and messages can share them.
 //!
 //! # Invariants
 //!
-//! * The indexes have no gap, from `base` on, and the terms never decrease.
-//! * The log grows only at its end. It loses entries at its end after a conflict, and at its start after a snapshot.
-//! * The log knows the index and the term of `base`, so an append that follows the snapshot can be checked.
+//! * Indexes are contiguous from `base`, and terms never decrease.
+//! * Entries are added only at the tail. A conflict truncates a suffix, and a snapshot compacts a
+//!   prefix.
+//! * The index and term of `base` are retained for the consistency check of the first append after
+//!   the snapshot.
 
 use alloc::collections::VecDeque;
 
@@ -32,9 +35,9 @@ use crate::types::{Entry, Index, LogId, Term};
 #[derive(Clone, Debug)]
 pub(crate) struct Log {
     base: LogId,
-    /// The last entry, or `base`. It is stored separately because it is needed most often.
+    /// The last entry, or `base`. Cached because it is the most frequently accessed.
     last: LogId,
-    /// The number of bytes of all entries ever appended up to and including `base`.
+    /// The cumulative size of all entries up to and including `base`.
     base_bytes: u64,
     marks: VecDeque<Mark>,
     /// The entries, in the batches in which they were appended.
@@ -44,18 +47,18 @@ pub(crate) struct Log {
 /// Entries that were appended together.
 #[derive(Clone, Debug)]
 struct Batch {
-    /// The index of the first entry. It is stored here because old entries have left the
-    /// processor's cache.
+    /// The index of the first entry. Stored here to avoid a CPU cache miss on old entries.
     first: Index,
     entries: Entries,
 }
 
-/// The properties of an entry that are needed most often.
+/// An entry's frequently accessed metadata.
 #[derive(Clone, Copy, Debug)]
 struct Mark {
     term: Term,
-    /// The number of bytes of all entries ever appended up to and including this entry. So the size
-    /// of any range is a subtraction, and no counter can leak (etcd-raft #54, cockroach #31618).
+    /// The cumulative size of all entries up to and including this one. With this prefix sum, the
+    /// size of any range is a subtraction, and no counter can leak (etcd-raft #54, cockroach
+    /// #31618).
     end_bytes: u64,
 }
 
@@ -83,7 +86,7 @@ impl Log {
         self.mark(index).map(|mark| mark.term)
     }
 
-    /// The id of the entry at `index`, if it is in memory or is `base`.
+    /// The ID of the entry at `index`, if it is in memory or is `base`.
     pub(crate) fn id_at(&self, index: Index) -> Option<LogId> {
         self.term_at(index).map(|term| LogId { term, index })
     }
@@ -99,13 +102,14 @@ impl Log {
         batch.entries.get(batch.place(index))
     }
 
-    /// The entries from `from` on, up to both limits, but at least a single entry if there is any.
+    /// The entries starting at `from`, within both limits. Returns at least one entry if any
+    /// exists.
     pub(crate) fn slice(&self, from: Index, bytes_max: usize, entries_max: usize) -> Entries {
         let Some(start) = self.position(from) else { return Entries::default() };
         let bytes_max = u64::try_from(bytes_max).unwrap_or(u64::MAX);
         let bound = self.end_bytes(from.prev()).saturating_add(bytes_max);
         let most = start.saturating_add(entries_max).min(self.marks.len());
-        // The sum of bytes never decreases, so the entries that fit are a prefix.
+        // The cumulative size never decreases, so the entries that fit are a prefix.
         let mut low = start.saturating_add(1);
         let mut high = most;
         while low < high {
@@ -171,19 +175,18 @@ impl Log {
         }
     }
 
-    /// The number of bytes of the entries in memory with an index in `(after, upto]`.
+    /// The total size of the in-memory entries in `(after, upto]`.
     pub(crate) fn bytes_between(&self, after: Index, upto: Index) -> u64 {
         self.end_bytes(upto).saturating_sub(self.end_bytes(after))
     }
 
-    /// The first of the entries up to `upto` that stay in the log for peers that are a little behind.
+    /// The first entry to retain for slightly lagging peers when compacting up to `upto`.
     pub(crate) fn first_trailing(&self, upto: Index, config: &Config) -> Index {
         let first = Index(upto.0.saturating_sub(config.trailing_entries)).next();
         self.first_within(first, upto, config.trailing_bytes_max)
     }
 
-    /// The first index, not before `from`, such that the entries from there up to `upto` have at
-    /// most `bytes_max` bytes.
+    /// The lowest index, not below `from`, from which the entries up to `upto` fit in `bytes_max`.
     pub(crate) fn first_within(&self, from: Index, upto: Index, bytes_max: u64) -> Index {
         let mut low = from.0;
         let mut high = upto.0.saturating_add(1);
@@ -198,8 +201,8 @@ impl Log {
         Index(low)
     }
 
-    /// The first index after `after` at which the entries since `after` have at least `bytes_max`
-    /// bytes, or `upto` if there are fewer bytes.
+    /// The first index at which the entries after `after` total at least `bytes_max` bytes, capped
+    /// at `upto`.
     pub(crate) fn last_within(&self, after: Index, upto: Index, bytes_max: usize) -> Index {
         let bytes_max = u64::try_from(bytes_max).unwrap_or(u64::MAX);
         let mut low = after.next().0;
@@ -243,7 +246,7 @@ impl Log {
     ///
     /// # Panics
     ///
-    /// If the entries do not continue the log without a gap, or if their terms decrease.
+    /// If the entries are not contiguous with the log, or if their terms decrease.
     pub(crate) fn append(&mut self, entries: Entries) {
         let mut last = self.last;
         let mut end_bytes = self.marks.back().map_or(self.base_bytes, |mark| mark.end_bytes);
@@ -251,7 +254,7 @@ impl Log {
         for entry in &entries {
             let id = entry.id;
             assert_eq!(id.index, last.index.next(), "gap after {last}: {id}");
-            assert!(last.term <= id.term, "term goes back after {last}: {id}");
+            assert!(last.term <= id.term, "term decreases after {last}: {id}");
             let size = u64::try_from(entry.size()).unwrap_or(u64::MAX);
             end_bytes = end_bytes.saturating_add(size);
             self.marks.push_back(Mark { term: id.term, end_bytes });
@@ -269,9 +272,9 @@ impl Log {
     ///
     /// If a snapshot covers the entry at `index`.
     pub(crate) fn truncate_from(&mut self, index: Index) {
-        assert!(self.base.index < index, "cannot cut {index} at base {}", self.base);
+        assert!(self.base.index < index, "cannot truncate from {index} at base {}", self.base);
         if let Some(position) = self.position(index) {
-            self.last = self.id_at(index.prev()).expect("held, or the base");
+            self.last = self.id_at(index.prev()).expect("the entry is in memory or is the base");
             self.marks.truncate(position);
             while self.batches.pop_back_if(|batch| index <= batch.first).is_some() {}
             if let Some(batch) = self.batches.back_mut() {
@@ -284,14 +287,15 @@ impl Log {
     pub(crate) fn compact(&mut self, first_kept: Index) {
         let last_removed = Index(first_kept.0.saturating_sub(1).min(self.last.index.0));
         let Some(position) = self.position(last_removed) else { return };
-        let base = self.id_at(last_removed).expect("it is held");
+        let base = self.id_at(last_removed).expect("the entry is in memory");
         self.base_bytes = self.end_bytes(last_removed);
         self.marks.drain(..=position);
         self.base = base;
-        // The batches are counted and not read, because old entries have left the processor's
-        // cache.
+        // Use only the batch lengths, because reading old entries would miss the CPU cache.
         let mut to_remove = position.saturating_add(1);
-        while let Some(batch) = self.batches.pop_front_if(|it| it.entries.count() <= to_remove) {
+        while let Some(batch) =
+            self.batches.pop_front_if(|batch| batch.entries.count() <= to_remove)
+        {
             to_remove = to_remove.saturating_sub(batch.entries.count());
         }
         if let Some(batch) = self.batches.front_mut() {
@@ -300,7 +304,7 @@ impl Log {
         }
     }
 
-    /// Removes all entries. The log now begins after `base`.
+    /// Removes all entries. The log then starts after `base`.
     pub(crate) fn reset(&mut self, base: LogId) {
         self.marks.clear();
         self.batches.clear();
@@ -326,9 +330,9 @@ impl Log {
     /// The position of the batch with the entry at `index`, if the entry is in memory.
     fn batch_of(&self, index: Index) -> Option<usize> {
         let before = self.position(index)?;
-        // No batch is empty. So from either end of the log, there are at most as many batches as
-        // entries before the wanted entry. Usually this determines the batch without a search,
-        // because the entry is close to the end.
+        // No batch is empty, so from either end of the log, there are at most as many batches as
+        // entries before the target. This usually finds the batch without a search, because the
+        // entry is near the tail.
         let behind = self.marks.len().saturating_sub(before);
         let mut low = self.batches.len().saturating_sub(behind);
         let mut high = self.batches.len().min(before.saturating_add(1));
@@ -343,7 +347,7 @@ impl Log {
         Some(low)
     }
 
-    /// The size of the log up to `index`. It includes the entries that were compacted.
+    /// The cumulative log size up to `index`, including compacted entries.
     pub(crate) fn end_bytes(&self, index: Index) -> u64 {
         match self.mark(index) {
             Some(mark) => mark.end_bytes,
@@ -354,8 +358,7 @@ impl Log {
 }
 
 impl Batch {
-    /// The number of entries of this batch before `index`. The result can exceed the length of the
-    /// batch.
+    /// The offset of `index` within this batch. It may exceed the batch length.
     fn place(&self, index: Index) -> usize {
         usize::try_from(index.0.saturating_sub(self.first.0)).unwrap_or(usize::MAX)
     }

@@ -1,4 +1,4 @@
-//! The members of the cluster, and the steps from a configuration to the next.
+//! Cluster configurations, and the joint consensus transitions between them.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::fmt;
@@ -7,15 +7,18 @@ use bytes::Bytes;
 
 use crate::types::{LogId, NodeId};
 
-/// The maximum number of members of a cluster, in all roles. The leader sends several messages a
-/// second to each member, keeps a window of messages for each, and sorts the voters for every
-/// commit. With thousands of members, no leader could stay in office. A joint configuration may
-/// have twice as many members.
+/// The maximum cluster size, including learners.
+///
+/// The leader sends each member several messages a second, keeps an in-flight window for each, and
+/// sorts the voters on every commit. With thousands of members, no leader could stay in office. A
+/// joint configuration may have twice as many members.
 pub const MEMBERS_MAX: usize = 31;
 
-/// The voters and learners of the cluster. During a joint change, `outgoing` contains the old
-/// voters, and every decision needs a majority of both sets (§6). A voter that will become a
-/// learner is in `outgoing` and `learners` during that time, and still votes.
+/// The cluster's voters and learners.
+///
+/// During joint consensus, `outgoing` contains the old voters, and every decision needs a majority
+/// of both sets (§6). A voter that is being demoted is in both `outgoing` and `learners`, and still
+/// votes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Membership {
     /// The voters. In a joint configuration, these are the new voters.
@@ -24,30 +27,30 @@ pub struct Membership {
     pub outgoing: BTreeSet<NodeId>,
     /// Members that receive the log and do not vote.
     pub learners: BTreeSet<NodeId>,
-    /// The data of the members. A member without data here is an initial member, and the log does
-    /// not contain its address.
+    /// Per-member metadata. A member without any is an initial member, whose address is not in the
+    /// log.
     pub seats: BTreeMap<NodeId, Member>,
 }
 
-/// The data of a member.
+/// A member's metadata.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Member {
     /// The membership entry: the log entry that added the member, or zero for an initial member. An
-    /// id that is removed and added again is a different member.
+    /// ID that is removed and re-added is a different member.
     pub since: LogId,
-    /// The address of the member, in a form that its driver understands. Opaque to the core.
+    /// The member's address, in a driver-defined format. Opaque to the core.
     pub contact: Bytes,
 }
 
-/// The identity of a member: its node id and its membership entry. If an id is removed and added
-/// again, the promises of the earlier member do not bind the new member.
+/// A member's identity: its node ID and its membership entry. If an ID is removed and re-added, the
+/// new member is not bound by the earlier member's promises.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MemberId {
-    /// The node id.
+    /// The node ID.
     pub node: NodeId,
-    /// The membership entry: the log entry that added the member. Its index alone is not enough.
-    /// The entry can be lost when the leader changes, and another entry at the same index may add
-    /// the id again.
+    /// The membership entry: the log entry that added the member. The index alone is not enough:
+    /// the entry can be lost in a leader change, and another entry at the same index may re-add the
+    /// ID.
     pub since: LogId,
 }
 
@@ -59,7 +62,7 @@ impl MemberId {
 }
 
 impl Membership {
-    /// A configuration with these voters, which is not joint.
+    /// Creates a non-joint configuration with these voters.
     pub fn of_voters(voters: impl IntoIterator<Item = NodeId>) -> Self {
         Self { voters: voters.into_iter().collect(), ..Self::default() }
     }
@@ -74,7 +77,7 @@ impl Membership {
         self.is_voter(id) || self.learners.contains(&id)
     }
 
-    /// All members, each of them once.
+    /// The set of all members.
     pub fn members(&self) -> BTreeSet<NodeId> {
         let mut all = self.voters.clone();
         all.extend(&self.outgoing);
@@ -87,7 +90,7 @@ impl Membership {
         !self.outgoing.is_empty()
     }
 
-    /// The number of ids in all three lists.
+    /// The total number of IDs in the three sets.
     pub fn len(&self) -> usize {
         self.voters.len().saturating_add(self.outgoing.len()).saturating_add(self.learners.len())
     }
@@ -97,7 +100,7 @@ impl Membership {
         self.len() == 0
     }
 
-    /// The identity of the member with this node id, or `None` if there is no such member.
+    /// The identity of the member with this node ID, or `None` if there is no such member.
     pub fn member_id(&self, id: NodeId) -> Option<MemberId> {
         self.contains(id).then(|| MemberId { node: id, since: self.since(id) })
     }
@@ -113,8 +116,7 @@ impl Membership {
         self.seats.get(&id).map(|member| member.contact.clone()).unwrap_or_default()
     }
 
-    /// Whether both configurations have the same members in the same roles. The other data of the
-    /// members is not compared.
+    /// Whether both configurations have the same members in the same roles. Metadata is ignored.
     pub fn has_roles_of(&self, other: &Self) -> bool {
         (&self.voters, &self.outgoing, &self.learners)
             == (&other.voters, &other.outgoing, &other.learners)
@@ -138,8 +140,8 @@ impl Membership {
         contacts.saturating_add(self.len().saturating_mul(size_of::<NodeId>()))
     }
 
-    /// Whether a change may ask for this configuration: it is not joint, has a voter, and no member
-    /// has two roles.
+    /// Whether this is a valid target for a change: it is not joint, has a voter, and no member has
+    /// two roles.
     pub(crate) fn is_plain(&self) -> bool {
         !self.voters.is_empty() && !self.is_joint() && self.voters.is_disjoint(&self.learners)
     }
@@ -159,13 +161,13 @@ impl Membership {
         joint.with_members_of(target, self, entry)
     }
 
-    /// `target` as the configuration that follows this configuration.
+    /// Returns `target` as the successor of this configuration.
     pub(crate) fn replaced_by(&self, target: &Self, entry: LogId) -> Self {
         target.clone().with_members_of(target, self, entry)
     }
 
-    /// The configuration that follows this joint configuration. It has no old voters, except those
-    /// that stay as learners.
+    /// The successor of this joint configuration. Outgoing voters are dropped, unless they remain
+    /// as learners.
     pub(crate) fn leave_joint(&self) -> Self {
         let mut plain = self.clone();
         plain.outgoing.clear();
@@ -174,9 +176,9 @@ impl Membership {
         plain
     }
 
-    /// Adds the data of all members. An address comes from `target`, or from `before` if it is
-    /// empty there. Members of `before` keep their membership entries, and `entry` is the
-    /// membership entry of new members.
+    /// Fills in the member metadata. Addresses come from `target`, falling back to `before` if
+    /// empty. Members of `before` keep their membership entries, and new members are assigned
+    /// `entry`.
     fn with_members_of(mut self, target: &Self, before: &Self, entry: LogId) -> Self {
         let members = self.members();
         let member = |&id: &NodeId| {

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::membership::Membership;
 use crate::types::{Index, LogId};
 
-/// The configurations of the log, oldest first. The list is never empty, and the indexes grow.
+/// The configurations in the log, in increasing index order. Never empty.
 #[derive(Clone, Debug)]
 pub(crate) struct MembershipHistory {
     history: Vec<(LogId, Membership)>,
@@ -15,8 +15,7 @@ pub(crate) struct MembershipHistory {
 }
 
 impl MembershipHistory {
-    /// Begins with the configuration as of `since`: the configuration of a snapshot, or the first
-    /// configuration of the cluster.
+    /// Starts with the configuration as of `since`, from either a snapshot or the bootstrap.
     pub(crate) fn new(since: LogId, membership: Membership) -> Self {
         Self { history: alloc::vec![(since, membership.clone())], active: membership, since }
     }
@@ -26,8 +25,7 @@ impl MembershipHistory {
         &self.active
     }
 
-    /// The entry that made the active configuration active, or a later entry at which a snapshot
-    /// ends.
+    /// The entry that introduced the active configuration, or the last entry of a later snapshot.
     pub(crate) fn since(&self) -> LogId {
         self.since
     }
@@ -37,8 +35,7 @@ impl MembershipHistory {
         self.history.iter().map(|(_, membership)| membership)
     }
 
-    /// The configuration as of `commit`, and all later configurations. Any of them may turn out to
-    /// be the configuration that decides.
+    /// The configuration as of `commit`, and all later ones. Any of them may end up in effect.
     pub(crate) fn unsettled(&self, commit: Index) -> impl Iterator<Item = &Membership> {
         let settled = self.history.iter().rposition(|(since, _)| since.index <= commit);
         self.history.iter().skip(settled.unwrap_or(0)).map(|(_, membership)| membership)
@@ -61,8 +58,8 @@ impl MembershipHistory {
     /// whether the active configuration has changed.
     pub(crate) fn truncate_from(&mut self, index: Index) -> bool {
         let before = self.history.len();
-        // The first configuration belongs to a snapshot or is the cluster's first configuration. It
-        // is committed and stays.
+        // The first configuration comes from a snapshot or the bootstrap. It is committed, so it is
+        // never removed.
         while self.history.len() > 1
             && self.history.last().is_some_and(|(since, _)| index <= since.index)
         {
@@ -75,7 +72,7 @@ impl MembershipHistory {
         self.history.len() != before
     }
 
-    /// Forgets the configurations that are needed only before `index`.
+    /// Discards the configurations that are superseded as of `index`.
     pub(crate) fn compact(&mut self, index: Index) {
         let older = self.history.iter().filter(|(since, _)| since.index <= index).count();
         self.history.drain(..older.saturating_sub(1));

@@ -1,4 +1,4 @@
-//! The messages between members.
+//! The Raft RPCs, as one-way messages.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -9,8 +9,8 @@ use crate::entries::Entries;
 use crate::membership::MemberId;
 use crate::types::{ClusterId, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term};
 
-/// A message between members. A node does not trust it: the node checks cluster, recipient and
-/// incarnation before it looks at the body, and drops messages that do not fit.
+/// A message between members. It is untrusted: a node checks the cluster, recipient and incarnation
+/// before it processes the body, and drops the message on a mismatch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Message {
     /// The sender's cluster.
@@ -21,7 +21,7 @@ pub struct Message {
     pub incarnation: Incarnation,
     /// The recipient.
     pub to: NodeId,
-    /// The sender's term. In a pre-vote request, it is the term in which the sender would campaign.
+    /// The sender's term. For PreVote, the term in which the sender would campaign.
     pub term: Term,
     /// The contents of the message.
     pub body: Body,
@@ -30,39 +30,38 @@ pub struct Message {
 /// The contents of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Body {
-    /// Asks whether the recipient would vote for the sender. No node changes its term for it
-    /// (dissertation §9.6).
+    /// PreVote: asks whether the recipient would vote for the sender, without changing any node's
+    /// term (dissertation §9.6).
     PreVote(VoteRequest),
-    /// The answer to a pre-vote request.
+    /// The PreVote response.
     PreVoteReply(VoteReply),
-    /// Asks for a vote (§5.2).
+    /// RequestVote (§5.2).
     Vote(VoteRequest),
-    /// The answer to a vote request. It leaves only after the vote is durable.
+    /// The RequestVote response. Sent only after the vote is durable.
     VoteReply(VoteReply),
-    /// Replicates entries (§5.3).
+    /// AppendEntries (§5.3).
     Append(Append),
-    /// The answer to an append. It leaves only after the data that it confirms is durable.
+    /// The AppendEntries response. Sent only after the acknowledged data is durable.
     AppendReply(AppendReply),
-    /// Shows that the leader is alive, and confirms reads (dissertation §6.4).
+    /// Asserts leadership, and confirms reads (dissertation §6.4).
     Heartbeat(Heartbeat),
-    /// The answer to a heartbeat. It promises nothing about the disk.
+    /// The heartbeat response. It does not imply durability.
     HeartbeatReply(HeartbeatReply),
-    /// A chunk of a snapshot (§7).
+    /// InstallSnapshot: one chunk of a snapshot (§7).
     SnapshotChunk(Box<SnapshotChunk>),
-    /// The answer to a chunk of a snapshot.
+    /// The InstallSnapshot response.
     SnapshotReply(SnapshotReply),
-    /// Tells the recipient that the sender knows another incarnation of this member. So the
-    /// recipient's disk was wiped, and the recipient must not act as the member that it was.
+    /// Reports an incarnation mismatch: the recipient's disk was wiped, and it must not act under
+    /// its former identity.
     Stranger {
-        /// The incarnation that the sender knows.
+        /// The incarnation that the sender has recorded.
         known: Incarnation,
     },
-    /// Tells the recipient to campaign at once, because the leader transfers its leadership
-    /// (dissertation §3.10).
+    /// Tells the target of a leadership transfer to campaign immediately (dissertation §3.10).
     TimeoutNow,
-    /// A follower asks for the index that a linearizable read must see (dissertation §6.4).
+    /// A follower requests the index that a linearizable read must see (dissertation §6.4).
     ReadIndex(ReadId),
-    /// The answer to a read index request.
+    /// The ReadIndex response.
     ReadIndexReply {
         /// The request.
         id: ReadId,
@@ -76,41 +75,41 @@ pub enum Body {
     },
 }
 
-/// A request for a vote.
+/// The arguments of RequestVote or PreVote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoteRequest {
     /// The last entry of the candidate's log.
     pub last: LogId,
     /// The candidate's latest membership entry. The voter may know only an earlier member with the
-    /// same id.
+    /// same ID.
     pub since: LogId,
-    /// The recipient's membership entry, as far as the candidate knows. Another member that had
-    /// this id before, or has got it since, is not asked.
+    /// The recipient's membership entry, as far as the candidate knows. The request does not apply
+    /// to an earlier or later member with the same ID.
     pub yours: LogId,
-    /// Whether the leader itself asked for this election. Then followers that hear the leader may
-    /// vote as well (dissertation §4.2.3).
+    /// Whether this election is a leadership transfer. If so, even followers in contact with the
+    /// leader may vote (dissertation §4.2.3).
     pub handed_over: bool,
 }
 
-/// Identifies a read index request, so that the answer to an earlier request does not count for it.
+/// Identifies a ReadIndex request, so that stale responses can be ignored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ReadId {
-    /// A random number that the requesting node drew when it started.
+    /// A nonce that the requesting node chose at startup.
     pub start: u64,
-    /// The number of the request, which grows with every request.
+    /// The request's sequence number.
     pub number: u64,
 }
 
-/// The answer to a request for a vote.
+/// The response to RequestVote or PreVote.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct VoteReply {
     /// Whether the sender votes for the candidate.
     pub granted: bool,
-    /// The term of the request, so that a late answer does not count for a later request.
+    /// The request's term, so that a delayed response does not count towards a later election.
     pub asked: Term,
 }
 
-/// Replicates the entries after `prev`.
+/// An AppendEntries request, which replicates the entries after `prev`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Append {
     /// The entry just before the first of `entries`.
@@ -119,13 +118,12 @@ pub struct Append {
     pub entries: Entries,
     /// The leader's commit index.
     pub commit: Index,
-    /// The incarnations of the members that the leader has recorded. The leader sends them with an
-    /// append that looks for the last common entry or contains a configuration. Otherwise, the
-    /// table is empty.
+    /// The member incarnations that the leader has recorded. Empty unless the append is a probe or
+    /// contains a configuration.
     pub met: BTreeMap<MemberId, Incarnation>,
 }
 
-/// The answer to an append.
+/// The AppendEntries response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AppendReply {
     /// The recipient's durable log matches the leader's log up to this index.
@@ -133,9 +131,9 @@ pub enum AppendReply {
         /// The last index that is known to match.
         index: Index,
     },
-    /// The recipient has no entry `rejected`.
+    /// The consistency check failed: the recipient's log does not contain `rejected`.
     Conflict {
-        /// The `prev` that did not fit. It shows whether the rejection is outdated.
+        /// The `prev` that did not match. Used to detect stale rejections.
         rejected: LogId,
         /// The last entry of the recipient's log whose term is at most `rejected.term`. The logs
         /// cannot match after this entry.
@@ -143,66 +141,65 @@ pub enum AppendReply {
     },
 }
 
-/// Shows that the leader is alive.
+/// A leader's heartbeat.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heartbeat {
-    /// The number of the round, which grows within a term. An answer confirms the reads of its own
-    /// round and of earlier rounds, but never of later rounds (etcd #20418).
+    /// The round number, which increases within a term. A response confirms reads from this and
+    /// earlier rounds, but never from later ones (etcd #20418).
     pub round: u64,
-    /// The leader's commit index, but never beyond the entries that the recipient is known to have.
+    /// The leader's commit index, capped at the recipient's match index.
     pub commit: Index,
-    /// The incarnations of the members that the leader has recorded. Followers of the same leader
-    /// may never have exchanged messages, and must still recognise a member that has lost its disk.
+    /// The member incarnations that the leader has recorded. Followers may never have exchanged
+    /// messages, but must still detect a member that has lost its disk.
     pub met: BTreeMap<MemberId, Incarnation>,
 }
 
 /// The [`HeartbeatReply::round`] of a reply that confirms nothing. Real rounds count from 1.
 pub(crate) const NO_ROUND: u64 = 0;
 
-/// The answer to a heartbeat.
+/// The heartbeat response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeartbeatReply {
-    /// The answered round. 0 confirms nothing: either the leader's term has ended, or the leader
-    /// counts on entries that the sender no longer has.
+    /// The acknowledged round. 0 confirms nothing: either the leader's term is stale, or the leader
+    /// is relying on entries that the sender has lost.
     pub round: u64,
-    /// The last index that matches the leader's log, durable or not. It shows which entries were
-    /// lost on their way.
+    /// The last index that matches the leader's log, durable or not. Reveals entries lost in
+    /// transit.
     pub received: Index,
     /// The last index that matches and is durable. It repeats the latest acknowledgement, which may
     /// have been lost.
     pub matched: Index,
-    /// Whether the disk stalls, has stalled lately, or is full. Such a node should not become
+    /// Whether the disk is stalled, has stalled recently, or is full. Such a node should not become
     /// leader.
     pub slow: bool,
-    /// Whether this is the disk of an initial member. An empty disk may wait under the id of an
-    /// initial member that has left. This field shows the difference to nodes that do not know yet
-    /// that the initial member has left.
+    /// Whether the sender is an initial member. An empty node may be waiting to join under a
+    /// removed initial member's ID. This field lets nodes that are unaware of the removal tell the
+    /// two apart.
     pub founder: bool,
 }
 
-/// A chunk of a snapshot.
+/// An InstallSnapshot request, which carries one chunk.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotChunk {
     /// The snapshot; `meta.last` and `meta.checksum` identify it.
     pub meta: SnapshotMeta,
-    /// The position of the chunk, in bytes.
+    /// The chunk's byte offset.
     pub offset: u64,
-    /// The data of the chunk.
+    /// The chunk data.
     pub data: Bytes,
-    /// The CRC32C of `data`. The driver that reads the chunk computes it, and the driver that
-    /// writes the chunk checks it. The core only passes it on.
+    /// The CRC32C of `data`. The sending driver computes it, and the receiving driver verifies it.
+    /// The core only passes it through.
     pub checksum: u32,
-    /// The incarnations of the members that the leader has recorded now, and not those at the time
-    /// of the snapshot.
+    /// The leader's current incarnation table, not the one as of the snapshot.
     pub met: BTreeMap<MemberId, Incarnation>,
 }
 
-/// The answer to a chunk of a snapshot.
+/// The InstallSnapshot response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SnapshotReply {
     /// The last entry of the snapshot.
     pub last: LogId,
-    /// The position of the next byte that the recipient needs.
+    /// The offset of the next byte that the recipient needs.
     pub next_offset: u64,
     /// Whether the recipient has everything up to `last` durably, from this snapshot or otherwise.
     pub installed: bool,

@@ -1,19 +1,21 @@
-//! The consensus state of a member.
+//! A member's Raft state machine.
 //!
-//! A [`Node`] is a function of its inputs. [`Node::step`] takes a message, a request, the time or a finished write, and
-//! changes only the node. The resulting work collects in the effects until the driver takes it. Thus several inputs can
-//! share one write and one message to each peer. This module handles terms and roles, and passes each message to the
-//! module of its subject: elections, replication, reads, membership or snapshots.
+//! A [`Node`] is a pure function of its inputs. [`Node::step`] takes a message, a request, a tick
+//! or a write completion, and changes only the node. Effects accumulate until the driver takes
+//! them, so several inputs can be batched into one write and one message per peer. This module
+//! handles terms and roles, and dispatches each message to the election, replication, read,
+//! membership or snapshot module.
 //!
 //! # Invariants
 //!
-//! * The term never decreases. A node that leaves its role ends the requests that waited for the role, each as refused
-//!   or unknown.
-//! * Only committed entries go to the state machine, and only such entries leave the start of the log: base ≤
-//!   `applying` ≤ `commit` ≤ last entry, and `applied` ≤ `applying`.
-//! * The durable index is never beyond the last entry, and a snapshot covers all entries before the log.
-//! * A message that promises something about the disk waits until term, vote and log are durable.
-//! * After a failed write, the node sends nothing, and refuses every request.
+//! * The term never decreases. On a role change, every request pending in the old role completes as
+//!   rejected or unknown.
+//! * Only committed entries are applied or compacted: base ≤ `applying` ≤ `commit` ≤ last entry,
+//!   and `applied` ≤ `applying`.
+//! * The durable index is never beyond the last entry, and a snapshot covers all entries before the
+//!   log.
+//! * A message that depends on persistent state is held until the term, vote and log are durable.
+//! * After a failed write, the node sends nothing, and rejects every request.
 
 mod view;
 
@@ -36,20 +38,20 @@ use crate::role::{Follower, Role};
 use crate::transfer::AwaitedSuccessor;
 use crate::types::{Entry, HardState, Index, Instant, LogId, NodeId, Payload, SnapshotMeta, Term};
 
-/// The highest valid term. Elections never reach it. A message with a later term would leave no
-/// terms for further elections.
+/// The highest valid term. Elections never reach it. Accepting a higher term could exhaust the term
+/// space.
 pub(crate) const TERM_MAX: Term = Term(1 << 62);
 
-/// The maximum number of elections by which a node can be ahead of another node. A thousand
-/// elections a second do not exceed it within a month. A single forged term must not move all nodes
-/// to a term after which no election is possible.
+/// The maximum number of terms by which one node can be ahead of another. A thousand elections a
+/// second do not exceed it within a month. It prevents a single forged message from exhausting the
+/// term space.
 const TERMS_AHEAD_MAX: u64 = 1 << 32;
 
-/// The maximum number of restored entries that share a piece of memory.
+/// The maximum number of restored entries that share an allocation.
 const RESTORED_BATCH_MAX: usize = 1024;
 
-/// The consensus state of a member. Only [`Node::step`] changes it. The node collects the resulting
-/// work until [`Node::take_effects`].
+/// A member's consensus state. Only [`Node::step`] changes it. Effects accumulate until
+/// [`Node::take_effects`].
 #[derive(Clone, Debug)]
 pub struct Node {
     pub(crate) config: Config,
@@ -59,14 +61,14 @@ pub struct Node {
     pub(crate) role: Role,
     pub(crate) log: Log,
     pub(crate) members: MembershipHistory,
-    /// The result of [`Node::compute_verified_senders`] for the active configuration and the known peers.
+    /// The result of [`Node::compute_verified_senders`] for the active configuration and the known
+    /// peers.
     pub(crate) verified_senders: VerifiedSenders,
-    /// The newest snapshot of this node's state. The leader sends it to peers that need entries
-    /// which the log no longer has.
+    /// The newest local snapshot. The leader sends it to peers that need compacted entries.
     pub(crate) snapshot: Option<SnapshotMeta>,
-    /// The maximum number of bytes of entries that stay in the log after the next snapshot covers them.
+    /// The maximum size of the entries retained behind the next snapshot.
     pub(crate) kept_bytes_max: u64,
-    /// The sizes of the chunks of a snapshot that are being written to the staging file, oldest first.
+    /// The sizes of the snapshot chunks being staged, oldest first.
     pub(crate) staging: VecDeque<usize>,
     /// The last entry known to be committed.
     pub(crate) commit: Index,
@@ -76,46 +78,46 @@ pub struct Node {
     pub(crate) applied: Index,
     pub(crate) disk: PendingWrites,
     pub(crate) effects: Effects,
-    /// The entries that belong to the next write, in the batches in which they arrived.
+    /// The entries for the next write, in their original batches.
     pub(crate) entries_to_persist: Vec<Entries>,
-    /// Memory of earlier effects, for reuse.
+    /// Buffers recycled from earlier effects.
     pub(crate) spare: Spare,
     pub(crate) rng: Rng,
-    /// The peer whose process was found gone, and the time. It is the last leader, unless a leader
-    /// has sent a message since.
+    /// The last leader, if its exit was detected, and the time of detection. Cleared on hearing
+    /// from a leader.
     pub(crate) failed_leader: Option<(NodeId, Instant)>,
-    /// The latest term in which another node has refused to support a campaign of this node.
+    /// The highest term seen in a PreVote rejection.
     pub(crate) heard_term: Term,
-    /// The time of this node's latest vote since its start.
+    /// When this node last voted, if it has voted since startup.
     pub(crate) voted_at: Option<Instant>,
-    /// The number of elections in a row in which this node campaigned and no node won.
+    /// The number of consecutive elections in which this node campaigned and nobody won.
     pub(crate) undecided: u32,
-    /// The highest index that this node had acknowledged, according to a leader, and no longer has.
-    /// A majority may depend on this acknowledgement. So the node votes only for candidates whose
-    /// log reaches this index. 0 if no entry is known to be lost.
+    /// The highest index that this node acknowledged, according to a leader, and has since lost. A
+    /// quorum may depend on that acknowledgement, so the node votes only for candidates whose log
+    /// reaches this index. 0 if no entry is known to be lost.
     pub(crate) lost_commit: Index,
     /// The time until which this node may campaign although it is not a voter in its own log: see
     /// [`Node::allow_campaign`].
     pub(crate) promotable_until: Instant,
-    /// The request for a leadership transfer that waits for the next leader.
+    /// The transfer request that is waiting for the next leader.
     pub(crate) awaited_successor: Option<AwaitedSuccessor>,
-    /// The committed entry as of which this node is not a member, according to another node, and
-    /// the time until which this node believes it.
+    /// A peer's removal notice: the committed entry as of which this node is not a member, and when
+    /// the notice expires.
     pub(crate) removed: Option<(LogId, Instant)>,
     /// Whether this disk belongs to an initial member of the cluster.
     pub(crate) is_bootstrap_member: bool,
-    /// A random number drawn at the start. It distinguishes the read requests of this process from
-    /// those of an earlier process.
+    /// A nonce chosen at startup. It distinguishes this process's ReadIndex requests from an
+    /// earlier process's.
     pub(crate) start: u64,
-    /// The number of read requests since the start.
+    /// The number of ReadIndex requests since startup.
     pub(crate) questions: u64,
-    /// Whether the disk has failed. Then the node sends and does nothing more.
+    /// Whether the disk has failed. If so, the node is permanently halted.
     pub(crate) failed: bool,
 }
 
 impl Node {
-    /// Creates a node from the contents of its disk. Everything in `restored` must be durable,
-    /// because the promises of the node depend on it.
+    /// Restores a node from its on-disk state. Everything in `restored` must be durable, because
+    /// the node's votes and acknowledgements depend on it.
     pub fn restore(config: Config, restored: Restored, now: Instant) -> Result<Self, RestoreError> {
         let covered = restored.snapshot.as_ref().map(|meta| meta.last);
         let is_bootstrap_member = is_bootstrap_member(&restored, &config);
@@ -184,16 +186,16 @@ impl Node {
         Ok(node)
     }
 
-    /// Processes an input. This function never fails and never blocks. It leaves the resulting work
-    /// in the effects, which the driver takes.
+    /// Processes an input. Never fails or blocks. The resulting effects accumulate until the driver
+    /// takes them.
     pub fn step(&mut self, now: Instant, input: Input) {
         self.now = self.now.max(now);
         if self.failed {
             self.refuse_all(input);
             return;
         }
-        // Deadlines come first. A node that was paused must check the time before it trusts
-        // messages that waited in its queues.
+        // Handle deadlines first. A node that was paused must check the time before it trusts
+        // queued messages.
         self.on_time();
         match input {
             Input::Tick => (),
@@ -216,29 +218,29 @@ impl Node {
             }
             Input::SnapshotFailed { last } => self.on_snapshot_failed(last),
         }
-        // In debug builds, the invariants are checked after every input. Other builds check them
-        // only when the effects are taken, and nothing leaves the node before that.
+        // Debug builds check the invariants after every input. Other builds check them only when
+        // the effects are taken, which is still before anything is sent.
         if cfg!(debug_assertions) {
             self.assert_invariants();
             assert_eq!(
                 self.verified_senders,
                 self.compute_verified_senders(),
-                "by {:?}",
+                "stale sender cache for {:?}",
                 self.hard_state.peers
             );
         }
     }
 
-    /// Takes the effects since the last call. A driver may process many inputs first. They then
-    /// share a single write, a single message to each peer and a single round of heartbeats.
+    /// Takes the effects accumulated since the last call. A driver may batch many inputs first.
+    /// They then share one write, one message per peer and one heartbeat round.
     pub fn take_effects(&mut self) -> Effects {
         let mut effects = Effects::default();
         self.take_effects_into(&mut effects);
         effects
     }
 
-    /// Like [`Node::take_effects`], for a driver that uses the same `effects` again and again. The
-    /// node reuses its memory, and discards its remaining contents.
+    /// Like [`Node::take_effects`], but reuses the allocations in `effects`, and discards its
+    /// contents.
     pub fn take_effects_into(&mut self, effects: &mut Effects) {
         self.spare.take_from(effects);
         if !self.failed {
@@ -258,12 +260,12 @@ impl Node {
         self.effects.move_to(effects);
     }
 
-    /// The latest time that the node knows.
+    /// The latest time passed to the node.
     pub fn now(&self) -> Instant {
         self.now
     }
 
-    /// The latest time at which the driver must step the node again.
+    /// The time by which the driver must step the node again.
     pub fn next_deadline(&self) -> Instant {
         if self.failed {
             return Instant(u64::MAX);
@@ -316,7 +318,7 @@ impl Node {
         }
     }
 
-    /// Forgets the silent leader, because this node must not replace it.
+    /// Forgets an unresponsive leader, for a node that must not campaign.
     fn give_up_leader(&mut self) {
         if self.leader().is_some() {
             self.refuse_pending();
@@ -363,9 +365,9 @@ impl Node {
         }
     }
 
-    /// Handles a message of an earlier term. Its sender may lead a term that has ended, or ask for
-    /// votes in vain. It must learn the current term, or it would never rejoin the cluster (etcd
-    /// #8501).
+    /// Handles a message with a stale term, typically from a deposed leader or an outdated
+    /// candidate. The sender must learn the current term, or it would never rejoin the cluster
+    /// (etcd #8501).
     fn on_stale_message(&mut self, message: &Message) {
         match &message.body {
             Body::PreVote(_) => self.refuse_pre_vote(message.from, message.term),
@@ -375,7 +377,8 @@ impl Node {
                 let reply = self.heartbeat_reply(NO_ROUND, none, none);
                 self.send_after_persist(message.from, Body::HeartbeatReply(reply));
             }
-            // The answer concerns the next term. Its sender need not have reached this node's term.
+            // The response refers to the next term. Its sender need not have reached this node's
+            // term.
             Body::PreVoteReply(reply) => self.on_pre_vote_reply(message.from, reply),
             // A committed entry stays committed, whatever the term of the message.
             Body::Removed { as_of } => self.on_removed(message.from, *as_of),
@@ -390,7 +393,7 @@ impl Node {
         }
     }
 
-    /// The answer of a follower to a heartbeat.
+    /// Builds a follower's heartbeat response.
     pub(crate) fn heartbeat_reply(
         &self,
         round: u64,
@@ -401,21 +404,19 @@ impl Node {
         HeartbeatReply { round, received, matched, slow, founder: self.is_bootstrap_member }
     }
 
-    /// Moves to the later term of a message. Returns whether the node may process the message.
+    /// Advances to a message's higher term. Returns whether the node may process the message.
     fn adopt_term(&mut self, message: &Message) -> bool {
         match &message.body {
-            // A pre-vote request names a term that no node has reached yet, and changes nothing
-            // (dissertation §9.6).
+            // PreVote carries a prospective term, and changes nothing (dissertation §9.6).
             Body::PreVote(_) => return true,
-            // A node that hears its leader does not help to depose it, unless the leader wants this
-            // election (dissertation §4.2.3).
+            // Leader stickiness: a node in contact with its leader ignores RequestVote, except
+            // during a leadership transfer (dissertation §4.2.3).
             Body::Vote(request)
                 if !request.handed_over && self.hears_other_leader(message.from) =>
             {
                 return false;
             }
-            // A member that was added later may send messages before this node knows of its
-            // addition.
+            // A new member may send messages before this node learns that it was added.
             Body::Vote(_)
             | Body::PreVoteReply(_)
             | Body::VoteReply(_)
@@ -431,10 +432,9 @@ impl Node {
             | Body::ReadIndexReply { .. }
             | Body::Removed { .. } => (),
         }
-        // A single message raises the term by at most `TERMS_AHEAD_MAX`. If the message is further
-        // ahead, the node drops it, but still moves ahead by this much. A later term without a vote
-        // does no harm, and nodes whose terms are really so far apart must be able to reach a
-        // common term.
+        // One message raises the term by at most `TERMS_AHEAD_MAX`. A message that is further ahead
+        // is dropped, but the term still advances by that much. A higher term without a vote is
+        // harmless, and nodes that really are so far apart must be able to converge.
         let credible_term_max = Term(self.hard_state.term.0.saturating_add(TERMS_AHEAD_MAX));
         if let Body::PreVoteReply(reply) = &message.body
             && matches!(self.role, Role::PreCandidate(_))
@@ -452,7 +452,7 @@ impl Node {
         message.term <= credible_term_max
     }
 
-    /// Whether `id` is in none of the configurations that this node knows.
+    /// Whether `id` is absent from all known configurations.
     pub(crate) fn is_stranger(&self, id: NodeId) -> bool {
         !self.members.active().is_empty() && !self.members.all().any(|known| known.contains(id))
     }
@@ -471,8 +471,8 @@ impl Node {
         self.become_follower(self.hard_state.term, None);
         self.give_up_successor();
         self.failed = true;
-        // No message that depends on the lost write may leave. The refusals remain, because they
-        // are true.
+        // Nothing that depends on the lost write may be sent. The rejections are still valid, so
+        // they are kept.
         self.effects.send.clear();
         self.effects.persist = None;
         self.entries_to_persist.clear();
@@ -481,8 +481,8 @@ impl Node {
         self.effects.done.clear();
     }
 
-    /// Moves to a later term, or gives up the current role. Everything that belongs to the role
-    /// ends here.
+    /// Steps down to follower, advancing to `term` if it is higher. Discards all role-specific
+    /// state.
     pub(crate) fn become_follower(&mut self, term: Term, leader: Option<NodeId>) {
         if self.hard_state.term < term {
             self.hard_state.term = term;
@@ -490,9 +490,9 @@ impl Node {
             self.persist_hard_state();
         }
         self.refuse_pending();
-        // A later term alone does not postpone the next campaign. Only a message of the leader or a
-        // granted vote does. Otherwise, a candidate that cannot win could keep the other nodes from
-        // campaigning.
+        // A higher term alone does not reset the election timer. Only a message from the leader or
+        // granting a vote does. Otherwise, a candidate that cannot win could keep the other nodes
+        // from campaigning.
         let deadline = match &self.role {
             Role::Follower(Follower { deadline, .. }) => *deadline,
             Role::PreCandidate(campaign) | Role::Candidate(campaign, _) => campaign.deadline,
@@ -523,28 +523,27 @@ impl Node {
         self.effects.events.push(Event::Dropped { from, reason });
     }
 
-    /// An election timeout from now, with a new random part each time (§5.2).
+    /// Draws a randomised election deadline (§5.2).
     pub(crate) fn draw_deadline(&mut self) -> Instant {
         let jitter = u64::try_from(self.config.election_jitter.as_micros()).unwrap_or(u64::MAX);
         let jitter = core::time::Duration::from_micros(self.rng.up_to(jitter));
         self.now.after(self.config.election_timeout).after(jitter)
     }
 
-    /// Sends a message at once. Use it only for messages that promise nothing about this node's
-    /// disk.
+    /// Sends a message immediately. Only for messages that do not depend on persistent state.
     pub(crate) fn send(&mut self, to: NodeId, body: Body) {
         let term = self.hard_state.term;
         self.send_in(to, term, body);
     }
 
-    /// Like [`Node::send`], but with another term than the node's own term.
+    /// Like [`Node::send`], but with an explicit term.
     pub(crate) fn send_in(&mut self, to: NodeId, term: Term, body: Body) {
         let message = self.message(to, term, body);
         self.effects.send.push(message);
     }
 
-    /// Sends a message after everything that the node knows now is durable: term, vote and log. A
-    /// promise that a crash could take back must not leave earlier.
+    /// Sends a message once the current term, vote and log are durable, so that a crash cannot
+    /// invalidate it.
     pub(crate) fn send_after_persist(&mut self, to: NodeId, body: Body) {
         let message = self.message(to, self.hard_state.term, body);
         if self.effects.persist.is_none() && self.disk.is_idle() {
@@ -559,7 +558,7 @@ impl Node {
         Message { cluster, from, incarnation, to, term, body }
     }
 
-    /// The write that the node is collecting.
+    /// The write currently being assembled.
     pub(crate) fn next_persist(&mut self) -> &mut Persist {
         let seq = self.disk.next_seq();
         let then_send = &mut self.spare.messages;
@@ -579,7 +578,7 @@ impl Node {
         self.is_promotable() && alone == crate::quorum::Tally::Won
     }
 
-    /// Whether this node has lately heard a leader other than `id`, or is the leader itself.
+    /// Whether this node has recently heard from a leader other than `id`, or is the leader itself.
     pub(crate) fn hears_other_leader(&self, id: NodeId) -> bool {
         match &self.role {
             Role::Leader(_) => true,
@@ -600,9 +599,9 @@ impl Node {
         );
         assert!(self.commit <= last.index, "commit {} is beyond the log {last}", self.commit);
         let Self { applied, applying, commit, .. } = *self;
-        assert!(applying <= commit, "handed out {applying} > {commit}");
+        assert!(applying <= commit, "applying {applying} > {commit}");
         assert!(applied <= applying, "applied {applied} > {applying}");
-        assert!(base.index <= applying, "base {base} is not handed out {applying}");
+        assert!(base.index <= applying, "base {base} is beyond applying {applying}");
         assert!(self.disk.durable() <= last.index, "durable {} > {last}", self.disk.durable());
         let covered = self.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
         assert!(base.index <= covered.index, "nothing covers the log before {base}: {covered}");
@@ -617,7 +616,7 @@ impl Node {
     }
 }
 
-/// Builds the log from the entries on the disk, after checking their order.
+/// Builds the log from the restored entries, after validating their order.
 fn restore_log(base: LogId, entries: Vec<Entry>) -> Result<Log, RestoreError> {
     let mut last = base;
     for entry in &entries {
@@ -627,7 +626,7 @@ fn restore_log(base: LogId, entries: Vec<Entry>) -> Result<Log, RestoreError> {
         last = entry.id;
     }
 
-    // Each batch of entries has memory of its own, which can be freed separately.
+    // Allocate each batch separately, so that it can be freed independently.
     let mut log = Log::new(base);
     let mut entries = entries.into_iter().peekable();
     while entries.peek().is_some() {

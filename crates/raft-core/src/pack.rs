@@ -1,10 +1,9 @@
-//! Stores small commands side by side in a few large blocks of memory.
+//! An arena (bump) allocator that packs small commands into fixed-size blocks.
 //!
-//! A log often has more than a hundred thousand commands. If each command had its own memory, each
-//! would cost an allocation. If commands were parts of the frames in which they arrived, each
-//! command would keep its whole frame in memory; and because frames differ in size, the allocator
-//! could not reuse the gaps between them. Side by side in blocks of equal size, commands take only
-//! as much memory as they need, and they are freed in the order in which they came.
+//! A log often holds more than a hundred thousand commands. Storing them separately would cost an
+//! allocation each. Keeping them as slices of their network frames would pin each whole frame in
+//! memory, and the varying frame sizes would fragment the heap. Packed into fixed-size blocks,
+//! commands use only as much memory as they need, and are freed in FIFO order.
 
 use bytes::{Bytes, BytesMut};
 
@@ -13,24 +12,23 @@ use crate::types::{Entry, Payload};
 /// The number of bytes in a block.
 const BLOCK: usize = 16 << 10;
 
-/// The maximum length of a string that is stored in a block. Longer strings have memory of their
-/// own. So less than this much of a block stays unused.
+/// The maximum length of a packed byte string. Longer ones are allocated separately, so each block
+/// wastes less than this.
 pub const SMALL_MAX: usize = BLOCK / 8;
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `BytesArena`")]
 pub use self::BytesArena as Packer;
 
-/// Stores byte strings side by side. Strings in the same block share its memory, which is freed
-/// with the last of them.
+/// An arena for byte strings. A block is freed when the last string in it is dropped.
 #[derive(Debug, Default)]
 pub struct BytesArena {
-    /// The free rest of the newest block.
+    /// The unused remainder of the current block.
     block: BytesMut,
 }
 
 impl BytesArena {
-    /// Joins these parts and stores the result.
+    /// Concatenates `parts` and stores the result.
     pub fn pack(&mut self, parts: &[&[u8]]) -> Bytes {
         let len = parts.iter().map(|part| part.len()).sum();
         if len > SMALL_MAX {
@@ -45,9 +43,9 @@ impl BytesArena {
         self.block.split().freeze()
     }
 
-    /// Copies the commands of entries out of the memory that they share, for example the frame in
-    /// which they arrived. Afterwards, each long command has memory of its own. So a state machine
-    /// can keep a part of such a command without a further copy.
+    /// Copies the entries' commands out of their shared buffer, such as a network frame. Each large
+    /// command ends up in a separate allocation, so a state machine can retain a slice of it
+    /// without another copy.
     pub fn take_out(&mut self, entries: &mut [Entry]) {
         for entry in entries {
             if let Payload::Data(data) = &mut entry.payload {

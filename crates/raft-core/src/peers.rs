@@ -1,5 +1,5 @@
-//! The peers of a leader. They are few, and the leader looks them up several times for each entry,
-//! so a sorted list is faster than a tree.
+//! A leader's peer table. It is small, and accessed several times per entry, so a sorted vector is
+//! faster than a tree.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -10,7 +10,7 @@ use crate::progress::Peer;
 use crate::role::Role;
 use crate::types::{Index, Instant, NodeId};
 
-/// The peers of a leader, ascending by id. The `Debug` output looks like a map.
+/// A leader's peers, sorted by ID. The `Debug` output looks like a map.
 #[derive(Clone)]
 pub(crate) struct Peers(Vec<(NodeId, Peer)>);
 
@@ -23,7 +23,7 @@ impl Peers {
         self.0.iter_mut().find(|(peer_id, _)| *peer_id == id).map(|(_, peer)| peer)
     }
 
-    /// The peer at a position. This allows a loop over all peers that changes the node.
+    /// The peer at `position`. This allows iterating over the peers while mutating the node.
     pub(crate) fn nth(&self, position: usize) -> Option<(NodeId, &Peer)> {
         self.0.get(position).map(|(id, peer)| (*id, peer))
     }
@@ -36,8 +36,7 @@ impl Peers {
         self.0.iter_mut().map(|(id, peer)| (*id, peer))
     }
 
-    /// Keeps the peers in `ids`, adds the missing peers, and removes all other peers. Returns the
-    /// ids of the removed peers.
+    /// Adds and removes peers to match `ids`. Returns the removed IDs.
     pub(crate) fn set_members(
         &mut self,
         ids: &BTreeSet<NodeId>,
@@ -62,7 +61,7 @@ impl fmt::Debug for Peers {
 impl FromIterator<(NodeId, Peer)> for Peers {
     /// # Panics
     ///
-    /// If the ids do not ascend.
+    /// If the IDs are not in ascending order.
     fn from_iter<T: IntoIterator<Item = (NodeId, Peer)>>(peers: T) -> Self {
         let peers: Vec<(NodeId, Peer)> = peers.into_iter().collect();
         assert!(peers.is_sorted_by(|(one, _), (next, _)| one < next), "peers out of order");
@@ -96,6 +95,6 @@ pub struct PeerView {
     pub next: Index,
     /// `probe`, `replicate` or `snapshot`.
     pub state: &'static str,
-    /// The time of the peer's last answer.
+    /// When the peer last responded.
     pub heard: Instant,
 }

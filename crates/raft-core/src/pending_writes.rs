@@ -1,18 +1,17 @@
-//! The core's knowledge of its own disk: the writes under way, and the durable part of the log.
+//! Tracks asynchronous disk writes: which are pending, and how much of the log is durable.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
 
 use crate::types::{Index, Instant, Term};
 
-/// The time for which a disk counts as slow after a stall, as a multiple of the accepted duration
-/// of a write.
+/// How long a disk is considered slow after a stall, as a multiple of the stall timeout.
 const STALL_REMEMBERED: u32 = 10;
 
-/// The writes under way, oldest first.
+/// The pending writes, oldest first.
 #[derive(Clone, Debug)]
 pub(crate) struct PendingWrites {
-    /// The number of the next write.
+    /// The sequence number of the next write.
     next_seq: u64,
     /// All writes up to this number are durable.
     durable_seq: u64,
@@ -21,10 +20,10 @@ pub(crate) struct PendingWrites {
     /// The latest durable term.
     term: Term,
     pending: VecDeque<Write>,
-    /// The time at which the last stalled write was finished.
+    /// When the last stalled write completed.
     stalled_until: Option<Instant>,
-    /// The duration of the last finished write, including the wait for earlier writes. Zero before
-    /// the first write has finished.
+    /// The latency of the last completed write, including queueing. Zero until the first write
+    /// completes.
     latency: Duration,
 }
 
@@ -39,7 +38,7 @@ struct Write {
 }
 
 impl PendingWrites {
-    /// A disk with this durable index and this durable term.
+    /// Starts with the given durable index and term.
     pub(crate) fn new(durable: Index, term: Term) -> Self {
         let pending = VecDeque::new();
         Self {
@@ -65,37 +64,37 @@ impl PendingWrites {
         seq <= self.durable_seq
     }
 
-    /// Whether no write is under way.
+    /// Whether no write is pending.
     pub(crate) fn is_idle(&self) -> bool {
         self.pending.is_empty()
     }
 
-    /// Whether a write has been under way for longer than `timeout`.
+    /// Whether a write has been pending for longer than `timeout`.
     pub(crate) fn is_stalled(&self, now: Instant, timeout: Duration) -> bool {
         self.pending.front().is_some_and(|write| write.started.after(timeout) <= now)
     }
 
-    /// Whether a write takes longer than `timeout`, or has done so not long ago.
+    /// Whether a current or recent write has taken longer than `timeout`.
     pub(crate) fn is_slow(&self, now: Instant, timeout: Duration) -> bool {
         let lately = timeout.saturating_mul(STALL_REMEMBERED);
         self.is_stalled(now, timeout)
             || self.stalled_until.is_some_and(|until| now < until.after(lately))
     }
 
-    /// The usual duration of a write, which is the duration of the last finished write.
+    /// The typical write latency, estimated from the last completed write.
     pub(crate) fn latency(&self) -> Duration {
         self.latency
     }
 
-    /// The expected duration of a write that begins now: the usual duration, or the time that the
-    /// oldest write under way has already taken.
+    /// The expected latency of a write that starts now: the typical latency, or the age of the
+    /// oldest pending write if that is greater.
     pub(crate) fn expected_latency(&self, now: Instant) -> Duration {
-        let under_way = self.pending.front().map_or(Duration::ZERO, |it| now.since(it.started));
-        self.latency.max(under_way)
+        let oldest_age =
+            self.pending.front().map_or(Duration::ZERO, |write| now.since(write.started));
+        self.latency.max(oldest_age)
     }
 
-    /// Whether a write has been under way for longer than `timeout`, and for much longer than
-    /// usual.
+    /// Whether a write has been pending for longer than `timeout`, and for much longer than usual.
     pub(crate) fn hangs(&self, now: Instant, timeout: Duration) -> bool {
         self.is_stalled(now, timeout.max(self.latency.saturating_mul(2)))
     }
@@ -105,13 +104,13 @@ impl PendingWrites {
         self.term
     }
 
-    /// Notes that a write begins. After it, the log is durable up to `covers`.
+    /// Records the start of a write that makes the log durable up to `covers`.
     pub(crate) fn start(&mut self, covers: Index, term: Option<Term>, started: Instant) {
         self.pending.push_back(Write { seq: self.next_seq, started, covers, term });
         self.next_seq = self.next_seq.saturating_add(1);
     }
 
-    /// Notes that all writes up to `seq` are durable. Unknown numbers are ignored.
+    /// Records that all writes up to `seq` are durable. Unknown numbers are ignored.
     pub(crate) fn finish(&mut self, seq: u64, now: Instant, timeout: Duration) {
         if self.is_stalled(now, timeout) {
             self.stalled_until = Some(now);
@@ -127,8 +126,8 @@ impl PendingWrites {
         }
     }
 
-    /// Notes that the entries after `last` were truncated. A write under way that contains them
-    /// does not confirm the entries that replace them (the ABA problem of etcd-raft's asynchronous
+    /// Records that the entries after `last` were truncated. A pending write that contains them
+    /// does not make their replacements durable (the ABA problem of etcd-raft's asynchronous
     /// writes).
     pub(crate) fn clamp(&mut self, last: Index) {
         self.durable = self.durable.min(last);

@@ -1,29 +1,29 @@
-//! Decides which process speaks for a member.
+//! Fencing: ensures that only one process acts as each member.
 //!
-//! A member is a single data directory and a single process. A process on a copy of the directory
-//! has the same id and incarnation, so its messages look like those of the member. It would vote
-//! and acknowledge in the member's name, and these promises would be lost when it ends. So every
-//! node listens to a single process of an incarnation at a time. It chooses this process when a
-//! stream begins:
+//! A member is one data directory and one process. A process running on a copy of the directory has
+//! the same ID and incarnation, so its messages are indistinguishable from the member's. It would
+//! vote and acknowledge on the member's behalf, and those promises would be lost when it exits.
+//! Every node therefore accepts only one process per incarnation at a time, and decides when a
+//! stream opens:
 //!
-//! 1. [`ProcessFence::begin`] accepts a process at the member's expected address, if no other process
-//!    speaks for the member.
-//! 2. Otherwise, the driver finds out which process answers at the member's address, and
-//!    [`ProcessFence::settle`] decides. The process that answers there is the member. So a restarted
-//!    node does not have to wait until other nodes notice that its old streams are broken.
-//! 3. The driver calls [`ProcessFence::may_speak`] before each message, because a process that was
-//!    replaced must not be heard.
+//! 1. [`ProcessFence::begin`] accepts a process at the member's expected address, if no other
+//!    process is active for the member.
+//! 2. Otherwise, the driver probes the member's address, and [`ProcessFence::settle`] decides. The
+//!    process that responds there is the member. A restarted node thus does not have to wait for
+//!    its peers to notice that its old streams are broken.
+//! 3. The driver calls [`ProcessFence::may_speak`] before each message, to fence off a superseded
+//!    process.
 
 use alloc::collections::BTreeMap;
 
 use crate::types::{Incarnation, NodeId};
 
-/// A random number that a process draws when it starts. 0 stands for any process of a program that
-/// does not report its number.
+/// A random ID that a process chooses at startup. 0 represents any process whose version does not
+/// report one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProcessId(pub u64);
 
-/// A process that speaks for a member.
+/// A process that acts as a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Speaker {
     /// The member.
@@ -34,40 +34,38 @@ pub struct Speaker {
     pub process: ProcessId,
 }
 
-/// Whether a process is at the expected address of its member.
+/// Whether a process is at its member's expected address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// The process names an address at which the listening node would dial the member, or the
-    /// listening node knows no such address.
+    /// The process advertises an address at which the local node would dial the member, or no such
+    /// address is known.
     Expected,
-    /// The listening node dials the member at other addresses.
+    /// The local node dials the member at other addresses.
     Elsewhere,
 }
 
-/// The decision about a stream that begins.
+/// The initial decision on a new stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Opening {
-    /// The process speaks for the member.
+    /// The process is accepted.
     Heard,
-    /// The driver must find out which process answers at the member's address, and call
-    /// [`ProcessFence::settle`].
+    /// The driver must probe the member's address, and call [`ProcessFence::settle`].
     Ask,
 }
 
-/// The decision about a stream after the driver has asked at the member's address.
+/// The decision on a stream after the driver has probed the member's address.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// The process speaks for the member. It replaces any other process.
+    /// The process is accepted, and supersedes any other.
     Heard,
-    /// Another process speaks for the member. The driver must refuse the stream.
+    /// Another process is active for the member. The driver must reject the stream.
     InUse,
-    /// The member is not at its expected address: either it has moved, or this process runs on a
-    /// copy. The driver must refuse the stream.
+    /// The member is not at its expected address: either it has moved, or this process is running
+    /// on a copy. The driver must reject the stream.
     Misplaced,
 }
 
-/// The processes that speak for members at this node. There is an entry for each incarnation with a
-/// stream.
+/// Tracks the accepted process for each incarnation with an open stream.
 #[derive(Clone, Debug, Default)]
 pub struct ProcessFence {
     heard: BTreeMap<(NodeId, Incarnation), Heard>,
@@ -81,8 +79,8 @@ struct Heard {
 }
 
 impl ProcessFence {
-    /// Decides about a process that begins a stream. If the result is [`Opening::Heard`], the
-    /// driver must call [`ProcessFence::end`] when the stream ends.
+    /// Checks a process that opens a stream. If the result is [`Opening::Heard`], the driver must
+    /// call [`ProcessFence::end`] when the stream closes.
     pub fn begin(&mut self, peer: Speaker, place: Place) -> Opening {
         let free = self.process_of(peer).is_none_or(|process| process == peer.process);
         if free && place == Place::Expected {
@@ -93,12 +91,12 @@ impl ProcessFence {
         }
     }
 
-    /// Decides about a stream after [`ProcessFence::begin`] returned [`Opening::Ask`]. `answers` is the
-    /// process at the member's address, if a process with the member's id and incarnation answers
-    /// there. If the result is [`Verdict::Heard`], the driver must call [`ProcessFence::end`] when the
-    /// stream ends.
+    /// Decides on a stream after [`ProcessFence::begin`] returned [`Opening::Ask`]. `answers` is
+    /// the process that responded at the member's address with its ID and incarnation, if any. If
+    /// the result is [`Verdict::Heard`], the driver must call [`ProcessFence::end`] when the stream
+    /// closes.
     pub fn settle(&mut self, peer: Speaker, place: Place, answers: Option<ProcessId>) -> Verdict {
-        // If no process answers, an unbroken stream shows that the other process is alive.
+        // If the probe failed, an open stream shows that the other process is alive.
         let present = answers.or_else(|| self.process_of(peer));
         match (present, place) {
             (Some(process), _) if process != peer.process => Verdict::InUse,
@@ -110,20 +108,20 @@ impl ProcessFence {
         }
     }
 
-    /// Whether a process that was accepted still speaks for its member.
+    /// Whether an accepted process is still its member's active process.
     pub fn may_speak(&self, peer: Speaker) -> bool {
         self.process_of(peer) == Some(peer.process)
     }
 
-    /// The process that speaks for a member, given any process of the same incarnation.
+    /// The active process for the member and incarnation of `peer`.
     pub fn process_of(&self, peer: Speaker) -> Option<ProcessId> {
         self.heard.get(&(peer.node, peer.incarnation)).map(|heard| heard.process)
     }
 
-    /// Notes that a stream of an accepted process has ended.
+    /// Records that an accepted process's stream has closed.
     pub fn end(&mut self, peer: Speaker) {
         let key = (peer.node, peer.incarnation);
-        // The streams of a process that was replaced do not count any more.
+        // The streams of a superseded process are no longer counted.
         let Some(heard) = self.heard.get_mut(&key) else { return };
         if heard.process == peer.process {
             heard.streams = heard.streams.saturating_sub(1);
@@ -151,26 +149,26 @@ mod tests {
         Speaker { node: NodeId(1), incarnation: Incarnation(7), process: ProcessId(number) }
     }
 
-    /// Process 2 begins a stream while the process `active` speaks for the member, and the process
-    /// `answers` answers at the member's address.
+    /// Process 2 opens a stream while `active` is the accepted process, and `answers` responds at
+    /// the member's address.
     #[test]
     fn one_process_speaks_for_a_member() {
         const ASKED: [(Option<u64>, Place, Option<u64>, Verdict); 11] = [
-            // A node was restarted, and the streams of its predecessor are not broken yet.
+            // A node restarted, and the old process's streams are still open.
             (Some(1), Place::Expected, Some(2), Verdict::Heard),
-            // A copy runs under the member's address on another machine.
+            // A copy on another machine advertises the member's address.
             (Some(1), Place::Expected, Some(1), Verdict::InUse),
-            // The member can reach this node, but this node cannot reach the member. Only the
-            // member's streams show that it is there.
+            // An asymmetric partition: the member can reach this node, but not vice versa. Only the
+            // member's streams show that it is alive.
             (Some(1), Place::Expected, None, Verdict::InUse),
             // A third process has taken over the address of the accepted process.
             (Some(1), Place::Expected, Some(3), Verdict::InUse),
-            // The same address in two spellings.
+            // Two aliases for the same address.
             (None, Place::Elsewhere, Some(2), Verdict::Heard),
             (Some(1), Place::Elsewhere, Some(2), Verdict::Heard),
             (Some(2), Place::Elsewhere, None, Verdict::Heard),
-            // A copy runs at another address: beside the original, while this node has no stream to
-            // the original, and after the original has ended.
+            // A copy is running at another address: alongside the original, while this node has no
+            // stream to the original, and after the original has exited.
             (Some(1), Place::Elsewhere, Some(1), Verdict::InUse),
             (None, Place::Elsewhere, Some(1), Verdict::InUse),
             (None, Place::Elsewhere, None, Verdict::Misplaced),
@@ -194,8 +192,8 @@ mod tests {
         }
     }
 
-    /// Without a second process, the driver need not ask, and other members and other disks do not
-    /// matter.
+    /// Without a second process, no probe is needed. Other members and incarnations do not
+    /// interfere.
     #[test]
     fn a_member_alone_is_heard_at_once() {
         let mut fence = ProcessFence::default();
@@ -207,8 +205,8 @@ mod tests {
         }
     }
 
-    /// A process speaks for its member until its last stream ends. The end of an old process's
-    /// streams does not affect its successor.
+    /// A process stays active until its last stream closes. Closing an old process's streams does
+    /// not affect its successor.
     #[test]
     fn process_is_accepted_until_its_last_stream_ends() {
         let mut fence = ProcessFence::default();

@@ -1,4 +1,5 @@
-//! The progress of a peer, as the leader knows it.
+//! Per-peer replication progress, with the probe, replicate and snapshot states of etcd's progress
+//! tracker.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
@@ -6,71 +7,68 @@ use core::time::Duration;
 use crate::chunk_flow::ChunkFlow;
 use crate::types::{Index, Instant, SnapshotMeta};
 
-/// The progress of a peer, as the leader knows it. `matched` never decreases within a term and an
-/// incarnation.
+/// The leader's view of a peer. `matched` never decreases within a term and an incarnation.
 #[derive(Clone, Debug)]
 pub(crate) struct Peer {
     /// The last index up to which the peer's durable log is known to match the leader's log.
     pub(crate) matched: Index,
-    /// The time of the peer's last answer in this term, or the time at which the leader began to
-    /// wait for an answer.
+    /// When the peer last responded in this term, or when the leader started tracking it.
     pub(crate) heard: Instant,
     /// The last heartbeat round before the node became a peer.
     pub(crate) before: u64,
-    /// The latest heartbeat round that the peer answered. 0 before its first answer.
+    /// The latest heartbeat round that the peer acknowledged, or 0 if none.
     pub(crate) acked_round: u64,
-    /// Whether the peer's process was found gone since its last answer.
+    /// Whether the peer's exit was detected since its last response.
     pub(crate) down: bool,
     /// Whether the peer has reported that its disk is slow or full.
     pub(crate) slow: bool,
-    /// Whether the peer has received a snapshot, and still lacks many of the entries after it.
+    /// Whether the peer has installed a snapshot, and is still far behind on the entries after it.
     pub(crate) catches_up: bool,
-    /// The way in which the leader serves the peer.
+    /// The replication state.
     pub(crate) progress: Progress,
 }
 
-/// The way in which a leader serves a peer.
+/// How a leader replicates to a peer.
 #[derive(Clone, Debug)]
 pub(crate) enum Progress {
-    /// The leader looks for the last entry that both logs have in common. It sends a single append
-    /// at a time.
+    /// The leader is searching for the last matching entry, one append at a time.
     Probe {
         /// The first entry of the next append.
         next: Index,
-        /// The append without an answer.
+        /// The outstanding append.
         waiting: Option<Inflight>,
     },
-    /// The logs match, and the leader sends appends without waiting for answers.
+    /// The logs match, and the leader pipelines appends.
     Replicate {
         /// The first entry of the next append.
         next: Index,
-        /// The appends without an answer, oldest first.
+        /// The in-flight appends, oldest first.
         inflight: VecDeque<Inflight>,
     },
-    /// The peer needs entries that the leader's log no longer has.
+    /// The peer needs entries that the leader has compacted.
     Snapshot {
-        /// The snapshot that the peer receives instead.
+        /// The snapshot being sent instead.
         meta: SnapshotMeta,
-        /// Its chunks that are under way.
+        /// Its in-flight chunks.
         flow: ChunkFlow,
     },
 }
 
-/// An append without an answer.
+/// An unacknowledged append.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Inflight {
-    /// The size of the log before the append. The log may drop the entries while they are under way.
+    /// The cumulative log size before the append. The entries may be compacted while in flight.
     pub(crate) start_bytes: u64,
     /// The last entry of the append.
     pub(crate) last: Index,
-    /// The latest heartbeat round before the append. If the answer to a later round does not
-    /// include the append, the append was lost.
+    /// The latest heartbeat round before the append. If the response to a later round does not
+    /// cover the append, it was lost.
     pub(crate) round: u64,
 }
 
 impl Peer {
-    /// Whether the peer has answered in this term, and within `timeout`, and its process is not
-    /// known to be gone.
+    /// Whether the peer has responded in this term and within `timeout`, and is not known to have
+    /// exited.
     pub(crate) fn is_alive(&self, now: Instant, timeout: Duration) -> bool {
         let has_answered = self.matched != Index(0) || self.acked_round != 0;
         has_answered && !self.down && now < self.heard.after(timeout)
@@ -115,8 +113,8 @@ impl Peer {
         self.progress = Progress::Probe { next, waiting: None };
     }
 
-    /// Handles a broken connection. The appends under way are lost. The next append waits until the
-    /// peer has answered a heartbeat.
+    /// Handles a broken connection. In-flight appends are lost, and replication pauses until the
+    /// peer responds to a heartbeat.
     pub(crate) fn on_unreachable(&mut self) {
         self.down = true;
         if let Progress::Replicate { inflight, .. } = &mut self.progress
@@ -134,11 +132,11 @@ impl Peer {
         let matched = self.matched;
         match &mut self.progress {
             Progress::Probe { next, waiting } => {
-                // The probe begins where the logs match, so the peer will accept it. The leader
-                // need not send it again.
+                // The probe starts where the logs match, so the peer will accept it. There is no
+                // need to resend it.
                 let fits = |probe: &Inflight| next.prev() <= matched && matched < probe.last;
                 let inflight: VecDeque<Inflight> =
-                    waiting.take_if(|it| fits(it)).into_iter().collect();
+                    waiting.take_if(|probe| fits(probe)).into_iter().collect();
                 let last = inflight.back().map_or(matched, |probe| probe.last);
                 self.progress = Progress::Replicate { next: last.next(), inflight };
             }
@@ -148,16 +146,16 @@ impl Peer {
                     inflight.pop_front();
                 }
             }
-            // The log still has the next entry that the peer needs, so the snapshot is not
-            // necessary any more.
+            // The log still has the next entry that the peer needs, so the snapshot is no longer
+            // necessary.
             Progress::Snapshot { .. } if base <= matched => self.probe(matched.next()),
             Progress::Snapshot { .. } => (),
         }
     }
 
-    /// Handles the answer to heartbeat `round`. The peer has received the entries up to `received`.
-    /// Appends that left before that round and did not arrive are lost, and the leader starts again
-    /// after the entries that arrived.
+    /// Handles the response to heartbeat `round`, which reports the entries up to `received`.
+    /// Appends sent before that round that did not arrive are lost, and the leader retransmits from
+    /// the first missing entry.
     pub(crate) fn on_received(&mut self, received: Index, round: u64) {
         let lost = |append: &Inflight| append.round < round && received < append.last;
         match &mut self.progress {

@@ -1,5 +1,5 @@
-//! Majorities. A joint configuration needs a majority of each half (§6). All functions count sets
-//! of ids, so that no node counts twice (openraft #1802).
+//! Quorum arithmetic. A joint configuration needs a majority of each half (§6). All functions
+//! operate on ID sets, so that no node is counted twice (openraft #1802).
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -33,8 +33,8 @@ pub(crate) fn reached<T: Ord + Copy + Default>(
 
 /// Counts votes.
 pub(crate) fn tally(membership: &Membership, votes: &BTreeMap<NodeId, bool>) -> Tally {
-    // Each voter has a value: 2 if it agreed, 1 if it has not answered, 0 if it refused. If a
-    // quorum has reached 2, the election is won. If no quorum has reached 1, it is lost.
+    // Map each voter to 2 if it granted its vote, 1 if it has not responded, and 0 if it rejected.
+    // If a quorum has reached 2, the election is won. If no quorum has reached 1, it is lost.
     let stand = reached(membership, |id| match votes.get(&id) {
         Some(true) => 2_u8,
         None => 1,
@@ -51,8 +51,7 @@ fn reached_by_majority<T: Ord + Copy + Default>(
     voters: &BTreeSet<NodeId>,
     value: impl Fn(NodeId) -> T,
 ) -> T {
-    // A leader calls this function at every step, so a cluster of usual size must not cause an
-    // allocation.
+    // A leader calls this on every step, so it must not allocate for typical cluster sizes.
     const USUAL_VOTERS_MAX: usize = 9;
     let mut few = [T::default(); USUAL_VOTERS_MAX];
     let mut many = Vec::new();
@@ -106,8 +105,8 @@ mod tests {
             prop_assert_eq!(reached(&membership, value), brute.unwrap_or(0));
         }
 
-        /// Compares with brute force. An election is won if the agreeing voters are a quorum. It is
-        /// lost if the agreeing and the silent voters together are not a quorum.
+        /// Compares with brute force. An election is won if the granted votes form a quorum. It is
+        /// lost if even the granted and outstanding votes together do not.
         #[test]
         fn tally_agrees_with_brute_force(
             (voters, outgoing) in (sets(), sets()),

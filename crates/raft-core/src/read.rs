@@ -1,17 +1,19 @@
 //! Linearizable reads without a log entry (ReadIndex, dissertation §6.4).
 //!
-//! A leader cannot answer a read from its own state alone: another leader may have replaced it, and committed newer
-//! writes. So it first sends a round of heartbeats. If a majority answers in its term, no other leader had been elected
-//! when the read began. The leader then takes its present commit index, and the read waits until the state machine has
-//! applied this index. A follower asks the leader for this index, and answers from its own state.
+//! A leader cannot serve a read from local state alone: another leader may have replaced it, and
+//! committed newer writes. It therefore sends a heartbeat round first. If a quorum responds in its
+//! term, no other leader had been elected when the read started. The leader then takes its current
+//! commit index, and the read waits until that index is applied. A follower requests this index
+//! from the leader, and serves the read locally.
 //!
 //! # Invariants
 //!
-//! * Only a round of heartbeats that began after a read arrived can confirm this read. All waiting reads share the next
-//!   round.
-//! * A new leader releases no read before it has committed an entry of its own term. Until then, its commit index may
-//!   be too low.
-//! * Only the answer to a `ReadIndex` request that left after a follower's read arrived can release this read.
+//! * Only a heartbeat round that started after a read arrived can confirm it. All pending reads
+//!   share the next round.
+//! * A new leader does not release reads until it has committed an entry in its term. Until then,
+//!   its commit index may be too low.
+//! * A follower read is released only by the response to a ReadIndex request sent after the read
+//!   arrived.
 //! * Safety does not depend on any clock.
 
 use crate::effects::{DropReason, ReadReady, Refusal};
@@ -21,11 +23,11 @@ use crate::quorum;
 use crate::role::{Asked, Reader, Role};
 use crate::types::{Index, NodeId, Token};
 
-/// While a heartbeat round is under way, new reads wait to share the next round. They wait at most
-/// a heartbeat interval divided by this number.
+/// While a heartbeat round is in flight, new reads are batched for the next. They wait at most a
+/// heartbeat interval divided by this number.
 const GATHERING_DIVISOR: u32 = 50;
 
-/// The leader's part of a read.
+/// The leader side.
 impl Node {
     pub(crate) fn on_read(&mut self, token: Token) {
         match &mut self.role {
@@ -39,8 +41,8 @@ impl Node {
 
     /// Handles a follower's request for the read index.
     pub(crate) fn on_read_index(&mut self, from: NodeId, id: ReadId) {
-        // The request does not count as a sign of life. The follower also answers heartbeats, and
-        // only these answers keep the leader in office.
+        // The request does not count towards CheckQuorum. The follower's heartbeat responses are
+        // what keeps the leader in office.
         let Role::Leader(leader) = &self.role else { return };
         if leader.peers.get(from).is_none() {
             self.drop_message(from, DropReason::NotAMember);
@@ -49,17 +51,16 @@ impl Node {
         self.queue_read(Reader::Peer(from, id));
     }
 
-    /// Adds a read to the *next* heartbeat round. The followers may have answered the current round
-    /// before the read began, so these answers could confirm a leadership that has ended (etcd
-    /// #20418).
+    /// Adds a read to the *next* heartbeat round. The followers may have responded to the current
+    /// round before the read started, which could confirm a deposed leader (etcd #20418).
     fn queue_read(&mut self, reader: Reader) {
         let Role::Leader(leader) = &mut self.role else { return };
         leader.reads.push_back((leader.round.saturating_add(1), reader));
     }
 
-    /// Starts a round for waiting reads. If earlier reads still wait for their round, the new reads wait
-    /// for a moment, so that many reads share a round. They do not wait for the answers of distant
-    /// peers, which would cost them a second round trip.
+    /// Starts a round for pending reads. If an earlier round is still in flight, new reads wait
+    /// briefly, so that they are batched. They do not wait for that round to complete, which would
+    /// cost a second round trip over a WAN.
     pub(crate) fn start_read_round(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
         let has_round = |(round, _): &(u64, Reader)| *round <= leader.round;
@@ -75,9 +76,9 @@ impl Node {
         }
     }
 
-    /// Releases the confirmed reads. They see all entries that are committed now, which include all
-    /// entries that were acknowledged before the reads began. But a new leader knows the commit
-    /// index only after an entry of its own term is committed (§8).
+    /// Releases the confirmed reads at the current commit index, which covers every write
+    /// acknowledged before they started. A new leader knows the commit index only after it has
+    /// committed an entry in its term (§8).
     pub(crate) fn release_reads(&mut self) {
         if !matches!(&self.role, Role::Leader(leader) if !leader.reads.is_empty()) {
             return;
@@ -101,7 +102,7 @@ impl Node {
         }
     }
 
-    /// The latest round that a quorum has answered.
+    /// The latest round that a quorum has acknowledged.
     fn confirmed_round(&self) -> u64 {
         let Role::Leader(leader) = &self.role else { return 0 };
         quorum::reached(self.members.active(), |id| {
@@ -114,10 +115,10 @@ impl Node {
     }
 }
 
-/// The follower's part of a read.
+/// The follower side.
 impl Node {
-    /// Asks the leader for the read index, once for all reads of this turn. Each request has a
-    /// number of its own, so that a read never joins a request that left before the read began.
+    /// Sends one ReadIndex request for all reads in this turn. Each request has a unique number, so
+    /// that a read never joins a request sent before it started.
     pub(crate) fn ask_for_reads(&mut self) {
         let number = self.questions.saturating_add(1);
         let Role::Follower(follower) = &mut self.role else { return };
@@ -129,9 +130,9 @@ impl Node {
         }
     }
 
-    /// Sends a further request if the leader has not answered the last request within a heartbeat
-    /// interval, although it has sent a message since. The request or its reply may be lost. They
-    /// may also be on their way, so the reads still accept the earlier reply.
+    /// Retries ReadIndex if the leader has not responded within a heartbeat interval, although it
+    /// has sent another message since. The request or its reply may be lost. They may also still be
+    /// in flight, so the earlier reply remains acceptable.
     pub(crate) fn ask_again(&mut self, leader: NodeId) {
         let Role::Follower(follower) = &mut self.role else { return };
         if let Some(last) = follower.asked.back_mut()
@@ -147,9 +148,9 @@ impl Node {
         self.send(leader, Body::ReadIndex(ReadId { start: self.start, number: self.questions }));
     }
 
-    /// Releases the reads of the answered request and of all earlier requests. All of them began
-    /// before the answered request left. The index is the leader's commit index, so the reads need not
-    /// wait for a heartbeat that reports it.
+    /// Releases the reads of this request and of all earlier ones, since they all started before it
+    /// was sent. The index is the leader's commit index, so the reads need not wait for a heartbeat
+    /// to report it.
     pub(crate) fn on_read_index_reply(&mut self, from: NodeId, id: ReadId, index: Index) {
         let Role::Follower(follower) = &mut self.role else { return };
         if follower.leader != Some(from) || id.start != self.start || self.questions < id.number {

@@ -1,28 +1,28 @@
-//! Records the inputs of a node, and replays them.
+//! Deterministic record and replay of a node's inputs.
 //!
-//! Only its inputs change a node. So its initial state and the list of its inputs are enough to
-//! repeat the whole run, as often as needed. A [`Recorder`] writes both, together with digests of
-//! the effects. A [`Player`] runs a node with the same inputs and reports the first difference.
-//! [`Recorded`] is a node with a recorder that misses no input.
+//! Only inputs change a node, so its initial state and its inputs are enough to reproduce a run. A
+//! [`Recorder`] writes both, together with digests of the effects. A [`Player`] feeds a node the
+//! same inputs and reports the first divergence. [`Recorded`] wraps a node so that every input is
+//! recorded.
 //!
-//! A recording is a file to which the recorder only appends. If a crash cuts it off, the complete
-//! part can still be replayed.
+//! A recording is an append-only file. If a crash truncates it, the intact prefix can still be
+//! replayed.
 //!
 //! ```text
 //! recording  frame…
 //! frame      len u32 · len u32, inverted · checksum u64 · kind u8 · body (len: kind and body)
-//! start      format u32 · version (len u32 · text) · now u64 · configuration · what the disk held
+//! start      format u32 · version (len u32 · text) · now u64 · configuration · restored state
 //! step       now u64 · input
-//! keep       limit for the entries that a snapshot leaves in the log u64
-//! commit     committed index u64 · term of the node that has reported it u64
-//! turn       digest of the effects u64 · digest of the state's outline u64
+//! keep       byte limit for the entries retained behind a snapshot u64
+//! commit     committed index u64 · term of the reporting node u64
+//! turn       digest of the effects u64 · digest of the state summary u64
 //! state      digest of the state without the log's entries u64
 //! end        digest of the state with them u64
 //! ```
 //!
-//! Digests are computed from bytes and texts, and not from addresses or hash tables, so they are
-//! the same in every build of the same code. If another version of the code replays a recording
-//! without a difference, its behaviour has not changed for these inputs.
+//! Digests do not depend on addresses or hash table order, so they are the same in every build of
+//! the same code. If another version replays a recording without diverging, its behaviour is
+//! unchanged for these inputs.
 
 mod digest;
 mod frame;
@@ -43,17 +43,17 @@ use crate::input::Input;
 use crate::node::Node;
 use crate::types::{Index, Instant, Term};
 
-/// The version of the recording format. It grows with every change of the format. Format 1 has no
-/// frame `keep`, and format 2 no frame `commit`.
+/// The recording format version, incremented on every format change. Format 2 added the `keep`
+/// frame, and format 3 the `commit` frame.
 const FORMAT: u32 = 3;
 
-/// The number of turns between two digests of the whole state without the log's entries.
+/// The number of turns between full state digests, which exclude the log entries.
 const TURNS_BETWEEN_STATES: u64 = 1024;
 
-/// The destination of a recording. The recorder calls it in every step, so it should copy the bytes
-/// into a buffer, and let another thread write them.
+/// The destination of a recording. It is called on every step, so it should buffer the bytes, and
+/// leave the I/O to another thread.
 pub trait Sink {
-    /// Takes the next bytes of the recording.
+    /// Appends bytes to the recording.
     fn write(&self, bytes: &[u8]);
 }
 
@@ -87,19 +87,19 @@ impl<S: Sink + ?Sized> Sink for alloc::sync::Arc<S> {
     }
 }
 
-/// Records the inputs of a node. It is for drivers that call the node themselves; [`Recorded`]
-/// calls it automatically.
+/// Records a node's inputs, for drivers that call the node directly. [`Recorded`] does this
+/// automatically.
 pub struct Recorder<S: Sink> {
     sink: S,
     frames: u64,
     turns: u64,
-    /// The current frame. The recorder keeps it to reuse its memory.
+    /// A reusable buffer for the current frame.
     frame: Vec<u8>,
     digest: Digest,
 }
 
 impl<S: Sink> Recorder<S> {
-    /// Begins a recording of the node that [`Node::restore`] creates from the same arguments.
+    /// Starts recording the node that [`Node::restore`] creates from the same arguments.
     pub fn start(sink: S, config: &Config, restored: &Restored, now: Instant) -> Self {
         let mut recorder =
             Self { sink, frames: 0, turns: 0, frame: Vec::new(), digest: Digest::default() };
@@ -115,7 +115,7 @@ impl<S: Sink> Recorder<S> {
         recorder
     }
 
-    /// Records an input. Call it before the node's step.
+    /// Records an input. Call this before stepping the node.
     pub fn step(&mut self, now: Instant, input: &Input) {
         self.write(frame::STEP, |out| {
             out.extend_from_slice(&now.0.to_le_bytes());
@@ -138,8 +138,8 @@ impl<S: Sink> Recorder<S> {
         }
     }
 
-    /// Ends the recording after the last input. A recording without an end can be replayed as well,
-    /// but it does not show whether it is complete.
+    /// Writes the end marker after the last input. A recording without one can still be replayed,
+    /// but may be incomplete.
     pub fn end(&mut self, node: &Node) {
         let state = self.digest.of_state_and_log(node);
         self.write(frame::END, |out| out.extend_from_slice(&state.to_le_bytes()));
@@ -152,15 +152,14 @@ impl<S: Sink> Recorder<S> {
     }
 }
 
-/// A node with an optional recording. It can be read like a [`Node`], and changed only by recorded
-/// inputs.
+/// A node with an optional recorder. It dereferences to [`Node`], and every mutation is recorded.
 pub struct Recorded<S: Sink> {
     node: Node,
     recorder: Option<Recorder<S>>,
 }
 
 impl<S: Sink> Recorded<S> {
-    /// Like [`Node::restore`]. With a sink, the recording begins here.
+    /// Like [`Node::restore`]. Starts recording if a sink is given.
     pub fn restore(
         config: Config,
         restored: Restored,
@@ -179,8 +178,7 @@ impl<S: Sink> Recorded<S> {
         self.node.step(now, input);
     }
 
-    /// Limits the bytes of entries that stay in the log for peers after a snapshot covers them.
-    /// Internal.
+    /// Limits the size of the entries retained behind a snapshot for lagging peers. Internal.
     #[doc(hidden)]
     pub fn limit_kept_bytes(&mut self, bytes: u64) {
         if let Some(recorder) = &mut self.recorder {
@@ -189,8 +187,9 @@ impl<S: Sink> Recorded<S> {
         self.node.kept_bytes_max = bytes;
     }
 
-    /// Tells the node that the log is committed up to `index`, as a node in `term` has reported. This has no
-    /// effect unless the node's log ends with an entry of that term or a later term. Internal.
+    /// Tells the node that the log is committed up to `index`, as a node in `term` has reported.
+    /// This has no effect unless the node's log ends with an entry of that term or a later term.
+    /// Internal.
     #[doc(hidden)]
     pub fn learn_commit(&mut self, index: Index, term: Term) {
         if let Some(recorder) = &mut self.recorder {
@@ -219,7 +218,7 @@ impl<S: Sink> Recorded<S> {
 }
 
 impl<S: Sink> Drop for Recorded<S> {
-    /// Ends the recording, which shows that it is complete.
+    /// Marks the recording as complete.
     fn drop(&mut self) {
         if let Some(recorder) = &mut self.recorder {
             recorder.end(&self.node);

@@ -1,22 +1,26 @@
-//! Replication and commitment (§5.3, §5.4).
+//! Log replication and commitment with pipelined AppendEntries (§5.3, §5.4).
 //!
-//! The leader appends each command to its log, and sends it to the followers. Each append has the index and the term of
-//! the preceding entry, `prev`. A follower accepts the append only if it has that entry. By induction, two logs that
-//! share an entry are equal up to this entry. After a rejection, the leader goes back until the logs match, and the
-//! follower replaces the rest.
+//! The leader appends each command to its log, and sends it to the followers. Each append carries
+//! the index and term of the preceding entry, `prev`. A follower accepts the append only if it has
+//! that entry (the consistency check). By induction, two logs that share an entry are identical up
+//! to it (Log Matching). After a rejection, the leader backtracks until the logs match, and the
+//! follower overwrites the rest.
 //!
-//! A follower acknowledges entries when they are durable. When a majority has an entry of the leader's term, that entry
-//! and all earlier entries are committed, and the nodes deliver them to the state machine.
+//! A follower acknowledges entries once they are durable. When a quorum has an entry from the
+//! leader's term, that entry and all earlier ones are committed, and the nodes deliver them to the
+//! state machine.
 //!
 //! # Invariants
 //!
-//! * A leader never overwrites or removes entries at the end of its log.
-//! * A follower removes entries only at a conflict, and never a committed entry. An old or repeated append removes
-//!   nothing.
-//! * The leader counts replicas only for entries of its own term. A later leader could still replace an older entry,
-//!   although a majority has it (Figure 8).
-//! * The leader counts its own copy only when it is synced, so it can send entries before its own write has finished.
-//! * The commit index never decreases. The state machine gets each committed entry once, and in order.
+//! * A leader never overwrites or truncates its log (Leader Append-Only).
+//! * A follower truncates only on a conflict, and never a committed entry. A stale or duplicate
+//!   append removes nothing.
+//! * The leader counts replicas only for entries from its own term. A later leader could still
+//!   overwrite an older entry, even if a quorum has it (Figure 8).
+//! * The leader counts its own copy only once it is durable, so it can replicate in parallel with
+//!   its own write.
+//! * The commit index never decreases. The state machine receives each committed entry exactly
+//!   once, in order.
 
 mod follower;
 mod outcomes;
@@ -35,7 +39,7 @@ use crate::quorum;
 use crate::role::Role;
 use crate::types::{Entry, Index, LogId, NodeId, Payload};
 
-/// The leader's part of replication.
+/// The leader side.
 impl Node {
     pub(crate) fn on_propose(&mut self, mut proposals: Vec<Proposal>) {
         let leader_known = self.leader();
@@ -53,8 +57,7 @@ impl Node {
         let rest = (taken < proposals.len()).then(|| proposals.split_off(taken));
         leader.tokens.reserve(taken);
         let mut id = LogId { term: self.hard_state.term, index: self.log.last().index };
-        // Commands that arrive together stay together: in the log, in the write to the disk, and in
-        // the messages to the peers.
+        // A batch stays together in the log, in the disk write, and in peer messages.
         let entries: Entries = proposals
             .into_iter()
             .map(|Proposal { token, data }| {
@@ -69,9 +72,9 @@ impl Node {
         }
     }
 
-    /// The number of these proposals that the leader may append. It takes none while too many bytes
-    /// of committed entries wait to be applied. Otherwise, it takes proposals until the uncommitted
-    /// entries reach their limit; the last proposal may exceed it.
+    /// Admission control: returns how many of these proposals the leader may append. None are
+    /// admitted while the apply backlog is at its limit. Otherwise, proposals are admitted until
+    /// the uncommitted entries reach their limit; the last one may exceed it.
     fn room_for(&self, proposals: &[Proposal]) -> usize {
         let bound = u64::try_from(self.config.uncommitted_bytes_max).unwrap_or(u64::MAX);
         let behind = self.log.bytes_between(self.applied, self.commit);
@@ -95,13 +98,13 @@ impl Node {
         }
     }
 
-    /// Appends an entry of the leader's own term.
+    /// Appends an entry in the leader's term.
     pub(crate) fn append_own(&mut self, payload: Payload) {
         let id = LogId { term: self.hard_state.term, index: self.log.last().index.next() };
         self.append_batch(core::iter::once(Entry { id, payload }).collect());
     }
 
-    /// Sends each peer its next entries, as many as may be under way.
+    /// Sends each peer as many entries as its in-flight window allows.
     pub(crate) fn replicate(&mut self) {
         let mut position = 0;
         while let Role::Leader(leader) = &self.role
@@ -143,10 +146,10 @@ impl Node {
         };
         let entries =
             self.log.slice(next, self.config.append_bytes_max, self.config.append_entries_max);
-        // A peer that learns of new members needs their incarnations to recognise them. This
-        // includes a new member that learns of itself.
+        // A peer that learns of new members needs their incarnations to verify them. So does a new
+        // member that learns of its own addition.
         let sends_incarnations =
-            is_probe || entries.iter().any(|it| matches!(it.payload, Payload::Config(_)));
+            is_probe || entries.iter().any(|entry| matches!(entry.payload, Payload::Config(_)));
         let met = if sends_incarnations { self.known_incarnations() } else { BTreeMap::new() };
         let sent = entries.last().map_or(prev.index, |entry| entry.id.index);
         self.note_sent(to, prev.index, sent);
@@ -177,12 +180,12 @@ impl Node {
         }
     }
 
-    /// Whether a reply shows that a peer lacks entries that it had acknowledged.
+    /// Whether a reply shows that a peer has lost acknowledged entries.
     ///
-    /// The leader does not count such a reply as a sign of life, because it can commit nothing more
-    /// with this peer. If the peer's replies kept the leader from stepping down, entries might wait
-    /// for ever. The next leader finds out how much the peer has. An old reply that a later reply
-    /// has overtaken looks the same, but then the later reply was a sign of life.
+    /// Such a reply does not count towards CheckQuorum, because the leader cannot commit anything
+    /// more with this peer. If it kept the leader from stepping down, entries might stay
+    /// uncommitted indefinitely. The next leader finds out how much the peer has. A stale,
+    /// reordered reply looks the same, but then the newer reply has already been counted.
     fn has_forgotten(&self, from: NodeId, reply: &AppendReply) -> bool {
         let AppendReply::Conflict { hint, .. } = reply else { return false };
         let Role::Leader(leader) = &self.role else { return false };
@@ -207,10 +210,10 @@ impl Node {
         self.advance_commit();
     }
 
-    /// Handles the rejection of an append, because the peer does not have the entry `rejected`.
-    /// Both sides skip entries that cannot match. The peer has named its last entry whose term is
-    /// not later than the rejected term, and the leader continues after its own last entry whose
-    /// term is not later than that (§5.3, last paragraph; etcd's refinement on both sides).
+    /// Handles a rejected append with fast log backtracking: the peer does not have `rejected`, and
+    /// both sides skip entries that cannot match. The peer's hint is its last entry with at most
+    /// the rejected term. The leader resumes after its own last entry with at most the hint's term
+    /// (§5.3, last paragraph; etcd's refinement on both sides).
     fn on_conflict(&mut self, from: NodeId, rejected: LogId, hint: LogId) {
         let agreed = self.log.last_at_most(hint.term, hint.index);
         let base = self.log.base().index;
@@ -218,29 +221,29 @@ impl Node {
         let Some(peer) = leader.peers.get_mut(from) else { return };
         let is_current = match &peer.progress {
             Progress::Probe { next, .. } => next.prev() == rejected.index,
-            // A rejection at or before the match index is older than the acknowledgement of the
-            // same entry, which has overtaken it.
+            // A rejection at or below the match index is stale: it was reordered with the
+            // acknowledgement of the same entry.
             Progress::Replicate { next, .. } => {
                 peer.matched < rejected.index && rejected.index < *next
             }
             Progress::Snapshot { .. } => false,
         };
         if !is_current {
-            return; // The reply concerns an append that is already settled.
+            return; // The reply is stale.
         }
         if rejected.index <= peer.matched {
             // The peer has acknowledged this entry as durable under the same incarnation.
             self.drop_message(from, DropReason::Contradiction);
             return;
         }
-        // If the logs match nowhere within the leader's log, the next append needs an entry that is
-        // no longer there. Then a snapshot follows.
+        // If nothing in the leader's log matches, the next append needs a compacted entry, which
+        // triggers a snapshot.
         let next = agreed.map_or(base, |id| id.index.next()).min(rejected.index);
         peer.probe(next);
     }
 
-    /// Notes that a peer is alive, because it answered a message of this term. Returns false if the
-    /// sender is not a peer of this leader, or if this node is not a leader.
+    /// Records that a peer is alive, because it responded in this term. Returns false if this node
+    /// is not the leader, or if the sender is not its peer.
     pub(crate) fn note_heard(&mut self, from: NodeId) -> bool {
         let now = self.now;
         let Role::Leader(leader) = &mut self.role else { return false };
@@ -283,8 +286,8 @@ impl Node {
         }
     }
 
-    /// Sends heartbeats to all peers. They show that the leader is alive, and begin a round that
-    /// confirms reads.
+    /// Sends heartbeats to all peers. They assert leadership, and start a round that confirms
+    /// reads.
     pub(crate) fn broadcast_heartbeat(&mut self) {
         let due = self.now.after(self.config.heartbeat);
         let commit = self.commit;
@@ -325,12 +328,12 @@ impl Node {
         self.release_reads();
     }
 
-    /// Whether no majority has answered for an election timeout. Another leader may have been
-    /// elected by now, and clients should ask elsewhere (CheckQuorum, dissertation §6.2).
+    /// Whether no quorum has responded for an election timeout. Another leader may have been
+    /// elected by now, and clients should retry elsewhere (CheckQuorum, dissertation §6.2).
     pub(crate) fn has_lost_quorum(&mut self) -> bool {
         let Role::Leader(leader) = &mut self.role else { return false };
         if self.now < leader.quorum_until {
-            // The times of the last answers never decrease, so the quorum cannot be lost earlier.
+            // Last-contact times never decrease, so the quorum cannot be lost earlier.
             return false;
         }
         let heard = quorum::reached(self.members.active(), |id| {
@@ -345,14 +348,14 @@ impl Node {
     }
 }
 
-/// The part that leaders and followers share.
+/// Shared by leaders and followers.
 impl Node {
     fn append_batch(&mut self, entries: Entries) {
         if entries.is_empty() {
             return;
         }
         self.log.append(entries.clone());
-        self.next_persist(); // Begins a write. It gets the entries when the effects are taken.
+        self.next_persist(); // Starts a write. The entries are added when the effects are taken.
         for Entry { id, payload } in &entries {
             if let Payload::Config(membership) = payload {
                 let membership = Membership::clone(membership);

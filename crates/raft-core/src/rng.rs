@@ -1,7 +1,7 @@
-//! Random numbers for election timeouts. They come from a seed, so that a run can be repeated.
+//! A seeded PRNG for election timeouts, so that runs are reproducible.
 
-/// `SplitMix64` (Steele, Lea, Flood 2014). It is small and fast, and every seed is good. Election
-/// timeouts must differ, but need not be secret.
+/// `SplitMix64` (Steele, Lea, Flood 2014). It is small and fast, and has no weak seeds. Election
+/// timeouts must differ, but need not be unpredictable.
 #[derive(Clone, Debug)]
 pub(crate) struct Rng(u64);
 
@@ -10,8 +10,8 @@ impl Rng {
         Self(seed)
     }
 
-    /// A number from 0 to `bound`, both included. For a bound of a second in microseconds, the bias
-    /// of the remainder is below 2⁻³², which does not influence elections.
+    /// Returns a number in `0..=bound`. For a bound of one second in microseconds, the modulo bias
+    /// is below 2⁻³², which is irrelevant for elections.
     pub(crate) fn up_to(&mut self, bound: u64) -> u64 {
         match bound.checked_add(1) {
             Some(modulus) => self.next().checked_rem(modulus).unwrap_or(0),

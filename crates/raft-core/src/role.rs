@@ -1,4 +1,4 @@
-//! The roles of a node, each with its own data.
+//! The Raft roles and their volatile state.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
@@ -14,13 +14,13 @@ use crate::types::{Incarnation, Index, Instant, NodeId, SnapshotMeta, Token};
 /// The role of a node in its term.
 #[derive(Clone, Debug)]
 pub(crate) enum Role {
-    /// The node follows a leader, or waits for a leader.
+    /// The node is following a leader, or waiting for one.
     Follower(Follower),
-    /// The node asks the others whether it could win an election.
+    /// The node is checking whether it could win an election (PreVote).
     PreCandidate(Campaign),
-    /// The node asks for votes. The number is the persist that makes its own vote durable.
+    /// The node is requesting votes. The number identifies the persist that contains its own vote.
     Candidate(Campaign, u64),
-    /// The node leads.
+    /// The node is the leader.
     Leader(Leader),
 }
 
@@ -28,44 +28,43 @@ pub(crate) enum Role {
 pub(crate) struct Follower {
     /// The leader of this term, once it has sent a message.
     pub(crate) leader: Option<NodeId>,
-    /// The time of the leader's last message. It has a meaning only if there is a leader.
+    /// When the leader was last heard from. Meaningful only if there is a leader.
     pub(crate) heard: Instant,
-    /// The time at which the node campaigns.
+    /// The election deadline.
     pub(crate) deadline: Instant,
     /// The last index up to which the log matches the leader's log, durable or not.
     pub(crate) received: Index,
     /// The snapshot that the leader is sending.
     pub(crate) incoming: Option<Incoming>,
-    /// Reads for which the node must still ask the leader.
+    /// Reads for which ReadIndex has not been sent yet.
     pub(crate) reads: Vec<Token>,
-    /// Reads for which the node has asked the leader.
+    /// Reads waiting for a ReadIndex response.
     pub(crate) asked: VecDeque<Asked>,
 }
 
-/// A snapshot that the leader sends.
+/// A snapshot being received from the leader.
 #[derive(Clone, Debug)]
 pub(crate) struct Incoming {
     pub(crate) meta: SnapshotMeta,
-    /// The incarnations of the members that the leader has recorded.
+    /// The member incarnations that the leader has recorded.
     pub(crate) met: BTreeMap<MemberId, Incarnation>,
 }
 
-/// A read index request without an answer.
+/// An outstanding ReadIndex request.
 #[derive(Clone, Debug)]
 pub(crate) struct Asked {
     pub(crate) number: u64,
-    /// The time at which the follower last asked for these reads.
+    /// When the request was last sent.
     pub(crate) at: Instant,
-    /// The reads that began before the request.
+    /// The reads that started before the request.
     pub(crate) tokens: Vec<Token>,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) struct Campaign {
-    /// The answers, and the node's own vote. The map has an entry for each node, so that no node
-    /// counts twice.
+    /// The responses, and the node's own vote. Keyed by node, so that none is counted twice.
     pub(crate) votes: BTreeMap<NodeId, bool>,
-    /// The time at which the node gives up and tries again.
+    /// When the campaign times out and is retried.
     pub(crate) deadline: Instant,
 }
 
@@ -73,10 +72,9 @@ pub(crate) struct Campaign {
 pub(crate) struct Leader {
     /// All other members of the active configuration.
     pub(crate) peers: Peers,
-    /// The requests that wait for proposed entries, by ascending index. Applied entries are not in
-    /// the list.
+    /// The requests waiting for their entries to be applied, in index order.
     pub(crate) tokens: VecDeque<(Index, Token)>,
-    /// The empty entry that began the term. The leader serves reads only after it is committed.
+    /// The index of the term's no-op entry. The leader serves reads only after it is committed.
     pub(crate) term_start_index: Index,
     /// The latest heartbeat round.
     pub(crate) round: u64,
@@ -85,22 +83,22 @@ pub(crate) struct Leader {
     pub(crate) quorum_until: Instant,
     /// The time at which the next heartbeat round is due.
     pub(crate) heartbeat_due: Instant,
-    /// The waiting reads, each with the first round that can confirm it, ascending.
+    /// The pending reads, each with the first round that can confirm it, in round order.
     pub(crate) reads: VecDeque<(u64, Reader)>,
     /// The requested membership change.
     pub(crate) change: Option<Change>,
-    /// The removed nodes that the leader will tell so, once their removal is committed.
+    /// The removed nodes to notify once their removal is committed.
     pub(crate) removed_peers: BTreeSet<NodeId>,
-    /// The leadership transfer that is under way.
+    /// The leadership transfer in progress.
     pub(crate) transfer: Option<Transfer>,
 }
 
-/// The origin of a waiting read.
+/// The origin of a pending read.
 #[derive(Clone, Debug)]
 pub(crate) enum Reader {
     /// A client of this node.
     Here(Token),
-    /// A follower, for its own clients.
+    /// A follower, on behalf of its clients.
     Peer(NodeId, ReadId),
 }
 
@@ -120,7 +118,7 @@ impl Follower {
 }
 
 impl Role {
-    /// Changes the time of the next campaign.
+    /// Sets the election deadline.
     pub(crate) fn set_deadline(&mut self, deadline: Instant) {
         match self {
             Role::Follower(follower) => follower.deadline = deadline,

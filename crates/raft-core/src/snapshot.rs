@@ -1,4 +1,4 @@
-//! Snapshots: compacting the log, and serving peers that need compacted entries (§7).
+//! Log compaction, and InstallSnapshot for peers that need compacted entries (§7).
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -18,29 +18,29 @@ use crate::types::{Index, LogId, NodeId, SnapshotMeta};
 /// No log reaches this index by appending entries.
 const INDEX_MAX: Index = Index(1 << 62);
 
-/// The maximum size of the entries that stay in the log for a peer during and after the transfer of a
-/// snapshot, as a multiple of the snapshot's size.
+/// The maximum size of the entries pinned for a peer during and after a snapshot transfer, as a
+/// multiple of the snapshot size.
 const PINNED_SNAPSHOTS: u64 = 4;
 
-/// The part of the node that has a snapshot.
+/// Compaction, and the sending side.
 impl Node {
-    /// Handles a new durable snapshot of this node's state. The node compacts the log, but keeps
-    /// some trailing entries for peers that are a little behind, and the entries that peers will
-    /// need after the snapshots that they are receiving now.
+    /// Handles a new durable local snapshot. Compacts the log, but retains some trailing entries
+    /// for slightly lagging peers, and the entries that peers will need after their in-flight
+    /// snapshots.
     pub(crate) fn on_snapshot_built(&mut self, meta: SnapshotMeta) {
         let newest = self.snapshot.as_ref().map_or(Index(0), |snapshot| snapshot.last.index);
         let usable = newest < meta.last.index
             && meta.last.index <= self.applied
             && meta.last.index <= self.disk.durable()
             && self.log.contains(meta.last)
-            // A new member may not have received the entry with the members yet. No node could use
-            // such a snapshot.
+            // A new member may not have received a configuration entry yet. Such a snapshot would
+            // be unusable.
             && !meta.membership.voters.is_empty();
         if !usable {
             return;
         }
         let trailing = self.log.first_trailing(meta.last.index, &self.config);
-        // These entries stay whether a peer needs them or not, so they get only half of the limit.
+        // These entries are retained unconditionally, so they may use only half of the budget.
         let trailing = self.log.first_within(trailing, meta.last.index, self.kept_bytes_max / 2);
         let first_kept = trailing.min(self.first_pinned(&meta));
         let first_kept = first_kept.max(self.log.base().index.next());
@@ -52,8 +52,8 @@ impl Node {
         self.next_persist().compact = Some(Compact { snapshot: meta, first_kept });
     }
 
-    /// The last entries of the snapshots that peers are receiving, once for each peer. The files of
-    /// these snapshots are needed.
+    /// The last entry of each snapshot being sent, once per peer. These snapshot files must be
+    /// kept.
     pub fn snapshots_being_sent(&self) -> impl Iterator<Item = LogId> {
         self.transfers().map(|(_, meta, _)| meta.last)
     }
@@ -78,7 +78,7 @@ impl Node {
         })
     }
 
-    /// Whether a peer has answered within an election timeout.
+    /// Whether a peer has responded within an election timeout.
     fn is_alive(&self, id: NodeId) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let timeout = self.config.election_timeout;
@@ -92,10 +92,10 @@ impl Node {
     /// that snapshot. Without them, the peer would need the newer snapshot, and would be behind
     /// again afterwards. Two limits bound the memory, however slow the peer is:
     ///
-    /// * The entries may have [`PINNED_SNAPSHOTS`] times the size of the snapshot, or
+    /// * The entries may take up [`PINNED_SNAPSHOTS`] times the snapshot size, or
     ///   `trailing_bytes_max` if that is more.
-    /// * If a peer needs more than `kept_bytes_max`, the leader keeps no entries for this peer,
-    ///   because a part of them would not help.
+    /// * If a peer needs more than `kept_bytes_max`, nothing is retained for it, because a partial
+    ///   range would not help.
     fn first_pinned(&self, newest: &SnapshotMeta) -> Index {
         let Role::Leader(leader) = &self.role else { return Index(u64::MAX) };
         let alive = leader.peers.iter().filter(|(id, _)| self.is_alive(*id));
@@ -118,14 +118,14 @@ impl Node {
         self.log.first_within(first, upto, pinned_bytes_max)
     }
 
-    /// Whether a live peer is receiving a snapshot of this node.
+    /// Whether this node is sending a snapshot to a live peer.
     pub fn sends_snapshot(&self) -> bool {
         self.live_transfers().next().is_some()
     }
 
-    /// Ends the transfers of outdated snapshots to silent peers. A silent peer that returns usually
-    /// continues its transfer. But if the log no longer reaches back to the snapshot, the peer
-    /// would need a newer snapshot right afterwards. So it gets the newer snapshot at once.
+    /// Aborts transfers of stale snapshots to unresponsive peers. A returning peer usually resumes
+    /// its transfer. But if the log has been compacted past the snapshot, the peer would need a
+    /// newer one right afterwards, so it is sent that one instead.
     fn drop_stale_transfers(&mut self) {
         let base = self.log.base().index;
         let outdated = self.transfers().filter(|(_, meta, _)| meta.last.index < base);
@@ -139,9 +139,9 @@ impl Node {
         }
     }
 
-    /// Starts sending the newest snapshot to a peer that needs entries which the log no longer has.
-    /// The peer may already have a part of the snapshot, from before a restart of this node or of
-    /// the peer. So the leader first asks how much the peer has.
+    /// Starts sending the newest snapshot to a peer that needs compacted entries. The peer may
+    /// already have a prefix from before either node restarted, so the leader first probes for the
+    /// resume offset.
     pub(crate) fn start_snapshot(&mut self, to: NodeId) {
         let Some(meta) = self.snapshot.clone() else { return };
         let Role::Leader(leader) = &mut self.role else { return };
@@ -152,7 +152,7 @@ impl Node {
         self.request_snapshot_offset(to);
     }
 
-    /// Sends a chunk without bytes. Every recipient answers it with the number of bytes that it
+    /// Sends an empty chunk as a probe. The recipient responds with the number of bytes that it
     /// has.
     fn request_snapshot_offset(&mut self, to: NodeId) {
         let Role::Leader(leader) = &mut self.role else { return };
@@ -169,7 +169,7 @@ impl Node {
         }
     }
 
-    /// Reads the next chunk for a peer, if it may leave now.
+    /// Reads the next chunk for a peer, if the window allows it.
     fn read_chunk(&mut self, to: NodeId) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(peer) = leader.peers.get_mut(to)
@@ -212,7 +212,7 @@ impl Node {
         }
     }
 
-    /// Handles the answer of a peer that has received a part of the snapshot.
+    /// Handles a response that acknowledges a prefix of the snapshot.
     fn on_snapshot_progress(&mut self, from: NodeId, last: LogId, next_offset: u64) {
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(from) else { return };
@@ -237,8 +237,8 @@ impl Node {
         }
     }
 
-    /// Asks the peer again how much it has, if it has answered heartbeat `round`, but an answer about
-    /// the snapshot is overdue. The question costs little.
+    /// Probes the peer if it has acknowledged heartbeat `round`, but a snapshot response is
+    /// overdue. Probes are cheap.
     pub(crate) fn check_lost_chunk(&mut self, to: NodeId, round: u64) {
         let Role::Leader(leader) = &self.role else { return };
         if let Some(peer) = leader.peers.get(to)
@@ -249,8 +249,7 @@ impl Node {
         }
     }
 
-    /// Begins again with the newest snapshot, because the file of this snapshot is gone or cannot
-    /// be used.
+    /// Restarts with the newest snapshot, because this snapshot's file is missing or unusable.
     pub(crate) fn on_snapshot_failed(&mut self, last: LogId) {
         self.staging.clear();
         match &mut self.role {
@@ -259,8 +258,7 @@ impl Node {
                     if let Progress::Snapshot { meta, .. } = &peer.progress
                         && meta.last == last
                     {
-                        // The next append needs entries that the log no longer has, and so starts a
-                        // snapshot.
+                        // The next append needs compacted entries, which triggers a snapshot.
                         peer.probe(peer.matched.next());
                     }
                 }
@@ -271,7 +269,7 @@ impl Node {
     }
 }
 
-/// The part of the node that needs a snapshot.
+/// The receiving side.
 impl Node {
     pub(crate) fn on_snapshot_chunk(&mut self, from: NodeId, chunk: SnapshotChunk) {
         if !self.check_incarnations(from, &chunk.met) || !self.accept_leader(from) {
@@ -280,8 +278,7 @@ impl Node {
         let SnapshotChunk { meta, offset, data, checksum, met } = chunk;
         let end = u64::try_from(data.len()).ok().and_then(|len| offset.checked_add(len));
         let fits = end.is_some_and(|end| end <= meta.size);
-        // No log gets so long. A snapshot with such an index would leave no indexes for later
-        // entries.
+        // No log grows this long. Such a snapshot could exhaust the index space.
         let is_index_too_high = meta.last.index > INDEX_MAX;
         let is_of_later_term = self.hard_state.term < meta.last.term;
         if !fits || is_index_too_high || is_of_later_term || meta.membership.voters.is_empty() {
@@ -293,9 +290,9 @@ impl Node {
             return;
         }
         if let Role::Follower(follower) = &mut self.role {
-            // A leader only changes to newer snapshots. So a chunk of an older snapshot was
-            // overtaken, and must not replace the staging file of the newer snapshot.
-            let newer = |it: &Incoming| meta.last.index < it.meta.last.index;
+            // A leader only switches to newer snapshots. A chunk of an older one was reordered, and
+            // must not replace the newer staging file.
+            let newer = |incoming: &Incoming| meta.last.index < incoming.meta.last.index;
             if follower.incoming.as_ref().is_some_and(newer) {
                 return;
             }
@@ -307,9 +304,9 @@ impl Node {
         }
     }
 
-    /// Whether a chunk may wait for the disk. The node takes as many chunks as it would send, so that
-    /// no sender can fill the disk's queue. While other chunks wait, the node drops an empty chunk,
-    /// which only asks for the offset: the answers to the other chunks report the offset too.
+    /// Whether a chunk may be queued for the disk. The receive window equals the send window, so
+    /// that no sender can flood the queue. Probes (empty chunks) are dropped while other chunks are
+    /// queued, because their responses report the offset too.
     fn may_stage(&self, data: &Bytes) -> bool {
         let has_room = self.staging.len() < self.config.inflight_messages_max
             && self.staging.iter().sum::<usize>() < self.config.inflight_bytes_max;
@@ -317,8 +314,7 @@ impl Node {
         self.staging.is_empty() || may_queue
     }
 
-    /// Handles a chunk in the staging file. After the last chunk, the snapshot replaces this node's
-    /// state.
+    /// Handles a staged chunk. After the last chunk, the snapshot is installed.
     pub(crate) fn on_snapshot_staged(
         &mut self,
         meta: &SnapshotMeta,
@@ -329,7 +325,7 @@ impl Node {
         let Role::Follower(follower) = &mut self.role else { return };
         let Some(leader) = follower.leader else { return };
         if follower.incoming.as_ref().is_none_or(|incoming| incoming.meta != *meta) {
-            return; // The transfer was given up in the meantime.
+            return; // The transfer was aborted in the meantime.
         }
         if complete {
             let met = follower.incoming.take().map(|incoming| incoming.met).unwrap_or_default();
@@ -350,10 +346,10 @@ impl Node {
         }
     }
 
-    /// Replaces this node's state by a snapshot. The commit index does not decrease, because the
+    /// Replaces this node's state with a snapshot. The commit index does not decrease, because the
     /// caller has checked that the snapshot ends after it.
     fn install(&mut self, meta: &SnapshotMeta) {
-        // Entries that the snapshot covers need not be written any more.
+        // Entries that the snapshot covers no longer need to be written.
         for batch in &mut self.entries_to_persist {
             *batch = batch.after(meta.last.index);
         }
@@ -363,7 +359,7 @@ impl Node {
         // The entries up to the old commit index match the snapshot. Later entries may conflict
         // with it.
         if self.log.contains(meta.last) {
-            // The log continues the snapshot, so the entries after the snapshot stay (§7).
+            // The snapshot is a prefix of the log, so the entries after it are retained (§7).
             self.log.compact(meta.last.index.next());
             self.members.compact(meta.last.index);
         } else {

@@ -1,9 +1,9 @@
 //! Leadership transfer (dissertation §3.10).
 //!
-//! The leader accepts no more proposals, and waits until the target has the whole log and all of it
-//! is committed, so that no request ends with an unknown outcome. Then it tells the target to
-//! campaign at once. If the leader has not heard of a new term within an election timeout, it
-//! continues as before.
+//! The leader stops accepting proposals, and waits until the whole log is committed and replicated
+//! to the target, so that no request is left with an unknown outcome. It then sends TimeoutNow,
+//! which makes the target campaign immediately. If the leader does not see a new term within an
+//! election timeout, it aborts the transfer.
 
 use crate::effects::{ElectionCause, Event, Refusal, TransferRefusal};
 use crate::election::SYNCS_PER_ELECTION;
@@ -14,7 +14,7 @@ use crate::quorum;
 use crate::role::{Follower, Leader, Role};
 use crate::types::{Instant, NodeId, Token};
 
-/// A transfer that is under way.
+/// A transfer in progress.
 #[derive(Clone, Debug)]
 pub(crate) struct Transfer {
     /// The request, if a client asked for the transfer.
@@ -33,12 +33,12 @@ pub(crate) struct TransferRequest {
     to: Option<NodeId>,
 }
 
-/// A request whose leader has stepped down. It is done only when the right node leads, because the
-/// target of the transfer may lose the election.
+/// A transfer request whose leader has stepped down. It succeeds only once the requested node is
+/// the leader, because the target may lose the election.
 #[derive(Clone, Debug)]
 pub(crate) struct AwaitedSuccessor {
     request: TransferRequest,
-    /// The time at which the outcome is reported as unknown, if no leader was heard.
+    /// When to report the outcome as unknown, if no leader has emerged.
     pub(crate) until: Instant,
 }
 
@@ -47,7 +47,7 @@ pub(crate) struct AwaitedSuccessor {
 pub enum TransferReadiness {
     /// Another node could take over, and would have a quorum.
     Ready,
-    /// Another node could take over, but could commit nothing until a further voter returns.
+    /// Another node could take over, but could not commit until another voter returns.
     NoQuorum,
     /// No other node could take over, or this node is not the leader.
     Nobody,
@@ -72,14 +72,14 @@ impl Node {
         true
     }
 
-    /// Whether the other nodes could continue if this leader transferred its leadership and exited.
-    /// A successor that needs the vote of a stopped node could commit nothing. But if every quorum
-    /// needs this leader, as with two voters, there is nothing to wait for.
+    /// Whether the cluster could make progress if this leader transferred leadership and exited. A
+    /// successor whose quorum needs a stopped node could not commit. But if every quorum needs this
+    /// leader, as with two voters, there is nothing to wait for.
     pub fn transfer_readiness(&self) -> TransferReadiness {
         let Role::Leader(leader) = &self.role else { return TransferReadiness::Nobody };
         let active = self.members.active();
         let fit = |id| leader.peers.get(id).is_some_and(|peer| self.is_fit(id, peer).is_ok());
-        // A voter that is leaving the cluster still counts for the quorum.
+        // An outgoing voter still counts towards the quorum.
         let follows = |id| leader.peers.get(id).is_some_and(|peer| self.keeps_up(peer).is_ok());
         let is_other = |id| id != self.config.id;
         if !active.voters.iter().copied().any(fit) {
@@ -91,10 +91,11 @@ impl Node {
         }
     }
 
-    /// The best target for a transfer by a leader whose disk is full: the suitable voter with the
-    /// longest log among those that have reported in this term that their disks are neither slow
-    /// nor full. A voter reports this when it answers a heartbeat. Without a report, the next leader
-    /// could have a full disk as well, and leadership would move in circles.
+    /// The best transfer target for a leader whose disk is full.
+    ///
+    /// This is the eligible voter with the longest log whose heartbeat response in this term
+    /// reported a disk that is neither slow nor full. Without such a report, the next leader could
+    /// have a full disk as well, and leadership would bounce between nodes.
     pub fn successor_with_space(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
         let has_answered_heartbeat = |peer: &Peer| peer.acked_round != 0;
@@ -108,8 +109,7 @@ impl Node {
     }
 
     fn start_transfer(&mut self, request: Option<TransferRequest>, to: NodeId) {
-        // The successor's vote must reach disks that are probably about as fast as this node's
-        // disk.
+        // The votes must be persisted, probably on disks similar to this node's.
         let syncs = self.disk.latency().saturating_mul(SYNCS_PER_ELECTION);
         let deadline = self.now.after(self.config.election_timeout).after(syncs);
         let Role::Leader(leader) = &mut self.role else { return };
@@ -148,7 +148,7 @@ impl Node {
     }
 
     fn is_fit(&self, id: NodeId, peer: &Peer) -> Result<(), TransferRefusal> {
-        // A node that is about to lose its vote would soon have to transfer the leadership again.
+        // An outgoing voter would soon have to transfer leadership again.
         if !self.members.active().voters.contains(&id) {
             return Err(TransferRefusal::NotAVoter);
         }
@@ -201,14 +201,13 @@ impl Node {
         if let Some(TransferRequest { token, .. }) = request {
             self.refuse(token, Refusal::Transfer(reason));
         } else {
-            // No client asked for this transfer: this node should not lead. So it is better to have
-            // no leader for a moment.
+            // No client requested this transfer: this node should not lead. Being briefly
+            // leaderless is preferable.
             self.become_follower(self.hard_state.term, None);
         }
     }
 
-    /// Lets the leader send `TimeoutNow` again after every heartbeat, because the message may have
-    /// been lost.
+    /// Arranges for TimeoutNow to be resent after every heartbeat, in case it was lost.
     pub(crate) fn repeat_transfer(&mut self) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(transfer) = &mut leader.transfer {
@@ -216,8 +215,8 @@ impl Node {
         }
     }
 
-    /// Keeps the request for a transfer when this leader steps down. The next leader decides the
-    /// outcome.
+    /// Keeps the transfer request pending when this leader steps down. The next election determines
+    /// its outcome.
     pub(crate) fn await_successor(&mut self) {
         let until = self.now.after(self.config.election_timeout);
         let Role::Leader(leader) = &mut self.role else { return };
@@ -226,7 +225,7 @@ impl Node {
         }
     }
 
-    /// Answers the request for a transfer, because `leader` is now the leader.
+    /// Completes the transfer request, now that `leader` has been elected.
     pub(crate) fn note_successor(&mut self, leader: NodeId) {
         let Some(AwaitedSuccessor { request, .. }) = self.awaited_successor.take() else { return };
         let is_wanted_leader = match request.to {
@@ -240,15 +239,15 @@ impl Node {
         }
     }
 
-    /// Reports the outcome of a transfer as unknown, because this node has heard no new leader in
-    /// time, or cannot hear it.
+    /// Reports the transfer's outcome as unknown, because this node has not heard from a new leader
+    /// in time, or no longer can.
     pub(crate) fn give_up_successor(&mut self) {
         if let Some(AwaitedSuccessor { request, .. }) = self.awaited_successor.take() {
             self.refuse(request.token, Refusal::Unknown);
         }
     }
 
-    /// Campaigns at once, because the leader transfers its leadership to this node.
+    /// Campaigns immediately, because the leader is transferring leadership to this node.
     pub(crate) fn on_timeout_now(&mut self, from: NodeId) {
         let follows = matches!(&self.role, Role::Follower(Follower { leader: Some(leader), .. }) if *leader == from);
         if follows && self.is_promotable() {
@@ -260,9 +259,9 @@ impl Node {
         }
     }
 
-    /// Transfers leadership if this leader's disk stalls while the other nodes commit entries without it.
-    /// Only such a commit shows that their disks are better, because an idle disk does not look slow. A
-    /// leader that every majority needs stays, and serves reads.
+    /// Transfers leadership if this leader's disk is stalled while the other nodes commit entries
+    /// without it. Only such a commit proves that their disks are healthier, because an idle disk
+    /// never looks slow. A leader that every quorum needs stays in office, and serves reads.
     pub(crate) fn hand_over_if_stalled(&mut self) {
         // Two more heartbeat rounds let the followers report whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);

@@ -1,4 +1,4 @@
-//! The basic types of the protocol: ids, terms, indexes and entries.
+//! The basic protocol types: IDs, terms, indexes and entries.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -9,23 +9,24 @@ use bytes::Bytes;
 
 use crate::membership::{MemberId, Membership};
 
-/// Identifies a node in its cluster. Printed as `n3`. Another node may get the id after the node
-/// was removed: see [`MemberId`].
+/// Identifies a node in its cluster. Printed as `n3`. The ID may be reused after the node is
+/// removed: see [`MemberId`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub u64);
 
-/// Identifies a cluster, so that a node refuses messages for another cluster. The server uses the
-/// hash of the cluster's name.
+/// Identifies a cluster, so that a node rejects messages meant for another. The server uses a hash
+/// of the cluster name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClusterId(pub u64);
 
-/// A random number that is drawn when a data directory is created. A node whose disk was wiped
-/// returns with the same [`NodeId`] and another incarnation. So it cannot pass for the member that
-/// gave promises on the old disk.
+/// The random ID of a data directory, chosen at its creation.
+///
+/// A node whose disk was wiped returns with the same [`NodeId`] but a new incarnation, so it cannot
+/// be mistaken for the member that voted and acknowledged entries on the old disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Incarnation(pub u64);
 
-/// The number of a term (§5.1). Terms only grow; 0 is the time before the first election.
+/// A term number (§5.1). Terms increase monotonically; 0 precedes the first election.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Term(pub u64);
 
@@ -33,9 +34,8 @@ pub struct Term(pub u64);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Index(pub u64);
 
-/// The identity of an entry. The order is by term first and then by index, which is the order that
-/// decides whether a log is "at least as up-to-date" as another log (§5.4.1). Printed as
-/// `index@term`.
+/// Identifies an entry. Ordered by term, then index, which determines whether one log is "at least
+/// as up-to-date" as another (§5.4.1). Printed as `index@term`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogId {
     /// The term of the leader that appended the entry.
@@ -44,18 +44,18 @@ pub struct LogId {
     pub index: Index,
 }
 
-/// A point on the driver's monotonic clock, in microseconds since a start that the driver chooses.
+/// A point on the driver's monotonic clock, in microseconds since an arbitrary epoch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Instant(pub u64);
 
-/// Identifies a client's request between the driver and the core. The core does not interpret it.
+/// Correlates a client request with its outcome. Opaque to the core.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(pub u64);
 
-/// An entry of the log.
+/// A log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// The identity of the entry.
+    /// The entry's term and index.
     pub id: LogId,
     /// The contents of the entry.
     pub payload: Payload,
@@ -64,27 +64,27 @@ pub struct Entry {
 /// The contents of an entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
-    /// Begins a leader's term, so that the leader can commit an entry of its own term (§8).
+    /// The no-op that a new leader appends, so that it can commit an entry in its own term (§8).
     Noop,
     /// A command for the state machine. Opaque to the core.
     Data(Bytes),
-    /// A configuration. It is active from the moment when it is appended (dissertation §4.1).
+    /// A configuration. It takes effect as soon as it is appended (dissertation §4.1).
     Config(Box<Membership>),
 }
 
-/// The promises to other nodes that must survive a crash besides the log (Figure 2).
+/// The persistent state, other than the log, that must survive a crash (Figure 2).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HardState {
     /// The latest term this node has seen.
     pub term: Term,
     /// The candidate this node voted for in `term`.
     pub vote: Option<NodeId>,
-    /// The recorded incarnation of each member. A node with another incarnation has lost its disk,
-    /// and with it the member's promises.
+    /// The recorded incarnation of each member. A node with a different incarnation has lost its
+    /// disk, and with it the member's votes and acknowledged entries.
     pub peers: BTreeMap<MemberId, Incarnation>,
 }
 
-/// The description of a snapshot, which contains everything up to and including `last`.
+/// The metadata of a snapshot, which covers everything up to and including `last`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SnapshotMeta {
     /// The last entry that the snapshot covers.
@@ -142,12 +142,12 @@ impl Instant {
     }
 }
 
-/// The space that index, term, kind and length of an entry take in any encoding.
+/// The space allowed for an entry's index, term, type and length in any encoding.
 const ENTRY_OVERHEAD: usize = 32;
 
 impl Entry {
-    /// An estimate of the entry's size in memory, on the wire and on disk, in bytes. All code that
-    /// adds to a quota or takes from it uses this function, so that the sums always agree.
+    /// An estimate of the entry's size in memory, on the wire and on disk, in bytes. All quota
+    /// accounting uses this function, so that the totals always agree.
     pub fn size(&self) -> usize {
         let body = match &self.payload {
             Payload::Noop => 0,

@@ -1,27 +1,26 @@
-//! Measures the processor time per committed entry for three nodes in a single thread, next to
-//! tikv/raft-rs doing the same work, which `work.rs` describes. The program for raft-rs is in
-//! `benches/raft-rs`. This benchmark builds and runs it, so that tests of this crate need not build
-//! it.
+//! Measures the CPU time per committed entry for three nodes on one thread, and compares it with
+//! tikv/raft-rs on the same workload (see `work.rs`). The raft-rs binary is in `benches/raft-rs`.
+//! This benchmark builds and runs it, so that the crate's tests do not have to build it.
 //!
 //! ```text
 //! cargo bench -p raft-core                       the table
 //! cargo bench -p raft-core -- ours 64 10 300000  this crate alone: bytes, batch, commands
 //! ```
 //!
-//! These points make the two comparable. According to callgrind, both exchange the same number of
-//! messages for a single entry (two appends and two replies; the commit index travels with the next
-//! append), take the same number of turns, and write and acknowledge equally often: four turns and
-//! three writes for each entry. The bytes of a command are created once, outside the measured time,
-//! and moved into the cluster; neither side copies them afterwards. Each library is used as its own
-//! documentation says. Both are built with cargo's release optimisation. This crate keeps the
-//! overflow checks of its workspace; raft-rs has the defaults, without these checks.
+//! The comparison is like for like. According to callgrind, both libraries exchange the same number
+//! of messages for a single entry (two appends and two replies; the commit index is piggybacked on
+//! the next append), take the same number of turns, and write and acknowledge equally often: four
+//! turns and three writes per entry. Each command is allocated once, outside the timed section, and
+//! moved into the cluster; neither side copies it afterwards. Each library is used as its
+//! documentation recommends. Both are built in release mode. This crate keeps the workspace's
+//! overflow checks; raft-rs uses the defaults, which omit them.
 //!
-//! The libraries alternate within a round, so that a machine that slows down affects both. The
-//! table shows the median of the rounds. raft-rs has two columns: in the first, the benchmark
-//! proposes each command separately, as the API of raft-rs intends; in the second, it builds a
-//! single proposal message for the whole batch, which is cheaper.
+//! The libraries alternate within a round, so that a slowdown of the machine affects both. The
+//! table shows the median over all rounds. raft-rs has two columns: the first proposes each command
+//! separately, as its API intends; the second builds one proposal message per batch, which is
+//! cheaper.
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "the table is what it is for")]
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "the benchmark prints a table")]
 
 mod ours;
 mod peer;
@@ -38,13 +37,13 @@ const PAYLOADS: [usize; 2] = [64, 256];
 /// The number of commands in a batch and in a run. A run takes about a tenth of a second.
 const BATCHES: [(usize, u64); 5] =
     [(1, 60_000), (10, 150_000), (64, 300_000), (256, 300_000), (1024, 300_000)];
-/// The number of runs of each cell for each library.
+/// The number of runs per cell and library.
 const ROUNDS: usize = 7;
 
 const USAGE: &str = "usage: cargo bench -p raft-core [-- ours BYTES BATCH COMMANDS]";
 
 fn main() -> ExitCode {
-    // `cargo bench` adds the argument `--bench`. Without it, the program only tests the benchmark.
+    // `cargo bench` passes `--bench`. Without it, this is only a smoke test.
     let words: Vec<String> = std::env::args().skip(1).collect();
     let (cargo, words): (Vec<&str>, Vec<&str>) =
         words.iter().map(String::as_str).partition(|word| *word == "--bench");
@@ -64,7 +63,7 @@ fn main() -> ExitCode {
 }
 
 fn alone(payload: &str, batch: &str, entries: &str) -> Result<(), String> {
-    let invalid = || format!("not a cell\n{USAGE}");
+    let invalid = || format!("invalid arguments\n{USAGE}");
     let payload =
         payload.parse().ok().filter(|&bytes| size_of::<u64>() <= bytes).ok_or_else(invalid)?;
     let batch = batch.parse().ok().filter(|&batch| batch > 0).ok_or_else(invalid)?;
@@ -75,7 +74,7 @@ fn alone(payload: &str, batch: &str, entries: &str) -> Result<(), String> {
 
 fn compare() -> Result<(), String> {
     let mut peer = Peer::start()?;
-    println!("processor time per committed entry in ns, three nodes, median of {ROUNDS} (min–max)");
+    println!("CPU time per committed entry in ns, three nodes, median of {ROUNDS} (min–max)");
     println!(
         "bytes  batch         raft-core           raft-rs  ratio   raft-rs, one message  ratio"
     );

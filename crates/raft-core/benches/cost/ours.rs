@@ -1,4 +1,4 @@
-//! Three nodes of this crate, used as the crate's documentation says.
+//! A three-node raft-core cluster, driven as the crate documentation recommends.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use crate::work::{
     INFLIGHT_MESSAGES_MAX, NODES,
 };
 
-/// The interval between a leader's heartbeats.
+/// The heartbeat interval.
 const HEARTBEAT: Duration = Duration::from_millis(50);
 
 struct Member {
@@ -29,15 +29,16 @@ pub(crate) struct Ours {
     now: Instant,
     /// The token of the last request.
     token: u64,
-    /// The effects of the node whose turn it is. The cluster keeps them only to reuse their memory.
+    /// The effects of the current turn. Kept only to reuse the allocations.
     effects: Effects,
 }
 
 impl Cluster for Ours {
     fn elect() -> Self {
         let mut members: Vec<Member> = ids().map(Member::start).collect();
-        let first = members.iter_mut().enumerate().min_by_key(|(_, it)| it.node.next_deadline());
-        let (leader, member) = first.expect("there are members");
+        let first =
+            members.iter_mut().enumerate().min_by_key(|(_, member)| member.node.next_deadline());
+        let (leader, member) = first.expect("the cluster is not empty");
         let now = member.node.next_deadline();
         member.node.step(now, Input::Tick);
         let mut cluster = Self { members, leader, now, token: 0, effects: Effects::default() };
@@ -70,7 +71,7 @@ impl Cluster for Ours {
     fn compact(&mut self) {
         for at in 0..NODES {
             let Member { node, applied_index, .. } = &mut self.members[at];
-            let last = node.id_at(*applied_index).expect("it is held");
+            let last = node.id_at(*applied_index).expect("the applied entry is in memory");
             let membership = node.membership_at(last.index).clone().into();
             let meta = SnapshotMeta { last, membership, size: 0, checksum: 0 };
             node.step(self.now, Input::SnapshotBuilt(meta));
@@ -85,7 +86,7 @@ impl Cluster for Ours {
 }
 
 impl Ours {
-    /// Gives the nodes turns until no message is under way.
+    /// Runs the nodes until no message is in flight.
     fn settle(&mut self) {
         while self.members.iter().any(|member| !member.inbox.is_empty()) {
             for at in 0..NODES {
@@ -122,7 +123,7 @@ impl Ours {
         let promises = effects.persist.as_mut().map(|persist| &mut persist.then_send);
         for messages in [&mut effects.send].into_iter().chain(promises) {
             for message in messages.drain(..) {
-                let to = usize::try_from(message.to.0 - 1).expect("one of three");
+                let to = usize::try_from(message.to.0 - 1).expect("node IDs are 1 to 3");
                 self.members[to].inbox.push(message);
             }
         }
@@ -141,7 +142,7 @@ impl Member {
             ..Config::new(ClusterId(1), id, incarnation)
         };
         let restored = Restored { bootstrap: Membership::of_voters(ids()), ..Restored::default() };
-        let node = Node::restore(config, restored, Instant(0)).expect("an empty disk");
+        let node = Node::restore(config, restored, Instant(0)).expect("an empty disk is valid");
         Self { node, inbox: Vec::new(), applied: Applied::default(), applied_index: Index(0) }
     }
 }

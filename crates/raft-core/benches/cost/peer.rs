@@ -1,4 +1,4 @@
-//! raft-rs, in a process of its own.
+//! Runs raft-rs in a child process.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::path::Path;
@@ -15,7 +15,7 @@ pub(crate) enum Way {
     Step,
 }
 
-/// The program in `benches/raft-rs`. It works only on request, and exits when its input ends.
+/// The binary from `benches/raft-rs`. It is idle between requests, and exits when stdin is closed.
 pub(crate) struct Peer {
     process: Child,
     questions: Option<ChildStdin>,
@@ -23,7 +23,7 @@ pub(crate) struct Peer {
 }
 
 impl Peer {
-    /// Builds the program as its users would: optimised, with cargo's defaults.
+    /// Builds the binary as raft-rs users would: with cargo's default release profile.
     pub(crate) fn start() -> Result<Self, String> {
         let manifest = Path::new(env!("CARGO_MANIFEST_DIR")).join("benches/raft-rs/Cargo.toml");
         let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("raft-rs");
@@ -47,16 +47,16 @@ impl Peer {
             .stdout(Stdio::piped())
             .spawn()
             .map_err(|error| format!("cannot run {}: {error}", program.display()))?;
-        let answers = BufReader::new(process.stdout.take().expect("it is piped"));
+        let answers = BufReader::new(process.stdout.take().expect("stdout is piped"));
         let questions = process.stdin.take();
         Ok(Self { process, questions, answers })
     }
 
     /// Runs a cell, and returns the nanoseconds per command.
     pub(crate) fn run(&mut self, way: Way, cell: Cell) -> Result<f64, String> {
-        let failed = |error: String| format!("raft-rs gave up on {cell:?}: {error}");
+        let failed = |error: String| format!("raft-rs failed on {cell:?}: {error}");
         let Cell { payload, batch, entries } = cell;
-        let questions = self.questions.as_mut().expect("open until the end");
+        let questions = self.questions.as_mut().expect("stdin stays open until drop");
         let way = match way {
             Way::Propose => "propose",
             Way::Step => "step",
@@ -71,8 +71,8 @@ impl Peer {
 
 impl Drop for Peer {
     fn drop(&mut self) {
-        // The process exits when its input ends.
+        // The process exits when stdin is closed.
         drop(self.questions.take());
-        self.process.wait().expect("it is our child, and nobody else waits for it");
+        self.process.wait().expect("nothing else reaps the child");
     }
 }

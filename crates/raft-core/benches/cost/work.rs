@@ -1,11 +1,11 @@
-//! The measured work. Every implementation runs the same code: three nodes in a single thread
-//! commit and apply commands that arrive in batches.
+//! The workload, which all implementations share: three nodes on one thread commit and apply
+//! batches of commands.
 //!
-//! The measurement counts the processor time of the thread from the first proposal to the last,
-//! without the creation of the commands. The next batch is proposed only after the previous batch
-//! is complete. Messages are moved in memory and not encoded, the disk takes no time, and the state
-//! machine only counts. At regular intervals, time passes, so that the leader sends heartbeats, and
-//! the nodes compact their logs.
+//! The benchmark measures the thread's CPU time from the first proposal to the last, excluding
+//! command creation. Each batch completes before the next is proposed. Messages are moved in memory
+//! without encoding, disk writes are instantaneous, and the state machine only counts.
+//! Periodically, the clock advances so that the leader sends heartbeats, and the nodes compact
+//! their logs.
 
 use std::time::Duration;
 
@@ -17,19 +17,19 @@ pub(crate) const NODES: usize = 3;
 pub(crate) const HEARTBEATS_PER_ELECTION: u32 = 6;
 /// The number of batches between two heartbeats, as if each batch took a tenth of a millisecond.
 const BATCHES_PER_HEARTBEAT: u64 = 500;
-/// The maximum number of appends under way to a peer.
+/// The maximum number of in-flight appends per peer.
 pub(crate) const INFLIGHT_MESSAGES_MAX: usize = 8;
-/// The maximum number of bytes of entries in an append.
+/// The maximum size of the entries in an append, in bytes.
 pub(crate) const APPEND_BYTES_MAX: usize = 1 << 20;
-/// The number of entries between two compactions of the log.
+/// The number of entries between log compactions.
 const ENTRIES_PER_COMPACTION: u64 = 16 * 1024;
 /// The number of applied entries that stay in the log after a compaction.
 pub(crate) const ENTRIES_KEPT: u64 = 4 * 1024;
 
-/// The commands of a run.
+/// The parameters of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cell {
-    /// The number of bytes in a command. It is at least eight, because each command begins with its
+    /// The command size in bytes. At least eight, because each command starts with its sequence
     /// number.
     pub(crate) payload: usize,
     /// The number of commands in a batch.
@@ -38,12 +38,12 @@ pub(crate) struct Cell {
     pub(crate) entries: u64,
 }
 
-/// The commands that the state machine of a node has applied.
+/// Counts the commands that a node has applied.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Applied {
     /// The number of commands.
     pub(crate) entries: u64,
-    /// The number of their bytes.
+    /// Their total size.
     pub(crate) bytes: u64,
 }
 
@@ -59,10 +59,10 @@ impl Applied {
 pub(crate) trait Cluster {
     /// Starts the nodes and elects a leader.
     fn elect() -> Self;
-    /// Proposes commands to the leader, and runs the nodes until no message is under way.
+    /// Proposes commands to the leader, and runs the nodes until no message is in flight.
     fn propose(&mut self, commands: Vec<Vec<u8>>);
-    /// Lets the time of a heartbeat pass for every node, and runs the nodes until no message is
-    /// under way.
+    /// Advances every node by one heartbeat interval, and runs the nodes until no message is in
+    /// flight.
     fn pass_heartbeat(&mut self);
     /// Removes applied entries from every log, except the last [`ENTRIES_KEPT`].
     fn compact(&mut self);
@@ -70,7 +70,7 @@ pub(crate) trait Cluster {
     fn applied(&self) -> [Applied; NODES];
 }
 
-/// Runs a cell on a new cluster, and returns the nanoseconds of processor time per command.
+/// Runs a cell on a new cluster, and returns the CPU time per command in nanoseconds.
 pub(crate) fn run<C: Cluster>(cell: Cell) -> f64 {
     let mut cluster = C::elect();
     let mut proposed = 0_u64;
@@ -85,8 +85,7 @@ pub(crate) fn run<C: Cluster>(cell: Cell) -> f64 {
     spent.as_secs_f64() * 1e9 / f64::from(commands)
 }
 
-/// Commits at least this many entries, and returns the processor time without the creation of the
-/// commands.
+/// Commits at least `entries` entries, and returns the CPU time, excluding command creation.
 fn commit(cluster: &mut impl Cluster, cell: Cell, entries: u64, proposed: &mut u64) -> Duration {
     let mut spent = Duration::ZERO;
     let goal = *proposed + entries;
@@ -108,7 +107,7 @@ fn commit(cluster: &mut impl Cluster, cell: Cell, entries: u64, proposed: &mut u
     spent
 }
 
-/// Creates the next command. Every command is different, and has its own memory.
+/// Creates the next command. Each command is unique and separately allocated.
 fn command(cell: Cell, proposed: &mut u64) -> Vec<u8> {
     *proposed += 1;
     let mut command = Vec::with_capacity(cell.payload);

@@ -1,4 +1,4 @@
-//! Passes arbitrary inputs to `Node::step`. `tests/it/fuzz.rs` describes how the bytes decide them.
+//! Fuzzes `Node::step`. `tests/it/fuzz.rs` describes how the bytes map to inputs.
 #![no_main]
 
 #[path = "../../tests/it"]

@@ -1,4 +1,4 @@
-//! The window of a snapshot transfer.
+//! Tests for snapshot flow control.
 
 use alloc::vec::Vec;
 
@@ -14,14 +14,14 @@ struct Transfer {
 }
 
 impl Transfer {
-    /// A transfer that may have 16 chunks under way.
+    /// A transfer with at most 16 chunks in flight.
     fn new() -> Self {
         let usual = Config::new(ClusterId(1), NodeId(1), Incarnation(1));
         let config = Config { inflight_bytes_max: 16 * 80, ..usual };
         Self { flow: ChunkFlow::default(), config, now: Instant(0) }
     }
 
-    /// Sends as many chunks as the window allows, and returns their ends.
+    /// Sends as many chunks as the window allows, and returns their end offsets.
     fn send(&mut self) -> Vec<u64> {
         let mut ends = Vec::new();
         while let Some(offset) = self.flow.begin_read(u64::MAX, &self.config) {
@@ -63,7 +63,7 @@ fn window_shrinks_while_chunks_take_an_election_timeout() {
     assert_eq!(Transfer::new().run(&[100, 100, 100, 400, 400, 100, 100]), [1, 2, 4, 8, 1, 1, 2]);
 }
 
-/// A question does not give up chunks that still arrive.
+/// A probe does not cause delayed chunks to be retransmitted.
 #[test]
 fn late_chunks_are_not_sent_twice() {
     let mut transfer = Transfer::new();
@@ -72,12 +72,12 @@ fn late_chunks_are_not_sent_twice() {
     transfer.flow.on_question(transfer.departure());
     transfer.answer(2 * CHUNK);
     transfer.answer(3 * CHUNK);
-    transfer.answer(3 * CHUNK); // The answer to the question.
-    transfer.answer(CHUNK); // An answer that was overtaken.
+    transfer.answer(3 * CHUNK); // The response to the probe.
+    transfer.answer(CHUNK); // A reordered response.
     assert_eq!(transfer.send(), [4 * CHUNK, 5 * CHUNK]);
 }
 
-/// The peer has restarted after the first of two chunks, and its answer was lost.
+/// The peer restarted after the first of two chunks, and its response was lost.
 #[test]
 fn no_chunk_follows_a_lost_chunk() {
     let mut transfer = Transfer::new();
@@ -91,7 +91,8 @@ fn no_chunk_follows_a_lost_chunk() {
     assert_eq!(transfer.send(), [3 * CHUNK]);
 }
 
-/// A slow disk answers every chunk after the next heartbeat. The leader asks only about the first chunk.
+/// A peer with a slow disk acknowledges every chunk after the next heartbeat. The leader probes
+/// only for the first chunk.
 #[test]
 fn leader_learns_the_time_of_a_chunk_despite_a_question() {
     let mut transfer = Transfer::new();
@@ -105,7 +106,7 @@ fn leader_learns_the_time_of_a_chunk_despite_a_question() {
     assert!(!transfer.flow.is_overdue(1, later(transfer.now), &transfer.config));
 }
 
-/// After a loss, the leader goes back to the first missing byte, and the window grows slowly.
+/// After a loss, the leader retransmits from the first missing byte, and the window grows slowly.
 #[test]
 fn lost_chunks_are_sent_again() {
     let mut transfer = Transfer::new();

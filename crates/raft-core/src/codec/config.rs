@@ -1,5 +1,5 @@
-//! The encoding of a node's configuration and restored state: the fields in the order of their
-//! declaration. A duration is seconds u64 · nanoseconds u32, a size is u64.
+//! Encodes a node's configuration and restored state, with the fields in declaration order. A
+//! duration is seconds u64 · nanoseconds u32, a size is u64.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -65,7 +65,7 @@ pub fn put_config(out: &mut Vec<u8>, config: &Config) {
     put_u64(out, *trailing_bytes_max);
 }
 
-/// Takes a configuration off the front.
+/// Decodes the next configuration.
 pub fn take_config(input: &mut Bytes) -> Option<Config> {
     Some(Config {
         cluster: ClusterId(take_u64(input)?),
@@ -91,7 +91,7 @@ pub fn take_config(input: &mut Bytes) -> Option<Config> {
     })
 }
 
-/// Appends the state that a node found on its disk.
+/// Appends a node's restored state.
 pub fn put_restored(out: &mut Vec<u8>, restored: &Restored) {
     let Restored { hard_state, bootstrap, snapshot, base, entries } = restored;
     put_hard_state(out, hard_state);
@@ -101,7 +101,7 @@ pub fn put_restored(out: &mut Vec<u8>, restored: &Restored) {
     put_entries(out, entries);
 }
 
-/// Takes the state that a node found on its disk off the front.
+/// Decodes a node's restored state.
 pub fn take_restored(input: &mut Bytes) -> Option<Restored> {
     Some(Restored {
         hard_state: take_hard_state(input)?,

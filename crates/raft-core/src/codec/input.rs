@@ -1,4 +1,4 @@
-//! The encoding of inputs: a kind, then the fields in the order of their declaration.
+//! The input encoding: a type tag, then the fields in declaration order.
 
 use alloc::vec::Vec;
 
@@ -77,7 +77,7 @@ pub fn put_input(out: &mut Vec<u8>, input: &Input) {
     }
 }
 
-/// Takes an input off the front. Its data shares the memory of `from`.
+/// Decodes the next input without copying its data.
 pub fn take_input(from: &mut Bytes) -> Option<Input> {
     Some(match take_u8(from)? {
         TICK => Input::Tick,

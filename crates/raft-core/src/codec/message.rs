@@ -1,11 +1,10 @@
-//! The encoding of messages.
+//! The message encoding.
 //!
 //! ```text
 //! message  cluster u64 · from u64 · incarnation u64 · to u64 · term u64 · kind u8 · body
 //! ```
 //!
-//! A body consists of its fields in the order of their declaration. A bool is a byte with the value
-//! 1 or 0.
+//! A body consists of its fields in declaration order. A bool is one byte, 1 or 0.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -105,7 +104,7 @@ pub fn put_message(out: &mut Vec<u8>, message: &Message) {
     }
 }
 
-/// Takes a message off the front. Its data shares the input's memory.
+/// Decodes the next message without copying its data.
 pub fn take_message(input: &mut Bytes) -> Option<Message> {
     Some(Message {
         cluster: ClusterId(take_u64(input)?),
@@ -237,7 +236,7 @@ fn take_read_id(input: &mut Bytes) -> Option<ReadId> {
     Some(ReadId { start: take_u64(input)?, number: take_u64(input)? })
 }
 
-/// Appends a count, and then this many entries.
+/// Appends a count-prefixed list of entries.
 pub(super) fn put_entries(out: &mut Vec<u8>, entries: &[Entry]) {
     put_count(out, entries.len());
     for entry in entries {
@@ -245,8 +244,7 @@ pub(super) fn put_entries(out: &mut Vec<u8>, entries: &[Entry]) {
     }
 }
 
-/// Takes a count and then this many entries off the front. The memory grows with the entries that
-/// are found, whatever the count says.
+/// Decodes a count-prefixed list of entries. The count is untrusted, so nothing is preallocated.
 pub(super) fn take_entries(input: &mut Bytes) -> Option<Vec<Entry>> {
     let mut entries = Vec::new();
     for _ in 0..take_u32(input)? {

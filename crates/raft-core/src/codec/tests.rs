@@ -49,7 +49,7 @@ fn entries() -> impl Strategy<Value = Entry> {
     let payload = prop_oneof![
         Just(Payload::Noop),
         data().prop_map(Payload::Data),
-        memberships().prop_map(|it| Payload::Config(it.into())),
+        memberships().prop_map(|membership| Payload::Config(membership.into())),
     ];
     (log_ids(), payload).prop_map(|(id, payload)| Entry { id, payload })
 }
@@ -203,8 +203,7 @@ fn restored() -> impl Strategy<Value = Restored> {
     )
 }
 
-/// Encodes a value, appends other bytes, and decodes it. Returns the decoded value and the rest of
-/// the bytes.
+/// Encodes a value, appends trailing bytes, and decodes it. Returns the value and the remainder.
 fn there_and_back<T>(
     value: &T,
     put: impl FnOnce(&mut Vec<u8>, &T),
@@ -218,7 +217,7 @@ fn there_and_back<T>(
 }
 
 proptest! {
-    /// A decoded entry equals the original, and the decoder takes no further bytes.
+    /// A decoded entry equals the original, and the decoder consumes no extra bytes.
     #[test]
     fn entries_survive_a_round_trip(entry in entries()) {
         let (taken, rest) = there_and_back(&entry, put_entry, take_entry);
@@ -257,7 +256,7 @@ proptest! {
         prop_assert_eq!((taken, rest), (Some(restored), Bytes::from("rest")));
     }
 
-    /// The decoder refuses a part of an input.
+    /// The decoder rejects a truncated input.
     #[test]
     fn truncated_input_is_refused(input in inputs(), cut in any::<prop::sample::Index>()) {
         let mut out = Vec::new();
@@ -266,8 +265,8 @@ proptest! {
         prop_assert_eq!(take_input(&mut Bytes::from(out)), None);
     }
 
-    /// The decoders return a value or nothing for arbitrary bytes, and never panic. Most bytes are
-    /// small, so that the decoders often find a valid count or kind and get further.
+    /// The decoders never panic on arbitrary bytes. Most bytes are small, so that the decoders
+    /// often find a valid count or tag and reach deeper code.
     #[test]
     fn garbage_is_refused(
         bytes in vec(prop_oneof![2 => 0_u8..16, 1 => any::<u8>()], 0..200),
@@ -286,7 +285,7 @@ proptest! {
         prop_assert!(!bytes.is_empty() || whole == [false; 6]);
     }
 
-    /// The decoder also never panics for a valid input with a single changed byte.
+    /// The decoder never panics on a valid input with one corrupt byte.
     #[test]
     fn flipped_bytes_do_no_harm(
         input in inputs(),
@@ -303,11 +302,11 @@ proptest! {
     }
 }
 
-/// The decoders refuse a huge count without allocating memory for it.
+/// The decoders reject a huge count without allocating memory for it.
 #[test]
 fn huge_counts_are_refused() {
     let mut out = Vec::new();
-    out.push(2); // The kind: proposals.
+    out.push(2); // The tag of `Input::Propose`.
     out.extend_from_slice(&u32::MAX.to_le_bytes());
     assert_eq!(take_input(&mut Bytes::from(out)), None);
     let mut entry = u32::MAX.to_le_bytes().to_vec();

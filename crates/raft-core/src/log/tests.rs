@@ -1,5 +1,4 @@
-//! Compares the log with the simplest structure for the same entries: a vector that is searched
-//! from end to end.
+//! Model-based tests that compare the log with a linearly searched vector.
 
 use alloc::vec::Vec;
 
@@ -20,7 +19,7 @@ impl Naive {
         self.entries.last().map_or(self.base, |entry| entry.id)
     }
 
-    /// The ids of the base and of all entries.
+    /// The IDs of the base and of all entries.
     fn ids(&self) -> impl DoubleEndedIterator<Item = LogId> {
         core::iter::once(self.base).chain(self.entries.iter().map(|entry| entry.id))
     }
@@ -55,17 +54,16 @@ impl Naive {
     }
 }
 
-/// A change of the log.
+/// A log operation.
 #[derive(Clone, Debug)]
 enum Act {
-    /// Appends a batch of entries. Each entry has an increase of the term and a length of its
-    /// command.
+    /// Appends a batch of entries, each given as a term increment and a command length.
     Append(Vec<(u64, usize)>),
     /// Truncates the log at this distance after the base.
     Truncate(u64),
     /// Compacts the log at this distance after the base.
     Compact(u64),
-    /// Replaces the log by a snapshot that ends at this distance after its last entry.
+    /// Replaces the log with a snapshot that ends at this distance after its last entry.
     Reset(u64),
 }
 
@@ -192,7 +190,7 @@ fn a_gap_is_not_appended() {
 }
 
 #[test]
-#[should_panic(expected = "term goes back")]
+#[should_panic(expected = "term decreases")]
 fn a_term_does_not_go_back() {
     let mut log = Log::new(LogId::new(Term(2), Index(0)));
     log.append(
@@ -201,7 +199,7 @@ fn a_term_does_not_go_back() {
 }
 
 #[test]
-#[should_panic(expected = "cannot cut")]
+#[should_panic(expected = "cannot truncate")]
 fn truncation_within_the_snapshot_panics() {
     Log::new(LogId::new(Term(2), Index(5))).truncate_from(Index(5));
 }

@@ -1,4 +1,4 @@
-//! Functions that read the state of a node without changing it.
+//! Read-only accessors for a node's state.
 
 use alloc::vec::Vec;
 
@@ -9,7 +9,7 @@ use crate::role::Role;
 use crate::types::{ClusterId, Entry, Incarnation, Index, LogId, NodeId, SnapshotMeta, Term};
 
 impl Node {
-    /// The node's id.
+    /// The node's ID.
     pub fn id(&self) -> NodeId {
         self.config.id
     }
@@ -20,14 +20,14 @@ impl Node {
         self.config.cluster
     }
 
-    /// Whether the active configuration has a member with the node's id, and this disk is that
-    /// member, as far as the node knows. Internal.
+    /// Whether this incarnation is a member of the active configuration, as far as the node knows.
+    /// Internal.
     #[doc(hidden)]
     pub fn is_own_member(&self) -> bool {
         self.is_member_in(self.members.active())
     }
 
-    /// Whether the node lacks entries that it had acknowledged, according to a leader. Internal.
+    /// Whether the node has lost acknowledged entries, according to a leader. Internal.
     #[doc(hidden)]
     pub fn has_lost_entries(&self) -> bool {
         self.log.last().index < self.lost_commit
@@ -48,12 +48,12 @@ impl Node {
         self.hard_state.term
     }
 
-    /// The candidate for which the node voted in its term.
+    /// The candidate that the node voted for in the current term.
     pub fn vote(&self) -> Option<NodeId> {
         self.hard_state.vote
     }
 
-    /// The leader of the node's term, as far as the node knows.
+    /// The leader of the current term, if known.
     pub fn leader(&self) -> Option<NodeId> {
         match &self.role {
             Role::Leader(_) => Some(self.config.id),
@@ -67,8 +67,7 @@ impl Node {
         self.members.active()
     }
 
-    /// The entry that contains the active configuration, or zero for the first configuration of the
-    /// node.
+    /// The entry that contains the active configuration, or zero for the bootstrap configuration.
     pub fn membership_as_of(&self) -> LogId {
         self.members.since()
     }
@@ -78,8 +77,8 @@ impl Node {
         self.members.at(index)
     }
 
-    /// The initial members that have never taken part in the cluster, as far as this node knows. A
-    /// leader notes each member that answers it, and tells all other nodes.
+    /// The initial members that have never joined the cluster, as far as this node knows. A leader
+    /// records each member that responds, and propagates this to all other nodes.
     pub fn unmet_founders(&self) -> Vec<NodeId> {
         let active = self.members.active();
         let is_unmet = |id: &NodeId| {
@@ -100,7 +99,7 @@ impl Node {
         self.log.last()
     }
 
-    /// The id of the entry at `index`, if the entry is in the log or is the last compacted entry.
+    /// The ID of the entry at `index`, if the entry is in the log or is the last compacted entry.
     pub fn id_at(&self, index: Index) -> Option<LogId> {
         self.log.id_at(index)
     }
@@ -120,8 +119,8 @@ impl Node {
         self.commit
     }
 
-    /// Whether the node knows that it is no longer a member, because another node has told it, or
-    /// because a committed configuration does not contain it.
+    /// Whether the node knows that it was removed, from either a peer's notice or a committed
+    /// configuration.
     pub fn is_removed(&self) -> bool {
         let active = self.members.active();
         let left = !active.is_empty() && !active.contains(self.config.id);
@@ -129,14 +128,13 @@ impl Node {
         self.removed.is_some() || has_committed_removal
     }
 
-    /// The target of the current leadership transfer, if there is any.
+    /// The target of the current leadership transfer, if any.
     pub fn successor(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
         leader.transfer.as_ref().map(|transfer| transfer.to)
     }
 
-    /// Whether the node's disk takes longer than an election timeout for a write, or has done so
-    /// lately.
+    /// Whether a current or recent disk write has taken longer than an election timeout.
     pub fn is_disk_slow(&self) -> bool {
         self.disk.is_slow(self.now, self.config.election_timeout)
     }
@@ -146,7 +144,7 @@ impl Node {
         self.snapshot.as_ref()
     }
 
-    /// The number of bytes of the entries after `index` in the log.
+    /// The total size of the log entries after `index`.
     pub fn log_bytes_after(&self, index: Index) -> u64 {
         self.log.bytes_between(index, self.log.last().index)
     }

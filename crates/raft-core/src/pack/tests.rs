@@ -1,4 +1,4 @@
-//! Tests where commands are stored, and which memory they keep.
+//! Tests where commands are stored, and which allocations they keep alive.
 
 use alloc::vec;
 use alloc::vec::Vec;
@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::*;
 use crate::types::{Index, LogId, Term};
 
-/// Entries whose data share a piece of memory, and the place of that memory.
+/// Returns entries that share one buffer, and that buffer's address range.
 fn entries_in_one_frame(lens: &[usize]) -> (Vec<Entry>, core::ops::Range<*const u8>) {
     let bytes = lens.iter().sum();
     let mut frame: Bytes = (0..bytes).map(|at| at.to_le_bytes()[0]).collect();
@@ -37,7 +37,7 @@ fn small_values_share_a_block() {
     let breaks = neighbours
         .filter(|(one, next)| one.as_ptr_range().end != next.as_ptr_range().start)
         .count();
-    // A block has space for 16 of them. Two blocks may also be neighbours.
+    // A block holds 16 of them. Two blocks may also happen to be adjacent.
     assert!(breaks <= 6, "{breaks}");
 }
 
@@ -52,7 +52,7 @@ fn large_value_gets_its_own_block() {
     assert_eq!(packer.pack(&[]), Bytes::new());
 }
 
-/// Afterwards, no command keeps the frame in memory, and the entries are equal.
+/// Packing leaves the entries unchanged, and no command pins the frame afterwards.
 #[test]
 fn packed_commands_release_their_frame() {
     for lens in [vec![300; 100], vec![3000; 20], vec![100, 60_000]] {

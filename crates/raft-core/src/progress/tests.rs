@@ -1,5 +1,4 @@
-//! Tests the leader's data about a peer with arbitrary answers: in any order, repeated, late or
-//! forged.
+//! Property tests for progress tracking, with reordered, duplicated, delayed and forged responses.
 
 use super::*;
 use crate::config::{Config, Restored};
@@ -22,7 +21,7 @@ const APPEND_BYTES_MAX: u64 = 80;
 /// A single entry always fits, so this is the length of the longest message.
 const ENTRY_BYTES_MAX: u64 = 132;
 
-/// An input of the leader.
+/// An input to the leader.
 #[derive(Clone, Debug)]
 enum Act {
     /// A client proposes a command with this many bytes.
@@ -31,8 +30,8 @@ enum Act {
     Matched(u64),
     /// The peer rejects an append after the first index, and hints at the second index.
     Conflict(u64, u64),
-    /// The peer answers a heartbeat. The numbers are the age of the heartbeat in rounds, the
-    /// received index and the durable index.
+    /// The peer responds to a heartbeat. The fields are the heartbeat's age in rounds, the received
+    /// index and the durable index.
     Beat(u64, u64, u64),
     /// The clock reaches the next deadline.
     Tick,
@@ -40,7 +39,7 @@ enum Act {
     Commit,
     /// The node creates a snapshot of the applied entries.
     Snapshot,
-    /// The peer's process is found gone.
+    /// The peer's exit is detected.
     Down,
 }
 
@@ -64,7 +63,7 @@ fn message(from: NodeId, term: Term, body: Body) -> Input {
     Input::Message(Message { cluster, from, incarnation, to: LEADER, term, body })
 }
 
-/// The leader of a cluster with three nodes.
+/// The leader of a three-node cluster.
 fn leader() -> Node {
     let config = Config {
         append_entries_max: 2,
@@ -76,7 +75,7 @@ fn leader() -> Node {
     };
     let bootstrap = Membership::of_voters([1, 2, 3].map(NodeId));
     let restored = Restored { bootstrap, ..Restored::default() };
-    let mut node = Node::restore(config, restored, Instant(0)).expect("an empty disk is sound");
+    let mut node = Node::restore(config, restored, Instant(0)).expect("an empty disk is valid");
     let now = node.next_deadline();
     node.step(now, Input::Tick);
     let reply = VoteReply { granted: true, asked: Term(1) };
@@ -87,7 +86,7 @@ fn leader() -> Node {
     node
 }
 
-/// Finishes all writes at once. Returns the appends that were sent to the peer.
+/// Completes all writes immediately. Returns the appends sent to the peer.
 fn finish(node: &mut Node, now: Instant) -> Vec<Append> {
     let mut appends = Vec::new();
     loop {
@@ -136,7 +135,7 @@ fn perform(node: &mut Node, now: Instant, act: &Act) {
             message(NodeId(3), term, Body::AppendReply(reply))
         }
         Act::Snapshot => {
-            let last = node.id_at(node.commit_index()).expect("held");
+            let last = node.id_at(node.commit_index()).expect("the entry is in memory");
             let membership = node.membership().clone();
             Input::SnapshotBuilt(SnapshotMeta {
                 last,
@@ -150,10 +149,9 @@ fn perform(node: &mut Node, now: Instant, act: &Act) {
 }
 
 proptest! {
-    /// The match index never decreases, and the next index is always after it. The leader counts
-    /// only entries as sent that it has sent. The appends under way stay within their limits, in
-    /// number and in bytes, and the number of bytes is that of the messages, however many messages
-    /// were lost.
+    /// The match index never decreases, and the next index always exceeds it. Only entries that
+    /// were actually sent count as sent. In-flight appends stay within their count and byte limits,
+    /// and the byte accounting stays exact however many messages are lost.
     #[test]
     fn progress_keeps_its_invariants(acts in acts()) {
         let mut node = leader();
@@ -164,7 +162,7 @@ proptest! {
             if matches!(act, Act::Tick) {
                 now = node.next_deadline();
                 // The other follower keeps the leader in office.
-                let Role::Leader(leader) = &node.role else { panic!("the quorum is kept") };
+                let Role::Leader(leader) = &node.role else { panic!("the leader stepped down") };
                 let beat = HeartbeatReply {
                     round: leader.round,
                     received: Index(0),
@@ -181,7 +179,7 @@ proptest! {
                 prop_assert!(bytes <= APPEND_BYTES_MAX || append.entries.len() == 1);
                 sent.extend(entries);
             }
-            let Role::Leader(leader) = &node.role else { panic!("the quorum is kept") };
+            let Role::Leader(leader) = &node.role else { panic!("the leader stepped down") };
             let peer = leader.peers.get(PEER).expect("a member");
             prop_assert!(matched <= peer.matched, "{matched} after {act:?}: {peer:?}");
             matched = peer.matched;
@@ -207,8 +205,8 @@ proptest! {
         }
     }
 
-    /// Tests the data of a peer alone. No sequence of reports decreases the match index or moves
-    /// the next index to it.
+    /// Tests `Peer` in isolation. No sequence of responses decreases the match index, or lowers the
+    /// next index to it.
     #[test]
     fn next_is_always_behind_the_match(
         reports in proptest::collection::vec((0_u8..4, 0_u64..12, 0_u64..4), 0..40),

@@ -1,8 +1,8 @@
-//! Digests of effects and of states. A digest is a 64-bit hash over the encoding of a value, or
-//! over its text if it has no encoding. Digests detect accidental differences, not manipulation.
+//! Effect and state digests. A digest is a non-cryptographic 64-bit hash of a value's encoding, or
+//! of its text if it has none. It detects accidental differences, not tampering.
 //!
-//! The text is the `Debug` output, which contains the names of types and fields. So renaming one of
-//! them makes the replay of older recordings report a difference.
+//! The text is the `Debug` output, which includes type and field names. Renaming one therefore
+//! makes older recordings diverge on replay.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -14,8 +14,8 @@ use crate::message::Message;
 use crate::node::Node;
 use crate::types::{Entry, SnapshotMeta};
 
-/// Each step is reversible for a known word, so two inputs that differ in a single word never have
-/// the same hash.
+/// Each step is invertible for a given word, so two inputs that differ in a single word never
+/// collide.
 pub(super) fn hash(seed: u64, bytes: &[u8]) -> u64 {
     let len = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
     let (words, rest) = bytes.as_chunks::<8>();
@@ -35,7 +35,7 @@ fn mix(state: u64, word: u64) -> u64 {
     mixed ^ (mixed >> 32)
 }
 
-/// Computes digests. It is kept to reuse its memory.
+/// Computes digests, reusing its buffers.
 #[derive(Default)]
 pub(super) struct Digest {
     sum: u64,
@@ -70,7 +70,7 @@ impl Digest {
         self.sum
     }
 
-    /// The digest of a few numbers that outline the state. It is fast to compute.
+    /// A cheap digest of a few numbers that summarise the state.
     pub(super) fn of_outline(node: &Node) -> u64 {
         let role = match node.role() {
             RoleName::Follower => 0,
@@ -92,8 +92,8 @@ impl Digest {
         numbers.into_iter().fold(role, mix)
     }
 
-    /// The digest of the whole state, except for the configuration, which never changes, and the
-    /// entries of the log, which earlier effects contained.
+    /// The digest of the whole state, except for the immutable configuration and the log entries,
+    /// which earlier effects covered.
     pub(super) fn of_state(&mut self, node: &Node) -> u64 {
         let Node {
             config: _,
@@ -143,7 +143,7 @@ impl Digest {
         self.sum
     }
 
-    /// The digest of the whole state with the entries of the log.
+    /// The digest of the whole state, including the log entries.
     pub(super) fn of_state_and_log(&mut self, node: &Node) -> u64 {
         self.sum = self.of_state(node);
         for entry in node.log.between(node.log.base().index, node.log.last().index) {
@@ -208,7 +208,7 @@ impl Digest {
 
     fn debug(&mut self, value: &impl core::fmt::Debug) {
         self.text.clear();
-        write!(self.text, "{value:?}").expect("a string takes everything");
+        write!(self.text, "{value:?}").expect("writing to a string cannot fail");
         self.sum = hash(self.sum, self.text.as_bytes());
     }
 }

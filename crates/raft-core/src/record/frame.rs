@@ -1,4 +1,4 @@
-//! Frames: the parts of a recording. Each frame shows whether it is complete.
+//! Length-prefixed, checksummed frames, which make torn writes in a recording detectable.
 
 use alloc::vec::Vec;
 
@@ -17,19 +17,18 @@ pub(super) const COMMIT: u8 = 6;
 /// Length, inverted length and checksum.
 const HEAD: usize = 16;
 
-/// The data at a position of a recording.
+/// The result of decoding a frame.
 pub(super) enum NextFrame {
-    /// A frame, and its whole length with the head.
+    /// A frame, and its total length including the header.
     Frame { kind: u8, body: Bytes, len: usize },
-    /// The beginning of a frame, as far as the available bytes show.
+    /// An incomplete frame: more bytes are needed.
     Part,
-    /// The bytes are not a valid frame. If the length is readable, this is the length that the
-    /// frame would have.
+    /// An invalid frame, with its claimed length if that is readable.
     Bad { len: Option<usize> },
 }
 
-/// Creates a frame from a body. The checksum also covers the frame's number, so that no frame can
-/// take the place of another frame.
+/// Encodes a frame. The checksum also covers the frame's sequence number, to detect misplaced
+/// frames.
 pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
     out.clear();
     out.extend_from_slice(&[0; HEAD]);
@@ -47,7 +46,7 @@ pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&m
     }
 }
 
-/// Reads the frame at the beginning of `bytes`.
+/// Decodes the frame at the start of `bytes`.
 pub(super) fn take(bytes: &[u8], number: u64) -> NextFrame {
     let mut head = bytes;
     let Ok(len) = head.try_get_u32_le() else { return NextFrame::Part };

@@ -16,7 +16,7 @@ use crate::input::Input;
 use crate::node::Node;
 use crate::types::{Index, Instant, Term};
 
-/// An event of a replay.
+/// A replay event.
 #[derive(Debug)]
 pub enum Moment<'a> {
     /// The node was created.
@@ -25,21 +25,21 @@ pub enum Moment<'a> {
         node: &'a Node,
         /// The version of this crate that made the recording.
         version: &'a str,
-        /// The time of the creation.
+        /// The creation time.
         now: Instant,
     },
     /// The node is about to process an input. If the step panics, this input is the cause.
     Step {
         /// The node before the step.
         node: &'a Node,
-        /// Counts steps from 1.
+        /// The step number, starting at 1.
         number: u64,
         /// The time of the step.
         now: Instant,
         /// The input.
         input: &'a Input,
     },
-    /// These effects were taken from the node, and are not compared yet.
+    /// Effects were taken from the node, and are about to be compared.
     Turn {
         /// The node.
         node: &'a Node,
@@ -48,58 +48,58 @@ pub enum Moment<'a> {
     },
 }
 
-/// The result of a replay without differences.
+/// The result of a replay that matched its recording.
 #[derive(Clone, Debug)]
 pub struct Summary {
     /// The number of steps.
     pub steps: u64,
-    /// How often the effects were taken and compared.
+    /// The number of times that effects were taken and compared.
     pub turns: u64,
-    /// Whether the recording has an end. If it has none, the run may have continued: its process
-    /// was killed, or is still running.
+    /// Whether the recording has an end marker. If not, the run may have continued: the process was
+    /// killed, or is still running.
     pub ended: bool,
-    /// The number of bytes at the end that are not a complete frame.
+    /// The number of trailing bytes that do not form a complete frame.
     pub torn_bytes: u64,
     /// The version of this crate that made the recording.
     pub version: String,
-    /// The node in its last state.
+    /// The node in its final state.
     pub node: Node,
 }
 
-/// The reason why a replay failed or differs.
+/// Why a replay failed or diverged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ReplayError {
-    /// The input contains no recording, or the beginning of the recording is missing.
+    /// The input is not a recording, or its start is missing.
     Empty,
-    /// The recording has another format.
+    /// The recording format is unsupported.
     Format {
-        /// The format's number.
+        /// The format version.
         found: u32,
     },
-    /// The recording was changed or damaged.
+    /// The recording is corrupt or was modified.
     Damaged {
-        /// The position of the damage, in bytes.
+        /// The byte offset of the corruption.
         offset: u64,
-        /// The number of steps before it, which were replayed without a difference.
+        /// The number of matching steps before it.
         steps: u64,
     },
-    /// No node can be created from the recorded state of the disk.
+    /// The node cannot be restored from the recorded disk state.
     Restore(RestoreError),
-    /// The node behaved differently than during the recording.
+    /// The node diverged from the recording.
     Different {
-        /// The kind of the difference.
+        /// What diverged.
         what: Difference,
-        /// The last step before the difference was noticed.
+        /// The last step before the divergence was detected.
         step: u64,
-        /// The number of earlier turns without a difference.
+        /// The number of matching turns before it.
         turns: u64,
         /// The time of that step.
         now: Instant,
     },
 }
 
-/// The kind of a difference between a run and its replay.
+/// What differs between a run and its replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Difference {
     /// The effects differ.
@@ -108,13 +108,13 @@ pub enum Difference {
     State,
 }
 
-/// Replays a recording piece by piece.
+/// Replays a recording incrementally.
 #[derive(Default)]
 pub struct Player {
     node: Option<Node>,
     version: String,
     digest: Digest,
-    /// The bytes that are not a complete frame yet.
+    /// The buffered bytes of an incomplete frame.
     pending: Vec<u8>,
     frames: u64,
     steps: u64,
@@ -126,25 +126,25 @@ pub struct Player {
     bad: Option<Bad>,
 }
 
-/// A position without a valid frame.
+/// The position of an invalid frame.
 struct Bad {
-    /// The length that the damaged frame would have, if it is readable.
+    /// The corrupt frame's claimed length, if readable.
     claimed: Option<u64>,
     /// The number of bytes from this position on.
     bytes: u64,
-    /// The number of these bytes without the zeros at the end. A file that was extended and not
-    /// written ends with zeros.
+    /// The same, excluding trailing zeros. A file that was extended but not written ends with
+    /// zeros.
     used: u64,
 }
 
 impl Player {
-    /// A player that waits for the first piece.
+    /// Creates a player that is ready for the first chunk.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Replays the next piece of the recording. A piece can have any length. An incomplete frame
-    /// waits for the next piece.
+    /// Replays the next chunk of the recording, which may have any length. An incomplete frame is
+    /// buffered until the next call.
     pub fn feed(
         &mut self,
         bytes: &[u8],
@@ -180,7 +180,7 @@ impl Player {
         Ok(())
     }
 
-    /// Ends the replay. An incomplete frame at the end is ignored.
+    /// Finishes the replay. An incomplete final frame is ignored.
     pub fn finish(self) -> Result<Summary, ReplayError> {
         let torn_bytes = match &self.bad {
             None => to_u64(self.pending.len()),
@@ -303,8 +303,8 @@ impl Bad {
         self.bytes = self.bytes.saturating_add(to_u64(bytes.len()));
     }
 
-    /// Whether a crash can have left these bytes: at most a single incomplete frame, for which the
-    /// file is already long enough, and space that was never written.
+    /// Whether these bytes could be a torn write: at most one partially written frame, followed by
+    /// unwritten space.
     fn is_tail(&self) -> bool {
         self.used <= self.claimed.unwrap_or(0)
     }
@@ -342,19 +342,19 @@ impl fmt::Display for Difference {
 impl fmt::Display for ReplayError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Empty => write!(f, "there is no recording in it"),
+            Self::Empty => write!(f, "no recording found"),
             Self::Format { found } => {
-                write!(f, "its format is {found}, and this program reads formats up to {FORMAT}")
+                write!(f, "unsupported format {found}: this version reads formats up to {FORMAT}")
             }
             Self::Damaged { offset, steps } => {
-                write!(f, "it is damaged at byte {offset}, after {steps} steps that were the same")
+                write!(f, "corrupt at byte {offset}, after {steps} matching steps")
             }
             Self::Restore(error) => {
-                write!(f, "no node can be made from what it begins with: {error}")
+                write!(f, "invalid initial state: {error}")
             }
             Self::Different { what, step, turns, now } => write!(
                 f,
-                "{what} differ at step {step} ({} µs), after {turns} turns that were the same",
+                "{what} diverged at step {step} ({} µs), after {turns} matching turns",
                 now.0
             ),
         }

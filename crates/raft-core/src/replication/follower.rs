@@ -1,5 +1,5 @@
-//! The follower's part of replication: it accepts appends and heartbeats, and replaces entries that
-//! conflict with the leader's log. The [parent module](super) has the rules.
+//! The follower side of replication: handles AppendEntries and heartbeats, and overwrites entries
+//! that conflict with the leader's log. See the [parent module](super) for the invariants.
 
 use crate::effects::{DropReason, Event};
 use crate::entries::Entries;
@@ -29,8 +29,8 @@ impl Node {
         self.send_after_persist(from, Body::AppendReply(AppendReply::Matched { index: received }));
     }
 
-    /// Finds the entries of an append that are new here, and truncates entries that conflict with
-    /// them. Returns `None` if the append does not fit.
+    /// Finds the new entries in an append, and truncates any that conflict with them. Returns
+    /// `None` if the append is rejected or dropped.
     fn truncate_conflict(
         &mut self,
         from: NodeId,
@@ -42,9 +42,9 @@ impl Node {
             return Some(Fresh { entries, end }); // Fast path.
         }
 
-        // Committed entries match the log of every later leader (leader completeness, §5.4.3). So
-        // they need not be compared, and may no longer be in memory. But the append must not
-        // contradict committed entries that are in memory.
+        // Committed entries match every later leader's log (Leader Completeness, §5.4.3), so they
+        // need not be compared, and may already be compacted. But the append must not contradict
+        // those still in memory.
         if prev.index < self.commit {
             let known = entries.iter().filter(|entry| entry.id.index <= self.commit).count();
             for entry in &entries.part(0..known) {
@@ -64,8 +64,8 @@ impl Node {
         }
 
         let end = entries.last().map_or(prev.index, |entry| entry.id.index);
-        // Entries that match stay, and so do the entries after them, because the append may be an
-        // old message. Only a conflict truncates the log.
+        // Keep matching entries and everything after them, because the append may be stale. Only a
+        // conflict truncates the log.
         let is_here = |entry: &&Entry| self.log.contains(entry.id);
         let same = entries.iter().take_while(is_here).count();
         if same > 0 {
@@ -74,8 +74,8 @@ impl Node {
         if let Some(first) = entries.first()
             && first.id.index <= self.log.last().index
         {
-            // A leader only appends to its log (§5.3). So it cannot replace entries that it has
-            // already sent in this term, and no leader can replace committed entries.
+            // A leader's log is append-only (§5.3), so it cannot overwrite entries that it has
+            // already sent in this term. No leader can overwrite committed entries.
             if first.id.index <= self.commit.max(self.received()) {
                 self.drop_message(from, DropReason::Contradiction);
                 return None;
@@ -85,7 +85,7 @@ impl Node {
         Some(Fresh { entries, end })
     }
 
-    /// Whether the log contains the entry just before the entries of an append (§5.3).
+    /// The AppendEntries consistency check (§5.3).
     fn has_prev_entry(&self, prev: LogId) -> bool {
         self.log.contains(prev)
     }
@@ -96,8 +96,8 @@ impl Node {
         // committed, so it matches the leader's log.
         let hint = hint.unwrap_or_else(|| self.log.base());
         let reply = Body::AppendReply(AppendReply::Conflict { rejected, hint });
-        // The rejection promises nothing, except that this node has reached the term. If the term
-        // is durable, the leader learns at once which entries are missing.
+        // The rejection depends only on the term. If that is durable, the leader can be told
+        // immediately which entries are missing.
         if self.disk.term() == self.hard_state.term {
             self.send(to, reply);
         } else {
@@ -123,16 +123,16 @@ impl Node {
         // The current leader does not expect entries that are missing here, whatever an earlier
         // leader expected.
         self.lost_commit = Index(0);
-        // The commit index in a heartbeat is never beyond the entries that this node has
-        // acknowledged in this term, perhaps before a restart. So the logs match up to it.
+        // A heartbeat's commit index never exceeds what this node has acknowledged in this term,
+        // possibly before a restart. The logs therefore match up to it.
         let received = self.note_received(heartbeat.commit);
         self.commit = self.commit.max(heartbeat.commit);
         let matched = received.min(self.disk.durable());
         let reply = self.heartbeat_reply(heartbeat.round, received, matched);
         self.ask_again(from);
-        // The reply does not wait for the disk. The entries up to `matched` are durable already.
-        // The reply also says that this node has not left the term, which stays true even if a
-        // crash makes the node forget the term.
+        // The reply does not wait for the disk, because the entries up to `matched` are already
+        // durable. It also implies that this node has not moved past the term, which holds even if
+        // the term is lost in a crash.
         self.send(from, Body::HeartbeatReply(reply));
     }
 
@@ -179,8 +179,8 @@ impl Node {
         }
     }
 
-    /// Notes that the log matches the leader's log up to `index`. Returns the last index up to
-    /// which this is known.
+    /// Records that the log matches the leader's up to `index`. Returns the highest index known to
+    /// match.
     pub(crate) fn note_received(&mut self, index: Index) -> Index {
         let Role::Follower(follower) = &mut self.role else { return Index(0) };
         follower.received = follower.received.max(index);

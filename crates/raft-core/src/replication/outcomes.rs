@@ -1,5 +1,5 @@
-//! The outcomes of requests. A node delivers each committed entry to the state machine, together
-//! with the request that waits for the entry. It refuses the requests that it can no longer serve.
+//! Request completion. A node delivers each committed entry to the state machine, together with the
+//! request waiting for it, and rejects the requests that it can no longer serve.
 
 use crate::effects::{Apply, Committed, Refusal};
 use crate::input::{Input, MembershipChange};
@@ -8,16 +8,16 @@ use crate::role::{Reader, Role};
 use crate::types::{Index, Token};
 
 impl Node {
-    /// Delivers committed entries to the state machine, each with the request that it answers, up
-    /// to the limit for a turn. Applying a long backlog at once, for example after a restart, would
-    /// delay heartbeats, and the leader would lose its quorum.
+    /// Delivers committed entries and their requests to the state machine, up to the per-turn
+    /// budget. Applying a long backlog in one go, for example after a restart, would delay
+    /// heartbeats, and the leader would lose its quorum.
     pub(crate) fn deliver_committed(&mut self) {
         if self.applying < self.commit && self.may_deliver() {
             self.deliver_at_most(self.config.apply_bytes_max);
         }
     }
 
-    /// Whether the state machine keeps up with the entries that it has received.
+    /// Whether the state machine is keeping up with the delivered entries.
     pub(crate) fn may_deliver(&self) -> bool {
         let bound = u64::try_from(self.config.apply_bytes_max).unwrap_or(u64::MAX);
         self.log.bytes_between(self.applied, self.applying) < bound
@@ -47,12 +47,11 @@ impl Node {
         self.effects.refused.push((token, refusal));
     }
 
-    /// Ends every request that waits for the current leadership, each with its single outcome.
-    /// Another leader may still commit the appended entries, and this node will not know.
+    /// Completes every request that depends on the current leader, each exactly once. Another
+    /// leader may still commit the appended entries, so their outcome is unknown.
     pub(crate) fn refuse_pending(&mut self) {
-        // Committed entries have a result, so this node delivers them before it refuses the
-        // remaining requests. The backlog is short, because a leader has requests only since it
-        // became leader.
+        // Committed entries have a result, so deliver them before rejecting the remaining requests.
+        // The backlog is short, because a leader has only the requests received since its election.
         if let Role::Leader(leader) = &self.role
             && leader.tokens.front().is_some_and(|(index, _)| *index <= self.commit)
         {
@@ -85,7 +84,7 @@ impl Node {
         }
     }
 
-    /// Refuses every request, because the disk has failed.
+    /// Rejects every request, because the disk has failed.
     pub(crate) fn refuse_all(&mut self, input: Input) {
         let not_here = Refusal::NotLeader { leader: None };
         match input {

@@ -14,7 +14,7 @@ const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
 const N3: NodeId = NodeId(3);
 
-/// Delivers all messages without letting time pass. The announcer sees those of the leader.
+/// Delivers all messages without advancing the clock, and shows the leader's to the announcer.
 fn deliver_all(cluster: &mut Cluster, announcer: &mut CommitAnnouncer) {
     while let Some(message) = cluster.wires.front() {
         if message.from == N1 {
@@ -60,7 +60,7 @@ fn commit_is_announced_once_to_peers_that_have_the_entry() {
     assert!(!announcer.is_due(&cluster.nodes[&N1]));
 }
 
-/// The answer may be older than the read, so it must not confirm the leadership for this read.
+/// The response may predate the read, so it must not confirm leadership for it.
 #[test]
 fn answer_to_an_announcement_confirms_no_later_read() {
     let (mut cluster, mut announcer) = after_a_commit();
@@ -77,8 +77,9 @@ fn answer_to_an_announcement_confirms_no_later_read() {
     assert!(cluster.take_output().contains("read #2"));
 }
 
-/// The commit index of a follower in term 3, whose entries have these terms, after the leader of term 2
-/// has answered a write with this index. The replay of the follower's recording must agree.
+/// The commit index of a follower in term 3, whose entries have these terms, after the leader of
+/// term 2 has responded to a write with this index. Replaying the follower's recording must give
+/// the same result.
 fn commit_after_answer(terms: &[u64], index: u64) -> u64 {
     let entry = |(index, &term)| Entry {
         id: LogId::new(Term(term), Index(index)),
@@ -105,7 +106,7 @@ fn commit_after_answer(terms: &[u64], index: u64) -> u64 {
 #[test]
 fn answer_of_the_leader_commits_only_entries_that_the_leader_has() {
     assert_eq!(commit_after_answer(&[1, 2, 2], 2), 2);
-    assert_eq!(commit_after_answer(&[1, 2, 2], 1), 1, "a repeated write has its first entry");
+    assert_eq!(commit_after_answer(&[1, 2, 2], 1), 1, "a retry returns the original index");
     assert_eq!(commit_after_answer(&[1, 2, 3], 2), 2, "a later leader has the entry too");
     assert_eq!(commit_after_answer(&[1, 2], 3), 2, "the entry has not arrived");
     assert_eq!(commit_after_answer(&[1, 1, 1], 2), 0, "the leader may have replaced the entry");

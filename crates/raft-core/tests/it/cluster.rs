@@ -1,5 +1,5 @@
-//! A cluster for scripts. Nothing happens unless the script says so: each node has a clock and a
-//! disk of its own, and messages wait until the script delivers them.
+//! A deterministic cluster for scripts. Nothing happens unless the script says so: each node has
+//! its own clock and disk, and messages are queued until the script delivers them.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Write as _;
@@ -11,7 +11,7 @@ use raft_core::{
     SnapshotCommand, SnapshotMeta, Token,
 };
 
-/// A node names a reason for its refusal if, and only if, it refuses its vote.
+/// A node reports a rejection reason if and only if it rejects the vote request.
 fn check_reason(request: &Message, answer: &Message, reason: Option<&str>) {
     if let (Body::PreVote(_), Body::PreVoteReply(reply)) | (Body::Vote(_), Body::VoteReply(reply)) =
         (&request.body, &answer.body)
@@ -20,22 +20,22 @@ fn check_reason(request: &Message, answer: &Message, reason: Option<&str>) {
     }
 }
 
-/// The checksum of every snapshot chunk in these tests, unless the chunk is damaged.
+/// The checksum of every snapshot chunk in these tests, unless the chunk is corrupt.
 pub(crate) const CHECKSUM: u32 = 99;
 
-/// The data that a node would find on its disk after a crash, and the unfinished work of the disk.
+/// A node's durable state, and its pending disk I/O.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TestDisk {
     pub(crate) durable: Restored,
     queue: VecDeque<Persist>,
     /// Whether writes stay queued until the script says `persist`.
     pub(crate) slow: bool,
-    /// Work on snapshot files, if it waits until the script says `serve`.
+    /// Snapshot file I/O, if it is deferred until the script says `serve`.
     files: Option<Vec<SnapshotCommand>>,
     incarnation: u64,
-    /// The number of starts of the node.
+    /// The number of times that the node has started.
     starts: u64,
-    /// The snapshot in the staging file, and the number of its bytes so far.
+    /// The snapshot being staged, and the number of bytes written so far.
     staged: Option<(SnapshotMeta, u64)>,
 }
 
@@ -49,21 +49,21 @@ pub(crate) struct Cluster {
     /// The entries that each node has applied. Two nodes must never apply different entries at the
     /// same index.
     applied: BTreeMap<NodeId, Vec<Entry>>,
-    /// The nodes whose state machines report nothing yet.
+    /// The nodes whose state machines are not reporting progress.
     pub(crate) busy: BTreeSet<NodeId>,
     /// The last applied index of each node.
     last_applied: BTreeMap<NodeId, Index>,
-    /// The outcome of each request, or `None` while it waits.
+    /// The outcome of each request, or `None` while it is pending.
     requests: BTreeMap<Token, Option<String>>,
     /// The last entry that any node has applied.
     newest: LogId,
-    /// For each request, the last index that any node had applied when the request began. A read
-    /// must see this index.
+    /// For each request, the last index that any node had applied when it started. A read must see
+    /// this index.
     floors: BTreeMap<Token, Index>,
     /// Whether the output contains only the lines that `live` shows.
     quiet: bool,
     pub(crate) settings: Settings,
-    /// The nodes that were not members when the cluster began.
+    /// The nodes that are not initial members.
     joined: BTreeSet<NodeId>,
     out: String,
 }
@@ -124,8 +124,7 @@ impl Cluster {
         if is_new_disk {
             disk.incarnation = 1;
         }
-        // A node that joins later does not know the members, even if it has the id of an initial
-        // member.
+        // A joining node does not know the members, even if it reuses an initial member's ID.
         if bootstrap.contains(id) && !self.joined.contains(&id) {
             disk.durable.bootstrap = bootstrap;
         }
@@ -171,7 +170,7 @@ impl Cluster {
         self.membership().members().into_iter().chain(self.joined.iter().copied()).collect()
     }
 
-    /// Ends a process. Its unsynced data and its undelivered messages are lost.
+    /// Kills a process. Its unsynced data and its undelivered messages are lost.
     pub(crate) fn crash(&mut self, id: NodeId) {
         self.nodes.remove(&id);
         if let Some(disk) = self.disks.get_mut(&id) {
@@ -181,7 +180,7 @@ impl Cluster {
         self.wires.retain(|message| message.to != id);
     }
 
-    /// Replaces the disk by an empty disk.
+    /// Replaces the disk with an empty one.
     pub(crate) fn wipe(&mut self, id: NodeId) {
         self.crash(id);
         let incarnation = self.disks.get(&id).map_or(1, |disk| disk.incarnation) + 1;
@@ -204,8 +203,8 @@ impl Cluster {
         let now = self.clocks[&id];
         let message =
             if let Input::Message(message) = &input { Some(message.clone()) } else { None };
-        self.nodes.get_mut(&id).expect("the node runs").step(now, input);
-        let reason = message.as_ref().and_then(|it| self.nodes[&id].reason_to_refuse(it));
+        self.nodes.get_mut(&id).expect("the node is running").step(now, input);
+        let reason = message.as_ref().and_then(|message| self.nodes[&id].reason_to_refuse(message));
         let sent_before = self.wires.len();
         self.settle(id);
         if let Some(request) = message
@@ -219,7 +218,7 @@ impl Cluster {
 
     /// Passes an input to a node. The effects wait for the next turn.
     fn step_only(&mut self, id: NodeId, input: Input) {
-        self.nodes.get_mut(&id).expect("the node runs").step(self.clocks[&id], input);
+        self.nodes.get_mut(&id).expect("the node is running").step(self.clocks[&id], input);
     }
 
     /// Reports that the state machine has applied everything.
@@ -229,7 +228,7 @@ impl Cluster {
         self.step(id, Input::Applied { index });
     }
 
-    /// Gives the node turns for as long as it wants its next turn immediately.
+    /// Ticks the node until its next deadline is in the future.
     pub(crate) fn take_turns(&mut self, id: NodeId) {
         while self.nodes[&id].next_deadline() <= self.clocks[&id] {
             self.step(id, Input::Tick);
@@ -240,14 +239,14 @@ impl Cluster {
     pub(crate) fn step_all(&mut self, id: NodeId, inputs: Vec<Input>) {
         let now = self.clocks[&id];
         for input in inputs {
-            self.nodes.get_mut(&id).expect("the node runs").step(now, input);
+            self.nodes.get_mut(&id).expect("the node is running").step(now, input);
         }
         self.settle(id);
     }
 
     /// Carries out the node's effects in the order of the fields.
     fn settle(&mut self, id: NodeId) {
-        let effects = self.nodes.get_mut(&id).expect("the node runs").take_effects();
+        let effects = self.nodes.get_mut(&id).expect("the node is running").take_effects();
         for event in &effects.events {
             let is_news = !matches!(event, Event::Dropped { .. });
             self.say_if(is_news, &format!("{id} {event}"));
@@ -293,8 +292,7 @@ impl Cluster {
         }
     }
 
-    /// Finishes the first `count` writes of the disk. Only then do the messages leave that depend
-    /// on them.
+    /// Completes the first `count` disk writes, and sends the messages that depend on them.
     pub(crate) fn persist(&mut self, id: NodeId, count: usize) {
         let disk = self.disks.get_mut(&id).expect("the node has a disk");
         let jobs: Vec<Persist> = disk.queue.drain(..count.min(disk.queue.len())).collect();
@@ -309,7 +307,7 @@ impl Cluster {
         self.step(id, Input::Persisted { seq });
     }
 
-    /// Delivers the messages that wait now and match, in order. Replies to them wait.
+    /// Delivers the matching queued messages in order. Their replies stay queued.
     pub(crate) fn deliver(&mut self, wanted: impl Fn(&Message) -> bool) -> usize {
         let waiting: Vec<Message> = self.wires.drain(..).collect();
         let (now, later): (Vec<_>, Vec<_>) = waiting.into_iter().partition(&wanted);
@@ -321,7 +319,7 @@ impl Cluster {
         count
     }
 
-    /// Delivers the message that has waited longest. Returns whether there was any message.
+    /// Delivers the oldest queued message. Returns whether there was one.
     pub(crate) fn deliver_first(&mut self) -> bool {
         let Some(message) = self.wires.pop_front() else { return false };
         self.arrive(message);
@@ -338,7 +336,7 @@ impl Cluster {
         }
     }
 
-    /// Lets time pass equally for all nodes, in steps from deadline to deadline.
+    /// Advances all clocks in lockstep, from deadline to deadline.
     pub(crate) fn live(&mut self, micros: u64) {
         let mut left = micros;
         let was_quiet = std::mem::replace(&mut self.quiet, true);
@@ -373,35 +371,35 @@ impl Cluster {
         self.say_if(false, line);
     }
 
-    /// Prints a line whose text is expensive to create, unless the cluster is quiet.
+    /// Prints a line that is expensive to format, unless the cluster is quiet.
     fn say_lazily(&mut self, line: impl FnOnce() -> String) {
         if !self.quiet {
             self.say(&line());
         }
     }
 
-    /// Makes the cluster quiet. It then prints only news.
+    /// Enables quiet mode, which prints only notable events.
     pub(crate) fn set_quiet(&mut self) {
         self.quiet = true;
     }
 
-    /// Prints a line. If the cluster is quiet, it prints only news.
+    /// Prints a line. In quiet mode, it is printed only if it is notable.
     fn say_if(&mut self, is_news: bool, line: &str) {
         if is_news || !self.quiet {
-            writeln!(self.out, "{line}").expect("a string takes everything");
+            writeln!(self.out, "{line}").expect("writing to a string cannot fail");
         }
     }
 
-    /// Notes that a request begins.
+    /// Records the start of a request.
     pub(crate) fn ask(&mut self, token: Token) {
         self.requests.insert(token, None);
         self.floors.insert(token, self.newest.index);
     }
 
-    /// Notes the outcome of a request. Each request has exactly one outcome.
+    /// Records the outcome of a request. Each request has exactly one outcome.
     fn end(&mut self, token: Token, outcome: String) {
-        let request = self.requests.get_mut(&token).expect("somebody asked");
-        assert!(request.is_none(), "#{} ended twice: {request:?}, {outcome}", token.0);
+        let request = self.requests.get_mut(&token).expect("the request was registered");
+        assert!(request.is_none(), "#{} completed twice: {request:?}, {outcome}", token.0);
         *request = Some(outcome);
     }
 
@@ -418,7 +416,7 @@ impl Cluster {
     /// Creates a snapshot of the state that the node has applied.
     pub(crate) fn snapshot(&mut self, id: NodeId) {
         let node = &self.nodes[&id];
-        let last = node.id_at(node.commit_index()).expect("held");
+        let last = node.id_at(node.commit_index()).expect("the entry is in memory");
         let membership = node.membership_at(last.index).clone();
         let size = self.settings.snapshot_size;
         let meta = SnapshotMeta { last, membership: membership.into(), size, checksum: 0 };
@@ -429,7 +427,7 @@ impl Cluster {
         disk_of(&mut self.disks, id).files.get_or_insert_default();
     }
 
-    /// Does the waiting work on snapshot files.
+    /// Runs the deferred snapshot file I/O.
     pub(crate) fn serve(&mut self, id: NodeId) {
         let waiting = disk_of(&mut self.disks, id).files.as_mut().map(std::mem::take);
         for command in waiting.unwrap_or_default() {
@@ -483,7 +481,7 @@ impl Cluster {
         let last_applied = self.last_applied.get_mut(&id).expect("the node was started");
         match apply {
             Apply::Entries(committed) => {
-                let (entry, token) = committed.iter().next().expect("they come one by one");
+                let (entry, token) = committed.iter().next().expect("each batch has one entry");
                 let entry = entry.clone();
                 assert_eq!(entry.id.index, last_applied.next(), "{id} applies {}", entry.id);
                 *last_applied = entry.id.index;
@@ -494,7 +492,9 @@ impl Cluster {
                     self.end(token, format!("applied at {}", entry.id));
                 }
                 for (other, applied) in &self.applied {
-                    if let Some(theirs) = applied.iter().find(|it| it.id.index == entry.id.index) {
+                    if let Some(theirs) =
+                        applied.iter().find(|seen| seen.id.index == entry.id.index)
+                    {
                         assert_eq!(*theirs, entry, "{id} and {other} applied different entries");
                     }
                 }
@@ -504,7 +504,7 @@ impl Cluster {
                 index
             }
             Apply::Install(meta) => {
-                assert!(*last_applied < meta.last.index, "{id} goes back to {}", meta.last);
+                assert!(*last_applied < meta.last.index, "{id} rolled back to {}", meta.last);
                 *last_applied = meta.last.index;
                 meta.last.index
             }
@@ -524,15 +524,20 @@ impl Cluster {
     /// entries.
     pub(crate) fn check_acknowledged(&self, id: NodeId) {
         for (token, outcome) in &self.requests {
-            let Some(place) = outcome.as_deref().and_then(|it| it.strip_prefix("applied at "))
+            let Some(place) =
+                outcome.as_deref().and_then(|outcome| outcome.strip_prefix("applied at "))
             else {
                 continue;
             };
             let (index, _) = place.split_once('@').expect("index@term");
             let index = Index(index.parse().expect("a number"));
             assert!(index <= self.nodes[&id].commit_index(), "#{} is lost", token.0);
-            let held = self.nodes[&id].id_at(index).map(|it| it.to_string());
-            assert!(held.is_none_or(|it| it == place), "#{} at {place} is overwritten", token.0);
+            let held = self.nodes[&id].id_at(index).map(|log_id| log_id.to_string());
+            assert!(
+                held.is_none_or(|held| held == place),
+                "#{} at {place} is overwritten",
+                token.0
+            );
         }
     }
 
@@ -541,7 +546,10 @@ impl Cluster {
         for (id, node) in &self.nodes {
             for (other, peer) in self.nodes.range(NodeId(id.0 + 1)..) {
                 let both_lead = node.role() == RoleName::Leader && peer.role() == RoleName::Leader;
-                assert!(!both_lead || node.term() != peer.term(), "{id} and {other} lead one term");
+                assert!(
+                    !both_lead || node.term() != peer.term(),
+                    "{id} and {other} lead the same term"
+                );
                 check_logs(node, peer);
             }
         }
@@ -558,11 +566,11 @@ impl Cluster {
             node.commit_index()
         );
         if let Some(leader) = node.leader() {
-            write!(line, " leader={leader}").expect("a string takes everything");
+            write!(line, " leader={leader}").expect("writing to a string cannot fail");
         }
         for peer in node.peers() {
             write!(line, " {}:{}:{}→{}", peer.id, peer.state, peer.matched, peer.next)
-                .expect("a string takes everything");
+                .expect("writing to a string cannot fail");
         }
         line
     }
@@ -611,7 +619,7 @@ fn check_logs(node: &Node, peer: &Node) {
     }
 }
 
-/// Applies a write to the contents of a log file.
+/// Applies a write to the durable state.
 pub(crate) fn write(durable: &mut Restored, job: &Persist) {
     if let Some(meta) = &job.install {
         if durable.entries.iter().any(|entry| entry.id == meta.last) {

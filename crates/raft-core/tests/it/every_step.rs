@@ -1,6 +1,6 @@
-//! M2, M4: A membership change with a crash after each of its messages. Whichever node crashes, and
-//! whenever: no configuration stays joint, all members agree on the same configuration, and a
-//! repeated request completes the change.
+//! M2, M4: Injects a crash after each message of a membership change. Whichever node crashes, and
+//! whenever, no configuration stays joint, all members agree on the configuration, and a retry
+//! completes the change.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +25,7 @@ fn wanted((voters, learners): Target) -> Membership {
     Membership { learners, ..Membership::of_voters(voters.iter().copied().map(NodeId)) }
 }
 
-/// n1 leads n1, n2 and n3. n4 and n5 run and are not members.
+/// n1 leads n1, n2 and n3. n4 and n5 are running, but are not members.
 fn begin() -> Cluster {
     let mut cluster = Cluster::default();
     cluster.set_quiet();
@@ -53,14 +53,14 @@ fn ask(cluster: &mut Cluster, token: u64, target: Target) {
 fn leader(cluster: &Cluster) -> NodeId {
     let leads = |node: &&Node| node.role() == RoleName::Leader;
     let leaders = cluster.nodes.values().filter(leads);
-    leaders.max_by_key(|node| node.term()).expect("somebody leads").id()
+    leaders.max_by_key(|node| node.term()).expect("there is a leader").id()
 }
 
 /// Checks that all members in the leader's configuration have the same configuration, and that it
 /// is not joint.
 fn agreed(cluster: &Cluster) -> Membership {
     let membership = cluster.nodes[&leader(cluster)].membership().clone();
-    assert!(!membership.is_joint(), "{membership} is left joint");
+    assert!(!membership.is_joint(), "{membership} is still joint");
     for id in membership.members() {
         let theirs = cluster.nodes[&id].membership();
         assert_eq!(*theirs, membership, "{id} disagrees");
@@ -86,7 +86,7 @@ fn change_with_a_crash(target: Target, victim: NodeId, steps: u64) -> bool {
     let between = agreed(&cluster);
     assert!(
         between.voters == wanted(OLD).voters || between.has_roles_of(&wanted(target)),
-        "{between} was not asked for"
+        "{between} was not requested"
     );
     if !between.has_roles_of(&wanted(target)) {
         ask(&mut cluster, 2, target);

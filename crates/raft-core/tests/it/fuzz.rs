@@ -1,7 +1,7 @@
-//! Passes arbitrary inputs to a node, and checks the invariants of the node after each input. No
-//! input may cause a panic. A string of bytes decides the inputs: some are the bytes themselves,
-//! decoded by the codec, and most are messages that are almost correct. The test below runs a few
-//! thousand random strings, and the fuzz target in `fuzz/` searches further.
+//! Structure-aware fuzzing: feeds a node arbitrary inputs, and checks its invariants after each. No
+//! input may cause a panic. The inputs are derived from a byte string: some are decoded directly by
+//! the codec, and most are nearly valid messages. The test below runs a few thousand random
+//! strings, and the fuzz target in `fuzz/` explores further.
 
 mod inputs;
 mod nodes;
@@ -36,12 +36,12 @@ pub(crate) fn run(bytes: &[u8]) {
     tested.take(true);
 }
 
-/// The node that receives the inputs, and the data for checking its invariants.
+/// The node under test, and the state needed to check its invariants.
 struct TestedNode {
     node: Node,
     now: Instant,
     tokens: u64,
-    /// The finished requests.
+    /// The completed requests.
     ended: BTreeSet<Token>,
     /// The votes that the node has written to its disk.
     votes: BTreeMap<Term, NodeId>,
@@ -52,7 +52,7 @@ struct TestedNode {
     term: Term,
     commit: Index,
     seq: Option<u64>,
-    /// Whether the disk has failed. Then the node receives and sends nothing more.
+    /// Whether the disk has failed. If so, the node no longer sends or receives.
     failed: bool,
     /// The snapshot operations that the node has requested.
     commands: Vec<SnapshotCommand>,
@@ -99,8 +99,8 @@ impl TestedNode {
         }
         let node = &self.node;
         let committed = &mut self.committed;
-        assert!(self.term <= node.term(), "terms only grow");
-        assert!(self.commit <= node.commit_index(), "what is committed stays so");
+        assert!(self.term <= node.term(), "the term decreased");
+        assert!(self.commit <= node.commit_index(), "the commit index decreased");
         self.term = node.term();
         self.commit = node.commit_index();
         for (index, term) in committed.iter() {
@@ -110,8 +110,7 @@ impl TestedNode {
         committed.extend(node.id_at(self.commit).map(|id| (id.index, id.term)));
     }
 
-    /// Returns the expected reason if the node must drop this message because it is not meant for
-    /// it.
+    /// Returns the expected drop reason if this message is misaddressed.
     fn must_drop(&self, input: &Input) -> Option<(NodeId, DropReason)> {
         let Input::Message(message) = input else { return None };
         let reason = if message.cluster != CLUSTER {
@@ -129,10 +128,10 @@ impl TestedNode {
     fn take(&mut self, durable: bool) -> Effects {
         let effects = self.node.take_effects();
         let persist = effects.persist.as_ref();
-        let then_send = persist.map(|it| it.then_send.as_slice()).unwrap_or_default();
+        let then_send = persist.map(|persist| persist.then_send.as_slice()).unwrap_or_default();
         for message in effects.send.iter().chain(then_send) {
-            assert_eq!(message.from, self.node.id(), "it speaks for itself");
-            assert_eq!(message.cluster, CLUSTER, "it speaks to its cluster");
+            assert_eq!(message.from, self.node.id(), "wrong sender");
+            assert_eq!(message.cluster, CLUSTER, "wrong cluster");
         }
         for apply in &effects.apply {
             let index = last_index(apply);
@@ -154,14 +153,17 @@ impl TestedNode {
         let refused = effects.refused.iter().map(|(token, _)| *token);
         for token in answered.chain(read).chain(refused).chain(effects.done.iter().copied()) {
             let first = token.0 < FIRST_TOKEN || self.ended.insert(token);
-            assert!(first, "request {} ended twice", token.0);
+            assert!(first, "request {} completed twice", token.0);
         }
         self.commands.extend(effects.snapshots.iter().cloned());
         if let Some(persist) = &effects.persist {
-            assert!(self.seq.is_none_or(|seq| persist.seq == seq + 1), "writes have an order");
+            assert!(
+                self.seq.is_none_or(|seq| persist.seq == seq + 1),
+                "writes are out of sequence"
+            );
             self.seq = Some(persist.seq);
             if let Some((term, vote)) =
-                persist.hard_state.as_ref().and_then(|it| Some((it.term, it.vote?)))
+                persist.hard_state.as_ref().and_then(|state| Some((state.term, state.vote?)))
             {
                 let first = *self.votes.entry(term).or_insert(vote);
                 assert_eq!(first, vote, "two votes in term {term}");

@@ -1,12 +1,12 @@
-//! Inside the large crates, the imports between folders point in one direction.
+//! Checks the module layering inside the large crates.
 
 use std::collections::BTreeSet;
 use std::fs;
 
 use super::tidy::{root, sources};
 
-/// The modules of each crate from the bottom to the top. A module imports only modules before the last
-/// `<` on its left.
+/// Each crate's layers, bottom to top, separated by `<`. A module may import only from lower
+/// layers.
 const LAYERS: [(&str, &str); 3] = [
     (
         "raft-server",
@@ -22,13 +22,13 @@ const LAYERS: [(&str, &str); 3] = [
     ),
 ];
 
-/// The first names of the paths that begin with `crate::`, outside of comments.
+/// The first segment of each `crate::` path outside comments.
 fn imports(text: &str) -> BTreeSet<&str> {
     let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
     let paths = code.flat_map(|line| line.split("crate::").skip(1));
     let names =
-        paths.filter_map(|path| path.split(|it: char| !it.is_alphanumeric() && it != '_').next());
-    // chaos-ctl exports this type of raft-core.
+        paths.filter_map(|path| path.split(|ch: char| !ch.is_alphanumeric() && ch != '_').next());
+    // chaos-ctl re-exports this raft-core type.
     names.filter(|name| *name != "NodeId").collect()
 }
 
@@ -36,7 +36,9 @@ fn imports(text: &str) -> BTreeSet<&str> {
 fn modules_import_only_lower_layers() {
     for (name, layers) in LAYERS {
         let layer_of = |module: &str| {
-            layers.split('<').position(|layer| layer.split(',').any(|it| it.trim() == module))
+            layers
+                .split('<')
+                .position(|layer| layer.split(',').any(|listed| listed.trim() == module))
         };
         let src = root().join("crates").join(name).join("src");
         for file in sources(&src) {

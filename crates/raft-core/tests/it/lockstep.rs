@@ -1,5 +1,5 @@
-//! E10: Five nodes start at the same moment, as after a power failure. Each attempt draws a new
-//! random timeout, which ends every split vote. So a leader is elected soon, whatever the seeds.
+//! E10: Five nodes start simultaneously, as after a power failure. Randomised timeouts resolve
+//! every split vote, so a leader is elected quickly with any seed.
 
 use std::collections::BTreeMap;
 
@@ -10,11 +10,11 @@ use raft_core::{
 
 const SEEDS: u64 = 10_000;
 const NODES: u64 = 5;
-/// The longest delay of a message in microseconds. It is long enough for split votes.
+/// The maximum message delay in microseconds. It is long enough to cause split votes.
 const DELAY_MAX: u64 = 40_000;
 const BOUND: Instant = Instant(2_000_000);
 
-/// Messages by arrival time. Each message has its own delay, so messages overtake each other.
+/// Messages by arrival time. Delays are independent, so messages are reordered.
 struct Wires {
     waiting: BTreeMap<(Instant, u64), Message>,
     sent: u64,
@@ -33,7 +33,7 @@ impl Wires {
         self.waiting.insert((Instant(now.0 + delay), self.sent), message);
     }
 
-    /// Carries out the node's effects. Its disk takes no time.
+    /// Executes the node's effects. Disk writes are instantaneous.
     fn settle(&mut self, node: &mut Node, now: Instant) {
         loop {
             let effects = node.take_effects();
@@ -54,11 +54,10 @@ fn start(seed: u64, id: NodeId) -> Node {
         Config { seed: seed * 1000 + id.0, ..Config::new(ClusterId(7), id, Incarnation(1)) };
     let bootstrap = Membership::of_voters((1..=NODES).map(NodeId));
     let restored = Restored { bootstrap, ..Restored::default() };
-    Node::restore(config, restored, Instant(0)).expect("an empty disk is sound")
+    Node::restore(config, restored, Instant(0)).expect("an empty disk is valid")
 }
 
-/// The term of the first leader. It is the second term or later if the votes of the first term were
-/// split.
+/// Returns the first leader's term, which is above 1 after a split vote.
 fn elect(seed: u64) -> u64 {
     let mut nodes: BTreeMap<NodeId, Node> =
         (1..=NODES).map(NodeId).map(|id| (id, start(seed, id))).collect();
@@ -67,7 +66,7 @@ fn elect(seed: u64) -> u64 {
         let deadline = nodes.values().map(Node::next_deadline).min().expect("there are nodes");
         let arrival = wires.waiting.first_key_value().map(|((arrival, _), _)| *arrival);
         let now = arrival.map_or(deadline, |arrival| arrival.min(deadline));
-        assert!(now <= BOUND, "seed {seed}: nobody leads at {now:?}");
+        assert!(now <= BOUND, "seed {seed}: no leader at {now:?}");
         if arrival == Some(now)
             && let Some((_, message)) = wires.waiting.pop_first()
         {
@@ -90,5 +89,5 @@ fn elect(seed: u64) -> u64 {
 fn nodes_in_lockstep_elect_a_leader_soon() {
     let terms: Vec<u64> = (0..SEEDS).map(elect).collect();
     let split = terms.iter().filter(|&&term| term > 1).count();
-    assert!(split > 0, "no vote was ever split: that shows nothing");
+    assert!(split > 0, "no split vote occurred, so the test is vacuous");
 }

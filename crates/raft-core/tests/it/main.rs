@@ -1,7 +1,7 @@
-//! Tests of the protocol. Every file in `tests/scripts` is a script. `script.rs` runs it against
-//! the cluster in `cluster.rs`, in which nothing happens by itself. To accept new output, run the
-//! tests with `UPDATE_GOLDENFILES=1`, and read the difference. Commit it only if you can explain
-//! every line. Cargo does not notice a new script until you `touch` this file.
+//! Protocol tests. Every file in `tests/scripts` is a data-driven golden test, which `script.rs`
+//! runs against the deterministic cluster in `cluster.rs`. To accept new output, run the tests with
+//! `UPDATE_GOLDENFILES=1`, and review the diff. Commit it only if you can explain every line. Cargo
+//! does not notice a new script until you `touch` this file.
 
 #![cfg(test)]
 
@@ -30,5 +30,5 @@ test_each_path! { in "crates/raft-core/tests/scripts" as scripts => run }
 
 fn run(path: &Path) {
     goldenscript::run(&mut script::Script::default(), path)
-        .expect("the script tells another story");
+        .expect("the script produces its expected output");
 }

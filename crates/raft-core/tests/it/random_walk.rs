@@ -1,7 +1,7 @@
-//! A random sequence of events: lost, repeated and overtaken messages, crashes, slow disks,
-//! membership changes, leadership transfers, hints and snapshots. After each step, the test checks
-//! the properties of the protocol. When all faults have ended, the cluster must continue, and must
-//! have all acknowledged writes.
+//! Randomised testing with lost, duplicated and reordered messages, crashes, slow disks, membership
+//! changes, leadership transfers, failure hints and snapshots. The safety properties are checked
+//! after each step. Once all faults are healed, the cluster must make progress, and must have all
+//! acknowledged writes.
 //!
 //! `RANDOM_WALKS=from..to cargo test -p raft-core random` uses other seeds.
 
@@ -19,7 +19,8 @@ struct Walk {
     cluster: Cluster,
     random: u64,
     tokens: u64,
-    /// The kinds of faults in this run. With all kinds at once, the nodes would do little else.
+    /// The fault types enabled in this run (swarm testing). With all of them enabled, the nodes
+    /// would make little progress.
     faults: Vec<Fault>,
 }
 
@@ -78,7 +79,7 @@ impl Walk {
         NodeId(1 + self.below(NODES))
     }
 
-    /// A running node. Usually it is the leader, if there is any.
+    /// Picks a running node, usually the leader if there is one.
     fn somebody_up(&mut self) -> Option<NodeId> {
         let leads = |node: &&Node| node.role() == RoleName::Leader;
         let leader = self.cluster.nodes.values().filter(leads).max_by_key(|node| node.term());
@@ -157,7 +158,7 @@ impl Walk {
         }
     }
 
-    /// Sends a request of the operator, or a report of the driver.
+    /// Sends an operator request or a driver notification.
     fn operate(&mut self) {
         let Some(id) = self.somebody_up() else { return };
         match self.below(4) {
@@ -226,7 +227,7 @@ impl Walk {
         }
     }
 
-    /// Ends all faults. Then the cluster must have a single leader and all acknowledged writes.
+    /// Heals all faults. The cluster must then have a single leader and all acknowledged writes.
     fn heal(&mut self) {
         self.cluster.cuts.clear();
         for id in (1..=NODES).map(NodeId) {
@@ -240,7 +241,7 @@ impl Walk {
         let leads = |node: &&Node| node.role() == RoleName::Leader;
         let leaders: Vec<NodeId> =
             self.cluster.nodes.values().filter(leads).map(Node::id).collect();
-        assert_eq!(leaders.len(), 1, "{leaders:?} lead");
+        assert_eq!(leaders.len(), 1, "expected one leader: {leaders:?}");
         let leader = leaders[0];
         let token = self.token();
         let proposal = Proposal { token, data: "at the end".into() };
@@ -248,12 +249,12 @@ impl Walk {
         self.cluster.live(1_000_000);
         let applied = format!("#{} applied", token.0);
         let done = self.cluster.requests().any(|line| line.starts_with(&applied));
-        assert!(done, "{leader} does not get a write done");
+        assert!(done, "{leader} failed to commit a write");
         let membership = self.cluster.nodes[&leader].membership().clone();
-        assert!(!membership.is_joint(), "{membership} is left joint");
+        assert!(!membership.is_joint(), "{membership} is still joint");
         let last_applied: BTreeSet<_> =
             membership.members().into_iter().map(|id| self.cluster.last_applied(id)).collect();
-        assert_eq!(last_applied.len(), 1, "members of {membership} stand at {last_applied:?}");
+        assert_eq!(last_applied.len(), 1, "members of {membership} have applied {last_applied:?}");
         for id in membership.members() {
             assert_eq!(*self.cluster.nodes[&id].membership(), membership, "{id} disagrees");
         }

@@ -1,5 +1,5 @@
-//! The replay of a recording reaches the same state with the same effects, notices every later
-//! change of the recording, and works with the part that a crash leaves.
+//! A replay reproduces the recorded state and effects, detects any modification of the recording,
+//! and tolerates truncation by a crash.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use raft_core::{
 
 type Tape = Rc<RefCell<Vec<u8>>>;
 
-/// Three recorded nodes. The numbers of a schedule determine all events.
+/// Three recorded nodes, driven by a schedule of numbers.
 struct Run {
     nodes: BTreeMap<NodeId, Recorded<Tape>>,
     tapes: Vec<Tape>,
@@ -36,7 +36,8 @@ impl Run {
         let node = |(id, tape): (u64, &Tape)| {
             let (config, restored) = parts(id);
             let tape = Some(Rc::clone(tape));
-            let node = Recorded::restore(config, restored, Instant(5), tape).expect("it is empty");
+            let node = Recorded::restore(config, restored, Instant(5), tape)
+                .expect("an empty disk is valid");
             (NodeId(id), node)
         };
         let nodes = (1..=3).zip(&tapes).map(node).collect();
@@ -84,7 +85,7 @@ impl Run {
     }
 
     fn turn(&mut self, id: NodeId, input: Input) {
-        let node = self.nodes.get_mut(&id).expect("one of three");
+        let node = self.nodes.get_mut(&id).expect("the node exists");
         node.step(self.now, input);
         let Effects { send, persist, apply, .. } = node.take_effects();
         self.mail.extend(send);
@@ -101,7 +102,7 @@ impl Run {
         }
     }
 
-    /// The recording of each node, and the node's state at its end.
+    /// Returns each node's recording and final state.
     fn end(self) -> Vec<(Vec<u8>, String)> {
         let states: Vec<String> = self.nodes.values().map(|node| format!("{node:?}")).collect();
         drop(self.nodes);
@@ -136,14 +137,14 @@ proptest! {
             run.happen(what);
         }
         for (tape, state) in run.end() {
-            let summary = replay(&tape, |_| ()).expect("it is the same run");
+            let summary = replay(&tape, |_| ()).expect("the replay matches");
             prop_assert!(summary.ended);
             prop_assert_eq!(summary.torn_bytes, 0);
             prop_assert_eq!(format!("{:?}", summary.node), state);
         }
     }
 
-    /// The replay notices every changed byte.
+    /// The replay detects any corrupt byte.
     #[test]
     fn a_changed_byte_is_noticed(at in any::<prop::sample::Index>(), flip in 1_u8..=255) {
         let (mut tape, _) = plain_run();
@@ -157,38 +158,37 @@ proptest! {
         }
     }
 
-    /// The replay refuses arbitrary bytes without harm.
+    /// The replay rejects arbitrary bytes without panicking.
     #[test]
     fn garbage_is_no_recording(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
         prop_assert!(replay(&bytes, |_| ()).is_err());
     }
 }
 
-/// A recording that a crash has cut off is replayed up to its end, whatever the sizes of the pieces
-/// in which it is read.
+/// A recording truncated by a crash replays up to the truncation point, however it is chunked.
 #[test]
 fn a_torn_recording_is_replayed_as_far_as_it_goes() {
     let (tape, _) = plain_run();
-    let whole = replay(&tape, |_| ()).expect("it is the same run");
+    let whole = replay(&tape, |_| ()).expect("the replay matches");
     let mut before = 0;
     for end in 0..tape.len() {
         let mut player = Player::new();
         for piece in tape[..end].chunks(11) {
-            player.feed(piece, &mut |_| ()).expect("what is there is the same");
+            player.feed(piece, &mut |_| ()).expect("the prefix matches");
         }
         let Ok(summary) = player.finish() else {
-            assert_eq!(before, 0, "nothing comes of it only while the beginning is not whole");
+            assert_eq!(before, 0, "only an incomplete start frame fails the replay");
             continue;
         };
-        assert!(!summary.ended, "it was cut off at {end}");
+        assert!(!summary.ended, "truncated at {end}");
         assert!(before <= summary.steps && summary.steps <= whole.steps, "{end}");
         before = summary.steps;
     }
-    assert_eq!(before, whole.steps, "only the end was missing last");
+    assert_eq!(before, whole.steps, "the longest prefix has every step");
     let mut padded = tape;
     padded.truncate(padded.len() - 7);
     padded.extend_from_slice(&[0; 4096]);
-    let summary = replay(&padded, |_| ()).expect("space that was never written is no damage");
+    let summary = replay(&padded, |_| ()).expect("unwritten space is not corruption");
     assert_eq!(summary.steps, whole.steps);
     assert!(summary.torn_bytes >= 4096);
 }
@@ -213,7 +213,7 @@ fn a_changed_input_is_noticed() {
     let mut seen = 0;
     let error =
         replay(&tape.take(), |moment| seen += u32::from(matches!(moment, Moment::Turn { .. })))
-            .expect_err("it differs");
+            .expect_err("the replay diverges");
     let expected = ReplayError::Different {
         what: Difference::Effects,
         step: 3,
@@ -221,10 +221,10 @@ fn a_changed_input_is_noticed() {
         now: Instant(2_000_000),
     };
     assert_eq!(error, expected);
-    assert_eq!(seen, 3, "the turn that differs is shown before it is judged");
+    assert_eq!(seen, 3, "the diverging turn is reported before it is compared");
     assert_eq!(
         error.to_string(),
-        "effects differ at step 3 (2000000 µs), after 2 turns that were the same"
+        "effects diverged at step 3 (2000000 µs), after 2 matching turns"
     );
 }
 
@@ -246,7 +246,7 @@ fn a_changed_state_is_noticed() {
     other_tape.append(&mut sink.take());
     let rest = tape.take().split_off(other_tape.len());
     other_tape.extend(rest);
-    let error = replay(&other_tape, |_| ()).expect_err("it differs");
+    let error = replay(&other_tape, |_| ()).expect_err("the replay diverges");
     assert!(matches!(error, ReplayError::Different { what: Difference::State, .. }), "{error}");
 }
 

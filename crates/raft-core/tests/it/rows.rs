@@ -1,14 +1,14 @@
-//! Checks that `docs/dev/protocol.md` names only scripts, functions and tests that exist.
+//! Checks that all scripts, functions and tests referenced in `docs/dev/protocol.md` exist.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-/// A line of a table: the cells between its bars.
+/// A parsed table row.
 struct Row {
     id: String,
     functions: Vec<String>,
     scripts: BTreeSet<String>,
-    /// The tests of any crate that are not scripts.
+    /// The non-script tests, from any crate.
     tests: BTreeSet<String>,
 }
 
@@ -36,19 +36,19 @@ fn scripts() -> BTreeMap<String, PathBuf> {
     files(&crate_dir().join("tests/scripts"))
 }
 
-/// The texts in backticks.
+/// The code spans in a cell.
 fn quoted(cell: &str) -> impl Iterator<Item = &str> {
     cell.split('`').skip(1).step_by(2)
 }
 
-/// The lines of all tables in the document. A line about a property has no id.
+/// The rows of all tables in the document. Property rows have no ID.
 fn rows() -> Vec<Row> {
     let path = crate_dir().join("../../docs/dev/protocol.md");
     let text = std::fs::read_to_string(path).expect("readable");
     let mut rows = Vec::new();
     for line in text.lines().filter(|line| line.starts_with("| ")) {
         let cells: Vec<&str> = line.trim_matches('|').split(" | ").map(str::trim).collect();
-        let [first, .., functions, shown] = cells.as_slice() else { panic!("no row: {line}") };
+        let [first, .., functions, shown] = cells.as_slice() else { panic!("invalid row: {line}") };
         if ["row", "property"].contains(first) {
             continue;
         }
@@ -64,7 +64,7 @@ fn rows() -> Vec<Row> {
     rows
 }
 
-/// The ids before the colon of a script's first line.
+/// The IDs before the colon on a script's first line.
 fn claimed(script: &Path) -> BTreeSet<String> {
     let text = std::fs::read_to_string(script).expect("readable");
     let title = text.trim_start_matches("# ").lines().next().unwrap_or_default();
@@ -94,7 +94,7 @@ fn every_row_is_shown_by_something() {
         rows().into_iter().map(|row| (row.id, row.scripts.len() + row.tests.len())).collect();
     for (letter, last) in [("E", 15), ("R", 20), ("D", 8), ("M", 13), ("P", 13)] {
         for id in (1..=last).map(|number| format!("{letter}{number}")) {
-            assert!(shown.get(&id).is_some_and(|&count| count > 0), "nothing shows {id}");
+            assert!(shown.get(&id).is_some_and(|&count| count > 0), "no test covers {id}");
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Runs the commands of the scripts.
+//! The script interpreter.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -203,7 +203,7 @@ impl Script {
         };
         let ids = |text: &Option<String>| -> Vec<NodeId> {
             let ids = text.as_deref().unwrap_or_default().split(',').filter(|id| !id.is_empty());
-            ids.map(|id| NodeId(id.parse().expect("an id"))).collect()
+            ids.map(|id| NodeId(id.parse().expect("a node ID"))).collect()
         };
         let mut target = self.cluster.nodes[&NodeId(*id)].membership().clone();
         target.outgoing.clear();
@@ -242,7 +242,7 @@ impl Script {
 
     fn elect(&mut self, id: NodeId) {
         self.cluster.advance_to_deadline(id);
-        // The other nodes do not hear their leader for the same time.
+        // The other nodes' election timers advance as well.
         for other in self.cluster.everybody() {
             if other != id {
                 self.cluster.advance(other, 300_000);
@@ -331,7 +331,7 @@ impl Script {
         let at = at.as_deref().map_or(Ok(LogId::ZERO), parse_log_id)?;
         let mut body = message(kind, at, parse_log(at, log.as_deref())?, number.unwrap_or(0))?;
         if let Some(met) = met {
-            let (id, incarnation) = met.split_once(':').ok_or("want node:incarnation")?;
+            let (id, incarnation) = met.split_once(':').ok_or("expected node:incarnation")?;
             let member = MemberId { node: NodeId(id.parse()?), since: LogId::ZERO };
             let note = (member, Incarnation(incarnation.parse()?));
             match &mut body {
@@ -339,7 +339,7 @@ impl Script {
                     met.extend([note]);
                 }
                 Body::SnapshotChunk(chunk) => chunk.met.extend([note]),
-                _ => return Err("only a leader's messages tell whom it met".into()),
+                _ => return Err("only a leader's messages carry incarnations".into()),
             }
         }
         let message = Message {
@@ -422,11 +422,11 @@ fn message(
 }
 
 fn parse_log_id(text: &str) -> Result<LogId, Box<dyn Error>> {
-    let (index, term) = text.split_once('@').ok_or("want index@term")?;
+    let (index, term) = text.split_once('@').ok_or("expected index@term")?;
     Ok(LogId { term: Term(term.parse()?), index: Index(index.parse()?) })
 }
 
-/// Terms, as `1,1,2`, of the entries after `prev`.
+/// Parses the terms of the entries after `prev`, such as `1,1,2`.
 fn parse_log(prev: LogId, text: Option<&str>) -> Result<Vec<LogId>, Box<dyn Error>> {
     let mut log = Vec::new();
     let mut index = prev.index;

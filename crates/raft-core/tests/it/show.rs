@@ -1,4 +1,4 @@
-//! The text form of values in scripts, where it differs from `Display`.
+//! Formats values for script output, where it differs from `Display`.
 
 use raft_core::Entry;
 

@@ -1,6 +1,6 @@
-//! Elections with disks on which each sync takes longer than an election timeout. A candidate needs
-//! its own vote on its disk, and then the votes of other nodes on their disks. Even so, a leader
-//! must be elected after a few syncs.
+//! Elections when every fsync takes longer than an election timeout. A candidate must persist its
+//! own vote, and then the other nodes must persist theirs. Even so, a leader must be elected within
+//! a few fsyncs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,22 +12,22 @@ use raft_core::{
 
 use crate::cluster::write;
 
-/// The delay of a message in microseconds.
+/// The message delay in microseconds.
 const DELAY: u64 = 300;
 
-/// The interval between two writes of the client, in microseconds.
+/// The interval between client writes, in microseconds.
 const WRITES_APART: u64 = 20_000;
 
-/// A process with a disk that runs a single sync at a time. Each sync covers all waiting writes.
+/// A process whose disk runs one fsync at a time, covering all queued writes (group commit).
 #[derive(Default)]
 struct Machine {
     node: Option<Node>,
     durable: Restored,
     waiting: Vec<Persist>,
-    /// The end of the sync under way, and the writes that it makes durable.
+    /// When the current fsync completes, and the writes that it covers.
     syncing: Option<(Instant, Vec<Persist>)>,
     starts: u64,
-    /// The time at which a stopped process starts again.
+    /// When a stopped process restarts.
     back: Option<Instant>,
 }
 
@@ -39,9 +39,9 @@ enum Whom {
 
 #[derive(Clone, Copy, Debug)]
 enum Fault {
-    /// The process ends, and starts again after this time.
+    /// Kills the process, and restarts it after this downtime.
     Kill(Whom, Duration),
-    /// The process is cut off from all other processes for this time.
+    /// Partitions the process from all others for this long.
     Isolate(Whom, Duration),
 }
 
@@ -52,7 +52,7 @@ struct World {
     machines: BTreeMap<NodeId, Machine>,
     wires: BTreeMap<(Instant, u64), Message>,
     sent: u64,
-    /// The time until which each node is cut off.
+    /// When each node's partition heals.
     cuts: BTreeMap<NodeId, Instant>,
     last_write: Instant,
     longest_gap: Duration,
@@ -83,7 +83,7 @@ impl World {
     /// Elects the first leader while the disks are fast.
     fn with_a_leader(mut self, sync: Duration) -> Self {
         self.run_until(Instant(2_000_000));
-        assert!(self.find(Whom::Leader).is_some(), "nobody leads a healthy cluster");
+        assert!(self.find(Whom::Leader).is_some(), "the healthy cluster has no leader");
         self.sync = sync;
         self.longest_gap = Duration::ZERO;
         self
@@ -104,13 +104,13 @@ impl World {
         match fault {
             Fault::Kill(whom, downtime) => {
                 let Some(id) = self.find(whom) else { return };
-                let machine = self.machines.get_mut(&id).expect("it was found");
+                let machine = self.machines.get_mut(&id).expect("the machine exists");
                 machine.node = None;
                 machine.waiting.clear();
                 machine.syncing = None;
                 machine.back = Some(self.now.after(downtime));
-                // A peer reads all messages that arrived before it notices the broken connection, so
-                // none may arrive afterwards.
+                // A peer reads all messages that arrived before it notices the broken connection,
+                // so none may arrive afterwards.
                 self.wires.retain(|_, message| message.from != id && message.to != id);
                 for other in self.machines.keys().copied().collect::<Vec<_>>() {
                     self.step(other, Input::PeerDown { peer: id });
@@ -130,7 +130,7 @@ impl World {
         let seed = self.seed * 10_000 + id.0 * 100 + machine.starts;
         let config = Config { seed, ..Config::new(ClusterId(7), id, Incarnation(1)) };
         let node = Node::restore(config, machine.durable.clone(), self.now);
-        machine.node = Some(node.expect("what is durable is sound"));
+        machine.node = Some(node.expect("the durable state is valid"));
     }
 
     fn step(&mut self, id: NodeId, input: Input) {
@@ -139,8 +139,7 @@ impl World {
         let Some(node) = &mut machine.node else { return };
         node.step(now, input);
         let mut sent = Vec::new();
-        // The state machine reports applied entries at once, and the report may have effects of its
-        // own.
+        // The state machine reports applied entries immediately, which may produce more effects.
         loop {
             let effects = node.take_effects();
             sent.extend(effects.send);
@@ -200,7 +199,7 @@ impl World {
         }
     }
 
-    /// Does the work of a machine that is due.
+    /// Runs whatever is due on a machine.
     fn live(&mut self, id: NodeId) {
         let now = self.now;
         let machine = self.machines.get_mut(&id).expect("a member");
@@ -238,7 +237,7 @@ impl Machine {
     }
 }
 
-/// The longest time without writes while these faults happen at these times (in milliseconds).
+/// The longest write outage when these faults are injected at these times (in milliseconds).
 fn longest_gap(seed: u64, nodes: u64, sync: Duration, faults: &[(u64, Fault)]) -> Duration {
     let mut world = World::new(seed, nodes, sync);
     let start = world.now.0;
@@ -254,15 +253,15 @@ const fn ms(duration: u64) -> Duration {
     Duration::from_millis(duration)
 }
 
-/// A name, the faults with their times, and the maximum number of syncs for which writes may wait.
+/// A name, a fault schedule, and the maximum outage in fsyncs.
 type Story = (&'static str, &'static [(u64, Fault)], u32);
 
-/// The faults with their times in milliseconds. The last number limits the time without writes:
-/// this many syncs, in addition to the time that the cluster needs when syncs take no time.
+/// Fault times are in milliseconds. The last number bounds the write outage: that many fsyncs on
+/// top of the outage with instantaneous fsyncs.
 const STORIES: [Story; 4] = [
-    ("the disks get slow", &[], 2),
+    ("the disks slow down", &[], 2),
     ("the leader is killed", &[(1000, Fault::Kill(Whom::Leader, ms(900)))], 4),
-    ("the leader is cut off", &[(1000, Fault::Isolate(Whom::Leader, ms(6000)))], 7),
+    ("the leader is partitioned", &[(1000, Fault::Isolate(Whom::Leader, ms(6000)))], 7),
     (
         "a voter restarts right after its vote",
         &[
@@ -274,13 +273,13 @@ const STORIES: [Story; 4] = [
     ),
 ];
 
-/// The longest time without writes with fast disks, for all seeds.
+/// The longest write outage with fast disks, over all seeds.
 const QUICK: Duration = ms(1200);
 
-/// `SLOW_DISKS=2000` tries this many seeds, and prints the times without writes.
+/// `SLOW_DISKS=2000` tries that many seeds, and prints the outage durations.
 #[test]
 fn writes_go_on_after_a_few_syncs() {
-    let seeds = std::env::var("SLOW_DISKS").ok().map(|it| it.parse().expect("a number"));
+    let seeds = std::env::var("SLOW_DISKS").ok().map(|count| count.parse().expect("a number"));
     let mut late = Vec::new();
     for nodes in [3, 5] {
         for (story, faults, syncs) in STORIES {
@@ -291,7 +290,7 @@ fn writes_go_on_after_a_few_syncs() {
                 gaps.sort_unstable();
                 let at = |part: usize| gaps[(gaps.len() - 1) * part / 100];
                 let line = format!(
-                    "{nodes} nodes, {sync:?} a sync, {story}: median {:?}, p99 {:?}, longest {:?}",
+                    "{nodes} nodes, {sync:?} per fsync, {story}: median {:?}, p99 {:?}, max {:?}",
                     at(50),
                     at(99),
                     at(100)
@@ -306,12 +305,13 @@ fn writes_go_on_after_a_few_syncs() {
     assert!(late.is_empty(), "{late:#?}");
 }
 
-/// The syncs of an election take longer than a first election may last.
+/// An election's fsyncs take longer than the deadline of a first election.
 #[test]
 fn a_leader_is_elected_if_every_sync_takes_ten_seconds() {
     const SYNCS_MAX: u32 = 20;
     let sync = Duration::from_secs(10);
-    for (nodes, seed) in [3, 5].into_iter().flat_map(|nodes| (0..5).map(move |it| (nodes, it))) {
+    for (nodes, seed) in [3, 5].into_iter().flat_map(|nodes| (0..5).map(move |seed| (nodes, seed)))
+    {
         let mut world = World::new(seed, nodes, sync);
         world.run_until(world.now.after(sync + ms(100)));
         world.inflict(Fault::Kill(Whom::Leader, Duration::from_hours(1)));
@@ -320,6 +320,6 @@ fn a_leader_is_elected_if_every_sync_takes_ten_seconds() {
             world.find(Whom::Leader).is_some()
         });
         println!("{nodes} nodes, seed {seed}: a leader after {syncs:?} syncs");
-        assert!(syncs.is_some(), "{nodes} nodes elect no leader with the seed {seed}");
+        assert!(syncs.is_some(), "{nodes} nodes elected no leader with seed {seed}");
     }
 }

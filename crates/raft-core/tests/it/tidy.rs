@@ -1,11 +1,10 @@
-//! Rules of the project that no compiler checks: the allowed imports between crates, and the length
-//! of files.
+//! Project rules that the compiler does not check, such as crate dependencies and file length.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The allowed imports: for each crate, the crates of the workspace among its normal dependencies.
+/// The workspace crates that each crate may have as normal dependencies.
 #[rustfmt::skip]
 const IMPORTS: [(&str, &[&str]); 22] = [
     ("test-support", &["raft-api"]),
@@ -55,13 +54,19 @@ fn dependencies() -> BTreeMap<String, BTreeSet<String>> {
         .output()
         .expect("cargo runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let metadata: serde_json::Value = serde_json::from_slice(&output.stdout).expect("it is JSON");
+    let metadata: serde_json::Value =
+        serde_json::from_slice(&output.stdout).expect("cargo prints JSON");
     let list = |value: &serde_json::Value| value.as_array().cloned().unwrap_or_default();
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let mut all = BTreeMap::new();
     for package in list(&metadata["packages"]) {
-        let normal = list(&package["dependencies"]).into_iter().filter(|it| it["kind"].is_null());
-        all.insert(text(&package["name"]), normal.map(|it| text(&it["name"])).collect());
+        let normal = list(&package["dependencies"])
+            .into_iter()
+            .filter(|dependency| dependency["kind"].is_null());
+        all.insert(
+            text(&package["name"]),
+            normal.map(|dependency| text(&dependency["name"])).collect(),
+        );
     }
     all
 }
@@ -80,7 +85,7 @@ fn dependencies_point_inwards() {
     }
     for (name, never) in NEVER {
         for import in &all[name] {
-            assert!(!never.contains(&import.as_str()), "{name} must not see {import}");
+            assert!(!never.contains(&import.as_str()), "{name} must not depend on {import}");
         }
     }
 }
@@ -94,12 +99,12 @@ fn tree(arguments: &[&str]) -> BTreeSet<String> {
         .output()
         .expect("cargo runs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    let tree = String::from_utf8(output.stdout).expect("it is text");
+    let tree = String::from_utf8(output.stdout).expect("cargo prints UTF-8");
     let lines = tree.lines().filter(|line| !line.is_empty());
     lines.map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
 }
 
-/// Otherwise `cargo install` and `cargo build -p` compile again what `cargo build` has compiled.
+/// Otherwise `cargo install` and `cargo build -p` recompile what `cargo build` has already built.
 #[test]
 fn each_program_alone_gets_the_features_of_the_whole_build() {
     let whole = tree(&["--edges=normal,build"]);
@@ -107,8 +112,8 @@ fn each_program_alone_gets_the_features_of_the_whole_build() {
         let alone = tree(&["--edges=normal,build", "--package", program]);
         if let Some(alone) = alone.difference(&whole).next() {
             let package = alone.split('[').next().unwrap_or_default();
-            let wanted: Vec<_> = whole.iter().filter(|it| it.starts_with(package)).collect();
-            panic!("{program} gets {alone}; crates/workspace-hack must ask for {wanted:?}");
+            let wanted: Vec<_> = whole.iter().filter(|line| line.starts_with(package)).collect();
+            panic!("{program} builds {alone}; crates/workspace-hack must enable {wanted:?}");
         }
     }
 }
@@ -120,18 +125,17 @@ fn the_client_library_stands_alone() {
         let tree = tree(&[&["--edges=normal,build"], arguments].concat());
         // A package that macros also use may appear twice, with different features.
         let packages: BTreeSet<String> =
-            tree.iter().filter_map(|it| Some(it.split_once(" [")?.0.to_owned())).collect();
+            tree.iter().filter_map(|line| Some(line.split_once(" [")?.0.to_owned())).collect();
         assert!(packages.len() < limit, "{arguments:?} has {}: {packages:#?}", packages.len());
         packages
     };
     fewer_than(90, &["--package=raft-client", "--no-default-features"]);
     fewer_than(90, &["--package=raft-sdk", "--features=typed"]);
     let without_tls = fewer_than(70, &["--package=raft-sdk", "--no-default-features"]);
-    assert_eq!(without_tls.iter().find(|it| it.starts_with("cc ")), None);
+    assert_eq!(without_tls.iter().find(|package| package.starts_with("cc ")), None);
 }
 
-/// The server's storage code uses files through a single module, so that a simulated disk can
-/// replace it.
+/// The storage code does all file I/O through one module, so that a simulated disk can replace it.
 #[test]
 fn only_the_disk_touches_files() {
     for name in ["raft-core", "raft-replica", "raft-kv", "raft-sim"] {
@@ -158,15 +162,15 @@ fn source_files_stay_within_the_line_limit() {
     }
 }
 
-/// A library without unit tests or examples turns them off, because cargo would compile it for each. Cargo would
-/// then leave out a new one in silence.
+/// A library without unit tests or doctests disables those targets to save build time. Cargo would
+/// then silently skip any that are added later.
 #[test]
 fn no_manifest_turns_off_tests_that_exist() {
     for (name, _) in IMPORTS {
         let dir = root().join("crates").join(name);
         let manifest = std::fs::read_to_string(dir.join("Cargo.toml")).expect("a manifest");
         let lib = manifest.split("\n\n").find(|table| table.contains("[lib]")).unwrap_or_default();
-        // The client's command line belongs to its program.
+        // The client's CLI is part of its binary.
         let is_library = |path: &PathBuf| !path.to_string_lossy().contains("raft-client/src/cli");
         for path in sources(&dir.join("src")).into_iter().filter(is_library) {
             let source = std::fs::read_to_string(&path).expect("readable");
@@ -180,7 +184,7 @@ fn no_manifest_turns_off_tests_that_exist() {
     }
 }
 
-/// The tests build with debug assertions only where the root manifest asks for them.
+/// Test builds have debug assertions only where the root manifest enables them.
 #[test]
 fn no_debug_assertion_is_compiled_out() {
     let manifest = std::fs::read_to_string(root().join("Cargo.toml")).expect("a manifest");

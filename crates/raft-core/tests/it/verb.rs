@@ -1,4 +1,4 @@
-//! The commands of the scripts.
+//! The script commands.
 
 /// Each variant is a command.
 #[derive(goldenscript::Command)]
@@ -11,16 +11,16 @@ pub(crate) enum Verb {
         /// The number of entries that stay in the log behind a snapshot.
         #[arg(key, optional)]
         trailing: Option<u64>,
-        /// The maximum number of bytes of these entries.
+        /// The maximum total size of the trailing entries.
         #[arg(key, optional)]
         trailing_bytes: Option<u64>,
         /// The maximum number of entries in an append.
         #[arg(key, optional)]
         batch: Option<usize>,
-        /// The maximum number of appends under way to a peer.
+        /// The maximum number of in-flight appends per peer.
         #[arg(key, optional)]
         inflight: Option<usize>,
-        /// The maximum number of bytes of entries under way to a peer.
+        /// The maximum number of in-flight entry bytes per peer.
         #[arg(key, optional)]
         inflight_bytes: Option<usize>,
         /// The maximum number of uncommitted bytes.
@@ -32,18 +32,18 @@ pub(crate) enum Verb {
         /// The maximum number of committed bytes that are not applied yet.
         #[arg(key, optional)]
         lag: Option<usize>,
-        /// The maximum number of bytes that the target of a leadership transfer may lack.
+        /// How far the target of a leadership transfer may lag, in bytes.
         #[arg(key, optional)]
         transfer_lag: Option<usize>,
-        /// Whether followers replace a leader at once when its process is gone, and take turns after a timeout.
-        /// Otherwise, the seeds of the nodes decide which node campaigns first.
+        /// Enables fast failover, and staggered campaigns after a timeout. Otherwise, the seeds
+        /// determine which node campaigns first.
         #[arg(key, optional)]
         failover: Option<bool>,
         /// Creates the cluster without starting its nodes.
         #[arg(key, optional)]
         stopped: Option<bool>,
     },
-    /// Writes the disk of a node and then starts it. `log=1,1,2` gives the terms of the entries.
+    /// Populates a node's disk, and starts the node. `log=1,1,2` lists the terms of the entries.
     Node {
         id: u64,
         #[arg(key)]
@@ -60,20 +60,20 @@ pub(crate) enum Verb {
         #[arg(key, optional)]
         covers: Option<String>,
     },
-    /// Moves the node's clock to its next deadline: an election timeout or a heartbeat.
+    /// Advances the node's clock to its next deadline: an election timeout or a heartbeat.
     Timeout { id: u64 },
-    /// Moves the node's clock. The node notices it only with its next input.
+    /// Advances the node's clock. The node notices only on its next input.
     Pause { id: u64, ms: u64 },
-    /// Lets the node look at its clock.
+    /// Ticks the node.
     Tick { id: u64 },
-    /// Gives the node turns for as long as it wants its next turn immediately.
+    /// Ticks the node until its next deadline is in the future.
     Turns { id: u64 },
-    /// From now on, the node's state machine takes entries and reports nothing.
+    /// Makes the node's state machine accept entries without reporting them as applied.
     SlowApply { id: u64 },
     /// The node's state machine reports that it has applied all entries.
     FastApply { id: u64 },
-    /// Lets time pass for all nodes. They meet their deadlines, and every message arrives at once.
-    /// The output shows only changes of roles and the outcomes of requests.
+    /// Runs all nodes for a while. Timers fire on schedule, and messages arrive instantly. The
+    /// output shows only role changes and request outcomes.
     Live { ms: u64 },
     /// Sends commands to a node in a single turn.
     Propose {
@@ -87,8 +87,8 @@ pub(crate) enum Verb {
         #[arg(optional)]
         count: Option<u64>,
     },
-    /// Asks a node for a membership change: `change 1 add="4,5" learner="6" remove="2"`. The ids in
-    /// `add` become voters, even if they are learners now.
+    /// Requests a membership change: `change 1 add="4,5" learner="6" remove="2"`. The IDs in `add`
+    /// become voters, even if they are currently learners.
     Change {
         id: u64,
         #[arg(key, optional)]
@@ -114,9 +114,9 @@ pub(crate) enum Verb {
     /// Tells the first node that its connection from the second node broke, and that a new
     /// connection was refused.
     PeerDown { id: u64, peer: u64 },
-    /// Creates a node with an empty disk that is not a member, and starts it.
+    /// Starts a non-member with an empty disk.
     Join { id: u64 },
-    /// Delivers the messages that wait now. Replies to them wait.
+    /// Delivers the queued messages. Their replies stay queued.
     Deliver {
         #[arg(key, optional)]
         from: Option<u64>,
@@ -125,52 +125,51 @@ pub(crate) enum Verb {
     },
     /// Delivers messages until none is left.
     Stabilize,
-    /// Loses the messages that wait now.
+    /// Drops the queued messages.
     Drop {
         #[arg(key, optional)]
         from: Option<u64>,
         #[arg(key, optional)]
         to: Option<u64>,
     },
-    /// Duplicates the messages that wait now.
+    /// Duplicates the queued messages.
     Duplicate,
-    /// Reverses the order of the messages that wait now.
+    /// Reverses the order of the queued messages.
     Reverse,
-    /// From now on, loses all messages from the first node to the second node.
+    /// Starts a one-way partition that drops all messages from the first node to the second.
     Cut { from: u64, to: u64 },
-    /// From now on, loses all messages from and to a node.
+    /// Partitions a node from all others, in both directions.
     Isolate { id: u64 },
-    /// Ends all cuts.
+    /// Heals all partitions.
     Heal,
-    /// From now on, the node's disk finishes writes only when the script says so.
+    /// Makes the node's disk complete writes only when the script says so.
     SlowDisk { id: u64 },
-    /// The node's disk finishes all waiting writes, and works at once again.
+    /// Completes the node's pending writes, and makes its disk instantaneous again.
     FastDisk { id: u64 },
-    /// The node's disk finishes all waiting writes, or only the first `count`.
+    /// Completes all of the node's pending writes, or only the first `count`.
     Persist {
         id: u64,
         #[arg(optional)]
         count: Option<usize>,
     },
-    /// Tells the node that a write is durable, whatever its disk has done. This can repeat a
-    /// report.
+    /// Reports a write as durable, regardless of the disk's state. This can duplicate a report.
     Persisted { id: u64, seq: u64 },
     /// From now on, the node's snapshot files are read and written only when the script says so.
     SlowFiles { id: u64 },
-    /// Does the waiting work on the node's snapshot files.
+    /// Runs the node's deferred snapshot file I/O.
     Serve { id: u64 },
     /// Tells the node that its disk has failed.
     FailDisk { id: u64 },
-    /// Ends the process. Its unsynced data is lost.
+    /// Kills the process. Its unsynced data is lost.
     Crash { id: u64 },
     /// The node starts from its disk.
     Start { id: u64 },
-    /// Ends the process, and replaces its disk by an empty disk.
+    /// Kills the process, and replaces its disk with an empty one.
     Wipe { id: u64 },
     /// The node creates a snapshot of the committed state.
     Snapshot { id: u64 },
-    /// Elects the node: its election timeout expires, and all messages are delivered. The output
-    /// names the leader.
+    /// Elects the node: its election timeout expires, and all messages are delivered. Prints the
+    /// leader.
     Elect { id: u64 },
     /// Shows the state of all nodes.
     Status,
@@ -180,12 +179,11 @@ pub(crate) enum Verb {
     Log { id: u64 },
     /// Shows the node's active configuration.
     Members { id: u64 },
-    /// Shows the messages that wait.
+    /// Shows the queued messages.
     Wires,
     /// Shows the outcome of each request.
     Requests,
-    /// Delivers a message that no node of the cluster has sent. The function `message` lists the
-    /// kinds.
+    /// Delivers a forged message. The `message` function lists the supported types.
     Inject {
         from: u64,
         to: u64,
@@ -207,7 +205,7 @@ pub(crate) enum Verb {
         cluster: Option<u64>,
         #[arg(key, optional)]
         incarnation: Option<u64>,
-        /// The recipient that the message names, if it differs from the node that receives it.
+        /// The message's `to` field, if it differs from the actual recipient.
         #[arg(key, optional)]
         named: Option<u64>,
     },

@@ -1,15 +1,12 @@
-//! Runs three nodes of tikv/raft-rs in the way of its example: `ready`, append to `MemStorage`,
-//! `advance`, apply. The program reads a cell from each line of the standard input (`propose` or
-//! `step`, bytes of a command, commands in a batch, number of commands), and answers with the
-//! nanoseconds per command.
+//! Drives three tikv/raft-rs nodes as its example does: `ready`, append to `MemStorage`, `advance`,
+//! apply. Reads one cell per line from stdin (`propose` or `step`, command size, batch size,
+//! command count), and prints the nanoseconds per command.
 //!
-//! Where raft-rs offers a choice, the program takes the cheaper way: the commands of a batch share
-//! their appends, followers learn of a commit with the next append and not from an additional
-//! message, and there is no logger.
+//! Where raft-rs offers a choice, the cheaper option is used: appends are batched, the commit index
+//! is piggybacked on the next append instead of broadcast, and logging is disabled.
 //!
-//! The API of raft-rs takes each command separately. Internally, it uses a message, and such a
-//! message can carry the whole batch. The program can measure both ways; the first word of a line
-//! selects the way.
+//! The raft-rs API takes one command at a time. Internally it uses a message, which can carry a
+//! whole batch. The first word of a line selects which of the two modes is measured.
 
 #[path = "../../cost/work.rs"]
 mod work;
@@ -70,7 +67,7 @@ impl<const ONE_MESSAGE: bool> Cluster for RaftRs<ONE_MESSAGE> {
         let leader = &mut self.nodes[0].raw;
         if !ONE_MESSAGE {
             for command in commands {
-                leader.propose(Vec::new(), command).expect("the leader takes it");
+                leader.propose(Vec::new(), command).expect("the leader accepts proposals");
             }
             self.settle();
             return;
@@ -82,7 +79,7 @@ impl<const ONE_MESSAGE: bool> Cluster for RaftRs<ONE_MESSAGE> {
         let mut message = Message { from: 1, ..Message::default() };
         message.set_msg_type(MessageType::MsgPropose);
         message.set_entries(entries.into());
-        leader.raft.step(message).expect("the leader takes it");
+        leader.raft.step(message).expect("the leader accepts proposals");
         self.settle();
     }
 
@@ -96,7 +93,7 @@ impl<const ONE_MESSAGE: bool> Cluster for RaftRs<ONE_MESSAGE> {
     fn compact(&mut self) {
         for node in &self.nodes {
             let first_kept = (node.applied_index + 1).saturating_sub(ENTRIES_KEPT);
-            node.store.wl().compact(first_kept).expect("it is applied");
+            node.store.wl().compact(first_kept).expect("the entries are applied");
         }
     }
 
@@ -106,7 +103,7 @@ impl<const ONE_MESSAGE: bool> Cluster for RaftRs<ONE_MESSAGE> {
 }
 
 impl<const ONE_MESSAGE: bool> RaftRs<ONE_MESSAGE> {
-    /// Gives the nodes turns until no message is under way.
+    /// Runs the nodes until no message is in flight.
     fn settle(&mut self) {
         loop {
             let mut is_quiet = true;
@@ -126,7 +123,7 @@ impl<const ONE_MESSAGE: bool> RaftRs<ONE_MESSAGE> {
     fn turn(&mut self, at: usize) {
         let node = &mut self.nodes[at];
         for message in node.inbox.drain(..) {
-            node.raw.step(message).expect("a message of the cluster");
+            node.raw.step(message).expect("the message is from a member");
         }
         if !node.raw.has_ready() {
             return;
@@ -136,7 +133,7 @@ impl<const ONE_MESSAGE: bool> RaftRs<ONE_MESSAGE> {
         node.apply(ready.take_committed_entries());
         {
             let mut store = node.store.wl();
-            store.append(ready.entries()).expect("it continues the log");
+            store.append(ready.entries()).expect("the entries are contiguous with the log");
             if let Some(hard_state) = ready.hs() {
                 store.set_hardstate(hard_state.clone());
             }
@@ -151,7 +148,7 @@ impl<const ONE_MESSAGE: bool> RaftRs<ONE_MESSAGE> {
         node.raw.advance_apply();
         for messages in [early, promises, late] {
             for message in messages {
-                let to = usize::try_from(message.to - 1).expect("one of three");
+                let to = usize::try_from(message.to - 1).expect("node IDs are 1 to 3");
                 self.nodes[to].inbox.push(message);
             }
         }
@@ -162,7 +159,7 @@ impl Node {
     fn apply(&mut self, entries: Vec<Entry>) {
         for entry in entries {
             self.applied_index = entry.index;
-            // An entry without data begins a term.
+            // An empty entry is a new leader's no-op.
             if entry.get_entry_type() == EntryType::EntryNormal && !entry.data.is_empty() {
                 self.applied.count(&entry.data);
             }
@@ -173,15 +170,17 @@ impl Node {
 fn main() {
     for line in io::stdin().lock().lines() {
         let line = line.expect("the benchmark writes lines");
-        let (way, numbers) = line.split_once(' ').expect("a way and three numbers");
+        let (way, numbers) = line.split_once(' ').expect("a mode and three numbers");
         let numbers: Vec<u64> =
             numbers.split(' ').map(|word| word.parse().expect("a number")).collect();
-        let [payload, batch, entries] = numbers[..] else { panic!("three numbers: {line}") };
+        let [payload, batch, entries] = numbers[..] else {
+            panic!("expected three numbers: {line}")
+        };
         let cell = Cell { payload: payload as usize, batch: batch as usize, entries };
         match way {
             "propose" => println!("{}", work::run::<RaftRs<false>>(cell)),
             "step" => println!("{}", work::run::<RaftRs<true>>(cell)),
-            _ => panic!("no way to propose: {line}"),
+            _ => panic!("unknown mode: {line}"),
         }
     }
 }

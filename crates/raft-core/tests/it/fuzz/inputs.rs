@@ -1,5 +1,5 @@
-//! Reads inputs from bytes. The values are at or near those that the node expects, so that the inputs
-//! reach more than its first checks.
+//! Generates inputs from bytes. Values are at or near those that the node expects, so that the
+//! inputs get past its initial validation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,7 +13,7 @@ use raft_core::{
 
 use super::{CLUSTER, TestedNode, incarnation};
 
-/// The bytes that decide the inputs. Missing bytes count as zero.
+/// The fuzzer's bytes. Reads past the end return zero.
 pub(super) struct Source<'a>(pub(super) &'a [u8]);
 
 impl Source<'_> {
@@ -106,7 +106,7 @@ impl TestedNode {
         }
     }
 
-    /// Answers the node's snapshot operations correctly, and sometimes with nonsense.
+    /// Responds to the node's snapshot commands, occasionally with garbage.
     fn snapshot_input(&mut self, source: &mut Source<'_>) -> Input {
         if source.seldom() {
             return match source.byte() % 3 {
@@ -330,12 +330,14 @@ impl TestedNode {
     }
 }
 
-/// Replaces the tokens of decoded requests by a token that the test does not track, because a real
-/// driver uses each token only once.
+/// Replaces the tokens of decoded requests with an untracked token, because a real driver uses each
+/// token only once.
 fn with_plain_tokens(mut input: Input) -> Input {
     let plain = Token(1);
     match &mut input {
-        Input::Propose(proposals) => proposals.iter_mut().for_each(|it| it.token = plain),
+        Input::Propose(proposals) => {
+            proposals.iter_mut().for_each(|proposal| proposal.token = plain)
+        }
         Input::Read(token) | Input::Transfer { token, .. } => *token = plain,
         Input::ChangeMembership(change) => change.token = plain,
         _ => (),

@@ -1,4 +1,4 @@
-//! The nodes that receive the arbitrary inputs: all roles, each in the middle of an operation.
+//! The fuzzer's initial states: nodes in every role, each in the middle of an operation.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
@@ -34,14 +34,14 @@ impl Cluster {
             };
             let bootstrap = if id == 5 { Membership::default() } else { bootstrap.clone() };
             let restored = Restored { bootstrap, ..Restored::default() };
-            (id, Node::restore(config, restored, Instant(0)).expect("an empty disk"))
+            (id, Node::restore(config, restored, Instant(0)).expect("an empty disk is valid"))
         };
         let nodes = (1..=5).map(node).collect();
         Self { nodes, now: Instant(0), isolated: BTreeSet::from([4, 5]) }
     }
 
     fn step(&mut self, id: u64, input: Input) {
-        self.nodes.get_mut(&id).expect("a node of the cluster").step(self.now, input);
+        self.nodes.get_mut(&id).expect("the node exists").step(self.now, input);
     }
 
     fn copy_of(&self, id: u64) -> (Node, Instant) {
@@ -53,9 +53,9 @@ impl Cluster {
         self.step(id, Input::Tick);
     }
 
-    /// Carries out the effects of a node at once, and returns its messages.
+    /// Executes a node's effects immediately, and returns its messages.
     fn execute(&mut self, id: u64) -> Vec<Message> {
-        let node = self.nodes.get_mut(&id).expect("a node of the cluster");
+        let node = self.nodes.get_mut(&id).expect("the node exists");
         let Effects { send: mut messages, persist, apply, .. } = node.take_effects();
         if let Some(persist) = persist {
             node.step(self.now, Input::Persisted { seq: persist.seq });
@@ -71,8 +71,8 @@ impl Cluster {
     fn settle(&mut self) {
         loop {
             let mut messages: Vec<Message> = (1..=5).flat_map(|id| self.execute(id)).collect();
-            messages.retain(|it| {
-                !self.isolated.contains(&it.to.0) && !self.isolated.contains(&it.from.0)
+            messages.retain(|message| {
+                !self.isolated.contains(&message.to.0) && !self.isolated.contains(&message.from.0)
             });
             if messages.is_empty() {
                 return;
@@ -111,7 +111,7 @@ pub(super) fn nodes() -> &'static Vec<(Node, Instant)> {
 /// An election, a few entries and a snapshot.
 fn elect_a_leader(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     nodes.push(cluster.copy_of(2)); // A follower without a leader.
-    nodes.push(cluster.copy_of(5)); // A new node that knows no other node.
+    nodes.push(cluster.copy_of(5)); // A new node without a configuration.
     cluster.wait_for(1);
     cluster.settle();
     cluster.propose(9);
@@ -119,7 +119,7 @@ fn elect_a_leader(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     let leader = &cluster.nodes[&1];
     assert_eq!(leader.leader(), Some(NodeId(1)), "n1 is elected");
     let meta = SnapshotMeta {
-        last: leader.id_at(Index(7)).expect("it is held"),
+        last: leader.id_at(Index(7)).expect("the entry is in memory"),
         membership: leader.membership().clone().into(),
         size: 40,
         checksum: 1,
@@ -138,12 +138,12 @@ fn elect_a_leader(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     nodes.push(cluster.copy_of(4)); // A learner that is receiving a snapshot.
 }
 
-/// A leader with many operations under way.
+/// A leader with many operations in flight.
 fn start_operations(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     cluster.isolated.insert(2);
     cluster.propose(3);
     cluster.step(1, Input::Read(Token(2)));
-    nodes.push(cluster.copy_of(1)); // A leader with appends, a read and a snapshot under way.
+    nodes.push(cluster.copy_of(1)); // A leader with appends, a read and a snapshot in flight.
     let mut target = cluster.nodes[&1].membership().clone();
     target.voters.extend([4, 5].map(NodeId));
     target.learners.clear();
@@ -165,10 +165,10 @@ fn campaign(cluster: &mut Cluster, nodes: &mut Vec<(Node, Instant)>) {
     let requests = cluster.execute(3);
     for id in [2, 4] {
         cluster.wait_for(2);
-        for message in requests.iter().filter(|it| it.to.0 == id) {
+        for message in requests.iter().filter(|request| request.to.0 == id) {
             cluster.step(id, Input::Message(message.clone()));
         }
-        for message in cluster.execute(id).into_iter().filter(|it| it.to == NodeId(3)) {
+        for message in cluster.execute(id).into_iter().filter(|reply| reply.to == NodeId(3)) {
             cluster.step(3, Input::Message(message));
         }
     }
