@@ -8,7 +8,7 @@ mod fallback;
 mod frame_filter;
 mod http1;
 mod http_handler;
-mod ping_answer;
+mod ping_ack;
 mod read_limit;
 mod threads;
 mod unary;

@@ -30,7 +30,7 @@ use super::fallback;
 use super::fallback::{deadline_exceeded, reject};
 use super::frame_filter::{CancelledStreams, FrameFilter};
 use super::http_handler::HttpService;
-use super::ping_answer::PingAckDelay;
+use super::ping_ack::PingAckDelay;
 use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
 use super::unary_handler::ReadyResponse;
 use super::wakeups::{FutureSet, PartWaker};
@@ -207,10 +207,10 @@ where
             results: Vec::new(),
         };
 
-        let mut ping_answer = PingAckDelay::new();
+        let mut ping_ack = PingAckDelay::new();
         let mut turn = |context: &mut Context<'_>| {
             let polled = connection.poll(context);
-            ping_answer.end_turn(&batching, polled.is_pending() && connection.has_calls(), context);
+            ping_ack.end_turn(&batching, polled.is_pending() && connection.has_calls(), context);
             polled
         };
         poll_fn(|context| batching.turn(context, &mut turn)).await;
