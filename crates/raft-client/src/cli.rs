@@ -57,10 +57,10 @@ use raft_console::units::{HumanDuration, UnitError};
 use raft_sdk::{Client, Login};
 use tracing_subscriber::EnvFilter;
 
-use bytes::{bytes_of, printable, quoted, shortened, value_alone, value_of};
+use bytes::{bare_value, bytes_of, printable, quoted, shortened, value_of};
 use failure::Failure;
 use format::{Format, RequestedFormat};
-use output::{Done, complain, emit, finish, say};
+use output::{Done, emit, finish, print_stderr, say};
 use target::ClusterTarget;
 
 /// Default command timeout.
@@ -136,7 +136,7 @@ struct Arguments {
         long,
         global = true,
         value_name = "TIME",
-        value_parser = time_to_wait,
+        value_parser = parse_timeout,
         env = "RAFT_TIMEOUT",
         hide_env_values = true,
         hide_short_help = true,
@@ -296,23 +296,23 @@ fn run_command_line() -> ExitCode {
         .log_internal_errors(false)
         .init();
 
-    let words: Vec<OsString> = std::env::args_os().collect();
-    let parsed = command_line::matches(program, &HEADINGS, &words).and_then(|matches| {
+    let args: Vec<OsString> = std::env::args_os().collect();
+    let parsed = command_line::matches(parser, &HEADINGS, &args).and_then(|matches| {
         let arguments = Arguments::from_arg_matches(&matches);
         Ok((
-            arguments.map_err(|error| error.format(&mut program()))?,
+            arguments.map_err(|error| error.format(&mut parser()))?,
             format::chosen(&matches, Format::Text),
             format::requested_format(&matches),
         ))
     });
     let (arguments, format, requested_format) = match parsed {
         Ok(parsed) => parsed,
-        Err(error) if error.use_stderr() && format::words_ask_for_json(&words) => {
-            return finish(Err(Failure::misuse(&error)), Format::Json).into();
+        Err(error) if error.use_stderr() && format::args_request_json(&args) => {
+            return finish(Err(Failure::from_parse_error(&error)), Format::Json).into();
         }
         Err(error) => {
             if error.use_stderr() {
-                complain(Failure::misuse_in_words(&error).trim_end());
+                print_stderr(Failure::parse_error_text(&error).trim_end());
                 return ProgramExit::Usage.into();
             }
             // There is nowhere left to report a failure to print.
@@ -335,7 +335,7 @@ fn run_command_line() -> ExitCode {
 }
 
 /// Builds the command-line parser.
-fn program() -> clap::Command {
+fn parser() -> clap::Command {
     format::with_output(without_empty_variables(Arguments::command())).arg(format::json_flag())
 }
 
@@ -459,8 +459,8 @@ impl Command {
             Self::Health(command) => command.run(context).await,
             Self::Hash(command) => command.run(context).await,
             Self::Shell(command) => Box::pin(command.run(context)).await,
-            Self::Completions(command) => Ok(Done::with(command.run(program()))),
-            Self::Man(command) => Ok(Done::with(command.run(program())?)),
+            Self::Completions(command) => Ok(Done::with(command.run(parser()))),
+            Self::Man(command) => Ok(Done::with(command.run(parser())?)),
             Self::Bench(command) => Box::pin(command.run(&context.target, context.format)).await,
         }
     }
@@ -523,7 +523,7 @@ const WAIT_MIN: Duration = Duration::from_millis(1);
 const WAIT_MAX: Duration = Duration::from_hours(24 * 365);
 
 /// Parses a timeout.
-fn time_to_wait(text: &str) -> Result<HumanDuration, String> {
+fn parse_timeout(text: &str) -> Result<HumanDuration, String> {
     let wait: HumanDuration = text.parse().map_err(|error: UnitError| error.to_string())?;
     if wait.0 < WAIT_MIN {
         Err("the minimum is 1ms".to_owned())

@@ -21,12 +21,12 @@ pub(crate) struct Contact {
 
 /// A node to add.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Newcomer {
+pub(crate) struct NewMember {
     pub(crate) id: u64,
     pub(crate) contact: Option<Contact>,
 }
 
-impl Newcomer {
+impl NewMember {
     /// Parses `4`, `4=HOST:PORT` or `4=PEER/CLIENT/HTTP`.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let (id, addr) = match text.split_once('=') {
@@ -43,15 +43,15 @@ impl Contact {
         match *parts {
             [peer] => {
                 let (host, port) = host_and_port(peer)?;
-                let beside = |offset: u16| {
+                let with_offset = |offset: u16| {
                     let port = port.checked_add(offset).ok_or_else(|| {
                         format!("port {port} is too high: the node's HTTP port would be port + 200")
                     })?;
                     Ok::<_, String>(format!("{host}:{port}"))
                 };
                 Ok(Self {
-                    client: beside(CLIENT_PORT_OFFSET)?,
-                    http: beside(HTTP_PORT_OFFSET)?,
+                    client: with_offset(CLIENT_PORT_OFFSET)?,
+                    http: with_offset(HTTP_PORT_OFFSET)?,
                     peer: peer.to_owned(),
                     is_derived: true,
                 })
@@ -94,9 +94,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn newcomers_are_written_in_three_ways() {
-        assert_eq!(Newcomer::parse("n4"), Ok(Newcomer { id: 4, contact: None }));
-        let contact = |text: &str| Newcomer::parse(text).unwrap().contact.unwrap();
+    fn new_member_has_three_formats() {
+        assert_eq!(NewMember::parse("n4"), Ok(NewMember { id: 4, contact: None }));
+        let contact = |text: &str| NewMember::parse(text).unwrap().contact.unwrap();
         let short = contact("4=[::1]:7004");
         assert_eq!(
             [&*short.peer, &short.client, &short.http],
@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_newcomer_is_refused() {
+    fn invalid_new_member_is_rejected() {
         for text in [
             "",
             "=",
@@ -130,7 +130,7 @@ mod tests {
             "4=a:1/b:2/c",
             "4=a:1/b:2/c:3/d:4",
         ] {
-            assert!(Newcomer::parse(text).is_err(), "{text}");
+            assert!(NewMember::parse(text).is_err(), "{text}");
         }
     }
 }

@@ -16,7 +16,7 @@ use tokio::time::timeout;
 use self::pipe::BackupPipe;
 use self::unfinished::UnfinishedFile;
 use super::format::{Format, line};
-use super::{Context, Done, Failure, complain};
+use super::{Context, Done, Failure, print_stderr};
 
 const DETAILS: &str = "\
 The backup contains every write that was acknowledged before the command. It is taken from a follower, to keep \
@@ -33,7 +33,7 @@ is cut short, the command fails, and `raft-server restore` rejects the truncated
 Without --timeout, the command does not time out as long as data keeps arriving.";
 
 /// Timeout for finding a node that can take the backup.
-const BEGIN_MAX: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Maximum number of transfer attempts if the sending node fails.
 const TRANSFERS_MAX: usize = 3;
@@ -102,7 +102,7 @@ impl Backup {
 
         let shown = report.shown(context.format);
         if report.is_on_stdout {
-            complain(String::from_utf8_lossy(&shown).trim_end());
+            print_stderr(String::from_utf8_lossy(&shown).trim_end());
             return Ok(Done::default());
         }
         Ok(Done::with(shown))
@@ -137,7 +137,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(BEGIN_MAX).await.map_err(request_failure)?;
+            let stream = context.client.backup(START_TIMEOUT).await.map_err(request_failure)?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -159,7 +159,7 @@ impl Backup {
         let mut transfers = 0;
         loop {
             transfers += 1;
-            let stream = context.client.backup(BEGIN_MAX).await.map_err(request_failure)?;
+            let stream = context.client.backup(START_TIMEOUT).await.map_err(request_failure)?;
             let node = stream.node();
             let index = stream.index();
             let bytes = stream.bytes();
@@ -210,8 +210,8 @@ impl TransferFault {
 async fn receive(mut stream: BackupStream, target: &Path) -> Result<UnfinishedFile, TransferFault> {
     let file_fault = |error| TransferFault::File(target.to_owned(), error);
     let mut file = UnfinishedFile::create(target).map_err(file_fault)?;
-    while let Some(part) = stream.next().await.map_err(TransferFault::Node)? {
-        file = file.write(part).await.map_err(file_fault)?;
+    while let Some(chunk) = stream.next().await.map_err(TransferFault::Node)? {
+        file = file.write(chunk).await.map_err(file_fault)?;
     }
     file.sync().await.map_err(file_fault)
 }

@@ -25,7 +25,7 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::time::sleep;
 
 use super::target::ClusterTarget;
-use super::{Done, Failure, Format, complain, emit, say};
+use super::{Done, Failure, Format, emit, print_stderr, say};
 
 use baselines::{Baselines, Evaluation};
 use leader_poller::LeaderPoller;
@@ -131,7 +131,7 @@ impl BenchArguments {
         signals.keys = None; // The shell needs the terminal again.
 
         if let Some(wrong) = summary.wrong_client() {
-            return Err(Failure::from(wrong).of_unknown_outcome());
+            return Err(Failure::from(wrong).with_unknown_outcome());
         }
         let evaluation = baselines.judge(&mut summary, baseline.as_ref())?;
         let missed = missed_faults::remark(&plan, &summary);
@@ -144,7 +144,7 @@ impl BenchArguments {
         };
         let verdict = summary.verdict().max(evaluation.verdict);
         if format == Format::Json && verdict != ProgramExit::Done {
-            complain(&failure(verdict, &summary, &evaluation).to_string());
+            print_stderr(&failure(verdict, &summary, &evaluation).to_string());
         }
         let verdict = verdict.max(print(data, signals).await?);
         Ok(Done { note, code: verdict, ..Done::default() })
@@ -161,7 +161,7 @@ impl BenchArguments {
         if self.has_clients() {
             return Ok(Bench::prepare_clients(plan, extras, wait).await?);
         }
-        allow_many_connections();
+        raise_open_file_limit();
         let certificate = target.certificate.clone();
         let extras = Extras { login: target.login.clone(), ..extras };
         let bench = Bench::prepare_with_extras(options, certificate, plan, extras, wait).await;
@@ -193,8 +193,8 @@ fn json_report(
     if let Some(missed) = missed {
         say(Format::Json, "note", missed.trim_end());
     }
-    let is_well = evaluation.verdict == ProgramExit::Done && evaluation.saved;
-    Ok((as_json(summary)?, (!is_well).then(|| evaluation.text.clone())))
+    let is_clean = evaluation.verdict == ProgramExit::Done && evaluation.saved;
+    Ok((as_json(summary)?, (!is_clean).then(|| evaluation.text.clone())))
 }
 
 /// Prints the report. The reader may stall, so a signal can interrupt this too.
@@ -359,10 +359,10 @@ async fn handle_signals(
         stop_handle.leave();
         return std::future::pending().await;
     }
-    let words = "interrupted: waiting for pending operations. Interrupt again to abandon them";
+    let notice = "interrupted: waiting for pending operations. Interrupt again to abandon them";
     match notice_format {
-        Some(Format::Json) => say(Format::Json, "note", words),
-        Some(_) => complain(&region.replace_with(words)),
+        Some(Format::Json) => say(Format::Json, "note", notice),
+        Some(_) => print_stderr(&region.replace_with(notice)),
         None => (), // The screen shows it.
     }
     stop_handle.stop();
@@ -383,7 +383,7 @@ async fn handle_signals(
 
 /// Raises the open file limit to the hard limit. If that is still too low, the connection error
 /// says so.
-fn allow_many_connections() {
+fn raise_open_file_limit() {
     if let Ok((_, hard)) = getrlimit(Resource::RLIMIT_NOFILE) {
         setrlimit(Resource::RLIMIT_NOFILE, hard, hard).ok();
     }

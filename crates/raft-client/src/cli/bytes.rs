@@ -25,7 +25,7 @@ pub(crate) fn value_of(argument: OsString, context: &Context) -> Result<Bytes, F
             let hint = "use '' for an empty value";
             Err(Failure::usage("standard input is closed".to_owned(), Some(hint)))
         }
-        Some((b'-', [])) => all_of(io::stdin().lock(), "standard input"),
+        Some((b'-', [])) => read_bounded(io::stdin().lock(), "standard input"),
         Some((b'@', [b'@', ..])) => Ok(argument.slice(1..)),
         Some((b'@', path)) => {
             let path = Path::new(OsStr::from_bytes(path));
@@ -33,13 +33,13 @@ pub(crate) fn value_of(argument: OsString, context: &Context) -> Result<Bytes, F
                 let message = format!("could not open `{}`: {error}", path.display());
                 Failure::usage(message, Some("use @@ for a value that starts with @"))
             })?;
-            all_of(file, &format!("`{}`", path.display()))
+            read_bounded(file, &format!("`{}`", path.display()))
         }
         _ => Ok(argument),
     }
 }
 
-fn all_of(source: impl Read, name: &str) -> Result<Bytes, Failure> {
+fn read_bounded(source: impl Read, name: &str) -> Result<Bytes, Failure> {
     let mut data = Vec::new();
     let bound = raft_kv::VALUE_BYTES_MAX;
     // Read one byte more than the limit, to detect that the value is too long.
@@ -96,7 +96,7 @@ pub(crate) fn quoted(key: &[u8]) -> String {
 }
 
 /// Formats a bare value. Appends a newline on a terminal and in the shell, but not for a file.
-pub(crate) fn value_alone(value: &[u8], context: &Context) -> Vec<u8> {
+pub(crate) fn bare_value(value: &[u8], context: &Context) -> Vec<u8> {
     let mut data = value.to_vec();
     if context.is_shell || io::stdout().is_terminal() {
         data.push(b'\n');

@@ -24,7 +24,7 @@ const NOTE_AFTER: Duration = Duration::from_secs(1);
 
 /// A node's self-reported state.
 #[derive(Clone, Debug, Default)]
-pub(super) struct NodeAnswer {
+pub(super) struct NodeResponse {
     pub(super) status: StatusResponse,
     pub(super) identity: NodeIdentity,
 }
@@ -33,18 +33,18 @@ pub(super) struct NodeAnswer {
 #[derive(Debug)]
 pub(super) struct LeaderView {
     pub(super) configuration: Configuration,
-    pub(super) answer: NodeAnswer,
+    pub(super) response: NodeResponse,
 }
 
 /// The responses from all nodes.
 #[derive(Debug, Default)]
 pub(super) struct ClusterView {
     /// Keyed by client address. These are more recent than the leader's response.
-    pub(super) nodes: BTreeMap<String, Result<NodeAnswer, Fault>>,
+    pub(super) nodes: BTreeMap<String, Result<NodeResponse, Fault>>,
     pub(super) leader: Option<LeaderView>,
 }
 
-impl NodeAnswer {
+impl NodeResponse {
     pub(super) async fn of(client: &Client, addr: &str) -> Result<Self, Fault> {
         let identity = client.identity(addr).await?;
         Ok(Self { identity, status: client.status(addr).await.status? })
@@ -59,10 +59,10 @@ impl LeaderView {
     async fn of(client: &Client) -> Option<Self> {
         let configuration = client.configuration().await.ok()?;
         let addr = &configuration.member(configuration.leader)?.client;
-        let answer = NodeAnswer::of(client, addr).await.ok()?;
-        let status = &answer.status;
+        let response = NodeResponse::of(client, addr).await.ok()?;
+        let status = &response.status;
         let leads = status.role() == Role::Leader && status.term == configuration.term;
-        (leads && status.commit_index > 0).then_some(Self { configuration, answer })
+        (leads && status.commit_index > 0).then_some(Self { configuration, response })
     }
 
     pub(super) fn voters(&self) -> Vec<&Member> {
@@ -75,13 +75,13 @@ impl LeaderView {
 
     /// The time since the leader last heard from this member.
     pub(super) fn silence(&self, id: u64) -> Duration {
-        let peer = self.answer.status.peers.iter().find(|peer| peer.id == id);
+        let peer = self.response.status.peers.iter().find(|peer| peer.id == id);
         Duration::from_millis(peer.map_or(0, |peer| peer.heard_ms))
     }
 
     /// Whether the node is replicating from this leader, or is the leader.
-    pub(super) fn is_followed_by(&self, node: &NodeAnswer) -> bool {
-        let own = &self.answer.status;
+    pub(super) fn is_followed_by(&self, node: &NodeResponse) -> bool {
+        let own = &self.response.status;
         let status = &node.status;
         node.has_data()
             && (status.leader_id, status.term) == (own.node_id, own.term)
@@ -93,10 +93,10 @@ impl ClusterView {
     /// Queries the client's endpoints, and the members that they report.
     pub(super) async fn take(client: &Client) -> Self {
         let mut view = Self::default();
-        view.ask(client, client.options().endpoints.iter().cloned().collect()).await;
-        let known = view.answers().flat_map(|node| node.identity.members.values());
-        let further = known.filter(|addr| !view.nodes.contains_key(*addr)).cloned().collect();
-        view.ask(client, further).await;
+        view.query(client, client.options().endpoints.iter().cloned().collect()).await;
+        let known = view.responses().flat_map(|node| node.identity.members.values());
+        let discovered = known.filter(|addr| !view.nodes.contains_key(*addr)).cloned().collect();
+        view.query(client, discovered).await;
         if view.has_followers() {
             view.leader = LeaderView::of(client).await;
         }
@@ -105,39 +105,40 @@ impl ClusterView {
         if let Some(leader) = &view.leader {
             let members = leader.configuration.members.iter().map(|member| &member.client);
             let addrs = view.nodes.keys().chain(members);
-            let addrs_to_ask = addrs.filter(|addr| view.nodes.get(*addr).is_none_or(Result::is_ok));
-            let addrs_to_ask = addrs_to_ask.cloned().collect();
-            view.ask(client, addrs_to_ask).await;
+            let addrs_to_query =
+                addrs.filter(|addr| view.nodes.get(*addr).is_none_or(Result::is_ok));
+            let addrs_to_query = addrs_to_query.cloned().collect();
+            view.query(client, addrs_to_query).await;
         }
         view
     }
 
-    async fn ask(&mut self, client: &Client, addrs: BTreeSet<String>) {
+    async fn query(&mut self, client: &Client, addrs: BTreeSet<String>) {
         let addrs = addrs.into_iter().filter(|addr| !addr.is_empty());
-        let answers = addrs.map(async |addr| {
-            let answer = NodeAnswer::of(client, &addr).await;
-            (addr, answer)
+        let responses = addrs.map(async |addr| {
+            let response = NodeResponse::of(client, &addr).await;
+            (addr, response)
         });
-        self.nodes.extend(join_all(answers).await);
+        self.nodes.extend(join_all(responses).await);
     }
 
-    pub(super) fn answers(&self) -> impl Iterator<Item = &NodeAnswer> {
+    pub(super) fn responses(&self) -> impl Iterator<Item = &NodeResponse> {
         self.nodes.values().flatten()
     }
 
     /// Whether any node reports a leader.
     pub(super) fn has_followers(&self) -> bool {
-        self.answers().any(|node| node.status.leader_id != 0 && !node.status.removed)
+        self.responses().any(|node| node.status.leader_id != 0 && !node.status.removed)
     }
 
     /// This node's response, or the reason why there is none.
-    pub(super) fn answer_of(&self, node: &Member) -> Result<&NodeAnswer, String> {
+    pub(super) fn response_of(&self, node: &Member) -> Result<&NodeResponse, String> {
         let id = node.id;
         let addr = &node.client;
         match self.nodes.get(addr) {
-            Some(Ok(answer)) if answer.status.node_id == id => Ok(answer),
-            Some(Ok(answer)) => {
-                Err(format!("the node at {addr} is n{}, not n{id}", answer.status.node_id))
+            Some(Ok(response)) if response.status.node_id == id => Ok(response),
+            Some(Ok(response)) => {
+                Err(format!("the node at {addr} is n{}, not n{id}", response.status.node_id))
             }
             Some(Err(fault)) => Err(format!("n{id} is not responding at {addr} ({fault})")),
             None => Err(format!("the client address of n{id} is unknown")),
@@ -148,9 +149,9 @@ impl ClusterView {
     /// space left.
     pub(super) fn is_healthy(&self, member: &Member) -> bool {
         let Some(leader) = &self.leader else { return false };
-        let Ok(node) = self.answer_of(member) else { return false };
+        let Ok(node) = self.response_of(member) else { return false };
         leader.is_followed_by(node)
-            && leader.answer.status.commit_index <= node.status.durable_index
+            && leader.response.status.commit_index <= node.status.durable_index
             && node.status.disk_space() != DiskSpace::Out
     }
 }
@@ -198,7 +199,7 @@ pub(super) mod samples {
         let mut members = Vec::new();
         let mut peers = Vec::new();
         for (id, letter) in (1..).zip(nodes.chars()) {
-            let mut node = NodeAnswer::default();
+            let mut node = NodeResponse::default();
             node.status.node_id = id;
             let follows = "HBL".contains(letter);
             if !"Ee".contains(letter) {
@@ -218,16 +219,16 @@ pub(super) mod samples {
                 peers.push(PeerStatus { id, heard_ms, ..PeerStatus::default() });
             }
             let refused = Fault::new(FaultKind::ConnectRefused, "");
-            let answer = if "Dd".contains(letter) { Err(refused) } else { Ok(node) };
-            view.nodes.insert(voter(id).client, answer);
+            let response = if "Dd".contains(letter) { Err(refused) } else { Ok(node) };
+            view.nodes.insert(voter(id).client, response);
         }
         for node in view.nodes.values_mut().flatten().filter(|node| node.has_data()) {
             node.identity.members =
                 members.iter().map(|member| (member.id, member.client.clone())).collect();
         }
         if nodes.starts_with('H') {
-            let mut answer = view.answer_of(&voter(1)).unwrap().clone();
-            answer.status.peers = peers;
+            let mut response = view.response_of(&voter(1)).unwrap().clone();
+            response.status.peers = peers;
             let configuration = Configuration {
                 cluster: String::new(),
                 members,
@@ -235,7 +236,7 @@ pub(super) mod samples {
                 leader: 1,
                 term: 2,
             };
-            view.leader = Some(LeaderView { configuration, answer });
+            view.leader = Some(LeaderView { configuration, response });
         } else {
             view.nodes.values_mut().flatten().for_each(|node| node.status.leader_id = 0);
         }

@@ -36,8 +36,8 @@ impl Del {
         let outcome = context.client.delete(key.clone()).await;
         let done = outcome.map_err(|error| Failure::from(error).during(&what))?;
         let existed = done.value;
-        let is_worth_a_word = !existed && context.format != Format::Json;
-        let note = is_worth_a_word.then(|| format!("{} was not set", quoted(&key)));
+        let needs_note = !existed && context.format != Format::Json;
+        let note = needs_note.then(|| format!("{} was not set", quoted(&key)));
         let fields = json!({ "key": bytes_json(&key), "existed": existed });
         let data = written(context.format, "del", &done.receipt, String::new(), fields);
         Ok(Done { note, ..Done::with(data) })

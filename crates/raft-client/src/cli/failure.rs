@@ -79,7 +79,7 @@ impl Failure {
     }
 
     /// Formats a parser error as human-readable text. Its tips become the hint on the last line.
-    pub(crate) fn misuse_in_words(error: &clap::Error) -> String {
+    pub(crate) fn parse_error_text(error: &clap::Error) -> String {
         let message = error.to_string();
         let Some(message) = message.trim_end().strip_suffix(HELP) else { return message };
         let (tips, rest): (Vec<&str>, Vec<&str>) =
@@ -107,7 +107,7 @@ impl Failure {
 
     /// Converts the parser's message. The text before the first empty line becomes the message, and
     /// the rest becomes the hint.
-    pub(crate) fn misuse(error: &clap::Error) -> Self {
+    pub(crate) fn from_parse_error(error: &clap::Error) -> Self {
         let message = error.to_string();
         let message = message.trim_end().trim_end_matches(HELP);
         let mut parts = message.splitn(2, "\n\n");
@@ -121,10 +121,10 @@ impl Failure {
     }
 
     /// Converts the error from a raw state machine request, to which key limits do not apply.
-    pub(super) fn of_state_machine(error: ClientError) -> Self {
+    pub(super) fn from_state_machine_error(error: ClientError) -> Self {
         let ClientError::Failed(Failed { kind, reasons, .. }) = &error else { return error.into() };
-        let refusal = reasons.iter().find(|(_, fault)| fault.kind == FaultKind::Invalid);
-        match (kind, refusal) {
+        let rejection = reasons.iter().find(|(_, fault)| fault.kind == FaultKind::Invalid);
+        match (kind, rejection) {
             (FailedKind::Invalid, Some((_, fault))) => {
                 let message = format!("the state machine rejected it: {}", fault.detail);
                 Self { base: exit::Failure::new(ProgramExit::Refused, message), ..error.into() }
@@ -135,14 +135,14 @@ impl Failure {
     }
 
     /// Marks the outcome as unknown: the change may still take effect.
-    pub(super) fn of_unknown_outcome(self) -> Self {
+    pub(super) fn with_unknown_outcome(self) -> Self {
         Self { is_unknown: true, ..self }
     }
 
     /// Marks the error as one that occurred after the command had changed something.
     pub(super) fn after_a_change(self) -> Self {
         let hint = "the change was made, and only its output was lost: do not retry the command";
-        self.of_unknown_outcome().with_hint(hint.to_owned())
+        self.with_unknown_outcome().with_hint(hint.to_owned())
     }
 
     /// Attaches the last response or error from each node.
@@ -229,7 +229,7 @@ impl From<ClientError> for Failure {
                 // The client has checked the limits, so the node is running a different version, or
                 // does not report its state machine.
                 FailedKind::Invalid => (ProgramExit::Refused, NOT_UNDERSTOOD),
-                _ if meets_other_services(reasons) => (
+                _ if reached_other_service(reasons) => (
                     ProgramExit::NotReady,
                     "use the node's client port. In a local cluster, node 1 has peer port 7001 \
                      and client port 7101",
@@ -270,7 +270,7 @@ impl From<ClientError> for Failure {
                     "the request had no effect. `raft-client status` shows the nodes, and whether \
                      a disk or the quota is full",
                 ),
-                FailedKind::Rejected => (ProgramExit::Refused, hint_for_refusal(reasons)),
+                FailedKind::Rejected => (ProgramExit::Refused, rejection_hint(reasons)),
             },
             ClientError::Unknown(Unknown { session_lost: true, .. }) => (
                 ProgramExit::TimedOut,
@@ -337,7 +337,7 @@ fn other_state_machine(error: &ClientError) -> Option<Failure> {
 
 /// Whether the client gave up before a node could have responded.
 fn is_timeout_too_short(after: Duration, reasons: &Reasons) -> bool {
-    after < ANSWER_TIME_MIN && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
+    after < RESPONSE_TIME_MIN && reasons.iter().all(|(_, fault)| fault.kind == FaultKind::TimedOut)
 }
 
 /// The hint for `etcdctl` commands and flags, where the parser's suggestion would be misleading.
@@ -365,9 +365,9 @@ fn variable_hint(error: &clap::Error) -> Option<String> {
 
 /// Whether all responding nodes report an unexpected cluster name.
 fn have_other_name(reasons: &Reasons) -> bool {
-    let mut answers = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
-    answers.peek().is_some()
-        && answers.all(|(addr, _)| reasons.cause(addr) == Some(FaultCause::OtherName))
+    let mut responses = reasons.iter().filter(|(_, fault)| fault.kind.is_answer()).peekable();
+    responses.peek().is_some()
+        && responses.all(|(addr, _)| reasons.cause(addr) == Some(FaultCause::OtherName))
 }
 
 /// The hint if the nodes belong to different clusters.
@@ -376,10 +376,10 @@ const SEVERAL_CLUSTERS: &str = "a node started without --join can bootstrap a se
      list only its nodes in --endpoints";
 
 /// A cross-region or busy cluster may take longer than this to respond.
-const ANSWER_TIME_MIN: Duration = Duration::from_millis(100);
+const RESPONSE_TIME_MIN: Duration = Duration::from_millis(100);
 
 /// The hint if the server rejected the request.
-fn hint_for_refusal(reasons: &Reasons) -> &'static str {
+fn rejection_hint(reasons: &Reasons) -> &'static str {
     if reasons.have_cause(FaultCause::OverQuota) {
         "delete data, or raise `storage.quota` and `storage.memory` in the cluster file and do a \
          rolling restart"
@@ -403,7 +403,7 @@ fn hint_for_refusal(reasons: &Reasons) -> &'static str {
     }
 }
 
-pub(super) fn meets_other_services(reasons: &Reasons) -> bool {
+pub(super) fn reached_other_service(reasons: &Reasons) -> bool {
     reasons.iter().any(|(_, fault)| fault.kind == FaultKind::OtherService)
 }
 

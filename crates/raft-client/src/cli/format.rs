@@ -189,14 +189,14 @@ pub(crate) fn chosen(matches: &ArgMatches, otherwise: Format) -> Result<Format, 
 
 /// Whether arguments that failed to parse request JSON. The parser cannot tell: it stops at the
 /// first error, and `--output` may come later.
-pub(crate) fn words_ask_for_json(words: &[std::ffi::OsString]) -> bool {
+pub(crate) fn args_request_json(args: &[std::ffi::OsString]) -> bool {
     let mut before = None;
     let mut asked = None;
-    for word in words.iter().map(|word| word.to_string_lossy()) {
-        let beside = ["--output=", "--write-out=", "-o=", "-w=", "-o", "-w"]
+    for word in args.iter().map(|word| word.to_string_lossy()) {
+        let attached = ["--output=", "--write-out=", "-o=", "-w=", "-o", "-w"]
             .iter()
             .find_map(|option| word.strip_prefix(option));
-        match (before.as_deref(), beside) {
+        match (before.as_deref(), attached) {
             _ if word == "--json" => asked = Some(true),
             (Some("-o" | "-w" | "--output" | "--write-out"), _) => asked = Some(word == "json"),
             (_, Some(value)) if !value.is_empty() => asked = Some(value == "json"),

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object, pair_json, receipt_json};
 use super::range::{Selection, keys_to_read};
-use super::{Context, Done, Failure, bytes_of, quoted, value_alone};
+use super::{Context, Done, Failure, bare_value, bytes_of, quoted};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Get {
@@ -57,7 +57,7 @@ impl Get {
                 let row = [cell(&key), cell(&value), at.index.to_string()];
                 table(["KEY", "VALUE", "INDEX"], [row]).into_bytes()
             }
-            Format::Text | Format::Json => value_alone(&value, context),
+            Format::Text | Format::Json => bare_value(&value, context),
         }))
     }
 }
@@ -83,7 +83,7 @@ async fn at_revision(key: &Bytes, read: Read, context: &Context) -> Result<Done,
             let row = [cell(key), cell(&pair.value), pair.mod_revision.to_string()];
             Done::with(table(["KEY", "VALUE", "REVISION"], [row]))
         }
-        (Some(pair), Format::Text) => Done::with(value_alone(&pair.value, context)),
+        (Some(pair), Format::Text) => Done::with(bare_value(&pair.value, context)),
     };
     Ok(Done { code, ..done })
 }

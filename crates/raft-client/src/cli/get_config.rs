@@ -20,9 +20,9 @@ pub(crate) struct GetConfig {
 
 impl GetConfig {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
-        let answer = context.client.get_configuration().await?;
-        let outdated_by = answer.removed.then_some(answer.node_id);
-        let configuration = Configuration::from(answer);
+        let response = context.client.get_configuration().await?;
+        let outdated_by = response.removed.then_some(response.node_id);
+        let configuration = Configuration::from(response);
         if self.as_yaml {
             return yaml(&configuration, outdated_by);
         }

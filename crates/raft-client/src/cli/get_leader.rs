@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep_until};
 
 use super::format::{Format, line};
-use super::{Context, Done, Failure, emit, time_to_wait};
+use super::{Context, Done, Failure, emit, parse_timeout};
 
 /// Poll interval for `--watch`.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -21,7 +21,7 @@ const SILENCE: Duration = Duration::from_millis(700);
 pub(crate) struct GetLeader {
     /// Wait up to this long for the leader itself to respond [default: wait up to --timeout for any
     /// node to report a leader].
-    #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     wait: Option<HumanDuration>,
     /// Print a timestamped line whenever the leader changes or is lost.
     #[arg(long)]

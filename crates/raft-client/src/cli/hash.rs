@@ -36,9 +36,9 @@ struct SeenHashes {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum HashComparison {
     /// No node responded.
-    NoAnswer,
+    NoResponse,
     /// Only one node responded.
-    OneAnswer,
+    OneResponse,
     /// No node has applied an entry.
     NothingApplied,
     /// All nodes have the same state at this index.
@@ -75,8 +75,8 @@ impl SeenHashes {
             return HashComparison::Differ { index };
         }
         match (self.nodes.len(), self.hashes.compared(self.nodes.len(), 0)) {
-            (0, _) => HashComparison::NoAnswer,
-            (1, _) => HashComparison::OneAnswer,
+            (0, _) => HashComparison::NoResponse,
+            (1, _) => HashComparison::OneResponse,
             (_, Some(index)) => HashComparison::Equal { index },
             (_, None) if self.hashes.indexes().all(|index| index == 0) => {
                 HashComparison::NothingApplied
@@ -114,25 +114,25 @@ impl HashCommand {
 
         survey.sort();
         let finding = seen.finding();
-        let (mut words, mut code) = judge(seen, finding, survey.nodes.len());
+        let (mut summary, mut code) = judge(seen, finding, survey.nodes.len());
         if code == ProgramExit::Done && !survey.knows_members() {
-            UNKNOWN_MEMBERS.clone_into(&mut words);
+            UNKNOWN_MEMBERS.clone_into(&mut summary);
             code = ProgramExit::Inconclusive;
         } else if has_digests && matches!(finding, HashComparison::Equal { .. }) {
-            words.push_str(", and their data has the same digest");
+            summary.push_str(", and their data has the same digest");
         }
         if !foreign_addrs.is_empty() {
             let foreign_addrs = foreign_addrs.join(", ");
-            words = format!(
-                "{words}. Not compared (different cluster): {foreign_addrs}. `raft-client status` \
+            summary = format!(
+                "{summary}. Not compared (different cluster): {foreign_addrs}. `raft-client status` \
                  shows the clusters"
             );
         }
         let rows = rows(&survey, seen, finding);
         let data = match context.format {
-            Format::Json => line(&json(&rows, finding, &words)),
+            Format::Json => line(&json(&rows, finding, &summary)),
             Format::Table | Format::Raw => shown(rows).into_bytes(),
-            Format::Text => format!("{}{words}\n", shown(rows)).into_bytes(),
+            Format::Text => format!("{}{summary}\n", shown(rows)).into_bytes(),
         };
         Ok(Done { code, ..Done::with(data) })
     }
@@ -145,14 +145,14 @@ const NO_COMMON_INDEX: &str = "not compared: the nodes never responded at the sa
      whether a node is lagging. If not, retry under less load, or with a longer --timeout";
 
 fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, ProgramExit) {
-    let answered = seen.nodes.len();
-    let if_all = |code| if answered == all { code } else { ProgramExit::Degraded };
+    let responded = seen.nodes.len();
+    let if_all = |code| if responded == all { code } else { ProgramExit::Degraded };
     match finding {
-        HashComparison::NoAnswer => (format!("0/{all} up"), ProgramExit::NotReady),
-        HashComparison::OneAnswer if all == 1 => {
+        HashComparison::NoResponse => (format!("0/{all} up"), ProgramExit::NotReady),
+        HashComparison::OneResponse if all == 1 => {
             ("the cluster has only one node".to_owned(), ProgramExit::Done)
         }
-        HashComparison::OneAnswer => {
+        HashComparison::OneResponse => {
             (format!("not compared: only one of {all} nodes responded"), ProgramExit::Degraded)
         }
         HashComparison::NothingApplied => (
@@ -160,8 +160,8 @@ fn judge(seen: &SeenHashes, finding: HashComparison, all: usize) -> (String, Pro
             if_all(ProgramExit::Inconclusive),
         ),
         HashComparison::Equal { index } => {
-            let some = || format!("the {answered} of {all} nodes that responded");
-            let who = if answered == all { format!("all {all} nodes") } else { some() };
+            let some = || format!("the {responded} of {all} nodes that responded");
+            let who = if responded == all { format!("all {all} nodes") } else { some() };
             let what = "applied the same entries with the same results";
             (format!("{who} {what} up to index {index}"), if_all(ProgramExit::Done))
         }
@@ -213,7 +213,7 @@ fn shown(rows: Vec<NodeHash>) -> String {
     table(["NODE", "ADDRESS", "INDEX", "HASH", ""], rows)
 }
 
-fn json(rows: &[NodeHash], finding: HashComparison, words: &str) -> Value {
+fn json(rows: &[NodeHash], finding: HashComparison, summary: &str) -> Value {
     let node = |NodeHash { id, addr, state, why }: &NodeHash| {
         json!({
             "id": id,
@@ -232,7 +232,7 @@ fn json(rows: &[NodeHash], finding: HashComparison, words: &str) -> Value {
         "schema": "raft-hash/1",
         "equal": equal,
         "index": index,
-        "message": words,
+        "message": summary,
         "nodes": rows.iter().map(node).collect::<Vec<_>>(),
     })
 }
@@ -244,9 +244,9 @@ mod tests {
     /// Node ID, index and hash.
     type Sample = (u64, u64, u64);
 
-    fn seen(looks: &[Sample]) -> SeenHashes {
+    fn seen(samples: &[Sample]) -> SeenHashes {
         let mut seen = SeenHashes::default();
-        for &(node_id, applied_index, state_hash) in looks {
+        for &(node_id, applied_index, state_hash) in samples {
             seen.record(&StatusResponse {
                 node_id,
                 applied_index,
@@ -260,8 +260,8 @@ mod tests {
     #[test]
     fn hashes_are_compared_at_an_index_of_all_nodes() {
         let table: [(&[Sample], HashComparison); 7] = [
-            (&[], HashComparison::NoAnswer),
-            (&[(1, 5, 50)], HashComparison::OneAnswer),
+            (&[], HashComparison::NoResponse),
+            (&[(1, 5, 50)], HashComparison::OneResponse),
             (&[(1, 0, 7), (2, 0, 7)], HashComparison::NothingApplied),
             (&[(1, 5, 50), (2, 6, 60)], HashComparison::NoCommonIndex),
             (&[(1, 5, 50), (2, 6, 60), (1, 6, 60)], HashComparison::Equal { index: 6 }),
@@ -269,8 +269,8 @@ mod tests {
             // Two different states are enough, even if the third node is at another index.
             (&[(1, 5, 50), (2, 5, 51), (3, 6, 60)], HashComparison::Differ { index: 5 }),
         ];
-        for (looks, finding) in table {
-            assert_eq!(seen(looks).finding(), finding, "{looks:?}");
+        for (samples, finding) in table {
+            assert_eq!(seen(samples).finding(), finding, "{samples:?}");
         }
     }
 }

@@ -9,14 +9,14 @@ use raft_sdk::{Lease, LeaseId, StoreError};
 use serde_json::{Value, json};
 
 use super::format::{Format, bytes_json, cell, line, object};
-use super::{Context, Done, Failure, time_to_wait};
+use super::{Context, Done, Failure, parse_timeout};
 
 #[derive(Debug, clap::Subcommand)]
 pub(crate) enum LeaseCommand {
     /// Create a lease, and print its ID for `put --lease`.
     Grant {
         /// The TTL, counted from the grant and from each renewal, such as 30s or 1h.
-        #[arg(value_parser = time_to_live)]
+        #[arg(value_parser = parse_ttl)]
         ttl: Duration,
     },
     /// Renew a lease until this command is interrupted.
@@ -53,9 +53,9 @@ pub(crate) fn lease_id(text: &str) -> Result<LeaseId, &'static str> {
 }
 
 /// Parses a TTL. A plain number means seconds, as in `etcdctl`.
-pub(crate) fn time_to_live(text: &str) -> Result<Duration, String> {
+pub(crate) fn parse_ttl(text: &str) -> Result<Duration, String> {
     let unit = if text.parse::<u64>().is_ok() { "s" } else { "" };
-    time_to_wait(&format!("{text}{unit}")).map(|HumanDuration(ttl)| ttl)
+    parse_timeout(&format!("{text}{unit}")).map(|HumanDuration(ttl)| ttl)
 }
 
 impl LeaseCommand {

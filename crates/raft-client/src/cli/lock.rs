@@ -16,8 +16,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 use self::job::{Job, JobSignals};
 use super::format::{Format, line, object, pair_json};
-use super::lease::time_to_live;
-use super::{Context, Done, Failure, bytes_of, quoted, say, time_to_wait, value_alone, value_of};
+use super::lease::parse_ttl;
+use super::{Context, Done, Failure, bare_value, bytes_of, parse_timeout, quoted, say, value_of};
 
 /// Delay before a waiting notice is shown on a terminal.
 const QUIET: Duration = Duration::from_secs(1);
@@ -39,10 +39,10 @@ pub(crate) struct LockCommand {
     /// The lock name. No other keys may use the prefix NAME/.
     name: OsString,
     /// How long the lock outlasts a dead holder.
-    #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_live)]
+    #[arg(long, default_value = "10s", value_name = "TIME", value_parser = parse_ttl)]
     ttl: Duration,
     /// Exit with 124 if the lock is not acquired in time.
-    #[arg(long, value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     wait: Option<HumanDuration>,
     /// Publish this value while holding the lock.
     #[arg(long)]
@@ -133,7 +133,7 @@ impl LockCommand {
         job.end(left.min(self.ttl / 5) / 2).await;
         exit_code.ok_or_else(|| {
             let what = format!("lost the lock {}, and terminated the command", quoted(name));
-            Failure::from(StoreError::LeaseLost).during(&what).of_unknown_outcome()
+            Failure::from(StoreError::LeaseLost).during(&what).with_unknown_outcome()
         })
     }
 }
@@ -148,7 +148,7 @@ async fn holder(name: Bytes, context: &Context) -> Result<Done, Failure> {
             let fields = json!({ "found": found.is_some() });
             Done::with(line(&object("raft-lock/1", fields, found.as_ref().map(pair_json).into())))
         }
-        (Some(found), _) => Done::with(value_alone(&found.value, context)),
+        (Some(found), _) => Done::with(bare_value(&found.value, context)),
         (None, _) => Done { note: Some(format!("{} is free", quoted(&name))), ..Done::default() },
     };
     Ok(Done { code, ..done })

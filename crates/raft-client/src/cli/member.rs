@@ -1,6 +1,6 @@
 //! The `member` and `config` commands: aliases for `get-config` and `set-config`.
 
-use super::address::{Newcomer, node_id};
+use super::address::{NewMember, node_id};
 use super::get_config::GetConfig;
 use super::set_config::{ChangeOptions, SetConfig};
 use super::{Context, Done, Failure};
@@ -27,9 +27,9 @@ pub(crate) struct Add {
         required = true,
         value_delimiter = ',',
         value_name = "ID[=ADDR]",
-        value_parser = Newcomer::parse
+        value_parser = NewMember::parse
     )]
-    nodes: Vec<Newcomer>,
+    nodes: Vec<NewMember>,
 
     /// Add the nodes as learners. A learner receives all entries, but does not vote.
     #[arg(long)]

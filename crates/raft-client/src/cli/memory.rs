@@ -27,8 +27,8 @@ pub(super) struct Memory(BTreeMap<String, NodeMemory>);
 impl Memory {
     /// Queries the nodes that have responded.
     pub(super) async fn of(client: &Client, nodes: &[NodeStatus]) -> Self {
-        let answered = nodes.iter().filter(|node| node.status.is_ok());
-        let memory = answered.map(async |node| {
+        let responded = nodes.iter().filter(|node| node.status.is_ok());
+        let memory = responded.map(async |node| {
             let memory = client.memory(&node.addr).await.ok()?;
             Some((node.addr.clone(), memory))
         });

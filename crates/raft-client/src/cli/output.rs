@@ -94,7 +94,7 @@ impl Write for Stderr {
 }
 
 /// Writes a line to standard error. Ignores errors, because there is no other place to report them.
-pub(crate) fn complain(line: &str) {
+pub(crate) fn print_stderr(line: &str) {
     drop(Stderr.write_all(format!("{line}\n").as_bytes()));
 }
 
@@ -102,10 +102,10 @@ pub(crate) fn complain(line: &str) {
 /// its level.
 pub(crate) fn say(format: Format, level: &str, line: &str) {
     match format {
-        Format::Json => complain(&json!({ "level": level, "message": line }).to_string()),
+        Format::Json => print_stderr(&json!({ "level": level, "message": line }).to_string()),
         Format::Text | Format::Table | Format::Raw => match Terminal::of(&io::stderr()) {
-            Some(terminal) => complain(&terminal.fold(line, 0)),
-            None => complain(line),
+            Some(terminal) => print_stderr(&terminal.fold(line, 0)),
+            None => print_stderr(line),
         },
     }
 }
@@ -125,8 +125,8 @@ pub(crate) fn finish(outcome: Result<Done, Failure>, format: Format) -> u8 {
         }
         Err(failure) => {
             match format {
-                Format::Json => complain(&failure.json().to_string()),
-                Format::Text | Format::Table | Format::Raw => complain(&failure.to_string()),
+                Format::Json => print_stderr(&failure.json().to_string()),
+                Format::Text | Format::Table | Format::Raw => print_stderr(&failure.to_string()),
             }
             failure.base.code.exit_code()
         }

@@ -8,7 +8,7 @@ use raft_sdk::{ClientError, Consistency, Receipt};
 use serde_json::json;
 
 use super::format::{Format, bytes_json, cell, line, object, receipt_json, written};
-use super::{Context, Done, Failure, value_alone, value_of};
+use super::{Context, Done, Failure, bare_value, value_of};
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = r#"Examples:
@@ -65,13 +65,15 @@ impl Query {
 
 /// Converts a command or query error.
 fn failed(what: &str) -> impl Fn(ClientError) -> Failure {
-    move |error| Failure::of_state_machine(error).during(&format!("could not run the {what}"))
+    move |error| {
+        Failure::from_state_machine_error(error).during(&format!("could not run the {what}"))
+    }
 }
 
 /// The state machine's result in the requested format.
 fn result(schema: &str, result: &Bytes, at: &Receipt, context: &Context) -> Done {
     Done::with(match context.format {
-        Format::Text => value_alone(result, context),
+        Format::Text => bare_value(result, context),
         Format::Raw => result.to_vec(),
         Format::Table => table(["RESULT", "INDEX"], [[cell(result), at.index.to_string()]]).into(),
         Format::Json => {

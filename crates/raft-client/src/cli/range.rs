@@ -146,9 +146,9 @@ impl Range {
             };
             left = left.saturating_sub(u32::try_from(page.pairs.len()).unwrap_or(u32::MAX));
             let last = page.pairs.last().map(|(key, _)| just_after(key));
-            let goes_on = emit(&printer.page(&page.pairs))?;
+            let keeps_going = emit(&printer.page(&page.pairs))?;
             match last {
-                Some(next) if goes_on && page.more => start = next,
+                Some(next) if keeps_going && page.more => start = next,
                 Some(_) | None => {
                     complete = !page.more;
                     break;

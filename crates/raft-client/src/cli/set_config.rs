@@ -20,7 +20,7 @@ use raft_sdk::{
 };
 use tokio::time::Instant;
 
-use super::address::{Contact, Newcomer, node_id};
+use super::address::{Contact, NewMember, node_id};
 use super::format::Format;
 use super::target::ClusterTarget;
 use super::{Context, Done, Failure, emit, say};
@@ -81,8 +81,8 @@ pub(crate) struct SetConfig {
     /// ADDR is its peer address, HOST:PORT. The node then serves clients on PORT + 100 and health
     /// checks on PORT + 200. To set all three addresses, use PEER/CLIENT/HTTP. Without ADDR, they
     /// come from cluster.yaml.
-    #[arg(long, value_delimiter = ',', value_name = "ID[=ADDR]", value_parser = Newcomer::parse)]
-    pub(super) add: Vec<Newcomer>,
+    #[arg(long, value_delimiter = ',', value_name = "ID[=ADDR]", value_parser = NewMember::parse)]
+    pub(super) add: Vec<NewMember>,
 
     /// Add the nodes as learners.
     ///

@@ -53,7 +53,8 @@ type LineEditor = Editor<CommandCompleter, FileHistory>;
 impl ShellCommand {
     pub(crate) async fn run(self, context: &Context) -> Result<Done, Failure> {
         let is_interactive = io::stdin().is_terminal();
-        let history = if is_interactive { self.history.or_else(usual_history) } else { None };
+        let history =
+            if is_interactive { self.history.or_else(default_history_path) } else { None };
         let mut editor = editor(history.as_deref())?;
         let mut code = 0;
         loop {
@@ -115,7 +116,7 @@ fn save_history(editor: &mut LineEditor, path: &Path) {
     };
     let saved = dir_created.map_err(ReadlineError::from).and_then(|()| editor.save_history(path));
     if let Err(error) = saved {
-        super::complain(&format!(
+        super::print_stderr(&format!(
             "note: could not write the history to {}: {error}",
             path.display()
         ));
@@ -143,7 +144,7 @@ async fn execute(words: &[String], context: &Context) -> Result<u8, Failure> {
     let (command, chosen) = match parsed {
         Ok(parsed) => parsed,
         Err(error) if error.use_stderr() => {
-            let failure = Failure::misuse(&error);
+            let failure = Failure::from_parse_error(&error);
             let failure = match advice(&line, &words[0], error.kind()) {
                 Some(hint) => failure.with_hint(hint),
                 None => failure.in_shell(&words[0]),
@@ -203,7 +204,7 @@ fn advice(parser: &clap::Command, first: &str, error: ErrorKind) -> Option<Strin
 }
 
 /// The default path of the history.
-fn usual_history() -> Option<PathBuf> {
+fn default_history_path() -> Option<PathBuf> {
     let set = |name| std::env::var_os(name).filter(|value: &OsString| !value.is_empty());
     let state = set("XDG_STATE_HOME").map(PathBuf::from);
     let state = state.or_else(|| Some(PathBuf::from(set("HOME")?).join(".local/state")))?;

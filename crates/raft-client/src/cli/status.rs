@@ -17,7 +17,7 @@ use super::failure::no_cluster_hint;
 use super::format::{Format, line};
 use super::survey::{ClusterVerdict, Health, Survey, name, outdated_note};
 use super::terminal::Terminal;
-use super::{Context, Done, Failure, emit, memory, stages, time_to_wait};
+use super::{Context, Done, Failure, emit, memory, parse_timeout, stages};
 
 use nodes::table;
 use page::StatusPage;
@@ -36,7 +36,7 @@ pub(crate) struct StatusCommand {
         num_args = 0..=1,
         require_equals = true,
         default_missing_value = "1s",
-        value_parser = time_to_wait
+        value_parser = parse_timeout
     )]
     watch: Option<HumanDuration>,
     /// Instead, measure how long each stage of a write takes on all nodes.
@@ -46,7 +46,7 @@ pub(crate) struct StatusCommand {
     #[arg(long, conflicts_with_all = ["watch", "stages"])]
     memory: bool,
     /// Duration of the measurement [default: 5s].
-    #[arg(long = "for", value_name = "TIME", requires = "stages", value_parser = time_to_wait)]
+    #[arg(long = "for", value_name = "TIME", requires = "stages", value_parser = parse_timeout)]
     window: Option<HumanDuration>,
 }
 

@@ -120,18 +120,18 @@ impl Survey {
             other_addrs.map(|addr| timeout(survey::optional_timeout(client), client.status(addr)));
         let (mut nodes, others) = tokio::join!(survey::poll(client, &addrs), join_all(polls));
         let member_count = nodes.len();
-        nodes.extend(others.into_iter().flatten().filter(follows_somebody));
+        nodes.extend(others.into_iter().flatten().filter(follows_a_leader));
         let (identities, memory) =
             tokio::join!(survey::identities(client, &nodes), Memory::of(client, &nodes));
         let identities = Identities(identities);
         let others = nodes.split_off(member_count);
-        let is_split_off = |node: &NodeStatus| identities.is_of_namesake(node, &nodes);
+        let is_split_off = |node: &NodeStatus| identities.is_in_same_name_cluster(node, &nodes);
         let others: Vec<NodeStatus> = others.into_iter().filter(is_split_off).collect();
         nodes.extend(others);
 
         let mut remarks =
             if outdated { Vec::new() } else { rows::drop_removed(&mut nodes, &member_ids) };
-        remarks.extend(rows::one_for_each_node(&mut nodes, &identities, &ids, &listed));
+        remarks.extend(rows::deduplicate(&mut nodes, &identities, &ids, &listed));
         remarks.extend(unstarted_notes(&known, &nodes, &ids));
         remarks.extend(identities.copies(&nodes, &known));
         remarks.extend(identities.open(&nodes));
@@ -211,7 +211,7 @@ fn id_of(node: &NodeStatus, ids: &BTreeMap<String, u64>) -> Option<u64> {
 }
 
 /// Whether a node responded and belongs to a cluster with a leader.
-fn follows_somebody(node: &NodeStatus) -> bool {
+fn follows_a_leader(node: &NodeStatus) -> bool {
     node.status.as_ref().is_ok_and(|report| report.leader_id != 0 && !report.removed)
 }
 

@@ -7,15 +7,15 @@ use raft_sdk::{Outcome, Step, Tracer};
 use serde_json::json;
 use tokio::time::Instant;
 
-use super::complain;
 use super::format::Format;
+use super::print_stderr;
 
 /// Prints every step to standard error.
 pub(crate) fn tracer(format: Format) -> Tracer {
     let began = Instant::now();
     Tracer::new(move |step| {
         let at = began.elapsed();
-        complain(&match format {
+        print_stderr(&match format {
             Format::Json => json(step, at),
             Format::Text | Format::Table | Format::Raw => text(step, at),
         });
@@ -28,12 +28,12 @@ const CANCELLED: &str = "cancelled before a response arrived";
 fn text(step: &Step<'_>, at: Duration) -> String {
     let printed = match step {
         Step::Asked { addr, what, took, outcome } => {
-            let came = match outcome {
-                Outcome::Answered(words) => words.clone(),
+            let result = match outcome {
+                Outcome::Answered(summary) => summary.clone(),
                 Outcome::Failed(fault) => fault.to_string(),
                 Outcome::GivenUp => CANCELLED.to_owned(),
             };
-            format!("{addr:<21}  {what}: {came} ({})", tenths_of_millis(*took))
+            format!("{addr:<21}  {what}: {result} ({})", tenths_of_millis(*took))
         }
         Step::Pause(time) => {
             format!("{:<21}  backing off for {}", "", tenths_of_millis(*time))
@@ -46,14 +46,14 @@ fn text(step: &Step<'_>, at: Duration) -> String {
 fn json(step: &Step<'_>, at: Duration) -> String {
     let step = match step {
         Step::Asked { addr, what, took, outcome } => {
-            let (answer, error) = match outcome {
-                Outcome::Answered(words) => (Some(words.clone()), None),
+            let (response, error) = match outcome {
+                Outcome::Answered(summary) => (Some(summary.clone()), None),
                 Outcome::Failed(fault) => (None, Some((fault.kind.name(), fault.to_string()))),
                 Outcome::GivenUp => (None, Some(("given_up", CANCELLED.to_owned()))),
             };
             let error = error.map(|(kind, message)| json!({ "kind": kind, "message": message }));
             json!({
-                "asked": addr, "what": what, "took_us": micros(*took), "answer": answer, "error": error,
+                "asked": addr, "what": what, "took_us": micros(*took), "answer": response, "error": error,
             })
         }
         Step::Pause(time) => json!({ "pause_us": micros(*time) }),

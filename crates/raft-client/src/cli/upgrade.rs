@@ -87,7 +87,7 @@ fn failed(error: UpgradeError) -> Failure {
                 .to_owned(),
             Some("retry: the command changes nothing if the cluster is already upgraded"),
         )
-        .of_unknown_outcome()
+        .with_unknown_outcome()
         .because(unknown.reasons),
         UpgradeError::Client(error) => error.into(),
         _ => Failure::internal(error.to_string()),

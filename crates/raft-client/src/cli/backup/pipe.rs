@@ -61,13 +61,13 @@ impl BackupPipe {
     /// verified, so a failed transfer always leaves output that is shorter than its header
     /// declares.
     pub(super) async fn receive(&mut self, mut stream: BackupStream) -> Result<(), TransferFault> {
-        let mut last_part = Bytes::new();
-        while let Some(part) = stream.next().await.map_err(TransferFault::Node)? {
-            if !part.is_empty() {
-                self.write(std::mem::replace(&mut last_part, part)).await?;
+        let mut last_chunk = Bytes::new();
+        while let Some(chunk) = stream.next().await.map_err(TransferFault::Node)? {
+            if !chunk.is_empty() {
+                self.write(std::mem::replace(&mut last_chunk, chunk)).await?;
             }
         }
-        self.write(last_part).await?;
+        self.write(last_chunk).await?;
         // Standard output may be a file.
         self.work(|file| if file.metadata()?.is_file() { file.sync_all() } else { Ok(()) }).await
     }

@@ -129,7 +129,7 @@ mod tests {
     /// An interrupted process leaves an unfinished file. The next one replaces it, unless the first
     /// is still running.
     #[tokio::test]
-    async fn a_file_is_complete_or_has_no_name() {
+    async fn file_is_published_atomically() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("a.backup");
         fs::write(dir.path().join("a.backup.unfinished"), "much more of an earlier attempt")

@@ -61,10 +61,10 @@ impl Evaluation {
 
     /// Prints a path without wrapping, so that it can be copied. Paths under the current directory
     /// are made relative.
-    fn name_place(&mut self, words: &str, path: &Path) {
+    fn print_path(&mut self, label: &str, path: &Path) {
         let here = std::env::current_dir().unwrap_or_default();
         let near = path.strip_prefix(here).ok().filter(|near| near.file_name().is_some());
-        writeln!(self.text, "{words} {}", near.unwrap_or(path).display())
+        writeln!(self.text, "{label} {}", near.unwrap_or(path).display())
             .expect("writing to a string cannot fail");
     }
 
@@ -97,7 +97,7 @@ impl Baselines<'_> {
             let lines = usize::try_from(lines).expect("a small number");
             writable::check(path, lines * HISTORY_LINE_BYTES)
                 .map_err(|why| unwritable("--history: could not write", path, why))?;
-            if let Some(why) = writable::is_no_history(path) {
+            if let Some(why) = writable::overwrite_error(path) {
                 let hint = "choose a new file, or delete this file first";
                 let message = format!("--history {}: {why}", path.display());
                 return Err(Failure::usage(message, Some(hint)));
@@ -276,7 +276,7 @@ impl Baselines<'_> {
         };
         let written = made.and_then(|dir| summary.write_files(&dir).map(|()| dir));
         match written {
-            Ok(dir) => evaluation.name_place("saved the details in", &dir),
+            Ok(dir) => evaluation.print_path("saved the details in", &dir),
             // A client must also work in a read-only working directory, as in a container.
             Err(error) if self.out.is_none() && self.local_home().is_none() => {
                 evaluation.saved = false;
@@ -299,7 +299,7 @@ impl Baselines<'_> {
             let replacement_note = if path.exists() { ", replacing an older run" } else { "" };
             match save(&path, summary) {
                 Ok(()) => {
-                    evaluation.name_place(&format!("saved as {name}{replacement_note}:"), &path);
+                    evaluation.print_path(&format!("saved as {name}{replacement_note}:"), &path);
                     let unsuccessful = summary.failed + summary.unknown + summary.dropped;
                     if unsuccessful > 0 {
                         evaluation.say(format_args!(

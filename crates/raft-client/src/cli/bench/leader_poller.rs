@@ -20,9 +20,9 @@ pub(super) struct LeaderPoller {
     /// `None` if the nodes cannot be queried.
     client: Option<Client>,
     /// The task that queries the nodes.
-    question: JoinSet<Leadership>,
+    query: JoinSet<Leadership>,
     /// The latest response during the current outage.
-    answer: Option<Leadership>,
+    response: Option<Leadership>,
 }
 
 /// The first line of a live view.
@@ -43,27 +43,28 @@ impl LeaderPoller {
     /// Returns immediately. During an outage, a background task queries the nodes.
     pub(super) fn headline(&mut self, now: &Progress) -> Headline {
         if now.silence < SILENCE || now.reading_back {
-            self.question = JoinSet::new();
-            self.answer = None;
+            self.query = JoinSet::new();
+            self.response = None;
         } else {
-            if let Some(answer) = self.question.try_join_next() {
-                self.answer = answer.ok();
+            if let Some(response) = self.query.try_join_next() {
+                self.response = response.ok();
             }
-            if self.question.is_empty()
+            if self.query.is_empty()
                 && let Some(client) = &self.client
             {
-                self.question.spawn(ask(client.clone()));
+                self.query.spawn(query_leadership(client.clone()));
             }
         }
-        Headline::of(now, self.answer.as_ref())
+        Headline::of(now, self.response.as_ref())
     }
 }
 
 /// Queries the status of all nodes.
-async fn ask(client: Client) -> Leadership {
+async fn query_leadership(client: Client) -> Leadership {
     let members = client.get_configuration_within(MEMBERS_TIMEOUT);
     let (nodes, members) = tokio::join!(client.status_all(), members);
-    let members = members.ok().filter(|answer| !answer.removed).map(|answer| answer.members);
+    let members =
+        members.ok().filter(|response| !response.removed).map(|response| response.members);
     let members = members.iter().flatten();
     let voters = members.filter(|member| member.role() == pb::MemberRole::Voter);
     let reports: Vec<_> = nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect();
@@ -72,7 +73,7 @@ async fn ask(client: Client) -> Leadership {
 
 impl Headline {
     /// `response` is what the nodes reported during the current outage.
-    pub(super) fn of(now: &Progress, answer: Option<&Leadership>) -> Self {
+    pub(super) fn of(now: &Progress, response: Option<&Leadership>) -> Self {
         if now.reading_back {
             return Self { text: "verifying the writes".to_owned(), ..Self::default() };
         }
@@ -85,12 +86,12 @@ impl Headline {
             return Self { text, is_alarm: false, leader: now.leader };
         }
         let nothing = format!("nothing acknowledged for {:.1} s", now.silence.as_secs_f64());
-        let (text, leader) = match answer {
+        let (text, leader) = match response {
             None => (nothing, None),
             Some(Leadership::Leader { node, term, .. }) => {
                 (format!("node n{node} is the leader, but {nothing}"), Some((*node, *term)))
             }
-            Some(answer) => (answer.text(Some(now.silence)), None),
+            Some(response) => (response.text(Some(now.silence)), None),
         };
         Self { text, is_alarm: true, leader }
     }
@@ -103,10 +104,10 @@ mod tests {
 
     /// The last known leader may be the node that was killed.
     #[test]
-    fn an_outage_names_only_a_leader_that_answers() {
+    fn outage_shows_only_a_responding_leader() {
         let silence = Duration::from_millis(3_140);
         let now = Progress { leader: Some((2, 7)), silence, ..Progress::default() };
-        let headline = |answer: Option<Leadership>| Headline::of(&now, answer.as_ref());
+        let headline = |response: Option<Leadership>| Headline::of(&now, response.as_ref());
         assert_eq!(headline(None).text, "nothing acknowledged for 3.1 s");
         let nobody = headline(Some(Leadership::Nobody(VoterCount { up: 1, all: 3 })));
         assert_eq!(nobody.text, "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");

@@ -13,7 +13,7 @@ use serde_json::json;
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
 
 use super::super::format::Format;
-use super::super::output::{Stderr, complain};
+use super::super::output::{Stderr, print_stderr};
 use super::super::terminal::{Colour, Terminal};
 use super::leader_poller::{Headline, LeaderPoller};
 
@@ -69,12 +69,12 @@ pub(super) async fn show(
         let headline = leader_poller.headline(&now);
         // The terminal may have been resized.
         if let Some(terminal) = Terminal::of(&io::stderr()) {
-            let drawn = region.draw(&picture(&now, &before, goal, &headline), terminal, &headline);
+            let drawn = region.draw(&render(&now, &before, goal, &headline), terminal, &headline);
             drop(io::Write::write_all(&mut Stderr, drawn.as_bytes()));
         } else if format == Format::Json {
-            complain(&object(&now, &before, &headline));
+            print_stderr(&object(&now, &before, &headline));
         } else {
-            complain(&line(&now, &before, &headline));
+            print_stderr(&line(&now, &before, &headline));
         }
         before = now;
     }
@@ -150,7 +150,7 @@ fn object(now: &Progress, before: &Progress, headline: &Headline) -> String {
 }
 
 /// The progress in four lines, for a terminal.
-fn picture(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -> String {
+fn render(now: &Progress, before: &Progress, goal: Goal, headline: &Headline) -> String {
     let (_, cells) = cells(now, BARS);
     let shown: Vec<u64> =
         cells.iter().map(|cell| cell.iter().map(|count| u64::from(*count)).sum()).collect();
@@ -285,8 +285,8 @@ mod tests {
         let mut before = Progress::default();
         for now in moments {
             let headline = Headline::of(now, Some(&DOWN));
-            let picture = picture(now, &before, GOAL, &headline);
-            emulator.feed(&region.draw(&picture, terminal, &headline));
+            let text = render(now, &before, GOAL, &headline);
+            emulator.feed(&region.draw(&text, terminal, &headline));
             before = now.clone();
         }
         region.lines.set(0); // Nothing to erase on standard error.
@@ -295,7 +295,7 @@ mod tests {
 
     /// After an outage, only the bars still show it.
     #[test]
-    fn the_lines_show_the_present_state() {
+    fn lines_show_the_current_state() {
         let mut slots = outage().slots;
         slots.resize(415, 0);
         slots.resize(425, 600);
@@ -308,10 +308,10 @@ mod tests {
 
     /// The bars would show an outage if they included the time after the last operation.
     #[test]
-    fn reading_back_is_no_outage() {
+    fn reading_back_is_not_an_outage() {
         let bars = |now: &Progress| {
-            let picture = picture(now, now, GOAL, &Headline::of(now, None));
-            picture.lines().last().unwrap().to_owned()
+            let text = render(now, now, GOAL, &Headline::of(now, None));
+            text.lines().last().unwrap().to_owned()
         };
         let elapsed = Duration::from_secs(70);
         let later = Progress { elapsed, reading_back: true, ..progress() };
@@ -341,7 +341,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_for_a_pipe_and_an_object_for_a_program() {
+    fn progress_as_a_line_and_as_json() {
         let before =
             Progress { elapsed: Duration::from_millis(37_400), ok: 230_909, ..Progress::default() };
         let now = progress();

@@ -63,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_command_keeps_the_load_and_loses_its_end() {
+    fn command_keeps_workload_and_replaces_stop_condition() {
         let table = [
             ("bench -c 10 -n 10000", "bench -c 10"),
             ("bench -z5s --requests=7 --value-size 1k", "bench --value-size 1k"),

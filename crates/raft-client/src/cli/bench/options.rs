@@ -12,9 +12,9 @@ use raft_bench::{
 use raft_console::units::{Count, HumanDuration};
 use raft_sdk::{ClientError, Failed, FaultCause, FaultKind, Options};
 
-use super::super::failure::meets_other_services;
+use super::super::failure::reached_other_service;
 use super::super::target::ClusterTarget;
-use super::super::{Failure, time_to_wait};
+use super::super::{Failure, parse_timeout};
 use super::baselines::Baselines;
 use super::explain::Topic;
 
@@ -65,7 +65,7 @@ pub(crate) struct BenchArguments {
     ///
     /// In-flight and overdue requests then have 2 s to finish, or more on a slow cluster. With
     /// --requests, the run stops at whichever limit it reaches first.
-    #[arg(short = 'z', long, value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(short = 'z', long, value_name = "TIME", value_parser = parse_timeout)]
     duration: Option<HumanDuration>,
 
     /// Requests per second [default: as many as possible]
@@ -210,23 +210,23 @@ pub(crate) struct BenchArguments {
     read_from: Readers,
 
     /// Timeout for each attempt.
-    #[arg(short = 't', long, default_value = "1s", value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(short = 't', long, default_value = "1s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
     /// Deadline for an operation, including retries. With --rate, an operation still unsent this
     /// long after it was due is dropped and counted.
-    #[arg(long, default_value = "30s", value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, default_value = "30s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     op_deadline: HumanDuration,
 
     /// Abort the run if the cluster has acknowledged nothing for this long.
-    #[arg(long, default_value = "1m", value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, default_value = "1m", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     give_up: HumanDuration,
 
     /// Timeout for finding the cluster before the run, and for each read after it.
-    #[arg(long, default_value = "10s", value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, default_value = "10s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
 
@@ -281,19 +281,19 @@ pub(crate) struct BenchArguments {
 
     /// Minimum outage duration. An outage must also last 20 times the typical interval between
     /// writes.
-    #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
 
     /// Before the run, send empty requests to the leader for this long to measure network latency,
     /// shown by --details [default: 1s, if given without a value].
     #[arg(long, value_name = "TIME", num_args = 0..=1, default_missing_value = "1s",
-        value_parser = time_to_wait)]
+        value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     calibrate: Option<HumanDuration>,
 
     /// Length of the intervals in intervals.csv.
-    #[arg(long, default_value = "1s", value_name = "TIME", value_parser = time_to_wait)]
+    #[arg(long, default_value = "1s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     interval: HumanDuration,
 
@@ -373,13 +373,13 @@ enum Readers {
 
 fn etcd_hint(failed: &Failed) -> &'static str {
     let has = |cause| failed.reasons.have_cause(cause);
-    let is_refused = failed.reasons.iter().any(|(_, fault)| fault.kind == FaultKind::Rejected);
+    let is_rejected = failed.reasons.iter().any(|(_, fault)| fault.kind == FaultKind::Rejected);
     if has(FaultCause::Certificate) || has(FaultCause::UntrustedNode) {
         "--cert enables TLS. The file must contain etcdctl's --cert, --key and --cacert, in that \
          order. If etcd does not require client certificates, the CA certificate is enough"
     } else if has(FaultCause::OtherName) {
         "all --endpoints must belong to the same cluster"
-    } else if is_refused {
+    } else if is_rejected {
         "specify the correct user with --user, and the password with --password-file or \
          RAFT_PASSWORD"
     } else {
@@ -389,7 +389,7 @@ fn etcd_hint(failed: &Failed) -> &'static str {
     }
 }
 
-fn lacks_descriptors(failed: &Failed) -> bool {
+fn is_out_of_descriptors(failed: &Failed) -> bool {
     let text = std::io::Error::from(nix::errno::Errno::EMFILE).to_string();
     failed.reasons.iter().any(|(_, fault)| fault.detail.contains(&text))
 }
@@ -401,8 +401,8 @@ fn first_number(word: &str) -> Result<u16, &'static str> {
 impl BenchArguments {
     /// Where this run's files and the baselines are stored.
     pub(super) fn baselines(&self, target: &ClusterTarget) -> Baselines<'_> {
-        let of_run = self.events(target).and_then(|events| Some(events.parent()?.to_owned()));
-        let home = of_run.or_else(|| target.spec.as_ref().map(discovery::home));
+        let run_dir = self.events(target).and_then(|events| Some(events.parent()?.to_owned()));
+        let home = run_dir.or_else(|| target.spec.as_ref().map(discovery::home));
         Baselines {
             home,
             out: self.out.as_deref(),
@@ -418,14 +418,14 @@ impl BenchArguments {
     /// Converts an error. If the target is etcd, the hint is about etcd.
     pub(super) fn to_failure(&self, error: ClientError) -> Failure {
         match &error {
-            ClientError::Failed(failed) if lacks_descriptors(failed) => {
+            ClientError::Failed(failed) if is_out_of_descriptors(failed) => {
                 Failure::from(error).with_final_hint("raise `ulimit -n`, or lower --connections")
             }
             ClientError::Failed(failed) if self.is_for_etcd() => {
                 let hint = etcd_hint(failed);
                 Failure::from(error).with_final_hint(hint)
             }
-            ClientError::Failed(failed) if meets_other_services(&failed.reasons) => {
+            ClientError::Failed(failed) if reached_other_service(&failed.reasons) => {
                 let hint = "use the node's client port, such as 7101, or --system etcd for etcd";
                 Failure::from(error).with_final_hint(hint)
             }

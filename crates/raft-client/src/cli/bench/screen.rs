@@ -171,12 +171,12 @@ impl View {
     fn draw(&self, frame: &mut Frame<'_>, moment: &Moment<'_>) {
         let area = frame.area();
         let is_wide = area.width >= 80;
-        let figures = if is_wide { wide_figures(moment) } else { self.narrow_figures(moment) };
+        let stats = if is_wide { wide_stats(moment) } else { self.narrow_stats(moment) };
         // In a narrow window, the first line may need a second row.
         let headline_rows = if is_wide { 1 } else { 2 };
-        let [headline_at, figures_at, gauge, charts_at] = Layout::vertical([
+        let [headline_at, stats_at, gauge, charts_at] = Layout::vertical([
             Constraint::Length(headline_rows),
-            Constraint::Length(u16::try_from(figures.len()).unwrap_or(u16::MAX)),
+            Constraint::Length(u16::try_from(stats.len()).unwrap_or(u16::MAX)),
             Constraint::Length(1),
             Constraint::Fill(1),
         ])
@@ -189,7 +189,7 @@ impl View {
         if is_wide && text.len() + title.len() + 3 <= usize::from(area.width) {
             frame.render_widget(Line::from(title).right_aligned(), headline_at);
         }
-        frame.render_widget(Paragraph::new(figures), figures_at);
+        frame.render_widget(Paragraph::new(stats), stats_at);
         frame.render_widget(progress_bar(moment), gauge);
         charts::Charts::of(self, moment.now, charts_at.width).draw(frame, charts_at);
     }
@@ -199,7 +199,7 @@ impl View {
     }
 
     /// The statistics, laid out for 40 columns.
-    fn narrow_figures(&self, Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
+    fn narrow_stats(&self, Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
         vec![
             self.title(now).into(),
             format!("ok {}  {} op/s", now.ok, rate(now, before)).into(),
@@ -211,7 +211,7 @@ impl View {
 }
 
 /// The statistics, laid out for 80 columns.
-fn wide_figures(Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
+fn wide_stats(Moment { now, before, .. }: &Moment<'_>) -> Vec<Line<'static>> {
     let Progress { ok, failed, unknown, retries, in_flight, .. } = now;
     let speed = rate(now, before);
     vec![
@@ -314,7 +314,7 @@ mod tests {
 
     /// A label that does not fit is omitted, never truncated.
     #[test]
-    fn close_marks_do_not_cut_their_texts() {
+    fn adjacent_marks_do_not_truncate_labels() {
         let faults = [3_000, 3_500, 8_000, 34_000, 35_600].map(|at| fault(ms(at), 1));
         let mut view = View::new("demo".into(), ms(1_000), Box::new(move || faults.to_vec()));
         for (at, node, term) in [(1_000, 2, 13), (4_000, 3, 14), (9_000, 1, 15)] {
@@ -336,7 +336,7 @@ mod tests {
 
     /// Even a small window shows the statistics.
     #[test]
-    fn a_small_window_has_the_figures() {
+    fn small_window_shows_the_stats() {
         let now = Progress {
             elapsed: Duration::from_mins(10),
             ok: 12_345_678,
@@ -350,7 +350,7 @@ mod tests {
             slots: vec![9000; 6000],
             ..Progress::default()
         };
-        let figures = [
+        let stats = [
             "demo  600 s  q quits",
             "ok 12345678 ",
             "0 op/s",
@@ -363,7 +363,7 @@ mod tests {
         ];
         for size in [[40, 10], [80, 10], [40, 24], [79, 23], [80, 24]] {
             let screen = drawn(&now, &[], size);
-            for part in figures {
+            for part in stats {
                 assert!(screen.contains(part), "{size:?}: {part} in\n{screen}");
             }
         }

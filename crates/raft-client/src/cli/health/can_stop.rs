@@ -168,7 +168,7 @@ impl StopRequest {
             advice => return advice,
         };
 
-        let mut faults = view.nodes.values().filter_map(|answer| answer.as_ref().err());
+        let mut faults = view.nodes.values().filter_map(|response| response.as_ref().err());
         // When a whole installation is deleted, the host names stop resolving before the nodes
         // stop.
         if !is_spared && faults.any(|fault| fault.kind == FaultKind::Unreachable) {
@@ -181,7 +181,7 @@ impl StopRequest {
         let (own, mut others): (Vec<&Member>, Vec<&Member>) =
             voters.partition(|voter| voter.id == id);
         others.retain(|voter| view.is_healthy(voter));
-        let own = own.first().filter(|own| view.answer_of(own).is_ok());
+        let own = own.first().filter(|own| view.response_of(own).is_ok());
         if let Some(own) = own
             && let Err(fault) = client.set_stop_notice(&own.client, true).await
             && is_spared
@@ -224,14 +224,14 @@ fn is_unsupported(fault: &Fault) -> bool {
 /// `listed` is the number of nodes in the cluster file, and `stopping` holds the other voters that
 /// are about to stop.
 fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) -> StopAdvice {
-    let refusal = view.nodes.iter().find_map(|(addr, answer)| {
-        let fault = answer.as_ref().err().filter(|fault| is_unsupported(fault))?;
+    let rejection = view.nodes.iter().find_map(|(addr, response)| {
+        let fault = response.as_ref().err().filter(|fault| is_unsupported(fault))?;
         Some(StopAdvice::Wait(format!("{addr} does not serve this client ({fault})")))
     });
     let Some(leader) = &view.leader else {
-        return refusal.unwrap_or(if view.has_followers() {
+        return rejection.unwrap_or(if view.has_followers() {
             StopAdvice::Wait("the leader is not responding".to_owned())
-        } else if view.answers().any(|node| node.status.node_id == id) {
+        } else if view.responses().any(|node| node.status.node_id == id) {
             StopAdvice::NoLeader
         } else {
             // The node may form a quorum with nodes that this command cannot reach.
@@ -266,10 +266,10 @@ fn advice(view: &ClusterView, id: u64, listed: usize, stopping: &BTreeSet<u64>) 
         return StopAdvice::Shutdown("all other voters are down or about to stop");
     }
     // After disaster recovery, the other nodes in the file may never have started.
-    if voters.len() == 1 && view.answers().all(|node| node.status.node_id == id) {
+    if voters.len() == 1 && view.responses().all(|node| node.status.node_id == id) {
         return StopAdvice::Shutdown("it is the only voter, and no other member is responding");
     }
-    refusal.unwrap_or_else(|| {
+    rejection.unwrap_or_else(|| {
         StopAdvice::Wait(if missing.is_empty() {
             "the cluster does not have three voters yet".to_owned()
         } else {
@@ -284,7 +284,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn node_can_stop_unless_waiting_would_keep_a_majority() {
+    fn node_can_stop_unless_waiting_would_keep_quorum() {
         for (nodes, id, listed, stopping, expected) in [
             ("HHH", 1, 3, None, "Spared"),
             ("HHD", 3, 3, None, "Spared"),
@@ -317,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn refused_certificate_is_no_lost_majority() {
+    fn rejected_certificate_is_not_quorum_loss() {
         let mut view = view("ddd");
         view.nodes
             .values_mut()

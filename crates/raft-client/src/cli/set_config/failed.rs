@@ -122,7 +122,7 @@ const FINAL_READ_TIMEOUT: Duration = Duration::from_secs(1);
 pub(super) async fn with_current_members(client: &Client, error: ChangeError) -> ChangeError {
     let ChangeError::Unfinished { after, found, obstacles } = error else { return error };
     let found = match client.get_configuration_within(FINAL_READ_TIMEOUT).await {
-        Ok(answer) if !answer.removed => Box::new(Configuration::from(answer)),
+        Ok(response) if !response.removed => Box::new(Configuration::from(response)),
         Ok(_) | Err(_) => found,
     };
     ChangeError::Unfinished { after, found, obstacles }
@@ -168,7 +168,7 @@ pub(super) fn failed(error: ChangeError, differences: &[Difference]) -> Failure 
     };
     let failure = Failure::new(code, message, Some(hint)).because(reasons);
     if matches!(error, ChangeError::Unfinished { .. }) {
-        failure.of_unknown_outcome()
+        failure.with_unknown_outcome()
     } else {
         failure
     }

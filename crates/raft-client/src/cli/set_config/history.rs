@@ -59,8 +59,8 @@ impl MemberHistory {
     /// removal should join again.
     fn was_removed(&self, view: &ClusterView, node: &Member, now: Instant) -> bool {
         let Some(&at) = self.member_at.get(&node.id) else { return false };
-        let Ok(answer) = view.answer_of(node) else { return false };
-        answer.has_data() && (now - at).as_millis() <= answer.status.uptime_ms.into()
+        let Ok(response) = view.response_of(node) else { return false };
+        response.has_data() && (now - at).as_millis() <= response.status.uptime_ms.into()
     }
 
     /// Records that this command is removing these members itself.
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn unlisted_member_is_removed_at_the_second_look() {
+    fn unlisted_member_is_removed_on_the_second_poll() {
         let goal = |polls| goal_after(polls, u64::MAX);
         assert_eq!(goal(&[("HHH", 3), ("HHH", 1)]), [1, 2, 3]);
         assert_eq!(goal(&[("HHH", 3), ("HHH", 1), ("HHH", 1)]), [1]);

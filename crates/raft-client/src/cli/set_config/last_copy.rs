@@ -16,7 +16,7 @@ use super::super::format::Format;
 use super::super::{Failure, say};
 
 /// A node whose log conflicts with the leader's truncates it within this time.
-const TIME_LIMIT: Duration = Duration::from_millis(500);
+const TRUNCATION_TIMEOUT: Duration = Duration::from_millis(500);
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -57,8 +57,8 @@ pub(super) async fn check(
 /// Whether this is an unresponsive initial member that the cluster has never heard from.
 async fn has_never_taken_part(client: &Client, member: &Member) -> bool {
     let Ok(leader) = client.get_leader().await else { return false };
-    let Ok(of_leader) = client.identity(&leader.addr).await else { return false };
-    of_leader.unmet_members.contains(&member.id)
+    let Ok(leader_info) = client.identity(&leader.addr).await else { return false };
+    leader_info.unmet_members.contains(&member.id)
         && client.status(&member.client).await.status.is_err()
 }
 
@@ -67,17 +67,17 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
     let mut waited = Duration::ZERO;
     loop {
         // Query the leader last, because its log keeps growing under load.
-        let of_node = client.status(&member.client).await.status.ok()?;
+        let node_info = client.status(&member.client).await.status.ok()?;
         let leader = client.get_leader().await.ok()?;
         let leader = client.status(&leader.addr).await.status.ok()?;
         if is_of_former_cluster(client, member, &leader).await {
-            return Some(of_node.last_index);
+            return Some(node_info.last_index);
         }
-        if !is_longer(&of_node, &leader) {
+        if !is_longer(&node_info, &leader) {
             return None;
         }
-        if waited >= TIME_LIMIT {
-            return Some(of_node.last_index);
+        if waited >= TRUNCATION_TIMEOUT {
+            return Some(node_info.last_index);
         }
         sleep(POLL_INTERVAL).await;
         waited += POLL_INTERVAL;
@@ -86,20 +86,20 @@ async fn only_copy(client: &Client, member: &Member) -> Option<u64> {
 
 /// Whether the node belongs to another cluster, and the leader was a member of that cluster too.
 async fn is_of_former_cluster(client: &Client, member: &Member, leader: &StatusResponse) -> bool {
-    let of_node = client.identity(&member.client).await;
-    let of_leader = client.identity(&leader.leader_addr).await;
-    let Ok(of_node) = of_node else { return false };
-    let Ok(of_leader) = of_leader else { return false };
-    !of_node.shares_cluster_with(&of_leader)
-        && of_node.node != of_leader.node
-        && of_node.members.contains_key(&of_leader.node)
+    let node_info = client.identity(&member.client).await;
+    let leader_info = client.identity(&leader.leader_addr).await;
+    let Ok(node_info) = node_info else { return false };
+    let Ok(leader_info) = leader_info else { return false };
+    !node_info.shares_cluster_with(&leader_info)
+        && node_info.node != leader_info.node
+        && node_info.members.contains_key(&leader_info.node)
 }
 
-fn is_longer(of_node: &StatusResponse, leader: &StatusResponse) -> bool {
-    let follows = of_node.leader_id == leader.node_id && of_node.term == leader.term;
+fn is_longer(node_info: &StatusResponse, leader: &StatusResponse) -> bool {
+    let follows = node_info.leader_id == leader.node_id && node_info.term == leader.term;
     leader.role() == Role::Leader
-        && of_node.node_id != leader.node_id
+        && node_info.node_id != leader.node_id
         && !follows
-        && !of_node.removed
-        && leader.last_index < of_node.last_index
+        && !node_info.removed
+        && leader.last_index < node_info.last_index
 }

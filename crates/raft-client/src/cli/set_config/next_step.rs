@@ -7,7 +7,7 @@ use raft_sdk::health::SILENCE_MAX;
 use raft_sdk::health::names;
 use raft_sdk::{Member, MemberRole};
 
-use super::super::cluster_view::{ClusterView, LeaderView, NodeAnswer};
+use super::super::cluster_view::{ClusterView, LeaderView, NodeResponse};
 
 /// A new learner is empty too, and the leader may need this time to connect to it.
 const LEARNER_SILENCE_MAX: Duration = Duration::from_secs(10);
@@ -68,7 +68,7 @@ impl NextStep {
 }
 
 /// Whether the node is waiting to join a cluster, and has never heard from one.
-pub(super) fn is_unused(node: &NodeAnswer) -> bool {
+pub(super) fn is_unused(node: &NodeResponse) -> bool {
     !node.has_data() && node.status.term == 0 && node.identity.members.is_empty()
 }
 
@@ -81,15 +81,16 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
 
     // The IDs of the responding goal nodes that match a predicate, if any. The predicate receives
     // the goal node, the current member with that ID, and the node's response.
-    let nodes_where = |test: &dyn Fn(&Member, Option<&Member>, &NodeAnswer) -> bool| {
+    let nodes_where = |test: &dyn Fn(&Member, Option<&Member>, &NodeResponse) -> bool| {
         let passes = |node: &&Member| {
-            view.answer_of(node).is_ok_and(|answer| test(node, members.member(node.id), answer))
+            view.response_of(node)
+                .is_ok_and(|response| test(node, members.member(node.id), response))
         };
         let ids: Vec<u64> = goal.iter().filter(passes).map(|node| node.id).collect();
         if ids.is_empty() { None } else { Some(ids) }
     };
 
-    if let Some(ids) = nodes_where(&|_, _, answer| is_foreign(answer, leader)) {
+    if let Some(ids) = nodes_where(&|_, _, response| is_foreign(response, leader)) {
         return NextStep::Wait(format!(
             "the data on {} belongs to a different cluster than the leader's, and may be the only \
              copy. After a restore or a recovery, copy the cluster file there, and run \
@@ -97,13 +98,13 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
             names(ids)
         ));
     }
-    if let Some(ids) = nodes_where(&|_, member, answer| {
-        member.is_some_and(|member| is_lost(member, answer, leader))
+    if let Some(ids) = nodes_where(&|_, member, response| {
+        member.is_some_and(|member| is_lost(member, response, leader))
     }) {
         return obstacle_to_removal(view, leader, &ids).unwrap_or(NextStep::RemoveEmpty(ids));
     }
-    if let Some(ids) = nodes_where(&|node, member, answer| {
-        answer.has_data() && member.is_some_and(|member| has_moved(member, node))
+    if let Some(ids) = nodes_where(&|node, member, response| {
+        response.has_data() && member.is_some_and(|member| has_moved(member, node))
     }) {
         // One at a time, because a wrong address cuts the member off.
         let first = &ids[..1];
@@ -120,8 +121,10 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
     let lacks_role = |node: &Member, member: Option<&Member>| {
         member.is_none_or(|member| member.role != node.role)
     };
-    if let Some(ids) = nodes_where(&|node, member, answer| {
-        node.role == MemberRole::Voter && lacks_role(node, member) && leader.is_followed_by(answer)
+    if let Some(ids) = nodes_where(&|node, member, response| {
+        node.role == MemberRole::Voter
+            && lacks_role(node, member)
+            && leader.is_followed_by(response)
     }) {
         return NextStep::Promote(ids);
     }
@@ -131,9 +134,9 @@ pub(super) fn next_step(view: &ClusterView, goal: &[Member]) -> NextStep {
         let member = members.member(node.id);
         let is_open =
             lacks_role(node, member) || member.is_some_and(|member| has_moved(member, node));
-        match view.answer_of(node) {
+        match view.response_of(node) {
             Err(why) if is_open => return NextStep::Wait(why),
-            Ok(answer) if is_open || !answer.has_data() => {
+            Ok(response) if is_open || !response.has_data() => {
                 return NextStep::Wait(format!("n{} has not received the data yet", node.id));
             }
             Ok(_) | Err(_) => (),
@@ -157,28 +160,28 @@ fn has_moved(member: &Member, node: &Member) -> bool {
 
 /// Whether the node holds another cluster's data. If a quorum has lost its data and bootstrapped a
 /// new cluster, this is the only copy of the old data.
-fn is_foreign(node: &NodeAnswer, leader: &LeaderView) -> bool {
-    let of_node = &node.identity;
-    let of_leader = &leader.answer.identity;
-    let both_have_random_id = of_node.cluster_id != 0 && of_leader.cluster_id != 0;
+fn is_foreign(node: &NodeResponse, leader: &LeaderView) -> bool {
+    let node_info = &node.identity;
+    let leader_info = &leader.response.identity;
+    let both_have_random_id = node_info.cluster_id != 0 && leader_info.cluster_id != 0;
     let is_other_cluster = if both_have_random_id {
-        of_node.cluster_id != of_leader.cluster_id
+        node_info.cluster_id != leader_info.cluster_id
     } else {
         let is_shared = |(id, addr): (&u64, &String)| {
-            *id != of_node.node && of_leader.members.get(id) == Some(addr)
+            *id != node_info.node && leader_info.members.get(id) == Some(addr)
         };
-        of_node.node != of_leader.node
-            && !of_node.members.is_empty()
-            && !of_node.members.iter().any(is_shared)
+        node_info.node != leader_info.node
+            && !node_info.members.is_empty()
+            && !node_info.members.iter().any(is_shared)
     };
-    let has_other_name = of_node.cluster != of_leader.cluster;
+    let has_other_name = node_info.cluster != leader_info.cluster;
     let has_foreign_data = node.has_data() && is_other_cluster;
     has_other_name || has_foreign_data
 }
 
 /// Whether the member is running with an empty data directory that the leader rejects. A member
 /// receiving its first snapshot is empty too, but the leader hears from it.
-fn is_lost(member: &Member, node: &NodeAnswer, leader: &LeaderView) -> bool {
+fn is_lost(member: &Member, node: &NodeResponse, leader: &LeaderView) -> bool {
     let limit = if member.role == MemberRole::Voter { SILENCE_MAX } else { LEARNER_SILENCE_MAX };
     !node.has_data() && limit < leader.silence(member.id)
 }
@@ -202,17 +205,17 @@ fn obstacle_to_removal(view: &ClusterView, leader: &LeaderView, ids: &[u64]) -> 
 }
 
 fn why_no_leader(view: &ClusterView, goal: &[Member]) -> String {
-    let answers: Vec<_> = goal.iter().map(|node| view.answer_of(node)).collect();
-    if answers.iter().all(|answer| answer.as_ref().is_ok_and(|node| is_unused(node))) {
+    let responses: Vec<_> = goal.iter().map(|node| view.response_of(node)).collect();
+    if responses.iter().all(|response| response.as_ref().is_ok_and(|node| is_unused(node))) {
         return "all nodes are empty, so there is no cluster. Restore a backup, or bootstrap an empty \
              cluster with --found"
             .to_owned();
     }
-    let reason = |answer: Result<&NodeAnswer, String>| match answer {
+    let reason = |response: Result<&NodeResponse, String>| match response {
         Ok(node) => (!node.has_data()).then(|| format!("n{} is empty", node.status.node_id)),
         Err(why) => Some(why),
     };
-    let reasons: Vec<String> = answers.into_iter().filter_map(reason).collect();
+    let reasons: Vec<String> = responses.into_iter().filter_map(reason).collect();
     if reasons.is_empty() {
         return "found no leader: `raft-client status` shows why".to_owned();
     }
@@ -262,7 +265,7 @@ mod tests {
     #[test]
     fn empty_member_that_the_leader_hears_is_not_replaced() {
         let mut view = view("HEH");
-        let peers = &mut view.leader.as_mut().unwrap().answer.status.peers;
+        let peers = &mut view.leader.as_mut().unwrap().response.status.peers;
         peers.iter_mut().find(|peer| peer.id == 2).unwrap().heard_ms = 50;
         let waits = NextStep::Wait("n2 has not received the data yet".to_owned());
         assert_eq!(next_step(&view, &[1, 2, 3].map(voter)), waits);

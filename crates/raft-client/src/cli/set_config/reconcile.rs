@@ -12,7 +12,7 @@ use serde_json::json;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::super::cluster_view::{ClusterView, NodeAnswer, POLL_TIMEOUT, WaitNotes};
+use super::super::cluster_view::{ClusterView, NodeResponse, POLL_TIMEOUT, WaitNotes};
 use super::super::format::{Format, line};
 use super::super::{Context, Done, Failure, say};
 use super::failed::plan_failure;
@@ -78,9 +78,9 @@ pub(super) struct Reconciler<'a> {
     waits: bool,
     /// Cleared at the first sign of a cluster, so that the command does not create an empty cluster
     /// after a later loss of all data.
-    may_found: bool,
+    may_bootstrap: bool,
     /// Whether the node rejected the last bootstrap request.
-    was_refused: bool,
+    was_rejected: bool,
     has_changed: bool,
     history: MemberHistory,
     /// The latest reason for waiting.
@@ -106,8 +106,8 @@ impl<'a> Reconciler<'a> {
             file,
             spec,
             waits,
-            may_found: options.found,
-            was_refused: false,
+            may_bootstrap: options.found,
+            was_rejected: false,
             has_changed: false,
             history: MemberHistory::default(),
             reason: "the nodes did not respond in time".to_owned(),
@@ -133,7 +133,7 @@ impl<'a> Reconciler<'a> {
             let hint = "`raft-client status` shows the nodes. If a quorum is up, rerun the command to \
                  continue";
             return Err(
-                Failure::new(ProgramExit::TimedOut, message, Some(hint)).of_unknown_outcome()
+                Failure::new(ProgramExit::TimedOut, message, Some(hint)).with_unknown_outcome()
             );
         };
         Ok(self.report(&*finished?))
@@ -192,11 +192,11 @@ impl<'a> Reconciler<'a> {
         let client = self.client();
         let listed = voters_of(&self.spec);
         let view = ClusterView::take(&client).await;
-        if !view.answers().all(is_unused) {
-            self.may_found = false;
+        if !view.responses().all(is_unused) {
+            self.may_bootstrap = false;
         }
-        if self.may_found {
-            return self.found(&client, &listed).await;
+        if self.may_bootstrap {
+            return self.bootstrap(&client, &listed).await;
         }
         if self.options.shrink && has_nothing_to_remove(&view, &listed) {
             return Ok(Progress::Finished(view.into()));
@@ -256,44 +256,44 @@ impl<'a> Reconciler<'a> {
     /// That node's status is read first, and it rejects the request if it has since changed its
     /// data directory or joined a cluster. An existing cluster could therefore only stem from an
     /// earlier directory of that node, which the later responses from the other nodes would reveal.
-    async fn found(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
+    async fn bootstrap(&mut self, client: &Client, listed: &[Member]) -> Result<Progress, Failure> {
         let mut nodes: Vec<&Member> = listed.iter().collect();
         nodes.sort_by_key(|node| node.id);
         let mut view = ClusterView::default();
-        let mut founder = None;
+        let mut initial_member = None;
         for node in &nodes {
-            view.nodes.insert(node.client.clone(), NodeAnswer::of(client, &node.client).await);
-            let answer = match view.answer_of(node) {
-                Ok(answer) => answer,
+            view.nodes.insert(node.client.clone(), NodeResponse::of(client, &node.client).await);
+            let response = match view.response_of(node) {
+                Ok(response) => response,
                 Err(why) => {
                     return Ok(Progress::Waiting(format!(
                         "bootstrapping requires all nodes, but {why}"
                     )));
                 }
             };
-            if !is_unused(answer) {
+            if !is_unused(response) {
                 return Ok(Progress::Waiting(format!("n{} belongs to a cluster", node.id)));
             }
-            if answer.status.cluster != self.spec.name {
+            if response.status.cluster != self.spec.name {
                 let message = format!(
                     "n{} serves the cluster `{}`, not `{}`",
-                    node.id, answer.status.cluster, self.spec.name
+                    node.id, response.status.cluster, self.spec.name
                 );
                 return Err(Failure::usage(
                     message,
                     Some("use the same cluster file as the nodes"),
                 ));
             }
-            founder.get_or_insert((node, answer.status.incarnation));
+            initial_member.get_or_insert((node, response.status.incarnation));
         }
 
-        let Some((first, incarnation)) = founder else {
+        let Some((first, incarnation)) = initial_member else {
             return Err(Failure::usage("the file lists no nodes".to_owned(), None));
         };
         let request =
             FoundRequest { incarnation, empty_nodes: nodes.iter().map(|node| node.id).collect() };
         let Err(fault) = client.found(&first.client, request).await else {
-            self.may_found = false;
+            self.may_bootstrap = false;
             return Ok(self.changed(&format!("bootstrapped the cluster on n{}", first.id)));
         };
 
@@ -306,10 +306,10 @@ impl<'a> Reconciler<'a> {
         let message = format!("n{} did not bootstrap the cluster: {why}", first.id);
         // A concurrent bootstrap may have caused the first rejection. If so, the next poll finds
         // that cluster.
-        let is_refusal = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
-        let is_second_refusal = is_refusal && self.was_refused;
-        self.was_refused = is_refusal;
-        if is_second_refusal {
+        let is_rejection = matches!(fault.kind, FaultKind::Rejected | FaultKind::OtherService);
+        let is_second_rejection = is_rejection && self.was_rejected;
+        self.was_rejected = is_rejection;
+        if is_second_rejection {
             let hint = "use the same cluster file and version as the nodes, and a certificate with full \
                  permissions";
             return Err(Failure::new(ProgramExit::Refused, message, Some(hint)));
@@ -326,7 +326,8 @@ impl<'a> Reconciler<'a> {
 
     fn report(&self, view: &ClusterView) -> Done {
         let members = view.leader.as_ref().map(|leader| &leader.configuration.members);
-        for why in members.into_iter().flatten().filter_map(|member| view.answer_of(member).err()) {
+        for why in members.into_iter().flatten().filter_map(|member| view.response_of(member).err())
+        {
             say(self.context.format, "warning", &format!("warning: {why}"));
         }
         if self.context.format == Format::Json {
@@ -359,7 +360,7 @@ fn has_nothing_to_remove(view: &ClusterView, listed: &[Member]) -> bool {
     if let Some(leader) = &view.leader {
         return leader.configuration.members.iter().all(|member| is_listed(member.id));
     }
-    let is_new = listed.iter().all(|node| view.answer_of(node).is_ok_and(is_unused));
-    let mut known = view.answers().flat_map(|node| node.identity.members.keys());
-    (is_new || view.answers().any(NodeAnswer::has_data)) && known.all(|id| is_listed(*id))
+    let is_new = listed.iter().all(|node| view.response_of(node).is_ok_and(is_unused));
+    let mut known = view.responses().flat_map(|node| node.identity.members.keys());
+    (is_new || view.responses().any(NodeResponse::has_data)) && known.all(|id| is_listed(*id))
 }

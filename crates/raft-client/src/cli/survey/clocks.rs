@@ -32,7 +32,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clocks_that_differ_are_shown() {
+    fn clock_skew_is_reported() {
         let now = SystemTime::UNIX_EPOCH + Duration::from_hours(24);
         assert_eq!(note(vec![], now), None);
         assert_eq!(

@@ -13,11 +13,11 @@ pub(in super::super) async fn with_digests(
 ) -> Vec<NodeStatus> {
     let reports = nodes.iter().map(async |node| {
         let node_id = node.status.as_ref().ok()?.node_id;
-        let answer = client.digest(&node.addr).await?;
+        let response = client.digest(&node.addr).await?;
         let report = StatusResponse {
             node_id,
-            applied_index: answer.applied_index,
-            state_hash: answer.state_hash ^ answer.digest?,
+            applied_index: response.applied_index,
+            state_hash: response.state_hash ^ response.digest?,
             ..Default::default()
         };
         Some(NodeStatus {

@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn full_disks_of_a_majority_stop_the_cluster() {
+    fn full_disks_on_a_quorum_stop_the_cluster() {
         let reports: Vec<StatusResponse> = (1..=3)
             .map(|node_id| {
                 let space = if node_id == 1 { DiskSpace::Enough } else { DiskSpace::Out };

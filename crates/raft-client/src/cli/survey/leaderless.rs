@@ -29,21 +29,21 @@ pub(super) fn explanation(survey: &Survey) -> Option<String> {
     }
     // A node that rejects this client, or that this client distrusts, is still running. Disaster
     // recovery advice would be dangerous in that case.
-    let mut refusals: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut rejections: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for node in &survey.nodes {
         let what = match &node.status {
             Err(_) if survey.is_untrusted(node) => "this client rejects its certificate",
             Err(fault) if fault.kind == FaultKind::Rejected => "rejects this client",
             _ => continue,
         };
-        refusals.entry(what).or_default().push(&node.addr);
+        rejections.entry(what).or_default().push(&node.addr);
     }
-    if !refusals.is_empty() {
+    if !rejections.is_empty() {
         let reported = |(what, addrs): (_, Vec<_>)| {
             format!("{}: the node is running, but {what}", addrs.join(", "))
         };
-        let refusals = refusals.into_iter().map(reported).collect::<Vec<_>>().join("; ");
-        let mut text = format!("{refusals}, so the client cannot tell whether there is a leader");
+        let rejections = rejections.into_iter().map(reported).collect::<Vec<_>>().join("; ");
+        let mut text = format!("{rejections}, so the client cannot tell whether there is a leader");
         if survey.nodes.iter().any(|node| survey.is_untrusted(node)) {
             text +=
                 ". The --cert file must contain the certificate, its key and the CA certificate";
@@ -106,7 +106,7 @@ impl Voters {
             );
         }
         let data = names(with_data);
-        let do_so = if with_data.len() == 1 { "is" } else { "are" };
+        let verb = if with_data.len() == 1 { "is" } else { "are" };
         let or_restore = if replaced.is_empty() {
             String::new()
         } else {
@@ -115,7 +115,7 @@ impl Voters {
         };
         format!(
             "there is no leader: {majority} of the {count} nodes must be running with their data, \
-             and only {data} {do_so}. Start {down}{or_restore}. If too many data directories are \
+             and only {data} {verb}. Start {down}{or_restore}. If too many data directories are \
              lost, create a new cluster from the data on {data} with `raft-server recover`"
         )
     }

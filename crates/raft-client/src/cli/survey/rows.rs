@@ -84,7 +84,7 @@ impl Identities {
         own: Option<&ClientCertificate>,
     ) -> Vec<String> {
         let identities = nodes.iter().filter_map(|node| self.at(&node.addr));
-        let of_nodes = identities.filter_map(|identity| {
+        let node_certificates = identities.filter_map(|identity| {
             let file = identity.expiring_file.as_ref().map(|file| format!(" in {file}"));
             let what = format!("a certificate of n{}{}", identity.node, file.unwrap_or_default());
             Some((what, identity.certificate_days_left?))
@@ -101,11 +101,11 @@ impl Identities {
             };
             format!("{what} {when}: renew it with `raft-server certs`, or with its issuer\n")
         };
-        of_nodes.chain(own).map(remark).collect()
+        node_certificates.chain(own).map(remark).collect()
     }
 
     /// A problem if a client's permissions differ between nodes.
-    pub(super) fn different_rights<'a>(
+    pub(super) fn permission_mismatch<'a>(
         &self,
         nodes: impl Iterator<Item = &'a NodeStatus>,
     ) -> Option<String> {
@@ -136,7 +136,11 @@ impl Identities {
 
     /// Whether a node belongs to another cluster with the same name as the cluster of these
     /// members.
-    pub(super) fn is_of_namesake(&self, node: &NodeStatus, members: &[NodeStatus]) -> bool {
+    pub(super) fn is_in_same_name_cluster(
+        &self,
+        node: &NodeStatus,
+        members: &[NodeStatus],
+    ) -> bool {
         let Some(identity) = self.at(&node.addr) else { return false };
         let mut members = members.iter().filter_map(|member| self.at(&member.addr)).peekable();
         members.peek().is_some_and(|member| member.cluster == identity.cluster)
@@ -198,7 +202,7 @@ pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<
 ///
 /// `ids` contains the expected node ID at each address. `listed` contains the addresses in the
 /// cluster's configuration.
-pub(super) fn one_for_each_node(
+pub(super) fn deduplicate(
     nodes: &mut Vec<NodeStatus>,
     identities: &Identities,
     ids: &BTreeMap<String, u64>,
@@ -210,16 +214,16 @@ pub(super) fn one_for_each_node(
         Err(_) => true,
     });
     let cluster = identities.clusters(nodes).into_iter().next().unwrap_or_default();
-    let of_cluster = cluster.iter().filter_map(|&at| {
+    let cluster_nodes = cluster.iter().filter_map(|&at| {
         let report = nodes[at].status.as_ref().ok()?;
         Some((report.node_id, nodes[at].addr.clone()))
     });
-    let answers: BTreeMap<u64, String> = of_cluster.collect();
+    let responses: BTreeMap<u64, String> = cluster_nodes.collect();
     let mut remarks = Vec::new();
     nodes.retain(|node| {
         let Err(fault) = &node.status else { return true };
         let id = ids.get(&node.addr);
-        let Some((id, addr)) = id.and_then(|id| answers.get_key_value(id)) else { return true };
+        let Some((id, addr)) = id.and_then(|id| responses.get_key_value(id)) else { return true };
         let silent = &node.addr;
         remarks.push(if listed.contains(silent) {
             format!(
@@ -253,12 +257,8 @@ mod tests {
             node("127.0.0.1:2", 2, 20, 200),
             node("127.0.0.1:3", 1, 10, 300),
         ];
-        let remarks = one_for_each_node(
-            &mut nodes,
-            &Identities::default(),
-            &BTreeMap::new(),
-            &BTreeSet::new(),
-        );
+        let remarks =
+            deduplicate(&mut nodes, &Identities::default(), &BTreeMap::new(), &BTreeSet::new());
         let addrs: Vec<&str> = nodes.iter().map(|node| &*node.addr).collect();
         // The last node is another process, which runs on a copy of the first node's data
         // directory.

@@ -183,7 +183,7 @@ fn space_problems(
 
 /// Certificate and permission problems on these nodes.
 fn security_problems(survey: &Survey, nodes: &[&NodeStatus]) -> Vec<ProblemText> {
-    let different = survey.identities.different_rights(nodes.iter().copied());
+    let different = survey.identities.permission_mismatch(nodes.iter().copied());
     let reloads = nodes.iter().filter_map(|node| {
         Some(ProblemText { node: survey.id(node), text: survey.identities.failed_reload(node)? })
     });
@@ -279,28 +279,29 @@ fn judgement(
     let agreed = matches!(leadership, Leadership::Leader { is_known_to_all: true, .. });
     let mut health =
         if agreed && reports.len() == nodes { Health::Ready } else { Health::Degraded };
-    let mut words = Vec::new();
+    let mut phrases = Vec::new();
     let mut hashes = StateHashes::default();
-    let mut of_data = StateHashes::default();
+    let mut digest_hashes = StateHashes::default();
     let different = reports.iter().filter_map(|report| hashes.record(report));
-    let different = different.chain(digests.iter().filter_map(|report| of_data.record(report)));
+    let different =
+        different.chain(digests.iter().filter_map(|report| digest_hashes.record(report)));
     let different: BTreeSet<u64> = different.map(|divergence| divergence.index).collect();
     let indexes: BTreeSet<u64> = hashes.indexes().chain(different.iter().copied()).collect();
     for index in indexes {
         let count = hashes.at(index).count();
         if different.contains(&index) {
-            words.push(format!("STATES DIFFER at index {index}"));
+            phrases.push(format!("STATES DIFFER at index {index}"));
             health = Health::Unsafe;
         } else if count > 1 {
-            words.push(format!(
+            phrases.push(format!(
                 "the {count} nodes at index {index} applied the same entries with the same results"
             ));
         }
     }
     if reports.iter().any(|report| report.debug_build) {
-        words.push("(debug build)".to_owned());
+        phrases.push("(debug build)".to_owned());
     }
-    (words.join("   "), health, different)
+    (phrases.join("   "), health, different)
 }
 
 #[cfg(test)]

@@ -16,15 +16,15 @@ const NAME_BYTES_MAX: usize = 250;
 /// Checks that a file could be written at `path` once missing directories are created. For a new
 /// file, also checks that `bytes` fit on the disk. Returns the reason on failure.
 pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
-    let words = |error: io::Error| error.to_string();
+    let describe = |error: io::Error| error.to_string();
     if path.components().any(|part| part.as_os_str().len() > NAME_BYTES_MAX) {
         return Err("file name too long".to_owned());
     }
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_dir() => return Err("it is a directory".to_owned()),
         Ok(metadata) if !metadata.is_file() => return Ok(()), // Opening a pipe would block.
-        Ok(_) => return OpenOptions::new().append(true).open(path).map(drop).map_err(words),
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(words(error)),
+        Ok(_) => return OpenOptions::new().append(true).open(path).map(drop).map_err(describe),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(describe(error)),
         Err(_) => (),
     }
     if let Some(why) = dangling(path) {
@@ -42,10 +42,10 @@ pub(super) fn check(path: &Path, bytes: usize) -> Result<(), String> {
                 let failed = |error: io::Error| format!("in {}: {error}", dir.display());
                 let made = OpenOptions::new().write(true).create_new(true).open(&probe);
                 let written = made.map_err(failed)?.write_all(&vec![b'\n'; bytes]);
-                fs::remove_file(&probe).map_err(words)?;
+                fs::remove_file(&probe).map_err(describe)?;
                 return written.map_err(failed);
             }
-            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(words(error)),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(describe(error)),
             Err(_) => {
                 if let Some(why) = dangling(dir) {
                     return Err(why);
@@ -81,7 +81,7 @@ pub(super) fn make_new(dir: &Path, name: &str) -> io::Result<PathBuf> {
 }
 
 /// Returns an error message if the file contains other data, which a history must not overwrite.
-pub(super) fn is_no_history(path: &Path) -> Option<&'static str> {
+pub(super) fn overwrite_error(path: &Path) -> Option<&'static str> {
     let metadata = fs::metadata(path).ok()?;
     if !metadata.is_file() || metadata.len() == 0 {
         return None; // Nothing is lost, for example if this is a pipe.
@@ -133,9 +133,9 @@ mod tests {
         let path = dir.path().join("ops.jsonl");
         let judged = |content: &str| {
             fs::write(&path, content).unwrap();
-            is_no_history(&path).is_none()
+            overwrite_error(&path).is_none()
         };
-        assert!(is_no_history(&dir.path().join("none")).is_none());
+        assert!(overwrite_error(&dir.path().join("none")).is_none());
         assert!(judged(""));
         assert!(judged("{\"process\":1,\"called_ns\":5}\nhalf"));
         assert!(!judged("a thesis"));

@@ -130,7 +130,7 @@ impl<'a> Charts<'a> {
             self.view.latencies.iter().filter(|latencies| begin < latencies.to).collect();
         let Some(scale) = Scale::of(&shown) else { return };
         for power in scale.low..=scale.high {
-            let from_top = 1.0 - scale.place(10_f64.powi(power));
+            let from_top = 1.0 - scale.position(10_f64.powi(power));
             label(frame, area, dot(from_top, area.height), &decade(power));
         }
 
@@ -138,7 +138,7 @@ impl<'a> Charts<'a> {
         let height = plot.height * DOTS_DOWN;
         let points = |which: usize| -> Vec<(f64, f64)> {
             let dots = shown.iter().flat_map(|latencies| {
-                let up = dot(scale.place(as_float(latencies.nanos[which]) / 1e6), height);
+                let up = dot(scale.position(as_float(latencies.nanos[which]) / 1e6), height);
                 self.dots(latencies).map(move |across| (as_float(across), f64::from(up)))
             });
             dots.collect()
@@ -177,12 +177,12 @@ impl<'a> Charts<'a> {
     ) {
         label(frame, area, 0, name);
         let width = usize::from(plot(area).width);
-        let place = |(at, text): (Duration, String)| {
+        let position = |(at, text): (Duration, String)| {
             let column = usize::try_from(at.as_millis() / COLUMN.as_millis()).unwrap_or(usize::MAX);
             let column = column.checked_sub(self.begin).filter(|column| *column < width)?;
             Some((column, text))
         };
-        let moments: Vec<(usize, String)> = moments.filter_map(place).collect();
+        let moments: Vec<(usize, String)> = moments.filter_map(position).collect();
         let mut row: Vec<char> = vec![' '; width];
         for (column, _) in &moments {
             row[*column] = '^';
@@ -190,14 +190,14 @@ impl<'a> Charts<'a> {
         for (column, text) in moments.iter().rev() {
             // At the right edge, the label goes to the left of its mark.
             let length = text.chars().count();
-            let (room, begin) = if column + length < width {
+            let (free_space, begin) = if column + length < width {
                 (column + 1..(column + length + 2).min(width), column + 1)
             } else if length <= *column {
                 (column.saturating_sub(length + 1)..*column, column - length)
             } else {
                 continue;
             };
-            if row[room].iter().all(|cell| *cell == ' ') {
+            if row[free_space].iter().all(|cell| *cell == ' ') {
                 for (cell, symbol) in row[begin..].iter_mut().zip(text.chars()) {
                     *cell = symbol;
                 }
@@ -212,9 +212,9 @@ impl<'a> Charts<'a> {
         for column in columns.filter(|column| column.is_multiple_of(TICK)) {
             let at = COLUMN * u32::try_from(column).unwrap_or(u32::MAX);
             let left = u16::try_from(column - self.begin).unwrap_or(u16::MAX);
-            let room = Rect { x: plot.x + left, width: plot.width - left, ..plot };
+            let free_space = Rect { x: plot.x + left, width: plot.width - left, ..plot };
             let label = Paragraph::new(format!("|{} s", at.as_secs()));
-            frame.render_widget(label.style(Style::new().fg(Color::DarkGray)), room);
+            frame.render_widget(label.style(Style::new().fg(Color::DarkGray)), free_space);
         }
     }
 }
@@ -238,7 +238,7 @@ impl Scale {
     }
 
     /// The position of a latency, from 0 to 1.
-    fn place(&self, millis: f64) -> f64 {
+    fn position(&self, millis: f64) -> f64 {
         (millis.log10() - f64::from(self.low)) / f64::from(self.high - self.low)
     }
 }
@@ -249,8 +249,8 @@ impl Scale {
     clippy::cast_sign_loss,
     reason = "the value is between 0 and the number of dots"
 )]
-fn dot(place: f64, dots: u16) -> u16 {
-    (place.clamp(0.0, 1.0) * f64::from(dots.saturating_sub(1))).round() as u16
+fn dot(position: f64, dots: u16) -> u16 {
+    (position.clamp(0.0, 1.0) * f64::from(dots.saturating_sub(1))).round() as u16
 }
 
 fn decade(power: i32) -> String {
