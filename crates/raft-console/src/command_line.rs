@@ -37,8 +37,8 @@ pub struct Heading {
 /// Parses the arguments of this process. Prints a help page or an error and exits, as
 /// [`Parser::parse`] does.
 pub fn parse<P: Parser>(headings: &[Heading]) -> P {
-    let words: Vec<OsString> = std::env::args_os().collect();
-    let parsed = matches(P::command, headings, &words).and_then(|matches| {
+    let args: Vec<OsString> = std::env::args_os().collect();
+    let parsed = matches(P::command, headings, &args).and_then(|matches| {
         P::from_arg_matches(&matches).map_err(|error| error.format(&mut P::command()))
     });
     parsed.unwrap_or_else(|error| error.exit())
@@ -49,23 +49,23 @@ pub fn parse<P: Parser>(headings: &[Heading]) -> P {
 pub fn matches(
     program: impl Fn() -> Command,
     headings: &[Heading],
-    words: &[OsString],
+    args: &[OsString],
 ) -> Result<ArgMatches, clap::Error> {
-    program().try_get_matches_from(words).or_else(|error| match error.kind() {
+    program().try_get_matches_from(args).or_else(|error| match error.kind() {
         // `with_groups` hides the commands from clap, so it is only used for help pages. Error
         // messages must still be able to suggest commands.
         ErrorKind::DisplayHelp | ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => {
-            with_groups(program(), headings).try_get_matches_from(words)
+            with_groups(program(), headings).try_get_matches_from(args)
         }
-        _ => Err(with_next_step(without_password(error, words))),
+        _ => Err(with_next_step(without_password(error, args))),
     })
 }
 
 /// Redacts an unexpected argument after `--user NAME`, because it is probably the password.
-fn without_password(mut error: clap::Error, words: &[OsString]) -> clap::Error {
-    let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
+fn without_password(mut error: clap::Error, args: &[OsString]) -> clap::Error {
+    let args: Vec<_> = args.iter().map(|word| word.to_string_lossy()).collect();
     let mut parts: Vec<&str> = Vec::new();
-    for word in &words {
+    for word in &args {
         match word.strip_prefix("--user=") {
             Some(name) => parts.extend(["--user", name]),
             None => parts.push(word),
@@ -174,7 +174,7 @@ mod tests {
         Command::new("tool").about("A tool").subcommands(commands).subcommand_required(true)
     }
 
-    fn answer(word: &str) -> String {
+    fn output_for(word: &str) -> String {
         matches(program, &HEADINGS, &["tool".into(), word.into()]).unwrap_err().to_string()
     }
 
@@ -182,22 +182,22 @@ mod tests {
     fn each_visible_command_is_in_a_group() {
         let short =
             "Usage: tool <COMMAND>\n\nCommands:\n  Keys   put, get\n  Other  man\n\nOptions:";
-        assert!(answer("-h").contains(short), "{}", answer("-h"));
+        assert!(output_for("-h").contains(short), "{}", output_for("-h"));
         let long = "Usage: tool <COMMAND>\n\nKeys:\n  put  About put\n  get  About get\n\n\
                     Other:\n  man  About man\n\nOptions:";
-        assert!(answer("--help").contains(long), "{}", answer("--help"));
-        assert_eq!(answer("help"), answer("--help"));
+        assert!(output_for("--help").contains(long), "{}", output_for("--help"));
+        assert_eq!(output_for("help"), output_for("--help"));
     }
 
     #[test]
     fn a_common_guess_gets_the_next_step() {
         for (word, step) in GUESSES {
-            assert!(answer(word).contains(&format!("tip: {step}")), "{}", answer(word));
+            assert!(output_for(word).contains(&format!("tip: {step}")), "{}", output_for(word));
         }
     }
 
     #[test]
     fn an_unknown_command_stays_an_error() {
-        assert!(answer("gett").contains("'get'"), "{}", answer("gett"));
+        assert!(output_for("gett").contains("'get'"), "{}", output_for("gett"));
     }
 }

@@ -225,11 +225,11 @@ mod tests {
     }
 
     #[test]
-    fn the_gravest_of_several_verdicts_counts() {
+    fn most_severe_verdict_wins() {
         let rows = TABLE.iter().map(|(what, verdict, ..)| (*verdict, *what));
         let rows: Vec<(ProgramExit, &str)> = rows.collect();
-        for (place, graver) in rows.iter().enumerate().skip(1) {
-            for milder in &rows[..place] {
+        for (index, graver) in rows.iter().enumerate().skip(1) {
+            for milder in &rows[..index] {
                 assert_eq!(ProgramExit::gravest([*milder, *graver]), Some(*graver));
                 assert_eq!(ProgramExit::gravest([*graver, *milder]), Some(*graver));
             }

@@ -39,7 +39,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_folded_between_words() {
+    fn lines_wrap_between_words() {
         let fold = |line: &str| fold(line, 10, 2);
         assert_eq!(fold("abcdefghij"), "abcdefghij");
         assert_eq!(fold("abcd fghij lmno"), "abcd fghij\n  lmno");

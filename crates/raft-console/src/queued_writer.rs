@@ -29,7 +29,7 @@ struct Shared {
 
 #[derive(Debug, Default)]
 struct QueueState {
-    texts: VecDeque<Box<[u8]>>,
+    messages: VecDeque<Box<[u8]>>,
     /// The memory used by `messages`.
     bytes: usize,
     /// Number of dropped messages not yet reported.
@@ -64,9 +64,9 @@ impl QueuedWriter {
     pub fn push(&self, text: &[u8]) {
         let mut state = self.shared.lock();
         state.bytes += text.len() + OVERHEAD;
-        state.texts.push_back(text.into());
+        state.messages.push_back(text.into());
         // The latest messages are the most useful.
-        while state.bytes > BYTES_MAX && state.texts.len() > 1 {
+        while state.bytes > BYTES_MAX && state.messages.len() > 1 {
             state.take_oldest();
             state.dropped += 1;
         }
@@ -98,11 +98,11 @@ impl Drop for QueuedWriter {
 
 impl QueueState {
     fn is_busy(&self) -> bool {
-        self.writing || !self.texts.is_empty()
+        self.writing || !self.messages.is_empty()
     }
 
     fn take_oldest(&mut self) -> Option<Box<[u8]>> {
-        let text = self.texts.pop_front()?;
+        let text = self.messages.pop_front()?;
         self.bytes -= text.len() + OVERHEAD;
         Some(text)
     }
@@ -115,7 +115,7 @@ impl Shared {
 
     fn write_to(&self, mut sink: impl Write, mut report: impl FnMut(u64)) {
         loop {
-            let idle = |state: &mut QueueState| state.texts.is_empty() && !state.closed;
+            let idle = |state: &mut QueueState| state.messages.is_empty() && !state.closed;
             let state = self.changed.wait_while(self.lock(), idle);
             let mut state = state.unwrap_or_else(PoisonError::into_inner);
             let Some(text) = state.take_oldest() else { return };
@@ -154,17 +154,17 @@ mod tests {
     }
 
     fn writer() -> (QueuedWriter, Receiver<Vec<u8>>, Receiver<u64>) {
-        let (end, texts) = sync_channel(0);
+        let (end, messages) = sync_channel(0);
         let (report, reports) = channel();
         let writer = QueuedWriter::start(Reader(end), move |dropped| report.send(dropped).unwrap());
-        (writer.unwrap(), texts, reports)
+        (writer.unwrap(), messages, reports)
     }
 
     /// While the reader is stalled, memory stays bounded and no caller blocks. When it resumes, it
     /// receives the latest messages, and the drop count is reported.
     #[test]
     fn stalled_reader_does_not_block_the_writer() {
-        let (writer, texts, reports) = writer();
+        let (writer, messages, reports) = writer();
         let line = |number: usize| format!("{number:01000}\n").into_bytes();
         let count = 3 * BYTES_MAX / 1000;
         writer.push(&line(0));
@@ -175,12 +175,12 @@ mod tests {
         assert!(!writer.is_idle() && !writer.flush(Duration::from_millis(1)));
         let state = writer.shared.lock();
         assert!(state.bytes <= BYTES_MAX, "{}", state.bytes);
-        let waiting = state.texts.len();
+        let waiting = state.messages.len();
         let dropped = usize::try_from(state.dropped).unwrap();
         drop(state);
         // The thread holds one more message, which it has already dequeued.
         assert_eq!(1 + waiting + dropped, count);
-        let read: Vec<_> = texts.iter().take(1 + waiting).collect();
+        let read: Vec<_> = messages.iter().take(1 + waiting).collect();
         assert_eq!((&read[0], read.last()), (&line(0), Some(&line(count - 1))));
         assert_eq!(reports.try_iter().collect::<Vec<_>>(), [u64::try_from(dropped).unwrap()]);
         assert!(writer.flush(Duration::from_hours(1)) && writer.is_idle());
@@ -190,14 +190,14 @@ mod tests {
     /// A slow reader receives everything, even a message larger than the queue.
     #[test]
     fn active_reader_gets_all_lines() {
-        let (writer, texts, reports) = writer();
+        let (writer, messages, reports) = writer();
         let long = vec![b'x'; 2 * BYTES_MAX];
         writer.push(&long);
-        assert_eq!(texts.recv().unwrap(), long);
+        assert_eq!(messages.recv().unwrap(), long);
         for number in 0..100_u8 {
             writer.push(&[number]);
         }
-        let reader = thread::spawn(move || texts.iter().flatten().collect::<Vec<u8>>());
+        let reader = thread::spawn(move || messages.iter().flatten().collect::<Vec<u8>>());
         assert!(writer.flush(Duration::from_mins(1)));
         writer.push(b"last");
         drop(writer);

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_is_folded_between_words_and_not_inside_numbers() {
+    fn text_wraps_between_words_but_not_inside_numbers() {
         let width = TextWidth::of(40);
         let text = "ok  the logs agree: 1 234 567 entries in --all logs, after 48 ms";
         let folded = width.fold(text, 4);
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn evidence_stands_beside_its_claim_or_below_it() {
+    fn evidence_is_next_to_or_below_its_claim() {
         let pair = |columns| TextWidth::of(columns).pair("n1 killed", "quorum 2/3", 12, 4);
         assert_eq!(pair(22), "n1 killed   quorum 2/3");
         assert_eq!(pair(21), "n1 killed\n    quorum 2/3");

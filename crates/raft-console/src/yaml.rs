@@ -25,7 +25,7 @@ pub use error::ConfigError;
 use error::Position;
 use nesting::NESTING_MAX;
 use text::EncodingError;
-use visitors::{Complaint, PositionFinder, Reviewer};
+use visitors::{Lint, Linter, PositionFinder};
 
 /// The maximum file size. No hand-written file comes close, but a device such as `/dev/zero` is
 /// endless.
@@ -81,13 +81,13 @@ impl Source {
     pub fn of_bytes(path: &Path, bytes: &[u8]) -> Result<Self, ConfigError> {
         let text = text::decode(bytes).map_err(|EncodingError { before, what, hint }| {
             let shown = before.rsplit('\n').next().unwrap_or_default();
-            let place = Position {
+            let position = Position {
                 line: before.matches('\n').count() + 1,
                 column: shown.chars().count() + 1,
                 text: shown.to_owned(),
             };
-            let place = if before.is_empty() { None } else { Some(place) };
-            ConfigError::new(path, place, &what).with_hint(hint)
+            let position = if before.is_empty() { None } else { Some(position) };
+            ConfigError::new(path, position, &what).with_hint(hint)
         })?;
         Ok(Self { path: path.to_owned(), text })
     }
@@ -104,12 +104,12 @@ impl Source {
         }
         // This check comes first, because the actual parser reports a duplicate key at the wrong
         // position.
-        let complaint = RefCell::new(None);
-        let review = Reviewer(&complaint);
+        let lint = RefCell::new(None);
+        let review = Linter(&lint);
         if let Err(error) = review.deserialize(serde_yaml::Deserializer::from_str(&self.text)) {
-            return Err(match complaint.take() {
-                Some(Complaint { what, hint }) => {
-                    ConfigError::new(&self.path, self.place(&error), &what).with_hint(hint)
+            return Err(match lint.take() {
+                Some(Lint { what, hint }) => {
+                    ConfigError::new(&self.path, self.position(&error), &what).with_hint(hint)
                 }
                 None => self.explain_syntax(&error),
             });
@@ -126,27 +126,28 @@ impl Source {
     /// Like [`Source::error`], for a path with keys from the file.
     #[doc(hidden)]
     pub fn error_at(&self, at: &[Part<'_>], what: impl Into<String>) -> ConfigError {
-        let place = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
+        let position = (0..=at.len()).rev().find_map(|len| self.find(&at[..len]));
         let mut what = what.into();
         let first_character =
-            place.as_ref().and_then(|place| place.text.chars().nth(place.column - 1));
+            position.as_ref().and_then(|position| position.text.chars().nth(position.column - 1));
         if let Some(quote) =
             first_character.filter(|symbol| common_mistakes::QUOTES.contains(symbol))
         {
             what = format!("{what}; `{quote}` is not a quotation mark in YAML, use `\"`");
         }
-        ConfigError::new(&self.path, place, &what)
+        ConfigError::new(&self.path, position, &what)
     }
 
     /// Returns the one-based line of a value.
     pub fn line(&self, at: &[Step]) -> Option<usize> {
-        self.find(&parts(at)).map(|place| place.line)
+        self.find(&parts(at)).map(|position| position.line)
     }
 
     /// Whether a value starts with a quotation mark.
     #[doc(hidden)]
     pub fn is_quoted(&self, at: &[Part<'_>]) -> bool {
-        let first = self.find(at).and_then(|place| place.text.chars().nth(place.column - 1));
+        let first =
+            self.find(at).and_then(|position| position.text.chars().nth(position.column - 1));
         matches!(first, Some('"' | '\''))
     }
 
@@ -154,7 +155,7 @@ impl Source {
         let arrived = Cell::new(false);
         let finder = PositionFinder { path: at, arrived: &arrived };
         let error = finder.deserialize(serde_yaml::Deserializer::from_str(&self.text)).err()?;
-        if arrived.get() { self.place(&error) } else { None }
+        if arrived.get() { self.position(&error) } else { None }
     }
 
     /// Returns the lines as the parser counts them.
@@ -162,7 +163,7 @@ impl Source {
         self.text.split(['\n', '\u{85}', '\u{2028}', '\u{2029}'])
     }
 
-    fn place(&self, error: &serde_yaml::Error) -> Option<Position> {
+    fn position(&self, error: &serde_yaml::Error) -> Option<Position> {
         let location = error.location()?;
         let line = location.line().max(1);
         let column = location.column().max(1);
@@ -180,40 +181,40 @@ impl Source {
 
     /// Explains why the text is not valid YAML.
     fn explain_syntax(&self, error: &serde_yaml::Error) -> ConfigError {
-        let place = self.place(error);
+        let position = self.position(error);
         let lines: Vec<&str> = self.lines().collect();
         if let Some(mistake) =
-            place.as_ref().and_then(|place| common_mistakes::before(&lines, place.line))
+            position.as_ref().and_then(|position| common_mistakes::before(&lines, position.line))
         {
             return self.mistake(&lines, mistake);
         }
-        let what = messages::without_place(error);
+        let what = messages::without_position(error);
         let unfinished_start = messages::start_of_unfinished(&what).and_then(|(line, column)| {
             let text = (*lines.get(line.checked_sub(1)?)?).to_owned();
             Some(Position { line, column, text })
         });
-        let place = unfinished_start.or(place);
-        match messages::syntax(&what, place.as_ref()) {
-            Some((what, hint)) => ConfigError::new(&self.path, place, &what).with_hint(hint),
-            None => ConfigError::new(&self.path, place, &what),
+        let position = unfinished_start.or(position);
+        match messages::syntax(&what, position.as_ref()) {
+            Some((what, hint)) => ConfigError::new(&self.path, position, &what).with_hint(hint),
+            None => ConfigError::new(&self.path, position, &what),
         }
     }
 
     /// Explains why a value does not have the expected type.
     fn explain_value(&self, error: &serde_yaml::Error) -> ConfigError {
-        let place = self.place(error);
-        let what = messages::without_place(error);
+        let position = self.position(error);
+        let what = messages::without_position(error);
         if let Some((what, hint)) = messages::unknown_key(&what) {
-            return ConfigError::new(&self.path, place, &what).with_hint(hint);
+            return ConfigError::new(&self.path, position, &what).with_hint(hint);
         }
         let lines: Vec<&str> = self.lines().collect();
         if let Some(mistake) =
-            place.as_ref().and_then(|place| common_mistakes::within(&lines, place.line))
+            position.as_ref().and_then(|position| common_mistakes::within(&lines, position.line))
         {
             return self.mistake(&lines, mistake);
         }
         let what = messages::plain(&what);
-        let error = ConfigError::new(&self.path, place, &what);
+        let error = ConfigError::new(&self.path, position, &what);
         match messages::value_hint(&what).as_deref() {
             Some(hint) => error.with_hint(hint),
             None => error,

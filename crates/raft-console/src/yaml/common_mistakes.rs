@@ -109,8 +109,8 @@ fn syntax_only(line: &str) -> String {
 }
 
 /// Returns a mistake at byte `offset` in this line.
-fn mistake(line: usize, text: &str, place: usize, what: &str, hint: String) -> Mistake {
-    let column = text[..place].chars().count() + 1;
+fn mistake(line: usize, text: &str, offset: usize, what: &str, hint: String) -> Mistake {
+    let column = text[..offset].chars().count() + 1;
     Mistake { line, column, what: what.to_owned(), hint }
 }
 
@@ -121,20 +121,20 @@ fn tab(line: usize, text: &str) -> Option<Mistake> {
 }
 
 fn misread(line: usize, text: &str) -> Option<Mistake> {
-    if let Some((place, name)) = strange_space(text) {
+    if let Some((offset, name)) = space_lookalike(text) {
         let what = format!("{name}: it looks like a space, but YAML does not treat it as one");
-        return Some(mistake(line, text, place, &what, "replace it with a space".to_owned()));
+        return Some(mistake(line, text, offset, &what, "replace it with a space".to_owned()));
     }
-    let mut place = 0;
+    let mut offset = 0;
     for word in text.split_inclusive(char::is_whitespace) {
         let (skipped, value) = strip_brackets(word.trim_end());
-        if let Some(what) = misread_value(&text[..place + skipped], value) {
+        if let Some(what) = misread_value(&text[..offset + skipped], value) {
             // In double quotes, a backslash starts an escape sequence.
             let quote = if value.contains('\\') { '\'' } else { '"' };
             let hint = format!("put it in quotes: {quote}{value}{quote}");
-            return Some(mistake(line, text, place + skipped, what, hint));
+            return Some(mistake(line, text, offset + skipped, what, hint));
         }
-        place += word.len();
+        offset += word.len();
     }
     None
 }
@@ -185,13 +185,14 @@ fn is_ipv6(value: &str) -> bool {
 
 /// Returns the first space lookalike where YAML needs a real space: next to a special character, or
 /// at either end of the line. Within a scalar, it is an ordinary character.
-fn strange_space(line: &str) -> Option<(usize, &'static str)> {
-    line.char_indices().find_map(|(place, symbol)| {
+fn space_lookalike(line: &str) -> Option<(usize, &'static str)> {
+    line.char_indices().find_map(|(offset, symbol)| {
         let name = name_of_space(symbol)?;
-        let after = line[place..].trim_start_matches(is_space);
-        let before = line[..place].trim_end_matches(is_space);
+        let after = line[offset..].trim_start_matches(is_space);
+        let before = line[..offset].trim_end_matches(is_space);
         let is_edge = before.is_empty() || before.ends_with([':', '-', ',', '[', '{', '?']);
-        (is_edge || after.is_empty() || after.starts_with([',', ']', '}'])).then_some((place, name))
+        (is_edge || after.is_empty() || after.starts_with([',', ']', '}']))
+            .then_some((offset, name))
     })
 }
 
@@ -234,7 +235,7 @@ mod tests {
 
     #[test]
     fn mistakes_are_found_at_their_position() {
-        for (lines, place, what) in [
+        for (lines, offset, what) in [
             (&["a:", "\tb: 1"][..], (2, 1), "a tab"),
             (&["a: 1", "  \tb: 1"], (2, 3), "a tab"),
             (&["a:\u{a0}1", "", "# x", "b: 2"], (1, 3), "a no-break space"),
@@ -246,7 +247,7 @@ mod tests {
             (&["// all", "a: 1"], (1, 1), "this does not start a comment"),
         ] {
             let mistake = before(lines, lines.len()).unwrap_or_else(|| panic!("{lines:?}"));
-            assert_eq!((mistake.line, mistake.column), place, "{lines:?}");
+            assert_eq!((mistake.line, mistake.column), offset, "{lines:?}");
             assert!(mistake.what.starts_with(what), "{}", mistake.what);
         }
         let hint = within(&["storage: {dir: data/n{id}}"], 1).unwrap().hint;

@@ -14,7 +14,7 @@ use super::{MIB_MAX, links};
 pub struct ConfigError {
     /// The path of the file, as given by the user.
     path: PathBuf,
-    place: Option<Position>,
+    position: Option<Position>,
     what: String,
     hint: Option<String>,
     source: Option<io::Error>,
@@ -46,10 +46,10 @@ pub(crate) struct Position {
 const SHOWN_MAX: usize = 100;
 
 impl ConfigError {
-    pub(crate) fn new(path: &Path, place: Option<Position>, what: &str) -> Self {
+    pub(crate) fn new(path: &Path, position: Option<Position>, what: &str) -> Self {
         // A quoted value may contain a line break, which must not break the line of the message.
         let what = what.replace(char::is_control, "\u{fffd}");
-        Self { path: path.to_owned(), place, what, hint: None, source: None }
+        Self { path: path.to_owned(), position, what, hint: None, source: None }
     }
 
     /// Adds a hint that says what to do about the error.
@@ -121,7 +121,7 @@ impl ConfigError {
 
     /// Returns the one-based line and column.
     pub fn position(&self) -> Option<(usize, usize)> {
-        self.place.as_ref().map(|place| (place.line, place.column))
+        self.position.as_ref().map(|position| (position.line, position.column))
     }
 }
 
@@ -133,9 +133,9 @@ fn origin(variable: Option<&str>) -> String {
 impl fmt::Display for ConfigError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:", self.path.display())?;
-        match &self.place {
-            Some(place) => {
-                write!(f, "{}:{}: {}\n{place}", place.line, place.column, self.what)
+        match &self.position {
+            Some(position) => {
+                write!(f, "{}:{}: {}\n{position}", position.line, position.column, self.what)
             }
             None => write!(f, " {}", self.what),
         }

@@ -3,7 +3,7 @@
 use super::error::Position;
 
 /// Returns the parser's message without the position, which the error already contains.
-pub(super) fn without_place(error: &serde_yaml::Error) -> String {
+pub(super) fn without_position(error: &serde_yaml::Error) -> String {
     let what = error.to_string();
     match error.location() {
         Some(at) => what.replace(&format!(" at line {} column {}", at.line(), at.column()), ""),
@@ -14,8 +14,8 @@ pub(super) fn without_place(error: &serde_yaml::Error) -> String {
 /// Returns where an unterminated element starts. The parser reports the error at a later position.
 pub(super) fn start_of_unfinished(what: &str) -> Option<(usize, usize)> {
     let (_, begun) = what.split_once("while scanning a ")?;
-    let (kind, place) = begun.split_once(" at line ")?;
-    let (line, column) = place.split_once(" column ")?;
+    let (kind, position) = begun.split_once(" at line ")?;
+    let (line, column) = position.split_once(" column ")?;
     if !["simple key", "quoted scalar"].contains(&kind) {
         return None;
     }
@@ -69,13 +69,14 @@ const SYNTAX: [(&str, &str, &str); 9] = [
 
 /// Returns a message and a hint for invalid YAML, if the parser's message or the character at this
 /// position explains the error.
-pub(super) fn syntax(what: &str, place: Option<&Position>) -> Option<(String, &'static str)> {
-    if place.is_some_and(|place| place.text.trim_start().starts_with("```")) {
+pub(super) fn syntax(what: &str, position: Option<&Position>) -> Option<(String, &'static str)> {
+    if position.is_some_and(|position| position.text.trim_start().starts_with("```")) {
         let what = "a Markdown fence, which does not belong in the file".to_owned();
         return Some((what, "remove the lines that start with ```"));
     }
     if what.starts_with("found character that cannot start any token") {
-        let symbol = place.and_then(|place| place.text.chars().nth(place.column - 1))?;
+        let symbol =
+            position.and_then(|position| position.text.chars().nth(position.column - 1))?;
         return Some((format!("a value cannot start with `{symbol}`"), "put the value in quotes"));
     }
     let (_, ours, hint) = SYNTAX.iter().find(|(theirs, ..)| what.starts_with(theirs))?;

@@ -29,10 +29,10 @@ pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     let is_strange =
         |symbol: char| symbol.is_control() && !['\t', '\n', '\u{85}'].contains(&symbol);
     match text.find(is_strange) {
-        Some(place) => {
-            let code = text[place..].chars().next().map_or(0, u32::from);
+        Some(offset) => {
+            let code = text[offset..].chars().next().map_or(0, u32::from);
             Err(EncodingError {
-                before: text[..place].to_owned(),
+                before: text[..offset].to_owned(),
                 what: format!("an invisible control character ({code:#04x})"),
                 hint: "remove it".to_owned(),
             })

@@ -12,18 +12,18 @@ use super::common_mistakes::{is_space, name_of_space};
 
 /// A problem that the parser would accept, although it is certainly a mistake.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Complaint {
+pub(super) struct Lint {
     pub(super) what: String,
     pub(super) hint: &'static str,
 }
 
 /// Returns an error at the first problem, and stores the problem.
 #[derive(Clone, Copy)]
-pub(super) struct Reviewer<'a>(pub(super) &'a RefCell<Option<Complaint>>);
+pub(super) struct Linter<'a>(pub(super) &'a RefCell<Option<Lint>>);
 
 /// Reads a key that must differ from all previous keys of its mapping.
 struct NewKey<'a> {
-    reviewer: Reviewer<'a>,
+    linter: Linter<'a>,
     seen: &'a mut BTreeSet<String>,
 }
 
@@ -70,10 +70,10 @@ macro_rules! visit_scalars {
     };
 }
 
-impl Reviewer<'_> {
+impl Linter<'_> {
     fn complain<E: serde::de::Error>(self, what: String, hint: &'static str) -> Result<(), E> {
         let error = E::custom(&what);
-        self.0.replace(Some(Complaint { what, hint }));
+        self.0.replace(Some(Lint { what, hint }));
         Err(error)
     }
 
@@ -92,7 +92,7 @@ impl Reviewer<'_> {
     }
 }
 
-impl<'de> DeserializeSeed<'de> for Reviewer<'_> {
+impl<'de> DeserializeSeed<'de> for Linter<'_> {
     type Value = ();
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
@@ -100,7 +100,7 @@ impl<'de> DeserializeSeed<'de> for Reviewer<'_> {
     }
 }
 
-impl<'de> Visitor<'de> for Reviewer<'_> {
+impl<'de> Visitor<'de> for Linter<'_> {
     type Value = ();
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -116,7 +116,7 @@ impl<'de> Visitor<'de> for Reviewer<'_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         let mut seen = BTreeSet::new();
-        while map.next_key_seed(NewKey { reviewer: self, seen: &mut seen })?.is_some() {
+        while map.next_key_seed(NewKey { linter: self, seen: &mut seen })?.is_some() {
             map.next_value_seed(self)?;
         }
         Ok(())
@@ -142,13 +142,13 @@ impl Visitor<'_> for NewKey<'_> {
         if key == "<<" {
             let what = "merge keys (`<<`) are not supported".to_owned();
             let hint = "write out the merged keys; `key: *name` reuses a whole value";
-            return self.reviewer.complain(what, hint);
+            return self.linter.complain(what, hint);
         }
-        self.reviewer.check_ends(key)?;
+        self.linter.check_ends(key)?;
         if self.seen.insert(key.to_owned()) {
             return Ok(());
         }
-        self.reviewer.complain(format!("duplicate key `{key}`"), "keep one of them")
+        self.linter.complain(format!("duplicate key `{key}`"), "keep one of them")
     }
 }
 
