@@ -146,6 +146,6 @@ fn main() {
 }
 
 #[test]
-fn example_runs_to_its_end() {
+fn example_runs_to_completion() {
     main();
 }

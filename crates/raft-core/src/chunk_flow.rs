@@ -62,9 +62,9 @@ impl ChunkFlow {
     /// finish without one.
     pub(crate) fn begin_read(&mut self, size: u64, config: &Config) -> Option<u64> {
         let offset = self.next_offset();
-        let under_way = offset.saturating_sub(self.confirmed);
-        let has_room = under_way <= self.window
-            && under_way < bytes_max(config)
+        let in_flight = offset.saturating_sub(self.confirmed);
+        let has_room = in_flight <= self.window
+            && in_flight < bytes_max(config)
             && self.inflight.len() < config.inflight_messages_max;
         let may_send_more = offset < size && has_room;
         let may_send = self.inflight.is_empty() || may_send_more;
@@ -86,21 +86,21 @@ impl ChunkFlow {
     }
 
     /// Records that a probe was sent.
-    pub(crate) fn on_question(&mut self, departure: Departure) {
+    pub(crate) fn on_probe(&mut self, departure: Departure) {
         self.question = Some(departure);
     }
 
     /// Handles a response that acknowledges `confirmed` bytes.
-    pub(crate) fn on_answer(&mut self, confirmed: u64, now: Instant, config: &Config) {
-        let was_asked = self.question.take().is_some();
+    pub(crate) fn on_response(&mut self, confirmed: u64, now: Instant, config: &Config) {
+        let was_probed = self.question.take().is_some();
         if self.confirmed < confirmed {
             self.on_progress(confirmed, now, config);
-        } else if was_asked {
+        } else if was_probed {
             self.has_lost |= !self.inflight.is_empty();
             self.inflight.clear();
             self.confirmed = confirmed;
         }
-        if was_asked {
+        if was_probed {
             // The remaining chunks may be lost, and the peer would then discard all later chunks.
             self.window = 0;
         }

@@ -101,7 +101,7 @@ impl Node {
     /// Restarts PreVote, because another node has reached a higher term. This node does not wait
     /// for its next timeout, and does not persist the term, which would delay its vote on a slow
     /// disk.
-    pub(crate) fn ask_in_later_term(&mut self, reached: Term) {
+    pub(crate) fn retry_in_higher_term(&mut self, reached: Term) {
         self.heard_term = reached;
         self.start_pre_vote();
     }
@@ -119,7 +119,7 @@ impl Node {
             self.answer_pre_vote(from, VoteReply { granted: true, asked });
             return;
         }
-        self.refuse_pre_vote(from, asked);
+        self.reject_pre_vote(from, asked);
         if wanted {
             self.allow_campaign();
             self.campaign_soon(from);
@@ -161,7 +161,7 @@ impl Node {
         self.role.set_deadline(deadline);
     }
 
-    pub(crate) fn refuse_pre_vote(&mut self, to: NodeId, asked: Term) {
+    pub(crate) fn reject_pre_vote(&mut self, to: NodeId, asked: Term) {
         self.answer_pre_vote(to, VoteReply { granted: false, asked });
     }
 
@@ -196,7 +196,7 @@ impl Node {
         // Only a leaderless follower can still vote, because a candidate has voted for itself.
         let leaderless = matches!(&self.role, Role::Follower(Follower { leader: None, .. }));
         if !(can_vote && complete && leaderless && self.is_meant_for_this_disk(request.yours)) {
-            self.refuse_vote(from, asked);
+            self.reject_vote(from, asked);
             return;
         }
         if self.hard_state.vote.is_none() {
@@ -245,7 +245,7 @@ impl Node {
         self.log.last() <= last && self.lost_commit <= last.index
     }
 
-    pub(crate) fn refuse_vote(&mut self, to: NodeId, asked: Term) {
+    pub(crate) fn reject_vote(&mut self, to: NodeId, asked: Term) {
         self.send_after_persist(to, Body::VoteReply(VoteReply { granted: false, asked }));
     }
 
@@ -329,7 +329,7 @@ impl Node {
         let timeout = self.config.election_timeout;
         let extra_timeouts = (1 << self.undecided.min(DOUBLINGS_MAX)) - 1;
         let backoff = timeout.saturating_mul(extra_timeouts);
-        let slack = self.time_for_writes().max(backoff).max(self.time_for_distant_votes());
+        let slack = self.time_for_writes().max(backoff).max(self.vote_round_trip_allowance());
         self.draw_campaign_deadline().after(slack)
     }
 

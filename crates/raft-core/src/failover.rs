@@ -94,7 +94,7 @@ impl Node {
     /// The time that a candidate allows for the RequestVote round trip during a failover. PreVote
     /// has made the same round trip since the leader's exit was detected. Giving up earlier would
     /// discard votes still in flight over WAN links.
-    pub(crate) fn time_for_distant_votes(&self) -> Duration {
+    pub(crate) fn vote_round_trip_allowance(&self) -> Duration {
         match self.failed_leader {
             Some((_, at)) if self.leader_is_lost() => self.now.since(at).saturating_mul(2),
             Some(_) | None => Duration::ZERO,

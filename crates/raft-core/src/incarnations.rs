@@ -199,11 +199,11 @@ impl Node {
     /// latest one recorded for their ID.
     pub(crate) fn compute_verified_senders(&self) -> VerifiedSenders {
         let active = self.members.active();
-        let present = |id| {
+        let current = |id| {
             let (member, incarnation) = self.last_member_with_id(id)?;
             (active.member_id(id) == Some(*member)).then_some((id, *incarnation))
         };
-        VerifiedSenders(active.members().into_iter().filter_map(present).collect())
+        VerifiedSenders(active.members().into_iter().filter_map(current).collect())
     }
 
     fn record_incarnation(&mut self, member: MemberId, incarnation: Incarnation) {
@@ -337,9 +337,9 @@ impl Node {
     pub(crate) fn known_incarnations(&self) -> BTreeMap<MemberId, Incarnation> {
         let active = self.members.active();
         let own = MemberId { node: self.config.id, since: self.own_since() };
-        let present =
+        let current =
             |member: &MemberId| *member == own || active.member_id(member.node) == Some(*member);
-        let known = self.hard_state.peers.iter().filter(|(member, _)| present(member));
+        let known = self.hard_state.peers.iter().filter(|(member, _)| current(member));
         known.map(|(&member, &incarnation)| (member, incarnation)).collect()
     }
 

@@ -370,8 +370,8 @@ impl Node {
     /// (etcd #8501).
     fn on_stale_message(&mut self, message: &Message) {
         match &message.body {
-            Body::PreVote(_) => self.refuse_pre_vote(message.from, message.term),
-            Body::Vote(_) => self.refuse_vote(message.from, message.term),
+            Body::PreVote(_) => self.reject_pre_vote(message.from, message.term),
+            Body::Vote(_) => self.reject_vote(message.from, message.term),
             Body::Append(_) | Body::Heartbeat(_) | Body::SnapshotChunk(_) => {
                 let none = Index(0);
                 let reply = self.heartbeat_reply(NO_ROUND, none, none);
@@ -441,7 +441,7 @@ impl Node {
             && message.term <= credible_term_max
         {
             if !reply.granted && self.heard_term < message.term {
-                self.ask_in_later_term(message.term);
+                self.retry_in_higher_term(message.term);
             }
             return true;
         }

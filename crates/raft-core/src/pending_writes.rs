@@ -6,7 +6,7 @@ use core::time::Duration;
 use crate::types::{Index, Instant, Term};
 
 /// How long a disk is considered slow after a stall, as a multiple of the stall timeout.
-const STALL_REMEMBERED: u32 = 10;
+const STALL_COOLDOWN_TIMEOUTS: u32 = 10;
 
 /// The pending writes, oldest first.
 #[derive(Clone, Debug)]
@@ -76,7 +76,7 @@ impl PendingWrites {
 
     /// Whether a current or recent write has taken longer than `timeout`.
     pub(crate) fn is_slow(&self, now: Instant, timeout: Duration) -> bool {
-        let lately = timeout.saturating_mul(STALL_REMEMBERED);
+        let lately = timeout.saturating_mul(STALL_COOLDOWN_TIMEOUTS);
         self.is_stalled(now, timeout)
             || self.stalled_until.is_some_and(|until| now < until.after(lately))
     }

@@ -195,7 +195,7 @@ mod tests {
     /// Without a second process, no probe is needed. Other members and incarnations do not
     /// interfere.
     #[test]
-    fn a_member_alone_is_heard_at_once() {
+    fn sole_process_is_accepted_immediately() {
         let mut fence = ProcessFence::default();
         let other_disk = Speaker { incarnation: Incarnation(8), ..process(2) };
         let other_member = Speaker { node: NodeId(3), ..process(3) };

@@ -70,8 +70,8 @@ impl Peer {
     /// Whether the peer has responded in this term and within `timeout`, and is not known to have
     /// exited.
     pub(crate) fn is_alive(&self, now: Instant, timeout: Duration) -> bool {
-        let has_answered = self.matched != Index(0) || self.acked_round != 0;
-        has_answered && !self.down && now < self.heard.after(timeout)
+        let has_responded = self.matched != Index(0) || self.acked_round != 0;
+        has_responded && !self.down && now < self.heard.after(timeout)
     }
 
     /// A peer whose log is not known yet.

@@ -35,12 +35,12 @@ pub(crate) fn reached<T: Ord + Copy + Default>(
 pub(crate) fn tally(membership: &Membership, votes: &BTreeMap<NodeId, bool>) -> Tally {
     // Map each voter to 2 if it granted its vote, 1 if it has not responded, and 0 if it rejected.
     // If a quorum has reached 2, the election is won. If no quorum has reached 1, it is lost.
-    let stand = reached(membership, |id| match votes.get(&id) {
+    let score = reached(membership, |id| match votes.get(&id) {
         Some(true) => 2_u8,
         None => 1,
         Some(false) => 0,
     });
-    match stand {
+    match score {
         2 => Tally::Won,
         1 => Tally::Open,
         _ => Tally::Lost,

@@ -25,7 +25,7 @@ use crate::types::{Index, NodeId, Token};
 
 /// While a heartbeat round is in flight, new reads are batched for the next. They wait at most a
 /// heartbeat interval divided by this number.
-const GATHERING_DIVISOR: u32 = 50;
+const BATCH_DELAY_DIVISOR: u32 = 50;
 
 /// The leader side.
 impl Node {
@@ -71,7 +71,7 @@ impl Node {
             self.broadcast_heartbeat();
         } else if let Role::Leader(leader) = &mut self.role {
             let gathering =
-                self.config.heartbeat.checked_div(GATHERING_DIVISOR).unwrap_or_default();
+                self.config.heartbeat.checked_div(BATCH_DELAY_DIVISOR).unwrap_or_default();
             leader.heartbeat_due = leader.heartbeat_due.min(self.now.after(gathering));
         }
     }
@@ -90,14 +90,14 @@ impl Node {
             return;
         }
         let is_confirmed = |(round, _): &mut (u64, Reader)| *round <= confirmed;
-        let mut answers = alloc::vec::Vec::new();
+        let mut replies = alloc::vec::Vec::new();
         while let Some((_, reader)) = leader.reads.pop_front_if(is_confirmed) {
             match reader {
                 Reader::Here(token) => self.effects.reads.push(ReadReady { token, index }),
-                Reader::Peer(to, id) => answers.push((to, id)),
+                Reader::Peer(to, id) => replies.push((to, id)),
             }
         }
-        for (to, id) in answers {
+        for (to, id) in replies {
             self.send(to, Body::ReadIndexReply { id, index });
         }
     }

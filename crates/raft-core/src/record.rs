@@ -125,15 +125,15 @@ impl<S: Sink> Recorder<S> {
 
     /// Records the effects that were taken from the node.
     pub fn turn(&mut self, node: &Node, effects: &Effects) {
-        let effects = self.digest.of_effects(effects);
-        let outline = Digest::of_outline(node);
+        let effects = self.digest.hash_effects(effects);
+        let outline = Digest::hash_summary(node);
         self.write(frame::TURN, |out| {
             out.extend_from_slice(&effects.to_le_bytes());
             out.extend_from_slice(&outline.to_le_bytes());
         });
         self.turns = self.turns.wrapping_add(1);
         if self.turns.is_multiple_of(TURNS_BETWEEN_STATES) {
-            let state = self.digest.of_state(node);
+            let state = self.digest.hash_state(node);
             self.write(frame::STATE, |out| out.extend_from_slice(&state.to_le_bytes()));
         }
     }
@@ -141,7 +141,7 @@ impl<S: Sink> Recorder<S> {
     /// Writes the end marker after the last input. A recording without one can still be replayed,
     /// but may be incomplete.
     pub fn end(&mut self, node: &Node) {
-        let state = self.digest.of_state_and_log(node);
+        let state = self.digest.hash_state_and_log(node);
         self.write(frame::END, |out| out.extend_from_slice(&state.to_le_bytes()));
     }
 

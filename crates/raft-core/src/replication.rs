@@ -43,7 +43,7 @@ use crate::types::{Entry, Index, LogId, NodeId, Payload};
 impl Node {
     pub(crate) fn on_propose(&mut self, mut proposals: Vec<Proposal>) {
         let leader_known = self.leader();
-        let taken = self.room_for(&proposals);
+        let taken = self.admissible_count(&proposals);
         let Role::Leader(leader) = &mut self.role else {
             self.refuse_all_of(proposals, Refusal::NotLeader { leader: leader_known });
             return;
@@ -75,7 +75,7 @@ impl Node {
     /// Admission control: returns how many of these proposals the leader may append. None are
     /// admitted while the apply backlog is at its limit. Otherwise, proposals are admitted until
     /// the uncommitted entries reach their limit; the last one may exceed it.
-    fn room_for(&self, proposals: &[Proposal]) -> usize {
+    fn admissible_count(&self, proposals: &[Proposal]) -> usize {
         let bound = u64::try_from(self.config.uncommitted_bytes_max).unwrap_or(u64::MAX);
         let behind = self.log.bytes_between(self.applied, self.commit);
         let behind_max = u64::try_from(self.config.apply_lag_bytes_max).unwrap_or(u64::MAX);

@@ -160,7 +160,7 @@ impl Node {
         if let Some(peer) = leader.peers.get_mut(to)
             && let Progress::Snapshot { meta, flow } = &mut peer.progress
         {
-            flow.on_question(departure);
+            flow.on_probe(departure);
             let meta = meta.clone();
             let offset = flow.confirmed();
             let met = self.known_incarnations();
@@ -220,7 +220,7 @@ impl Node {
         if meta.last != last || meta.size < next_offset {
             return;
         }
-        flow.on_answer(next_offset, self.now, &self.config);
+        flow.on_response(next_offset, self.now, &self.config);
         self.read_chunk(from);
     }
 

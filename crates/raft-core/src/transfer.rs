@@ -98,8 +98,8 @@ impl Node {
     /// have a full disk as well, and leadership would bounce between nodes.
     pub fn successor_with_space(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.role else { return None };
-        let has_answered_heartbeat = |peer: &Peer| peer.acked_round != 0;
-        self.most_complete(leader, has_answered_heartbeat)
+        let has_acked_heartbeat = |peer: &Peer| peer.acked_round != 0;
+        self.most_up_to_date(leader, has_acked_heartbeat)
     }
 
     #[doc(hidden)]
@@ -136,12 +136,16 @@ impl Node {
             self.is_fit(to, peer).map_err(Refusal::Transfer)?;
             return Ok(Some(to));
         }
-        let best = self.most_complete(leader, |_| true);
+        let best = self.most_up_to_date(leader, |_| true);
         best.map(Some).ok_or(Refusal::Transfer(TransferRefusal::Nobody))
     }
 
     /// Finds the suitable node with the longest log among the peers that meet the condition.
-    fn most_complete(&self, leader: &Leader, condition: impl Fn(&Peer) -> bool) -> Option<NodeId> {
+    fn most_up_to_date(
+        &self,
+        leader: &Leader,
+        condition: impl Fn(&Peer) -> bool,
+    ) -> Option<NodeId> {
         let peers = leader.peers.iter().filter(|(_, peer)| condition(peer));
         let fit = peers.filter(|(id, peer)| self.is_fit(*id, peer).is_ok());
         fit.max_by_key(|(_, peer)| peer.matched).map(|(id, _)| id)

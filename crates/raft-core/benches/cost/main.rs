@@ -29,7 +29,7 @@ mod work;
 use std::process::ExitCode;
 
 use crate::ours::Ours;
-use crate::peer::{Peer, Way};
+use crate::peer::{Mode, Peer};
 use crate::work::Cell;
 
 /// The number of bytes in a command.
@@ -44,10 +44,10 @@ const USAGE: &str = "usage: cargo bench -p raft-core [-- ours BYTES BATCH COMMAN
 
 fn main() -> ExitCode {
     // `cargo bench` passes `--bench`. Without it, this is only a smoke test.
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    let (cargo, words): (Vec<&str>, Vec<&str>) =
-        words.iter().map(String::as_str).partition(|word| *word == "--bench");
-    let done = match words.as_slice() {
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    let (cargo, args): (Vec<&str>, Vec<&str>) =
+        args.iter().map(String::as_str).partition(|word| *word == "--bench");
+    let done = match args.as_slice() {
         [] if cargo.is_empty() => alone("64", "64", "1"),
         [] => compare(),
         ["ours", payload, batch, entries] => alone(payload, batch, entries),
@@ -84,8 +84,8 @@ fn compare() -> Result<(), String> {
             let mut rounds: [Vec<f64>; 3] = Default::default();
             for _ in 0..ROUNDS {
                 rounds[0].push(work::run::<Ours>(cell));
-                rounds[1].push(peer.run(Way::Propose, cell)?);
-                rounds[2].push(peer.run(Way::Step, cell)?);
+                rounds[1].push(peer.run(Mode::Propose, cell)?);
+                rounds[2].push(peer.run(Mode::Step, cell)?);
             }
             let [ours, propose, step] = rounds.map(Spread::of);
             let ratio = |theirs: &Spread| format!("{:.2}×", theirs.median / ours.median);

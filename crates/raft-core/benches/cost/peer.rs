@@ -8,7 +8,7 @@ use crate::work::Cell;
 
 /// How a batch is proposed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Way {
+pub(crate) enum Mode {
     /// Each command separately, with `RawNode::propose`.
     Propose,
     /// All commands in a single message that the benchmark builds.
@@ -18,8 +18,8 @@ pub(crate) enum Way {
 /// The binary from `benches/raft-rs`. It is idle between requests, and exits when stdin is closed.
 pub(crate) struct Peer {
     process: Child,
-    questions: Option<ChildStdin>,
-    answers: BufReader<ChildStdout>,
+    requests: Option<ChildStdin>,
+    responses: BufReader<ChildStdout>,
 }
 
 impl Peer {
@@ -41,38 +41,38 @@ impl Peer {
                 manifest.display(),
             ));
         }
-        let program = target.join("release/raft-rs-cost");
-        let mut process = Command::new(&program)
+        let binary = target.join("release/raft-rs-cost");
+        let mut process = Command::new(&binary)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
-            .map_err(|error| format!("cannot run {}: {error}", program.display()))?;
-        let answers = BufReader::new(process.stdout.take().expect("stdout is piped"));
-        let questions = process.stdin.take();
-        Ok(Self { process, questions, answers })
+            .map_err(|error| format!("cannot run {}: {error}", binary.display()))?;
+        let responses = BufReader::new(process.stdout.take().expect("stdout is piped"));
+        let requests = process.stdin.take();
+        Ok(Self { process, requests, responses })
     }
 
     /// Runs a cell, and returns the nanoseconds per command.
-    pub(crate) fn run(&mut self, way: Way, cell: Cell) -> Result<f64, String> {
+    pub(crate) fn run(&mut self, mode: Mode, cell: Cell) -> Result<f64, String> {
         let failed = |error: String| format!("raft-rs failed on {cell:?}: {error}");
         let Cell { payload, batch, entries } = cell;
-        let questions = self.questions.as_mut().expect("stdin stays open until drop");
-        let way = match way {
-            Way::Propose => "propose",
-            Way::Step => "step",
+        let requests = self.requests.as_mut().expect("stdin stays open until drop");
+        let mode = match mode {
+            Mode::Propose => "propose",
+            Mode::Step => "step",
         };
-        writeln!(questions, "{way} {payload} {batch} {entries}")
+        writeln!(requests, "{mode} {payload} {batch} {entries}")
             .map_err(|error| failed(error.to_string()))?;
-        let mut answer = String::new();
-        self.answers.read_line(&mut answer).map_err(|error| failed(error.to_string()))?;
-        answer.trim().parse().map_err(|error| failed(format!("{answer:?}: {error}")))
+        let mut response = String::new();
+        self.responses.read_line(&mut response).map_err(|error| failed(error.to_string()))?;
+        response.trim().parse().map_err(|error| failed(format!("{response:?}: {error}")))
     }
 }
 
 impl Drop for Peer {
     fn drop(&mut self) {
         // The process exits when stdin is closed.
-        drop(self.questions.take());
+        drop(self.requests.take());
         self.process.wait().expect("nothing else reaps the child");
     }
 }

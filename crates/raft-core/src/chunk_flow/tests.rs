@@ -16,8 +16,8 @@ struct Transfer {
 impl Transfer {
     /// A transfer with at most 16 chunks in flight.
     fn new() -> Self {
-        let usual = Config::new(ClusterId(1), NodeId(1), Incarnation(1));
-        let config = Config { inflight_bytes_max: 16 * 80, ..usual };
+        let defaults = Config::new(ClusterId(1), NodeId(1), Incarnation(1));
+        let config = Config { inflight_bytes_max: 16 * 80, ..defaults };
         Self { flow: ChunkFlow::default(), config, now: Instant(0) }
     }
 
@@ -35,8 +35,8 @@ impl Transfer {
         Departure { at: self.now, round: 0 }
     }
 
-    fn answer(&mut self, confirmed: u64) {
-        self.flow.on_answer(confirmed, self.now, &self.config);
+    fn acknowledge(&mut self, confirmed: u64) {
+        self.flow.on_response(confirmed, self.now, &self.config);
     }
 
     /// Returns the number of chunks in each of these round trips.
@@ -45,7 +45,7 @@ impl Transfer {
             let ends = self.send();
             self.now = self.now.after(Duration::from_millis(ms));
             for &end in &ends {
-                self.answer(end);
+                self.acknowledge(end);
             }
             ends.len()
         };
@@ -69,11 +69,11 @@ fn late_chunks_are_not_sent_twice() {
     let mut transfer = Transfer::new();
     transfer.run(&[100]);
     assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
-    transfer.flow.on_question(transfer.departure());
-    transfer.answer(2 * CHUNK);
-    transfer.answer(3 * CHUNK);
-    transfer.answer(3 * CHUNK); // The response to the probe.
-    transfer.answer(CHUNK); // A reordered response.
+    transfer.flow.on_probe(transfer.departure());
+    transfer.acknowledge(2 * CHUNK);
+    transfer.acknowledge(3 * CHUNK);
+    transfer.acknowledge(3 * CHUNK); // The response to the probe.
+    transfer.acknowledge(CHUNK); // A reordered response.
     assert_eq!(transfer.send(), [4 * CHUNK, 5 * CHUNK]);
 }
 
@@ -83,25 +83,25 @@ fn no_chunk_follows_a_lost_chunk() {
     let mut transfer = Transfer::new();
     transfer.run(&[100]);
     assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
-    transfer.flow.on_question(transfer.departure());
-    transfer.answer(2 * CHUNK);
+    transfer.flow.on_probe(transfer.departure());
+    transfer.acknowledge(2 * CHUNK);
     assert_eq!(transfer.send(), []);
-    transfer.flow.on_question(transfer.departure());
-    transfer.answer(2 * CHUNK);
+    transfer.flow.on_probe(transfer.departure());
+    transfer.acknowledge(2 * CHUNK);
     assert_eq!(transfer.send(), [3 * CHUNK]);
 }
 
 /// A peer with a slow disk acknowledges every chunk after the next heartbeat. The leader probes
 /// only for the first chunk.
 #[test]
-fn leader_learns_the_time_of_a_chunk_despite_a_question() {
+fn leader_measures_chunk_latency_despite_a_probe() {
     let mut transfer = Transfer::new();
     let later = |now: Instant| now.after(Duration::from_millis(200));
     transfer.send();
     transfer.now = later(transfer.now);
     assert!(transfer.flow.is_overdue(1, transfer.now, &transfer.config));
-    transfer.flow.on_question(transfer.departure());
-    transfer.answer(CHUNK);
+    transfer.flow.on_probe(transfer.departure());
+    transfer.acknowledge(CHUNK);
     transfer.send();
     assert!(!transfer.flow.is_overdue(1, later(transfer.now), &transfer.config));
 }
@@ -112,8 +112,8 @@ fn lost_chunks_are_sent_again() {
     let mut transfer = Transfer::new();
     transfer.run(&[100]);
     assert_eq!(transfer.send(), [2 * CHUNK, 3 * CHUNK]);
-    transfer.flow.on_question(transfer.departure());
-    transfer.answer(CHUNK);
+    transfer.flow.on_probe(transfer.departure());
+    transfer.acknowledge(CHUNK);
     assert_eq!(transfer.run(&[100; 9]), [1, 1, 1, 1, 1, 1, 1, 1, 2]);
     assert_eq!(transfer.flow.confirmed(), 11 * CHUNK);
 }

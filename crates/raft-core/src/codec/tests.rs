@@ -204,7 +204,7 @@ fn restored() -> impl Strategy<Value = Restored> {
 }
 
 /// Encodes a value, appends trailing bytes, and decodes it. Returns the value and the remainder.
-fn there_and_back<T>(
+fn round_trip<T>(
     value: &T,
     put: impl FnOnce(&mut Vec<u8>, &T),
     take: impl FnOnce(&mut Bytes) -> Option<T>,
@@ -220,7 +220,7 @@ proptest! {
     /// A decoded entry equals the original, and the decoder consumes no extra bytes.
     #[test]
     fn entries_survive_a_round_trip(entry in entries()) {
-        let (taken, rest) = there_and_back(&entry, put_entry, take_entry);
+        let (taken, rest) = round_trip(&entry, put_entry, take_entry);
         prop_assert_eq!(taken, Some(entry));
         prop_assert_eq!(rest, "rest");
     }
@@ -230,35 +230,35 @@ proptest! {
         meta in snapshots(),
         state in hard_states(),
     ) {
-        let (taken, rest) = there_and_back(&meta, put_snapshot_meta, take_snapshot_meta);
+        let (taken, rest) = round_trip(&meta, put_snapshot_meta, take_snapshot_meta);
         prop_assert_eq!((taken, rest), (Some(meta), Bytes::from("rest")));
-        let (taken, rest) = there_and_back(&state, put_hard_state, take_hard_state);
+        let (taken, rest) = round_trip(&state, put_hard_state, take_hard_state);
         prop_assert_eq!((taken, rest), (Some(state), Bytes::from("rest")));
     }
 
     #[test]
     fn messages_survive_a_round_trip(message in messages()) {
-        let (taken, rest) = there_and_back(&message, put_message, take_message);
+        let (taken, rest) = round_trip(&message, put_message, take_message);
         prop_assert_eq!((taken, rest), (Some(message), Bytes::from("rest")));
     }
 
     #[test]
     fn inputs_survive_a_round_trip(input in inputs()) {
-        let (taken, rest) = there_and_back(&input, put_input, take_input);
+        let (taken, rest) = round_trip(&input, put_input, take_input);
         prop_assert_eq!((taken, rest), (Some(input), Bytes::from("rest")));
     }
 
     #[test]
     fn configurations_survive_a_round_trip(config in configs(), restored in restored()) {
-        let (taken, rest) = there_and_back(&config, put_config, take_config);
+        let (taken, rest) = round_trip(&config, put_config, take_config);
         prop_assert_eq!((taken, rest), (Some(config), Bytes::from("rest")));
-        let (taken, rest) = there_and_back(&restored, put_restored, take_restored);
+        let (taken, rest) = round_trip(&restored, put_restored, take_restored);
         prop_assert_eq!((taken, rest), (Some(restored), Bytes::from("rest")));
     }
 
     /// The decoder rejects a truncated input.
     #[test]
-    fn truncated_input_is_refused(input in inputs(), cut in any::<prop::sample::Index>()) {
+    fn truncated_input_is_rejected(input in inputs(), cut in any::<prop::sample::Index>()) {
         let mut out = Vec::new();
         put_input(&mut out, &input);
         out.truncate(cut.index(out.len()));
@@ -268,7 +268,7 @@ proptest! {
     /// The decoders never panic on arbitrary bytes. Most bytes are small, so that the decoders
     /// often find a valid count or tag and reach deeper code.
     #[test]
-    fn garbage_is_refused(
+    fn garbage_is_rejected(
         bytes in vec(prop_oneof![2 => 0_u8..16, 1 => any::<u8>()], 0..200),
     ) {
         let bytes = Bytes::from(bytes);
@@ -287,7 +287,7 @@ proptest! {
 
     /// The decoder never panics on a valid input with one corrupt byte.
     #[test]
-    fn flipped_bytes_do_no_harm(
+    fn corrupt_bytes_do_not_panic(
         input in inputs(),
         at in any::<prop::sample::Index>(),
         flip in 1_u8..=255,
@@ -304,7 +304,7 @@ proptest! {
 
 /// The decoders reject a huge count without allocating memory for it.
 #[test]
-fn huge_counts_are_refused() {
+fn huge_counts_are_rejected() {
     let mut out = Vec::new();
     out.push(2); // The tag of `Input::Propose`.
     out.extend_from_slice(&u32::MAX.to_le_bytes());

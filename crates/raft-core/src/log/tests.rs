@@ -9,12 +9,12 @@ use proptest::prelude::*;
 
 /// All entries, and the entry just before the first.
 #[derive(Clone, Debug)]
-struct Naive {
+struct Model {
     base: LogId,
     entries: Vec<Entry>,
 }
 
-impl Naive {
+impl Model {
     fn last(&self) -> LogId {
         self.entries.last().map_or(self.base, |entry| entry.id)
     }
@@ -56,7 +56,7 @@ impl Naive {
 
 /// A log operation.
 #[derive(Clone, Debug)]
-enum Act {
+enum Op {
     /// Appends a batch of entries, each given as a term increment and a command length.
     Append(Vec<(u64, usize)>),
     /// Truncates the log at this distance after the base.
@@ -67,86 +67,86 @@ enum Act {
     Reset(u64),
 }
 
-fn acts() -> impl Strategy<Value = Vec<Act>> {
-    let act = prop_oneof![
-        8 => proptest::collection::vec((0_u64..2, 0_usize..40), 1..5).prop_map(Act::Append),
-        2 => (1_u64..12).prop_map(Act::Truncate),
-        2 => (0_u64..12).prop_map(Act::Compact),
-        1 => (1_u64..5).prop_map(Act::Reset),
+fn ops() -> impl Strategy<Value = Vec<Op>> {
+    let op = prop_oneof![
+        8 => proptest::collection::vec((0_u64..2, 0_usize..40), 1..5).prop_map(Op::Append),
+        2 => (1_u64..12).prop_map(Op::Truncate),
+        2 => (0_u64..12).prop_map(Op::Compact),
+        1 => (1_u64..5).prop_map(Op::Reset),
     ];
-    proptest::collection::vec(act, 0..24)
+    proptest::collection::vec(op, 0..24)
 }
 
-fn perform(log: &mut Log, naive: &mut Naive, act: &Act) {
-    match act {
-        Act::Append(batch) => {
-            let held = naive.entries.len();
+fn perform(log: &mut Log, model: &mut Model, op: &Op) {
+    match op {
+        Op::Append(batch) => {
+            let held = model.entries.len();
             for (step, len) in batch {
-                let id = LogId::new(Term(naive.last().term.0 + step), naive.last().index.next());
+                let id = LogId::new(Term(model.last().term.0 + step), model.last().index.next());
                 let payload = Payload::Data(Bytes::from(alloc::vec![b'x'; *len]));
-                naive.entries.push(Entry { id, payload });
+                model.entries.push(Entry { id, payload });
             }
-            log.append(naive.entries.iter().skip(held).cloned().collect());
+            log.append(model.entries.iter().skip(held).cloned().collect());
         }
-        Act::Truncate(ahead) => {
-            let from = Index(naive.base.index.0 + ahead);
-            naive.entries.retain(|entry| entry.id.index < from);
+        Op::Truncate(ahead) => {
+            let from = Index(model.base.index.0 + ahead);
+            model.entries.retain(|entry| entry.id.index < from);
             log.truncate_from(from);
         }
-        Act::Compact(ahead) => {
-            let first_kept = Index(naive.base.index.0 + ahead);
+        Op::Compact(ahead) => {
+            let first_kept = Index(model.base.index.0 + ahead);
             let gone = |id: &LogId| id.index < first_kept;
-            let base = naive.ids().rfind(gone);
-            naive.base = base.unwrap_or(naive.base);
-            naive.entries.retain(|entry| first_kept <= entry.id.index);
+            let base = model.ids().rfind(gone);
+            model.base = base.unwrap_or(model.base);
+            model.entries.retain(|entry| first_kept <= entry.id.index);
             log.compact(first_kept);
         }
-        Act::Reset(ahead) => {
-            let last = naive.last();
+        Op::Reset(ahead) => {
+            let last = model.last();
             let base = LogId::new(last.term, Index(last.index.0 + ahead));
-            *naive = Naive { base, entries: Vec::new() };
+            *model = Model { base, entries: Vec::new() };
             log.reset(base);
         }
     }
 }
 
 /// Compares the results of all functions.
-fn compare(log: &Log, naive: &Naive) -> Result<(), TestCaseError> {
-    prop_assert_eq!(log.base(), naive.base);
-    prop_assert_eq!(log.last(), naive.last());
-    let places = naive.base.index.0.saturating_sub(2)..naive.last().index.0 + 3;
-    for index in places.clone().map(Index) {
-        let id = naive.ids().find(|id| id.index == index);
+fn compare(log: &Log, model: &Model) -> Result<(), TestCaseError> {
+    prop_assert_eq!(log.base(), model.base);
+    prop_assert_eq!(log.last(), model.last());
+    let indexes = model.base.index.0.saturating_sub(2)..model.last().index.0 + 3;
+    for index in indexes.clone().map(Index) {
+        let id = model.ids().find(|id| id.index == index);
         prop_assert_eq!(log.id_at(index), id);
         prop_assert_eq!(log.term_at(index), id.map(|id| id.term));
-        let entry = naive.entries.iter().find(|entry| entry.id.index == index);
+        let entry = model.entries.iter().find(|entry| entry.id.index == index);
         prop_assert_eq!(log.get(index), entry);
-        for term in (0..naive.last().term.0 + 2).map(Term) {
+        for term in (0..model.last().term.0 + 2).map(Term) {
             let asked = LogId { term, index };
             prop_assert_eq!(log.contains(asked), id == Some(asked));
-            let brute = naive.ids().rfind(|id| id.term <= term && id.index <= index);
+            let brute = model.ids().rfind(|id| id.term <= term && id.index <= index);
             prop_assert_eq!(log.last_at_most(term, index), brute, "{:?}", asked);
         }
         for bytes_max in [0, 32, 70, 150, usize::MAX] {
             for entries_max in [1, 3, usize::MAX] {
-                let slice = naive.slice(index, bytes_max, entries_max);
+                let slice = model.slice(index, bytes_max, entries_max);
                 prop_assert_eq!(&*log.slice(index, bytes_max, entries_max), &*slice);
             }
         }
-        for upto in places.clone().map(Index) {
+        for upto in indexes.clone().map(Index) {
             let between: Vec<Entry> = log.between(index, upto).cloned().collect();
-            prop_assert_eq!(&between, &naive.between(index, upto));
+            prop_assert_eq!(&between, &model.between(index, upto));
             let mut batches = log.batches_between(index, upto).collect();
             prop_assert_eq!(&*Entries::concat(&mut batches), &*between);
-            prop_assert_eq!(log.bytes_between(index, upto), naive.bytes_between(index, upto));
+            prop_assert_eq!(log.bytes_between(index, upto), model.bytes_between(index, upto));
         }
         // The core uses these functions only for entries in memory, because snapshots end there.
-        let upto = naive.last().index;
-        if naive.base.index < index && index <= upto {
+        let upto = model.last().index;
+        if model.base.index < index && index <= upto {
             for bytes_max in [0, 31, 64, 150, u64::MAX] {
-                let first = naive.first_within(index, upto, bytes_max);
+                let first = model.first_within(index, upto, bytes_max);
                 prop_assert_eq!(log.first_within(index, upto, bytes_max), first);
-                let within = |last: &u64| bytes_max <= naive.bytes_between(index, Index(*last));
+                let within = |last: &u64| bytes_max <= model.bytes_between(index, Index(*last));
                 let last = (index.0 + 1..upto.0).find(within).unwrap_or(upto.0.max(index.0 + 1));
                 let bytes_max = usize::try_from(bytes_max).unwrap();
                 prop_assert_eq!(log.last_within(index, upto, bytes_max), Index(last));
@@ -159,14 +159,14 @@ fn compare(log: &Log, naive: &Naive) -> Result<(), TestCaseError> {
 proptest! {
     /// After any sequence of changes, the log gives the same results as the vector.
     #[test]
-    fn log_behaves_as_a_vector((base, term) in (0_u64..4, 0_u64..3), acts in acts()) {
+    fn log_behaves_as_a_vector((base, term) in (0_u64..4, 0_u64..3), ops in ops()) {
         let base = LogId::new(Term(term), Index(base));
         let mut log = Log::new(base);
-        let mut naive = Naive { base, entries: Vec::new() };
-        compare(&log, &naive)?;
-        for act in &acts {
-            perform(&mut log, &mut naive, act);
-            compare(&log, &naive)?;
+        let mut model = Model { base, entries: Vec::new() };
+        compare(&log, &model)?;
+        for op in &ops {
+            perform(&mut log, &mut model, op);
+            compare(&log, &model)?;
         }
     }
 }
@@ -191,7 +191,7 @@ fn a_gap_is_not_appended() {
 
 #[test]
 #[should_panic(expected = "term decreases")]
-fn a_term_does_not_go_back() {
+fn appending_a_lower_term_panics() {
     let mut log = Log::new(LogId::new(Term(2), Index(0)));
     log.append(
         Vec::from([Entry { id: LogId::new(Term(1), Index(1)), payload: Payload::Noop }]).into(),

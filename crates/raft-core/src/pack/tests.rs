@@ -10,15 +10,15 @@ use crate::types::{Index, LogId, Term};
 fn entries_in_one_frame(lens: &[usize]) -> (Vec<Entry>, core::ops::Range<*const u8>) {
     let bytes = lens.iter().sum();
     let mut frame: Bytes = (0..bytes).map(|at| at.to_le_bytes()[0]).collect();
-    let place = frame.as_ptr_range();
+    let range = frame.as_ptr_range();
     let entry = |(number, &len): (u64, &usize)| Entry {
         id: LogId { term: Term(1), index: Index(number) },
         payload: Payload::Data(frame.split_to(len)),
     };
-    ((1..).zip(lens).map(entry).collect(), place)
+    ((1..).zip(lens).map(entry).collect(), range)
 }
 
-fn places(entries: &[Entry]) -> Vec<core::ops::Range<*const u8>> {
+fn address_ranges(entries: &[Entry]) -> Vec<core::ops::Range<*const u8>> {
     let data = entries.iter().filter_map(|entry| match &entry.payload {
         Payload::Data(data) => Some(data.as_ptr_range()),
         Payload::Noop | Payload::Config(_) => None,
@@ -28,8 +28,8 @@ fn places(entries: &[Entry]) -> Vec<core::ops::Range<*const u8>> {
 
 #[test]
 fn small_values_share_a_block() {
-    let mut packer = BytesArena::default();
-    let all: Vec<Bytes> = (0..100_u8).map(|number| packer.pack(&[&[number], &[7; 999]])).collect();
+    let mut arena = BytesArena::default();
+    let all: Vec<Bytes> = (0..100_u8).map(|number| arena.pack(&[&[number], &[7; 999]])).collect();
     for (number, bytes) in (0..).zip(&all) {
         assert_eq!(bytes.split_first(), Some((&number, &[7; 999][..])));
     }
@@ -43,13 +43,13 @@ fn small_values_share_a_block() {
 
 #[test]
 fn large_value_gets_its_own_block() {
-    let mut packer = BytesArena::default();
-    let short = packer.pack(&[b"one"]);
-    let long = packer.pack(&[&[1], &[2; SMALL_MAX]]);
-    let after = packer.pack(&[b"two"]);
+    let mut arena = BytesArena::default();
+    let short = arena.pack(&[b"one"]);
+    let long = arena.pack(&[&[1], &[2; SMALL_MAX]]);
+    let after = arena.pack(&[b"two"]);
     assert_eq!(long.len(), SMALL_MAX + 1);
     assert_eq!(short.as_ptr_range().end, after.as_ptr_range().start);
-    assert_eq!(packer.pack(&[]), Bytes::new());
+    assert_eq!(arena.pack(&[]), Bytes::new());
 }
 
 /// Packing leaves the entries unchanged, and no command pins the frame afterwards.
@@ -61,8 +61,8 @@ fn packed_commands_release_their_frame() {
         let before = entries.clone();
         BytesArena::default().take_out(&mut entries);
         assert_eq!(entries, before);
-        for place in places(&entries) {
-            assert!(!frame.contains(&place.start), "{place:?} is in {frame:?}");
+        for range in address_ranges(&entries) {
+            assert!(!frame.contains(&range.start), "{range:?} is in {frame:?}");
         }
     }
 }
@@ -70,12 +70,12 @@ fn packed_commands_release_their_frame() {
 /// Commands that arrive in separate messages share blocks, too.
 #[test]
 fn commands_of_separate_messages_share_a_block() {
-    let mut packer = BytesArena::default();
+    let mut arena = BytesArena::default();
     let mut ends = Vec::new();
     for _ in 0..20 {
         let (mut entries, _frame) = entries_in_one_frame(&[300]);
-        packer.take_out(&mut entries);
-        ends.extend(places(&entries));
+        arena.take_out(&mut entries);
+        ends.extend(address_ranges(&entries));
     }
     let mut neighbours = ends.iter().zip(ends.iter().skip(1));
     assert!(neighbours.all(|(one, next)| one.end == next.start), "{ends:?}");

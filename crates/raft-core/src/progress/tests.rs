@@ -23,7 +23,7 @@ const ENTRY_BYTES_MAX: u64 = 132;
 
 /// An input to the leader.
 #[derive(Clone, Debug)]
-enum Act {
+enum Op {
     /// A client proposes a command with this many bytes.
     Propose(usize),
     /// The peer acknowledges all entries up to this index.
@@ -43,18 +43,18 @@ enum Act {
     Down,
 }
 
-fn acts() -> impl Strategy<Value = Vec<Act>> {
-    let act = prop_oneof![
-        4 => (0_usize..100).prop_map(Act::Propose),
-        3 => (0_u64..20).prop_map(Act::Matched),
-        3 => (0_u64..20, 0_u64..20).prop_map(|(rejected, hint)| Act::Conflict(rejected, hint)),
-        3 => (0_u64..3, 0_u64..20, 0_u64..20).prop_map(|(ago, got, has)| Act::Beat(ago, got, has)),
-        2 => Just(Act::Tick),
-        1 => Just(Act::Commit),
-        1 => Just(Act::Snapshot),
-        1 => Just(Act::Down),
+fn ops() -> impl Strategy<Value = Vec<Op>> {
+    let op = prop_oneof![
+        4 => (0_usize..100).prop_map(Op::Propose),
+        3 => (0_u64..20).prop_map(Op::Matched),
+        3 => (0_u64..20, 0_u64..20).prop_map(|(rejected, hint)| Op::Conflict(rejected, hint)),
+        3 => (0_u64..3, 0_u64..20, 0_u64..20).prop_map(|(ago, got, has)| Op::Beat(ago, got, has)),
+        2 => Just(Op::Tick),
+        1 => Just(Op::Commit),
+        1 => Just(Op::Snapshot),
+        1 => Just(Op::Down),
     ];
-    proptest::collection::vec(act, 0..40)
+    proptest::collection::vec(op, 0..40)
 }
 
 fn message(from: NodeId, term: Term, body: Body) -> Input {
@@ -103,24 +103,24 @@ fn finish(node: &mut Node, now: Instant) -> Vec<Append> {
     }
 }
 
-fn perform(node: &mut Node, now: Instant, act: &Act) {
+fn perform(node: &mut Node, now: Instant, op: &Op) {
     let term = node.term();
     let last = node.last().index;
     let entry = |index: u64| LogId::new(term, Index(index));
-    let input = match *act {
-        Act::Propose(len) => {
+    let input = match *op {
+        Op::Propose(len) => {
             let data = Bytes::from(alloc::vec![b'x'; len]);
             Input::Propose(Vec::from([Proposal { token: Token(0), data }]))
         }
-        Act::Matched(index) => {
+        Op::Matched(index) => {
             let reply = AppendReply::Matched { index: Index(index) };
             message(PEER, term, Body::AppendReply(reply))
         }
-        Act::Conflict(rejected, hint) => {
+        Op::Conflict(rejected, hint) => {
             let reply = AppendReply::Conflict { rejected: entry(rejected), hint: entry(hint) };
             message(PEER, term, Body::AppendReply(reply))
         }
-        Act::Beat(ago, received, matched) => {
+        Op::Beat(ago, received, matched) => {
             let Role::Leader(leader) = &node.role else { return };
             let round = leader.round.saturating_sub(ago);
             let received = Index(received);
@@ -128,13 +128,13 @@ fn perform(node: &mut Node, now: Instant, act: &Act) {
             let reply = HeartbeatReply { round, received, matched, slow: false, founder: true };
             message(PEER, term, Body::HeartbeatReply(reply))
         }
-        Act::Tick => Input::Tick,
-        Act::Down => Input::PeerDown { peer: PEER },
-        Act::Commit => {
+        Op::Tick => Input::Tick,
+        Op::Down => Input::PeerDown { peer: PEER },
+        Op::Commit => {
             let reply = AppendReply::Matched { index: last };
             message(NodeId(3), term, Body::AppendReply(reply))
         }
-        Act::Snapshot => {
+        Op::Snapshot => {
             let last = node.id_at(node.commit_index()).expect("the entry is in memory");
             let membership = node.membership().clone();
             Input::SnapshotBuilt(SnapshotMeta {
@@ -153,13 +153,13 @@ proptest! {
     /// were actually sent count as sent. In-flight appends stay within their count and byte limits,
     /// and the byte accounting stays exact however many messages are lost.
     #[test]
-    fn progress_keeps_its_invariants(acts in acts()) {
+    fn progress_keeps_its_invariants(ops in ops()) {
         let mut node = leader();
         let mut now = node.next_deadline();
         let mut matched = Index(0);
         let mut sent = BTreeSet::new();
-        for act in &acts {
-            if matches!(act, Act::Tick) {
+        for op in &ops {
+            if matches!(op, Op::Tick) {
                 now = node.next_deadline();
                 // The other follower keeps the leader in office.
                 let Role::Leader(leader) = &node.role else { panic!("the leader stepped down") };
@@ -172,7 +172,7 @@ proptest! {
                 };
                 node.step(now, message(NodeId(3), node.term(), Body::HeartbeatReply(beat)));
             }
-            perform(&mut node, now, act);
+            perform(&mut node, now, op);
             for append in finish(&mut node, now) {
                 let entries = append.entries.iter().map(|entry| entry.id.index);
                 let bytes: u64 = append.entries.iter().map(|entry| entry.size() as u64).sum();
@@ -181,34 +181,34 @@ proptest! {
             }
             let Role::Leader(leader) = &node.role else { panic!("the leader stepped down") };
             let peer = leader.peers.get(PEER).expect("a member");
-            prop_assert!(matched <= peer.matched, "{matched} after {act:?}: {peer:?}");
+            prop_assert!(matched <= peer.matched, "{matched} after {op:?}: {peer:?}");
             matched = peer.matched;
-            prop_assert!(matched < peer.next(), "after {act:?}: {peer:?}");
+            prop_assert!(matched < peer.next(), "after {op:?}: {peer:?}");
             let Progress::Replicate { next, inflight } = &peer.progress else { continue };
-            let under_way = matched.next().0..next.0;
+            let in_flight = matched.next().0..next.0;
             prop_assert!(
-                under_way.clone().all(|index| sent.contains(&Index(index))),
-                "after {act:?}: {peer:?} was sent {sent:?}"
+                in_flight.clone().all(|index| sent.contains(&Index(index))),
+                "after {op:?}: {peer:?} was sent {sent:?}"
             );
-            prop_assert!(inflight.len() <= MESSAGES_MAX, "after {act:?}: {peer:?}");
+            prop_assert!(inflight.len() <= MESSAGES_MAX, "after {op:?}: {peer:?}");
             prop_assert!(inflight.iter().is_sorted_by_key(|append| append.last));
             prop_assert!(inflight.iter().all(|append| matched < append.last && append.last < *next));
             prop_assert_eq!(inflight.back().map_or(matched, |append| append.last), next.prev());
             // Only the last message may exceed the limit.
             let bytes = node.log.bytes_between(matched, next.prev());
-            let sum: u64 = under_way
+            let sum: u64 = in_flight
                 .filter_map(|index| node.log.get(Index(index)))
                 .map(|entry| entry.size() as u64)
                 .sum();
             prop_assert_eq!(bytes, sum);
-            prop_assert!(bytes < BYTES_MAX + ENTRY_BYTES_MAX, "after {act:?}: {bytes} bytes, {peer:?}");
+            prop_assert!(bytes < BYTES_MAX + ENTRY_BYTES_MAX, "after {op:?}: {bytes} bytes, {peer:?}");
         }
     }
 
     /// Tests `Peer` in isolation. No sequence of responses decreases the match index, or lowers the
     /// next index to it.
     #[test]
-    fn next_is_always_behind_the_match(
+    fn next_index_always_exceeds_match_index(
         reports in proptest::collection::vec((0_u8..4, 0_u64..12, 0_u64..4), 0..40),
     ) {
         let mut peer = Peer::new(Index(5), Instant(0), 0);

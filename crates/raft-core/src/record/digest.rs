@@ -45,7 +45,7 @@ pub(super) struct Digest {
 
 impl Digest {
     /// The digest of all effects.
-    pub(super) fn of_effects(&mut self, effects: &Effects) -> u64 {
+    pub(super) fn hash_effects(&mut self, effects: &Effects) -> u64 {
         let Effects { send, persist, apply, reads, done, refused, snapshots, events } = effects;
         self.sum = 0;
         self.messages(send);
@@ -71,7 +71,7 @@ impl Digest {
     }
 
     /// A cheap digest of a few numbers that summarise the state.
-    pub(super) fn of_outline(node: &Node) -> u64 {
+    pub(super) fn hash_summary(node: &Node) -> u64 {
         let role = match node.role() {
             RoleName::Follower => 0,
             RoleName::PreCandidate => 1,
@@ -94,7 +94,7 @@ impl Digest {
 
     /// The digest of the whole state, except for the immutable configuration and the log entries,
     /// which earlier effects covered.
-    pub(super) fn of_state(&mut self, node: &Node) -> u64 {
+    pub(super) fn hash_state(&mut self, node: &Node) -> u64 {
         let Node {
             config: _,
             now,
@@ -127,7 +127,7 @@ impl Digest {
             questions,
             failed,
         } = node;
-        self.sum = self.of_effects(effects);
+        self.sum = self.hash_effects(effects);
         for entry in entries_to_persist.iter().flatten() {
             self.entry(entry);
         }
@@ -144,8 +144,8 @@ impl Digest {
     }
 
     /// The digest of the whole state, including the log entries.
-    pub(super) fn of_state_and_log(&mut self, node: &Node) -> u64 {
-        self.sum = self.of_state(node);
+    pub(super) fn hash_state_and_log(&mut self, node: &Node) -> u64 {
+        self.sum = self.hash_state(node);
         for entry in node.log.between(node.log.base().index, node.log.last().index) {
             self.entry(entry);
         }

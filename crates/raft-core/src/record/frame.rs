@@ -22,7 +22,7 @@ pub(super) enum NextFrame {
     /// A frame, and its total length including the header.
     Frame { kind: u8, body: Bytes, len: usize },
     /// An incomplete frame: more bytes are needed.
-    Part,
+    Incomplete,
     /// An invalid frame, with its claimed length if that is readable.
     Bad { len: Option<usize> },
 }
@@ -49,16 +49,16 @@ pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&m
 /// Decodes the frame at the start of `bytes`.
 pub(super) fn take(bytes: &[u8], number: u64) -> NextFrame {
     let mut head = bytes;
-    let Ok(len) = head.try_get_u32_le() else { return NextFrame::Part };
-    let Ok(inverse) = head.try_get_u32_le() else { return NextFrame::Part };
-    let Ok(sum) = head.try_get_u64_le() else { return NextFrame::Part };
+    let Ok(len) = head.try_get_u32_le() else { return NextFrame::Incomplete };
+    let Ok(inverse) = head.try_get_u32_le() else { return NextFrame::Incomplete };
+    let Ok(sum) = head.try_get_u64_le() else { return NextFrame::Incomplete };
     if len != !inverse || len == 0 {
         return NextFrame::Bad { len: None };
     }
     let Ok(claimed) = usize::try_from(len) else { return NextFrame::Bad { len: None } };
     let len = HEAD.saturating_add(claimed);
     let Some((&kind, body)) = bytes.get(HEAD..len).and_then(<[u8]>::split_first) else {
-        return NextFrame::Part;
+        return NextFrame::Incomplete;
     };
     if hash(number, head.get(..claimed).unwrap_or_default()) != sum {
         return NextFrame::Bad { len: Some(len) };

@@ -165,7 +165,7 @@ impl Player {
                     self.offset = self.offset.saturating_add(to_u64(len));
                     rest = rest.get(len..).unwrap_or_default();
                 }
-                NextFrame::Part => break,
+                NextFrame::Incomplete => break,
                 NextFrame::Bad { len } => {
                     let mut bad = Bad { claimed: len.map(to_u64), bytes: 0, used: 0 };
                     bad.add(rest);
@@ -185,7 +185,7 @@ impl Player {
         let torn_bytes = match &self.bad {
             None => to_u64(self.pending.len()),
             Some(bad) if bad.is_tail() => bad.bytes,
-            Some(_) => return Err(self.damaged()),
+            Some(_) => return Err(self.corrupt_error()),
         };
         let Some(node) = self.node else { return Err(ReplayError::Empty) };
         let Self { steps, turns, ended, version, .. } = self;
@@ -199,36 +199,36 @@ impl Player {
         watch: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
         if self.ended {
-            return Err(self.damaged());
+            return Err(self.corrupt_error());
         }
         match kind {
             frame::START if self.node.is_none() => self.start(&mut body, watch)?,
-            frame::STEP => self.step(&mut body, watch).ok_or_else(|| self.damaged())?,
+            frame::STEP => self.step(&mut body, watch).ok_or_else(|| self.corrupt_error())?,
             frame::TURN => self.turn(&mut body, watch)?,
             frame::KEEP => {
-                let bytes = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
+                let bytes = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
                 self.node.as_mut().ok_or(ReplayError::Empty)?.kept_bytes_max = bytes;
             }
             frame::COMMIT => {
-                let index = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
-                let term = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
+                let index = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
+                let term = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
                 let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
                 node.learn_commit(Index(index), Term(term));
             }
             frame::STATE => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
-                let state = self.digest.of_state(node);
+                let state = self.digest.hash_state(node);
                 self.compare(&mut body, state, Difference::State)?;
             }
             frame::END => {
                 let node = self.node.as_ref().ok_or(ReplayError::Empty)?;
-                let state = self.digest.of_state_and_log(node);
+                let state = self.digest.hash_state_and_log(node);
                 self.compare(&mut body, state, Difference::State)?;
                 self.ended = true;
             }
-            _ => return Err(self.damaged()),
+            _ => return Err(self.corrupt_error()),
         }
-        if body.is_empty() { Ok(()) } else { Err(self.damaged()) }
+        if body.is_empty() { Ok(()) } else { Err(self.corrupt_error()) }
     }
 
     fn start(
@@ -236,7 +236,7 @@ impl Player {
         body: &mut Bytes,
         watch: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
-        let found = body.try_get_u32_le().ok().ok_or_else(|| self.damaged())?;
+        let found = body.try_get_u32_le().ok().ok_or_else(|| self.corrupt_error())?;
         if !(1..=FORMAT).contains(&found) {
             return Err(ReplayError::Format { found });
         }
@@ -246,7 +246,7 @@ impl Player {
             let now = Instant(body.try_get_u64_le().ok()?);
             Some((version, now, take_config(body)?, take_restored(body)?))
         };
-        let (version, now, config, restored) = parts().ok_or_else(|| self.damaged())?;
+        let (version, now, config, restored) = parts().ok_or_else(|| self.corrupt_error())?;
         self.version = String::from_utf8_lossy(&version).into_owned();
         self.now = now;
         let node = Node::restore(config, restored, now).map_err(ReplayError::Restore)?;
@@ -274,8 +274,8 @@ impl Player {
         let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
         let effects = node.take_effects();
         watch(Moment::Turn { node, effects: &effects });
-        let outline = Digest::of_outline(node);
-        let effects = self.digest.of_effects(&effects);
+        let outline = Digest::hash_summary(node);
+        let effects = self.digest.hash_effects(&effects);
         self.compare(body, effects, Difference::Effects)?;
         self.compare(body, outline, Difference::State)?;
         self.turns = self.turns.saturating_add(1);
@@ -283,14 +283,14 @@ impl Player {
     }
 
     fn compare(&self, body: &mut Bytes, found: u64, what: Difference) -> Result<(), ReplayError> {
-        let recorded = body.try_get_u64_le().ok().ok_or_else(|| self.damaged())?;
+        let recorded = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
         if recorded == found {
             return Ok(());
         }
         Err(ReplayError::Different { what, step: self.steps, turns: self.turns, now: self.now })
     }
 
-    fn damaged(&self) -> ReplayError {
+    fn corrupt_error(&self) -> ReplayError {
         ReplayError::Damaged { offset: self.offset, steps: self.steps }
     }
 }

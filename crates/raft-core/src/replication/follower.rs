@@ -59,7 +59,7 @@ impl Node {
                 return Some(Fresh { entries, end });
             }
         } else if !self.has_prev_entry(prev) {
-            self.refuse_append(from, prev);
+            self.reject_append(from, prev);
             return None;
         }
 
@@ -90,7 +90,7 @@ impl Node {
         self.log.contains(prev)
     }
 
-    fn refuse_append(&mut self, to: NodeId, rejected: LogId) {
+    fn reject_append(&mut self, to: NodeId, rejected: LogId) {
         let hint = self.log.last_at_most(rejected.term, rejected.index.prev());
         // If all entries in memory have a later term, the hint is the base of the log. The base is
         // committed, so it matches the leader's log.

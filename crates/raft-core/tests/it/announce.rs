@@ -80,7 +80,7 @@ fn answer_to_an_announcement_confirms_no_later_read() {
 /// The commit index of a follower in term 3, whose entries have these terms, after the leader of
 /// term 2 has responded to a write with this index. Replaying the follower's recording must give
 /// the same result.
-fn commit_after_answer(terms: &[u64], index: u64) -> u64 {
+fn commit_after_response(terms: &[u64], index: u64) -> u64 {
     let entry = |(index, &term)| Entry {
         id: LogId::new(Term(term), Index(index)),
         payload: Payload::Data("x".into()),
@@ -105,9 +105,9 @@ fn commit_after_answer(terms: &[u64], index: u64) -> u64 {
 
 #[test]
 fn answer_of_the_leader_commits_only_entries_that_the_leader_has() {
-    assert_eq!(commit_after_answer(&[1, 2, 2], 2), 2);
-    assert_eq!(commit_after_answer(&[1, 2, 2], 1), 1, "a retry returns the original index");
-    assert_eq!(commit_after_answer(&[1, 2, 3], 2), 2, "a later leader has the entry too");
-    assert_eq!(commit_after_answer(&[1, 2], 3), 2, "the entry has not arrived");
-    assert_eq!(commit_after_answer(&[1, 1, 1], 2), 0, "the leader may have replaced the entry");
+    assert_eq!(commit_after_response(&[1, 2, 2], 2), 2);
+    assert_eq!(commit_after_response(&[1, 2, 2], 1), 1, "a retry returns the original index");
+    assert_eq!(commit_after_response(&[1, 2, 3], 2), 2, "a later leader has the entry too");
+    assert_eq!(commit_after_response(&[1, 2], 3), 2, "the entry has not arrived");
+    assert_eq!(commit_after_response(&[1, 1, 1], 2), 0, "the leader may have replaced the entry");
 }

@@ -12,11 +12,11 @@ use raft_core::{
 };
 
 /// A node reports a rejection reason if and only if it rejects the vote request.
-fn check_reason(request: &Message, answer: &Message, reason: Option<&str>) {
+fn check_reason(request: &Message, response: &Message, reason: Option<&str>) {
     if let (Body::PreVote(_), Body::PreVoteReply(reply)) | (Body::Vote(_), Body::VoteReply(reply)) =
-        (&request.body, &answer.body)
+        (&request.body, &response.body)
     {
-        assert_eq!(reply.granted, reason.is_none(), "{request}; {answer}; {reason:?}");
+        assert_eq!(reply.granted, reason.is_none(), "{request}; {response}; {reason:?}");
     }
 }
 
@@ -166,7 +166,7 @@ impl Cluster {
     }
 
     /// All nodes that ever were members or asked to join.
-    pub(crate) fn everybody(&self) -> BTreeSet<NodeId> {
+    pub(crate) fn all_nodes(&self) -> BTreeSet<NodeId> {
         self.membership().members().into_iter().chain(self.joined.iter().copied()).collect()
     }
 
@@ -210,8 +210,8 @@ impl Cluster {
         if let Some(request) = message
             && !self.disks[&id].slow
         {
-            for answer in self.wires.iter().skip(sent_before) {
-                check_reason(&request, answer, reason);
+            for response in self.wires.iter().skip(sent_before) {
+                check_reason(&request, response, reason);
             }
         }
     }
@@ -248,8 +248,8 @@ impl Cluster {
     fn settle(&mut self, id: NodeId) {
         let effects = self.nodes.get_mut(&id).expect("the node is running").take_effects();
         for event in &effects.events {
-            let is_news = !matches!(event, Event::Dropped { .. });
-            self.say_if(is_news, &format!("{id} {event}"));
+            let is_notable = !matches!(event, Event::Dropped { .. });
+            self.say_if(is_notable, &format!("{id} {event}"));
         }
         for message in effects.send {
             self.say_lazily(|| message.to_string());
@@ -384,8 +384,8 @@ impl Cluster {
     }
 
     /// Prints a line. In quiet mode, it is printed only if it is notable.
-    fn say_if(&mut self, is_news: bool, line: &str) {
-        if is_news || !self.quiet {
+    fn say_if(&mut self, is_notable: bool, line: &str) {
+        if is_notable || !self.quiet {
             writeln!(self.out, "{line}").expect("writing to a string cannot fail");
         }
     }
@@ -524,18 +524,18 @@ impl Cluster {
     /// entries.
     pub(crate) fn check_acknowledged(&self, id: NodeId) {
         for (token, outcome) in &self.requests {
-            let Some(place) =
+            let Some(position) =
                 outcome.as_deref().and_then(|outcome| outcome.strip_prefix("applied at "))
             else {
                 continue;
             };
-            let (index, _) = place.split_once('@').expect("index@term");
+            let (index, _) = position.split_once('@').expect("index@term");
             let index = Index(index.parse().expect("a number"));
             assert!(index <= self.nodes[&id].commit_index(), "#{} is lost", token.0);
             let held = self.nodes[&id].id_at(index).map(|log_id| log_id.to_string());
             assert!(
-                held.is_none_or(|held| held == place),
-                "#{} at {place} is overwritten",
+                held.is_none_or(|held| held == position),
+                "#{} at {position} is overwritten",
                 token.0
             );
         }

@@ -9,7 +9,7 @@ use raft_core::{Input, Membership, MembershipChange, Node, NodeId, Proposal, Rol
 use crate::cluster::Cluster;
 
 /// Enough time for an election and everything that follows it.
-const A_WHILE: u64 = 1_000_000;
+const SETTLE_MICROS: u64 = 1_000_000;
 
 /// Voters and learners.
 type Target = (&'static [u64], &'static [u64]);
@@ -80,9 +80,9 @@ fn change_with_a_crash(target: Target, victim: NodeId, steps: u64) -> bool {
     cluster.crash(victim);
     // Undelivered messages of the crashed node are lost with it.
     cluster.wires.retain(|message| message.from != victim);
-    cluster.live(A_WHILE);
+    cluster.live(SETTLE_MICROS);
     cluster.start(victim);
-    cluster.live(A_WHILE);
+    cluster.live(SETTLE_MICROS);
     let between = agreed(&cluster);
     assert!(
         between.voters == wanted(OLD).voters || between.has_roles_of(&wanted(target)),
@@ -90,14 +90,14 @@ fn change_with_a_crash(target: Target, victim: NodeId, steps: u64) -> bool {
     );
     if !between.has_roles_of(&wanted(target)) {
         ask(&mut cluster, 2, target);
-        cluster.live(A_WHILE);
+        cluster.live(SETTLE_MICROS);
     }
     let token = Token(3);
     let data = "after".into();
     cluster.ask(token);
     let leader = leader(&cluster);
     cluster.step(leader, Input::Propose(Vec::from([Proposal { token, data }])));
-    cluster.live(A_WHILE / 5);
+    cluster.live(SETTLE_MICROS / 5);
     assert!(agreed(&cluster).has_roles_of(&wanted(target)), "{}", agreed(&cluster));
     assert!(cluster.requests().any(|line| line.starts_with("#3 applied")), "the write is lost");
     enough

@@ -144,14 +144,14 @@ impl TestedNode {
             assert!(ahead, "{index} is applied after {}", self.applied);
             self.applied = index;
         }
-        let answered = effects.apply.iter().flat_map(|apply| match apply {
+        let completed = effects.apply.iter().flat_map(|apply| match apply {
             Apply::Entries(committed) => committed.tokens.as_slice(),
             Apply::Install(_) => &[],
         });
-        let answered = answered.map(|(_, token)| *token);
+        let completed = completed.map(|(_, token)| *token);
         let read = effects.reads.iter().map(|read| read.token);
         let refused = effects.refused.iter().map(|(token, _)| *token);
-        for token in answered.chain(read).chain(refused).chain(effects.done.iter().copied()) {
+        for token in completed.chain(read).chain(refused).chain(effects.done.iter().copied()) {
             let first = token.0 < FIRST_TOKEN || self.ended.insert(token);
             assert!(first, "request {} completed twice", token.0);
         }

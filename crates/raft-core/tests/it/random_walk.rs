@@ -75,17 +75,17 @@ impl Walk {
         usize::try_from(self.below(bound as u64)).expect("small")
     }
 
-    fn anybody(&mut self) -> NodeId {
+    fn random_node(&mut self) -> NodeId {
         NodeId(1 + self.below(NODES))
     }
 
     /// Picks a running node, usually the leader if there is one.
-    fn somebody_up(&mut self) -> Option<NodeId> {
+    fn random_running_node(&mut self) -> Option<NodeId> {
         let leads = |node: &&Node| node.role() == RoleName::Leader;
         let leader = self.cluster.nodes.values().filter(leads).max_by_key(|node| node.term());
         match leader.map(Node::id) {
             Some(leader) if self.below(4) != 0 => Some(leader),
-            _ => Some(self.anybody()).filter(|id| self.cluster.nodes.contains_key(id)),
+            _ => Some(self.random_node()).filter(|id| self.cluster.nodes.contains_key(id)),
         }
     }
 
@@ -142,7 +142,7 @@ impl Walk {
     }
 
     fn request(&mut self) {
-        let Some(id) = self.somebody_up() else { return };
+        let Some(id) = self.random_running_node() else { return };
         if self.below(2) == 0 {
             let token = self.token();
             self.cluster.step(id, Input::Read(token));
@@ -160,7 +160,7 @@ impl Walk {
 
     /// Sends an operator request or a driver notification.
     fn operate(&mut self) {
-        let Some(id) = self.somebody_up() else { return };
+        let Some(id) = self.random_running_node() else { return };
         match self.below(4) {
             0 => {
                 let token = self.token();
@@ -170,13 +170,13 @@ impl Walk {
                 self.cluster.step(id, Input::ChangeMembership(change));
             }
             1 => {
-                let target = self.anybody();
+                let target = self.random_node();
                 let to = (self.below(2) == 0).then_some(target);
                 let token = self.token();
                 self.cluster.step(id, Input::Transfer { token, to });
             }
             2 => {
-                let peer = self.anybody();
+                let peer = self.random_node();
                 self.cluster.step(id, Input::PeerDown { peer });
             }
             _ => {
@@ -200,7 +200,7 @@ impl Walk {
     }
 
     fn crash_or_start(&mut self) {
-        let id = self.anybody();
+        let id = self.random_node();
         if !self.cluster.nodes.contains_key(&id) {
             self.cluster.start(id);
         } else if self.below(3) == 0 {
@@ -209,7 +209,7 @@ impl Walk {
     }
 
     fn disturb_disk(&mut self) {
-        let id = self.anybody();
+        let id = self.random_node();
         match self.below(4) {
             0 => self.cluster.slow_disk(id, true),
             1 | 2 if self.cluster.nodes.contains_key(&id) => self.cluster.persist(id, 1),
@@ -218,8 +218,8 @@ impl Walk {
     }
 
     fn disturb_links(&mut self) {
-        let id = self.anybody();
-        let other = self.anybody();
+        let id = self.random_node();
+        let other = self.random_node();
         if self.below(3) == 0 {
             self.cluster.cuts.clear();
         } else {

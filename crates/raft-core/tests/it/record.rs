@@ -19,7 +19,7 @@ type Tape = Rc<RefCell<Vec<u8>>>;
 struct Run {
     nodes: BTreeMap<NodeId, Recorded<Tape>>,
     tapes: Vec<Tape>,
-    mail: Vec<Message>,
+    in_flight: Vec<Message>,
     now: Instant,
 }
 
@@ -41,11 +41,11 @@ impl Run {
             (NodeId(id), node)
         };
         let nodes = (1..=3).zip(&tapes).map(node).collect();
-        Self { nodes, tapes, mail: Vec::new(), now: Instant(5) }
+        Self { nodes, tapes, in_flight: Vec::new(), now: Instant(5) }
     }
 
     /// Passes an input to a node, and carries out its effects.
-    fn happen(&mut self, what: u32) {
+    fn apply_event(&mut self, what: u32) {
         let id = NodeId(u64::from(what % 3) + 1);
         self.now = Instant(self.now.0 + u64::from(what >> 24) * 100);
         let token = Token(u64::from(what));
@@ -73,10 +73,10 @@ impl Run {
                     checksum: 0,
                 })
             }
-            _ if self.mail.is_empty() => Input::Tick,
+            _ if self.in_flight.is_empty() => Input::Tick,
             _ => {
-                let place = (what >> 8) as usize % self.mail.len();
-                let message = self.mail.swap_remove(place);
+                let place = (what >> 8) as usize % self.in_flight.len();
+                let message = self.in_flight.swap_remove(place);
                 self.turn(message.to, Input::Message(message.clone()));
                 return;
             }
@@ -88,10 +88,10 @@ impl Run {
         let node = self.nodes.get_mut(&id).expect("the node exists");
         node.step(self.now, input);
         let Effects { send, persist, apply, .. } = node.take_effects();
-        self.mail.extend(send);
+        self.in_flight.extend(send);
         if let Some(persist) = persist {
             node.step(self.now, Input::Persisted { seq: persist.seq });
-            self.mail.extend(persist.then_send);
+            self.in_flight.extend(persist.then_send);
         }
         for apply in apply {
             let index = match apply {
@@ -116,7 +116,7 @@ fn plain_run() -> (Vec<u8>, String) {
     run.now = run.nodes[&NodeId(1)].next_deadline();
     run.turn(NodeId(1), Input::Tick);
     for round in 0..8_u64 {
-        while let Some(message) = run.mail.pop() {
+        while let Some(message) = run.in_flight.pop() {
             run.turn(message.to, Input::Message(message));
         }
         let proposal = Proposal { token: Token(round), data: Bytes::from_static(b"abc") };
@@ -131,10 +131,10 @@ proptest! {
 
     /// The replay of any run ends in the same state, and every turn has the same effects.
     #[test]
-    fn a_replay_is_the_same_run(schedule in proptest::collection::vec(any::<u32>(), 0..600)) {
+    fn replay_reproduces_the_run(schedule in proptest::collection::vec(any::<u32>(), 0..600)) {
         let mut run = Run::new();
         for what in schedule {
-            run.happen(what);
+            run.apply_event(what);
         }
         for (tape, state) in run.end() {
             let summary = replay(&tape, |_| ()).expect("the replay matches");
@@ -146,7 +146,7 @@ proptest! {
 
     /// The replay detects any corrupt byte.
     #[test]
-    fn a_changed_byte_is_noticed(at in any::<prop::sample::Index>(), flip in 1_u8..=255) {
+    fn corrupt_byte_is_detected(at in any::<prop::sample::Index>(), flip in 1_u8..=255) {
         let (mut tape, _) = plain_run();
         let at = at.index(tape.len());
         tape[at] ^= flip;
@@ -160,7 +160,7 @@ proptest! {
 
     /// The replay rejects arbitrary bytes without panicking.
     #[test]
-    fn garbage_is_no_recording(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
+    fn garbage_is_not_a_recording(bytes in proptest::collection::vec(any::<u8>(), 0..200)) {
         prop_assert!(replay(&bytes, |_| ()).is_err());
     }
 }
@@ -173,8 +173,8 @@ fn a_torn_recording_is_replayed_as_far_as_it_goes() {
     let mut before = 0;
     for end in 0..tape.len() {
         let mut player = Player::new();
-        for piece in tape[..end].chunks(11) {
-            player.feed(piece, &mut |_| ()).expect("the prefix matches");
+        for chunk in tape[..end].chunks(11) {
+            player.feed(chunk, &mut |_| ()).expect("the prefix matches");
         }
         let Ok(summary) = player.finish() else {
             assert_eq!(before, 0, "only an incomplete start frame fails the replay");
@@ -196,7 +196,7 @@ fn a_torn_recording_is_replayed_as_far_as_it_goes() {
 /// If the recording contains an input that does not match the recorded effects, the replay reports
 /// the step.
 #[test]
-fn a_changed_input_is_noticed() {
+fn changed_input_is_detected() {
     let tape = Tape::default();
     let (config, restored) = parts(1);
     let mut node = Node::restore(config.clone(), restored.clone(), Instant(0)).expect("empty");
@@ -230,7 +230,7 @@ fn a_changed_input_is_noticed() {
 
 /// The digest reveals a different state even if all effects are equal.
 #[test]
-fn a_changed_state_is_noticed() {
+fn changed_state_is_detected() {
     let tape = Tape::default();
     let (config, restored) = parts(1);
     let mut node = Node::restore(config.clone(), restored.clone(), Instant(0)).expect("empty");
@@ -251,6 +251,6 @@ fn a_changed_state_is_noticed() {
 }
 
 #[test]
-fn empty_recording_is_refused() {
+fn empty_recording_is_rejected() {
     assert_eq!(replay(&[], |_| ()).err(), Some(ReplayError::Empty));
 }

@@ -78,7 +78,7 @@ fn claimed(script: &Path) -> BTreeSet<String> {
 }
 
 #[test]
-fn every_script_that_is_named_shows_its_row() {
+fn every_listed_script_claims_its_row() {
     let scripts = scripts();
     for Row { id, scripts: named, .. } in rows() {
         for name in named {
@@ -89,7 +89,7 @@ fn every_script_that_is_named_shows_its_row() {
 }
 
 #[test]
-fn every_row_is_shown_by_something() {
+fn every_row_is_covered_by_a_test() {
     let shown: BTreeMap<String, usize> =
         rows().into_iter().map(|row| (row.id, row.scripts.len() + row.tests.len())).collect();
     for (letter, last) in [("E", 15), ("R", 20), ("D", 8), ("M", 13), ("P", 13)] {
@@ -123,7 +123,7 @@ fn defines(source: &str, name: &str) -> bool {
 }
 
 #[test]
-fn every_function_and_test_that_is_named_exists() {
+fn every_listed_function_and_test_exists() {
     let core = source(&crate_dir().join("src"));
     let all = source(&crate_dir().join(".."));
     for Row { id, functions, tests, .. } in rows() {

@@ -33,7 +33,7 @@ impl goldenscript::Runner for Script {
             | Verb::Wires
             | Verb::Succession { .. }
             | Verb::Requests => {
-                self.look(verb);
+                self.inspect(verb);
             }
             _ => self.act(verb),
         }
@@ -60,21 +60,21 @@ impl Script {
                 failover,
                 stopped,
             } => {
-                let usual = Settings::default();
+                let defaults = Settings::default();
                 self.cluster.settings = Settings {
                     voters: *voters,
                     learners: learners.unwrap_or(0),
                     trailing: trailing.unwrap_or(0),
-                    trailing_bytes: trailing_bytes.unwrap_or(usual.trailing_bytes),
-                    append_entries: batch.unwrap_or(usual.append_entries),
-                    inflight: inflight.unwrap_or(usual.inflight),
-                    inflight_bytes: inflight_bytes.unwrap_or(usual.inflight_bytes),
-                    uncommitted_bytes: quota.unwrap_or(usual.uncommitted_bytes),
-                    apply_bytes: apply.unwrap_or(usual.apply_bytes),
-                    apply_lag: lag.unwrap_or(usual.apply_lag),
-                    transfer_lag: transfer_lag.unwrap_or(usual.transfer_lag),
-                    fast_failover: failover.unwrap_or(usual.fast_failover),
-                    ..usual
+                    trailing_bytes: trailing_bytes.unwrap_or(defaults.trailing_bytes),
+                    append_entries: batch.unwrap_or(defaults.append_entries),
+                    inflight: inflight.unwrap_or(defaults.inflight),
+                    inflight_bytes: inflight_bytes.unwrap_or(defaults.inflight_bytes),
+                    uncommitted_bytes: quota.unwrap_or(defaults.uncommitted_bytes),
+                    apply_bytes: apply.unwrap_or(defaults.apply_bytes),
+                    apply_lag: lag.unwrap_or(defaults.apply_lag),
+                    transfer_lag: transfer_lag.unwrap_or(defaults.transfer_lag),
+                    fast_failover: failover.unwrap_or(defaults.fast_failover),
+                    ..defaults
                 };
                 if !stopped.unwrap_or(false) {
                     for id in self.cluster.membership().members() {
@@ -188,7 +188,7 @@ impl Script {
             }
             Verb::Isolate { id } => {
                 let id = NodeId(*id);
-                for other in cluster.everybody() {
+                for other in cluster.all_nodes() {
                     cluster.cuts.extend([(id, other), (other, id)]);
                 }
             }
@@ -243,7 +243,7 @@ impl Script {
     fn elect(&mut self, id: NodeId) {
         self.cluster.advance_to_deadline(id);
         // The other nodes' election timers advance as well.
-        for other in self.cluster.everybody() {
+        for other in self.cluster.all_nodes() {
             if other != id {
                 self.cluster.advance(other, 300_000);
             }
@@ -261,11 +261,11 @@ impl Script {
         }
     }
 
-    fn look(&mut self, verb: &Verb) {
+    fn inspect(&mut self, verb: &Verb) {
         let cluster = &mut self.cluster;
         match verb {
             Verb::Status => {
-                for id in cluster.everybody() {
+                for id in cluster.all_nodes() {
                     let line = cluster.status(id);
                     cluster.say(&line);
                 }

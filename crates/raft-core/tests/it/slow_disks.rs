@@ -16,7 +16,7 @@ use crate::cluster::write;
 const DELAY: u64 = 300;
 
 /// The interval between client writes, in microseconds.
-const WRITES_APART: u64 = 20_000;
+const WRITE_INTERVAL: u64 = 20_000;
 
 /// A process whose disk runs one fsync at a time, covering all queued writes (group commit).
 #[derive(Default)]
@@ -28,11 +28,11 @@ struct Machine {
     syncing: Option<(Instant, Vec<Persist>)>,
     starts: u64,
     /// When a stopped process restarts.
-    back: Option<Instant>,
+    restart_at: Option<Instant>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Whom {
+enum Victim {
     Leader,
     Follower,
 }
@@ -40,9 +40,9 @@ enum Whom {
 #[derive(Clone, Copy, Debug)]
 enum Fault {
     /// Kills the process, and restarts it after this downtime.
-    Kill(Whom, Duration),
+    Kill(Victim, Duration),
     /// Partitions the process from all others for this long.
-    Isolate(Whom, Duration),
+    Isolate(Victim, Duration),
 }
 
 struct World {
@@ -63,7 +63,7 @@ impl World {
         let bootstrap = Membership::of_voters((1..=nodes).map(NodeId));
         let machine = || Machine {
             durable: Restored { bootstrap: bootstrap.clone(), ..Restored::default() },
-            back: Some(Instant(0)),
+            restart_at: Some(Instant(0)),
             ..Machine::default()
         };
         Self {
@@ -83,32 +83,33 @@ impl World {
     /// Elects the first leader while the disks are fast.
     fn with_a_leader(mut self, sync: Duration) -> Self {
         self.run_until(Instant(2_000_000));
-        assert!(self.find(Whom::Leader).is_some(), "the healthy cluster has no leader");
+        assert!(self.find(Victim::Leader).is_some(), "the healthy cluster has no leader");
         self.sync = sync;
         self.longest_gap = Duration::ZERO;
         self
     }
 
-    fn find(&self, whom: Whom) -> Option<NodeId> {
-        let is_it = |machine: &Machine| {
-            machine.node.as_ref().is_some_and(|node| match whom {
-                Whom::Leader => node.role() == RoleName::Leader,
-                Whom::Follower => node.role() != RoleName::Leader,
+    fn find(&self, victim: Victim) -> Option<NodeId> {
+        let has_role = |machine: &Machine| {
+            machine.node.as_ref().is_some_and(|node| match victim {
+                Victim::Leader => node.role() == RoleName::Leader,
+                Victim::Follower => node.role() != RoleName::Leader,
             })
         };
-        let found = self.machines.iter().filter(|(_, machine)| is_it(machine)).map(|(id, _)| *id);
+        let found =
+            self.machines.iter().filter(|(_, machine)| has_role(machine)).map(|(id, _)| *id);
         found.max_by_key(|id| self.machines[id].node.as_ref().map(Node::term))
     }
 
-    fn inflict(&mut self, fault: Fault) {
+    fn inject(&mut self, fault: Fault) {
         match fault {
-            Fault::Kill(whom, downtime) => {
-                let Some(id) = self.find(whom) else { return };
+            Fault::Kill(victim, downtime) => {
+                let Some(id) = self.find(victim) else { return };
                 let machine = self.machines.get_mut(&id).expect("the machine exists");
                 machine.node = None;
                 machine.waiting.clear();
                 machine.syncing = None;
-                machine.back = Some(self.now.after(downtime));
+                machine.restart_at = Some(self.now.after(downtime));
                 // A peer reads all messages that arrived before it notices the broken connection,
                 // so none may arrive afterwards.
                 self.wires.retain(|_, message| message.from != id && message.to != id);
@@ -116,8 +117,8 @@ impl World {
                     self.step(other, Input::PeerDown { peer: id });
                 }
             }
-            Fault::Isolate(whom, duration) => {
-                let Some(id) = self.find(whom) else { return };
+            Fault::Isolate(victim, duration) => {
+                let Some(id) = self.find(victim) else { return };
                 self.cuts.insert(id, self.now.after(duration));
             }
         }
@@ -125,7 +126,7 @@ impl World {
 
     fn start(&mut self, id: NodeId) {
         let machine = self.machines.get_mut(&id).expect("a member");
-        machine.back = None;
+        machine.restart_at = None;
         machine.starts += 1;
         let seed = self.seed * 10_000 + id.0 * 100 + machine.starts;
         let config = Config { seed, ..Config::new(ClusterId(7), id, Incarnation(1)) };
@@ -176,11 +177,11 @@ impl World {
 
     fn run_until(&mut self, end: Instant) {
         while self.now < end {
-            let next_write = Instant((self.now.0 / WRITES_APART + 1) * WRITES_APART);
+            let next_write = Instant((self.now.0 / WRITE_INTERVAL + 1) * WRITE_INTERVAL);
             let arrival = self.wires.first_key_value().map(|((at, _), _)| *at);
             let times = self.machines.values().flat_map(|machine| {
                 let deadline = machine.node.as_ref().map(Node::next_deadline);
-                [deadline, machine.syncing.as_ref().map(|(at, _)| *at), machine.back]
+                [deadline, machine.syncing.as_ref().map(|(at, _)| *at), machine.restart_at]
             });
             let next = times.flatten().chain(arrival).min().unwrap_or(end);
             let next = next.max(self.now).min(next_write).min(end);
@@ -203,7 +204,7 @@ impl World {
     fn live(&mut self, id: NodeId) {
         let now = self.now;
         let machine = self.machines.get_mut(&id).expect("a member");
-        if machine.back.is_some_and(|at| at <= now) {
+        if machine.restart_at.is_some_and(|at| at <= now) {
             self.start(id);
         }
         let machine = self.machines.get_mut(&id).expect("a member");
@@ -219,7 +220,7 @@ impl World {
             self.step(id, Input::Persisted { seq });
         }
         let Some(node) = &self.machines[&id].node else { return };
-        if now.0.is_multiple_of(WRITES_APART) && node.role() == RoleName::Leader {
+        if now.0.is_multiple_of(WRITE_INTERVAL) && node.role() == RoleName::Leader {
             self.sent += 1;
             let proposal = Proposal { token: Token(self.sent), data: "x".into() };
             self.step(id, Input::Propose(vec![proposal]));
@@ -243,7 +244,7 @@ fn longest_gap(seed: u64, nodes: u64, sync: Duration, faults: &[(u64, Fault)]) -
     let start = world.now.0;
     for &(at, fault) in faults {
         world.run_until(Instant(start + at * 1000));
-        world.inflict(fault);
+        world.inject(fault);
     }
     world.run_until(Instant(start + 12_000_000));
     world.longest_gap.max(Duration::from_micros(world.now.0 - world.last_write.0))
@@ -254,27 +255,27 @@ const fn ms(duration: u64) -> Duration {
 }
 
 /// A name, a fault schedule, and the maximum outage in fsyncs.
-type Story = (&'static str, &'static [(u64, Fault)], u32);
+type Scenario = (&'static str, &'static [(u64, Fault)], u32);
 
 /// Fault times are in milliseconds. The last number bounds the write outage: that many fsyncs on
 /// top of the outage with instantaneous fsyncs.
-const STORIES: [Story; 4] = [
+const SCENARIOS: [Scenario; 4] = [
     ("the disks slow down", &[], 2),
-    ("the leader is killed", &[(1000, Fault::Kill(Whom::Leader, ms(900)))], 4),
-    ("the leader is partitioned", &[(1000, Fault::Isolate(Whom::Leader, ms(6000)))], 7),
+    ("the leader is killed", &[(1000, Fault::Kill(Victim::Leader, ms(900)))], 4),
+    ("the leader is partitioned", &[(1000, Fault::Isolate(Victim::Leader, ms(6000)))], 7),
     (
         "a voter restarts right after its vote",
         &[
-            (1000, Fault::Kill(Whom::Leader, ms(900))),
-            (1850, Fault::Isolate(Whom::Leader, ms(6000))),
-            (1900, Fault::Kill(Whom::Follower, ms(50))),
+            (1000, Fault::Kill(Victim::Leader, ms(900))),
+            (1850, Fault::Isolate(Victim::Leader, ms(6000))),
+            (1900, Fault::Kill(Victim::Follower, ms(50))),
         ],
         8,
     ),
 ];
 
 /// The longest write outage with fast disks, over all seeds.
-const QUICK: Duration = ms(1200);
+const BASELINE_OUTAGE: Duration = ms(1200);
 
 /// `SLOW_DISKS=2000` tries that many seeds, and prints the outage durations.
 #[test]
@@ -282,7 +283,7 @@ fn writes_go_on_after_a_few_syncs() {
     let seeds = std::env::var("SLOW_DISKS").ok().map(|count| count.parse().expect("a number"));
     let mut late = Vec::new();
     for nodes in [3, 5] {
-        for (story, faults, syncs) in STORIES {
+        for (scenario, faults, syncs) in SCENARIOS {
             for sync in [1, 400].map(ms) {
                 let count = seeds.unwrap_or(3);
                 let mut gaps: Vec<Duration> =
@@ -290,13 +291,13 @@ fn writes_go_on_after_a_few_syncs() {
                 gaps.sort_unstable();
                 let at = |part: usize| gaps[(gaps.len() - 1) * part / 100];
                 let line = format!(
-                    "{nodes} nodes, {sync:?} per fsync, {story}: median {:?}, p99 {:?}, max {:?}",
+                    "{nodes} nodes, {sync:?} per fsync, {scenario}: median {:?}, p99 {:?}, max {:?}",
                     at(50),
                     at(99),
                     at(100)
                 );
                 println!("{line}");
-                if QUICK + sync * syncs < at(100) {
+                if BASELINE_OUTAGE + sync * syncs < at(100) {
                     late.push(line);
                 }
             }
@@ -314,10 +315,10 @@ fn a_leader_is_elected_if_every_sync_takes_ten_seconds() {
     {
         let mut world = World::new(seed, nodes, sync);
         world.run_until(world.now.after(sync + ms(100)));
-        world.inflict(Fault::Kill(Whom::Leader, Duration::from_hours(1)));
+        world.inject(Fault::Kill(Victim::Leader, Duration::from_hours(1)));
         let syncs = (1..=SYNCS_MAX).find(|_| {
             world.run_until(world.now.after(sync));
-            world.find(Whom::Leader).is_some()
+            world.find(Victim::Leader).is_some()
         });
         println!("{nodes} nodes, seed {seed}: a leader after {syncs:?} syncs");
         assert!(syncs.is_some(), "{nodes} nodes elected no leader with seed {seed}");

@@ -108,12 +108,12 @@ fn tree(arguments: &[&str]) -> BTreeSet<String> {
 #[test]
 fn each_program_alone_gets_the_features_of_the_whole_build() {
     let whole = tree(&["--edges=normal,build"]);
-    for program in ["raft-server", "raft-client", "chaos-ctl"] {
-        let alone = tree(&["--edges=normal,build", "--package", program]);
+    for binary in ["raft-server", "raft-client", "chaos-ctl"] {
+        let alone = tree(&["--edges=normal,build", "--package", binary]);
         if let Some(alone) = alone.difference(&whole).next() {
             let package = alone.split('[').next().unwrap_or_default();
             let wanted: Vec<_> = whole.iter().filter(|line| line.starts_with(package)).collect();
-            panic!("{program} builds {alone}; crates/workspace-hack must enable {wanted:?}");
+            panic!("{binary} builds {alone}; crates/workspace-hack must enable {wanted:?}");
         }
     }
 }
@@ -165,7 +165,7 @@ fn source_files_stay_within_the_line_limit() {
 /// A library without unit tests or doctests disables those targets to save build time. Cargo would
 /// then silently skip any that are added later.
 #[test]
-fn no_manifest_turns_off_tests_that_exist() {
+fn no_manifest_disables_existing_tests() {
     for (name, _) in IMPORTS {
         let dir = root().join("crates").join(name);
         let manifest = std::fs::read_to_string(dir.join("Cargo.toml")).expect("a manifest");

@@ -170,14 +170,14 @@ impl Node {
 fn main() {
     for line in io::stdin().lock().lines() {
         let line = line.expect("the benchmark writes lines");
-        let (way, numbers) = line.split_once(' ').expect("a mode and three numbers");
+        let (mode, numbers) = line.split_once(' ').expect("a mode and three numbers");
         let numbers: Vec<u64> =
             numbers.split(' ').map(|word| word.parse().expect("a number")).collect();
         let [payload, batch, entries] = numbers[..] else {
             panic!("expected three numbers: {line}")
         };
         let cell = Cell { payload: payload as usize, batch: batch as usize, entries };
-        match way {
+        match mode {
             "propose" => println!("{}", work::run::<RaftRs<false>>(cell)),
             "step" => println!("{}", work::run::<RaftRs<true>>(cell)),
             _ => panic!("unknown mode: {line}"),

@@ -32,7 +32,7 @@ impl Source<'_> {
     }
 
     /// True with a low probability.
-    fn seldom(&mut self) -> bool {
+    fn rarely(&mut self) -> bool {
         self.byte() < 12
     }
 
@@ -98,7 +98,7 @@ impl TestedNode {
             8 => Input::PeerDown { peer: source.id() },
             9 => Input::Persisted { seq: self.seq.unwrap_or(0) },
             10 => self.snapshot_input(source),
-            11 if source.seldom() && source.seldom() => Input::PersistFailed,
+            11 if source.rarely() && source.rarely() => Input::PersistFailed,
             _ => {
                 let body = self.body(source);
                 self.message(source, body)
@@ -108,7 +108,7 @@ impl TestedNode {
 
     /// Responds to the node's snapshot commands, occasionally with garbage.
     fn snapshot_input(&mut self, source: &mut Source<'_>) -> Input {
-        if source.seldom() {
+        if source.rarely() {
             return match source.byte() % 3 {
                 0 => Input::SnapshotBuilt(self.meta(source)),
                 1 => Input::SnapshotFailed { last: self.log_id(source) },
@@ -154,12 +154,12 @@ impl TestedNode {
             80..90 => Term(term.0 + 2),
             _ => term,
         };
-        let strange = source.seldom();
+        let strange = source.rarely();
         Input::Message(Message {
-            cluster: if strange && source.seldom() { ClusterId(source.number()) } else { CLUSTER },
+            cluster: if strange && source.rarely() { ClusterId(source.number()) } else { CLUSTER },
             from,
             incarnation: if strange { Incarnation(source.number()) } else { incarnation(from.0) },
-            to: if strange && source.seldom() { source.id() } else { own },
+            to: if strange && source.rarely() { source.id() } else { own },
             term,
             body,
         })
@@ -197,7 +197,7 @@ impl TestedNode {
                 round: source.round(),
                 received: self.index(source),
                 matched: self.index(source),
-                slow: source.seldom(),
+                slow: source.rarely(),
                 founder: source.flag(),
             }),
             13 | 14 => self.chunk(source),
@@ -234,8 +234,8 @@ impl TestedNode {
         let mut entries = Vec::new();
         for _ in 0..source.byte() % 6 {
             last = LogId {
-                term: if source.seldom() { self.node.term() } else { last.term },
-                index: if source.seldom() { self.index(source) } else { last.index.next() },
+                term: if source.rarely() { self.node.term() } else { last.term },
+                index: if source.rarely() { self.index(source) } else { last.index.next() },
             };
             let payload = match source.byte() {
                 0..16 => Payload::Config(self.membership(source).into()),
@@ -272,7 +272,7 @@ impl TestedNode {
         let ids = |bits: u8| (1..=6).filter(|id| bits >> id & 1 == 1).map(NodeId).collect();
         let voters = ids(source.byte());
         let learners = ids(source.byte());
-        let outgoing = if source.seldom() { ids(source.byte()) } else { BTreeSet::new() };
+        let outgoing = if source.rarely() { ids(source.byte()) } else { BTreeSet::new() };
         let mut seats = BTreeMap::new();
         for _ in 0..source.byte() % 3 {
             let id = source.id();
@@ -284,11 +284,11 @@ impl TestedNode {
 
     fn met(&mut self, source: &mut Source<'_>) -> BTreeMap<MemberId, Incarnation> {
         let mut met = BTreeMap::new();
-        if source.seldom() {
+        if source.rarely() {
             for _ in 0..source.byte() % 4 {
                 let node = source.id();
                 let since = if source.flag() { LogId::ZERO } else { self.log_id(source) };
-                let known = if source.seldom() { Incarnation(0) } else { incarnation(node.0) };
+                let known = if source.rarely() { Incarnation(0) } else { incarnation(node.0) };
                 met.insert(MemberId { node, since }, known);
             }
         }
@@ -310,7 +310,7 @@ impl TestedNode {
     fn index(&mut self, source: &mut Source<'_>) -> Index {
         let node = &self.node;
         let snapshot = node.snapshot().map_or(Index(0), |meta| meta.last.index);
-        let places = [
+        let boundaries = [
             Index(0),
             node.first_index(),
             snapshot,
@@ -323,10 +323,14 @@ impl TestedNode {
         if byte == 0 {
             return Index(source.number());
         }
-        let place = places[usize::from(byte / 8) % places.len()].0;
-        let beside = [0, 0, 0, 1, 1, 2, 4, 9][usize::from(byte % 8)];
+        let boundary = boundaries[usize::from(byte / 8) % boundaries.len()].0;
+        let distance = [0, 0, 0, 1, 1, 2, 4, 9][usize::from(byte % 8)];
         let down = byte >= 128;
-        Index(if down { place.saturating_sub(beside) } else { place.saturating_add(beside) })
+        Index(if down {
+            boundary.saturating_sub(distance)
+        } else {
+            boundary.saturating_add(distance)
+        })
     }
 }
 
