@@ -1,6 +1,5 @@
-//! Measures how long it takes to encode and to decode entries and messages. Entries have the same
-//! encoding in the log and in messages. The messages are the frames that members send to each
-//! other.
+//! Benchmarks encoding and decoding of entries and peer frames. Entries use the same encoding in
+//! the WAL and on the wire.
 //!
 //! ```text
 //! cargo bench -p raft-api
@@ -72,7 +71,7 @@ fn entries(criterion: &mut Criterion) {
                 while let Some(entry) = codec::take_entry(&mut rest) {
                     read += u64::from(black_box(entry).id.term == Term(3));
                 }
-                assert_eq!(read, count, "all of them are read");
+                assert_eq!(read, count, "all entries are decoded");
             });
         });
     }

@@ -1,4 +1,4 @@
-//! Parses addresses in the form `host:port`, as in files, on command lines and in requests.
+//! Parses `host:port` addresses from files, command lines and requests.
 
 use std::fmt;
 use std::net::Ipv6Addr;
@@ -12,20 +12,19 @@ pub(crate) struct Address {
 /// Maximum length of a DNS name.
 const HOST_LEN_MAX: usize = 253;
 
-/// Maximum number of characters that an error message shows of an invalid address.
+/// Maximum number of input characters quoted in an error message.
 const SHOWN_MAX: usize = 64;
 
-/// Checks whether the text is an address. The error message explains the problem, and fits on a
-/// line whatever the text is.
+/// Validates an address. The error explains the problem, and fits on one line for any input.
 pub fn check(text: &str) -> Result<(), String> {
     Address::parse(text).map(drop)
 }
 
-/// The beginning of an address that is the path of a Unix socket. It is internal to the project.
+/// The prefix of a Unix socket address. Internal to this workspace.
 #[doc(hidden)]
 pub const UNIX: &str = "unix://";
 
-/// Checks an address at which a node listens. It may also be a Unix socket, or have the port 0.
+/// Validates a listen address, which may also be a Unix socket or use port 0.
 #[cfg(feature = "config")]
 pub(crate) fn check_listen(text: &str) -> Result<(), String> {
     match (text.strip_prefix(UNIX), text.strip_suffix(":0")) {
@@ -38,21 +37,21 @@ pub(crate) fn check_listen(text: &str) -> Result<(), String> {
 impl Address {
     pub(crate) fn new(host: &str, port: u64) -> Result<Self, String> {
         match u16::try_from(port) {
-            Ok(0) => Err("port 0 is no fixed port".to_owned()),
+            Ok(0) => Err("port 0 is not a fixed port".to_owned()),
             Ok(port) => Ok(Self { host: host.to_owned(), port }),
-            Err(_) => Err(format!("{port} is not a port: the last is {}", u16::MAX)),
+            Err(_) => Err(format!("{port} is not a port: the maximum is {}", u16::MAX)),
         }
     }
 
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
-        let example = "it is written host:port, as in 127.0.0.1:7001";
+        let example = "expected host:port, such as 127.0.0.1:7001";
         let parsed = || {
             if let Some((scheme, _)) = text.split_once("://") {
-                return Err(format!("it is written without `{}://`", shown(scheme)));
+                return Err(format!("write it without `{}://`", shown(scheme)));
             }
             let separators = |symbol: char| symbol.is_whitespace() || ",;".contains(symbol);
             if text.split(separators).filter(|part| part.contains(':')).count() > 1 {
-                return Err("there is more than one in it".to_owned());
+                return Err("it contains more than one address".to_owned());
             }
             let (host, port) = text.rsplit_once(':').ok_or(example)?;
             check_host(host)?;
@@ -76,7 +75,7 @@ pub(crate) fn check_host(host: &str) -> Result<(), String> {
         return Err("the host is missing".to_owned());
     }
     if let Some((scheme, _)) = host.split_once("://") {
-        return Err(format!("a host is written without `{}://`", shown(scheme)));
+        return Err(format!("write the host without `{}://`", shown(scheme)));
     }
     if let Some(inside) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
         let parsed = inside.parse::<Ipv6Addr>();
@@ -84,9 +83,9 @@ pub(crate) fn check_host(host: &str) -> Result<(), String> {
             .map(drop)
             .map_err(|_error| format!("`{}` is not an IPv6 address", shown(inside)));
     }
-    // A single colon is more likely to stand before a port.
+    // A single colon more likely introduces a port.
     if host.starts_with('[') || host.matches(':').count() > 1 {
-        return Err("an IPv6 address goes in brackets, as in [::1]:7001".to_owned());
+        return Err("an IPv6 address must be in brackets, as in [::1]:7001".to_owned());
     }
     let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
     if !host.bytes().all(plain) {
@@ -94,12 +93,12 @@ pub(crate) fn check_host(host: &str) -> Result<(), String> {
     }
     if host.len() > HOST_LEN_MAX {
         let len = host.len();
-        return Err(format!("a host of {len} bytes, and no name has more than {HOST_LEN_MAX}"));
+        return Err(format!("host name too long: {len} bytes, the maximum is {HOST_LEN_MAX}"));
     }
     Ok(())
 }
 
-/// The beginning of the text, with control characters escaped.
+/// Truncates the text and escapes control characters.
 fn shown(text: &str) -> String {
     let mut chars = text.chars();
     let mut shown: String = chars.by_ref().take(SHOWN_MAX).flat_map(char::escape_debug).collect();
@@ -137,9 +136,9 @@ mod tests {
             assert!(!why.chars().any(char::is_control) && why.len() < 300, "{why}");
         }
         for (bad, why) in [
-            ("http://a:7", "`http://a:7` is not an address: it is written without `http://`"),
-            ("a:7 b:7", "`a:7 b:7` is not an address: there is more than one in it"),
-            ("a:7,b:7", "`a:7,b:7` is not an address: there is more than one in it"),
+            ("http://a:7", "`http://a:7` is not an address: write it without `http://`"),
+            ("a:7 b:7", "`a:7 b:7` is not an address: it contains more than one address"),
+            ("a:7,b:7", "`a:7,b:7` is not an address: it contains more than one address"),
         ] {
             assert_eq!(check(bad).unwrap_err(), why);
         }

@@ -1,12 +1,12 @@
-//! The DNS names in certificates. They identify nodes and clients, and are never resolved.
+//! The DNS names (SANs) that identify nodes and clients in certificates. They are never resolved.
 //!
-//! Each name contains the name of the cluster, so a certificate of one cluster is not valid in
-//! another cluster, even if both have the same authority.
+//! Each name includes the cluster name, so a certificate is valid for only one cluster, even if
+//! several share a CA.
 
 const NODE_DOMAIN: &str = "raft-node.internal";
 const CLIENT_DOMAIN: &str = "raft-client.internal";
 
-/// The maximum length of a part between two dots.
+/// The maximum length of a DNS label.
 const LABEL_LEN_MAX: usize = 63;
 
 /// Returns the name of a node, such as `n1.prod.raft-node.internal`.
@@ -14,7 +14,7 @@ pub fn of_node(cluster: &str, node: u64) -> String {
     format!("n{node}.{cluster}.{NODE_DOMAIN}").to_ascii_lowercase()
 }
 
-/// Returns the name that every node of the cluster has, such as `any.prod.raft-node.internal`.
+/// Returns the name shared by all nodes of a cluster, such as `any.prod.raft-node.internal`.
 pub fn of_any_node(cluster: &str) -> String {
     format!("any.{cluster}.{NODE_DOMAIN}").to_ascii_lowercase()
 }
@@ -24,23 +24,23 @@ pub fn of_client(cluster: &str, client: &str) -> String {
     format!("{client}.{cluster}.{CLIENT_DOMAIN}").to_ascii_lowercase()
 }
 
-/// Returns the client and the cluster that a name contains.
+/// Extracts the client and the cluster from a name.
 pub fn client_and_cluster(name: &str) -> Option<(&str, &str)> {
     name.strip_suffix(CLIENT_DOMAIN)?.strip_suffix('.')?.split_once('.')
 }
 
-/// Whether a name is that of a node of any cluster. It is internal to the project.
+/// Whether the name identifies a node of any cluster. Internal to this workspace.
 #[doc(hidden)]
 pub fn is_of_node(name: &str) -> bool {
     name.strip_suffix(NODE_DOMAIN).is_some_and(|rest| rest.ends_with('.'))
 }
 
-/// Whether the name of a cluster can be a part of a DNS name.
+/// Whether a cluster name is valid within a DNS name.
 pub fn is_usable_cluster(name: &str) -> bool {
     name.split('.').all(is_usable_client)
 }
 
-/// Whether the name of a client can be a part of a DNS name.
+/// Whether a client name is valid within a DNS name.
 pub fn is_usable_client(name: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
     (1..=LABEL_LEN_MAX).contains(&name.len())

@@ -1,8 +1,8 @@
-//! `cluster.yaml`: the configuration file that servers, clients and the chaos runner read.
+//! `cluster.yaml`: the configuration file shared by servers, clients and the chaos supervisor.
 //!
-//! The file is checked completely before a program can use it: a [`ClusterSpec`] cannot contain a
-//! node twice, use an address twice, or contain timeouts with which no leader could last. Its paths
-//! are absolute, so the file means the same directories from every working directory.
+//! The file is fully validated on load: a [`ClusterSpec`] has no duplicate nodes or addresses, and
+//! no timeouts that rule out a stable leader. Its paths are absolute, so they do not depend on the
+//! working directory.
 
 mod auth;
 mod base;
@@ -45,37 +45,37 @@ pub use self::security::{AccessRules, ClientRights, TlsFiles, TlsMode};
 pub use crate::compat::ClusterConfig;
 pub use raft_console::yaml::ConfigError;
 
-/// The configuration of a cluster. Only [`ClusterSpec::load`] reads the file, so all settings come from
-/// one version of it.
+/// The configuration of a cluster. Only [`ClusterSpec::load`] reads the file, so all settings come
+/// from one version of it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ClusterSpec {
     /// The absolute path of the file. After [`ClusterSpec::new`], it only appears in messages.
     pub path: PathBuf,
-    /// The name of the cluster. [`ClusterSpec::cluster_id`] is computed from it.
+    /// The cluster name, from which [`ClusterSpec::cluster_id`] is derived.
     pub name: String,
-    /// The nodes, in ascending order of their ids. There is at least one node.
+    /// The nodes, sorted by ID. Never empty.
     pub nodes: Vec<NodeConfig>,
-    /// The settings of the Raft protocol.
+    /// Raft protocol settings.
     pub raft: RaftConfig,
-    /// The settings of the log.
+    /// WAL settings.
     pub storage: StorageConfig,
-    /// The settings for starting and stopping processes.
+    /// Settings for starting and stopping processes.
     pub runner: RunnerConfig,
     /// Whether the cluster uses TLS.
     pub tls: TlsMode,
-    /// The rights of the clients. `None` means that every client has all rights.
+    /// Client permissions. `None` gives every client full access.
     pub access: Option<AccessRules>,
-    /// The limits of each node's memory.
+    /// Per-node memory limits.
     pub memory_limits: MemoryLimits,
-    /// The host at which the nodes listen, with an IPv6 address in brackets. `None`: each node
-    /// listens at its addresses.
+    /// The host that nodes listen on, in brackets for IPv6. With `None`, each node listens on its
+    /// advertised addresses.
     pub listen_host: Option<String>,
-    /// The limits of the history of changes.
+    /// Revision history limits.
     pub history: HistoryLimits,
-    /// The settings of etcd's API.
+    /// etcd API settings.
     pub etcd: EtcdConfig,
-    /// The settings for passwords and tokens. They are internal to the project.
+    /// Password and token settings. Internal to this workspace.
     #[doc(hidden)]
     pub auth: AuthConfig,
     node_options: BTreeMap<NodeId, node_options::NodeOptions>,
@@ -85,68 +85,68 @@ pub struct ClusterSpec {
 /// A node of the cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeConfig {
-    /// The id of the node. It is never 0.
+    /// The node ID. Never 0.
     pub id: NodeId,
-    /// The address for other nodes, as `host:port`.
+    /// The peer address, as `host:port`.
     pub peer: String,
-    /// The address for clients, as `host:port`. It is empty if the node announces it.
+    /// The client address, as `host:port`. Empty if the node announces it.
     pub client: String,
-    /// The address for health checks and monitoring, as `host:port`. It is empty if the node has none.
+    /// The address for health checks and monitoring, as `host:port`. It is empty if the node has
+    /// none.
     pub http: String,
     /// Additional environment variables for the node's process.
     pub env: BTreeMap<String, String>,
-    /// Additional arguments for the node's process. They follow the runner's own arguments.
+    /// Additional arguments for the node's process, appended to those set by the supervisor.
     pub args: Vec<String>,
     /// The absolute path of the data directory. Nodes on the same host have different directories.
     pub data_dir: PathBuf,
 }
 
-/// The settings of the Raft protocol.
+/// Raft protocol settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RaftConfig {
-    /// The interval between heartbeats of a leader.
+    /// The leader's heartbeat interval.
     pub heartbeat: Duration,
-    /// The range of the election timeout: a node without a leader starts an election after a
-    /// time from this range. The lower bound is at least three heartbeats.
+    /// The range from which the election timeout is drawn. The lower bound is at least three
+    /// heartbeat intervals.
     pub election_timeout: DurationRange,
-    /// Whether the nodes elect a new leader as soon as they detect that the leader's process has
-    /// exited, without waiting for the election timeout. The followers of a silent leader then also
-    /// take turns within the range of the election timeout.
+    /// Whether followers start an election as soon as they detect that the leader's process has
+    /// exited, without waiting for the election timeout. This also staggers their timeouts within
+    /// the range when the leader goes silent.
     pub fast_failover: bool,
     /// The number of new entries after which a node takes a snapshot.
     pub snapshot_entries: u64,
     /// The size of new entries, in bytes, after which a node takes a snapshot.
     pub snapshot_bytes: u64,
-    /// The number of entries that a node keeps in its log although a snapshot covers them, for
-    /// followers that are slightly behind.
+    /// The number of entries retained behind a snapshot for slightly lagging followers.
     pub trailing_entries: u64,
     /// The maximum size of a command in bytes.
     pub command_bytes_max: u64,
 }
 
-/// The settings of the log.
+/// WAL settings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StorageConfig {
     /// The size of a segment file in bytes.
     pub segment_bytes: u64,
 }
 
-/// The limits of a node's memory. The server chooses the limits that the file does not contain.
+/// A node's memory limits. The server chooses any that the file omits.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemoryLimits {
-    /// The number of bytes that a node should not exceed for its state, its log and its snapshots.
+    /// The memory budget in bytes for a node's state, Raft log and snapshots.
     pub memory: Option<u64>,
     /// The maximum memory for all keys and values.
     pub quota: Option<u64>,
 }
 
 impl MemoryLimits {
-    /// The smallest value of `memory` with which a node works.
+    /// The minimum supported value of `memory`.
     pub const MEMORY_MIN: u64 = 64 << 20;
 }
 
-/// The limits of the history, which serves watches and reads at old revisions.
+/// Limits for the revision history, which serves watches and historical reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct HistoryLimits {
@@ -156,20 +156,20 @@ pub struct HistoryLimits {
     pub saved_bytes_max: u64,
 }
 
-/// The settings for starting and stopping processes.
+/// Settings for starting and stopping processes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunnerConfig {
-    /// The server's program. The runner searches for a plain name, and any other path is absolute.
+    /// The server binary: an absolute path, or a bare name for the supervisor to look up.
     pub bin: Option<PathBuf>,
-    /// The time limit for a node to become ready.
+    /// The timeout for a node to become ready.
     pub ready_timeout: Duration,
-    /// The time limit for a node to stop on request.
+    /// The grace period for a node to shut down.
     pub stop_grace: Duration,
-    /// The absolute path of the directory for the nodes' output.
+    /// The absolute path of the directory for node logs.
     pub logs_dir: PathBuf,
 }
 
-/// The environment variable that names the file if the command line does not.
+/// The environment variable that specifies the file if the command line does not.
 const ENV: &str = "RAFT_CONFIG";
 
 impl NodeConfig {
@@ -181,85 +181,85 @@ impl NodeConfig {
 }
 
 impl ClusterSpec {
-    /// Reads and checks a file.
+    /// Reads and validates a file.
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
         validate::load(path)
     }
 
-    /// Checks the text that the file at `path` shall have. Its directory must exist. This function is
-    /// internal to the project.
+    /// Validates `text` as the contents of `path`, whose directory must exist. Internal to this
+    /// workspace.
     #[doc(hidden)]
     pub fn of_text(path: &Path, text: &str) -> Result<Self, ConfigError> {
         validate::of_source(Source::of_bytes(path, text.as_bytes())?, path, true)
     }
 
-    /// Describes a cluster without a file. `nodes` are the ids with their addresses for peers. All other
-    /// settings are those of a file in `dir` that contains only the name and these nodes.
+    /// Describes a cluster without a file. `nodes` lists IDs and peer addresses. All other settings
+    /// take the defaults of a file in `dir`.
     pub fn new(name: &str, nodes: &[(NodeId, &str)], dir: &Path) -> Result<Self, ConfigError> {
         validate::without_file(name, nodes, dir)
     }
 
-    /// The file in which a running node finds later changes of the addresses. `None` if the
-    /// configuration comes from a pipe or from a program. It is internal to the project.
+    /// The file from which a running node reloads addresses. `None` if the configuration came from
+    /// a pipe or was built in code. Internal to this workspace.
     #[doc(hidden)]
     pub fn file_with_addresses(&self) -> Option<&Path> {
         self.origin.is_file.then_some(&self.path)
     }
 
-    /// The file in which a running node finds later changes of the rights. Also `None` if a program
-    /// has set the rights, because a file must not replace them. It is internal to the project.
+    /// The file from which a running node reloads permissions. Also `None` if the application set
+    /// them, because a file must not override those. Internal to this workspace.
     #[doc(hidden)]
     pub fn file_with_rights(&self) -> Option<&Path> {
         let has_rights_of_file = self.access == self.origin.access;
         if has_rights_of_file { self.file_with_addresses() } else { None }
     }
 
-    /// The text of the file when it was read. It is internal to the project.
+    /// The file contents at load time. Internal to this workspace.
     #[doc(hidden)]
     pub fn source(&self) -> &Source {
         &self.origin.source
     }
 
-    /// Finds the cluster file: the given file, or the file in the environment variable
-    /// `RAFT_CONFIG`, or `cluster.yaml` in the working directory or in `configs/`. Returns `None`
-    /// if there is no such file. A named file that does not exist is also searched in `configs/`, and
-    /// is an error if it is not there either.
+    /// Finds the cluster file. Tries the given path, `RAFT_CONFIG`, then `cluster.yaml` in the
+    /// working directory or in `configs/`, and returns `None` if there is none. A specified file
+    /// that does not exist is also looked up in `configs/`; if it is not there either, that is an
+    /// error.
     pub fn locate(explicit: Option<&Path>) -> Result<Option<PathBuf>, ConfigError> {
         locate_from(Path::new(""), explicit, named_in_environment().as_deref())
     }
 
-    /// The note for the user if [`ClusterSpec::locate`] takes a file in `configs/` in place of the
-    /// named file. It is internal to the project.
+    /// The note to print if [`ClusterSpec::locate`] falls back to `configs/` for a specified file.
+    /// Internal to this workspace.
     #[doc(hidden)]
     pub fn substitution(explicit: Option<&Path>) -> Option<String> {
         let named = explicit.map(Path::to_owned).or_else(named_in_environment)?;
         let found = Self::locate(explicit).ok()?.filter(|found| *found != named)?;
         Some(format!(
-            "{} does not exist, so the cluster file is {}",
+            "{} does not exist; using {} as the cluster file",
             named.display(),
             found.display()
         ))
     }
 
-    /// Returns the node with this id.
+    /// Returns the node with this ID.
     pub fn node(&self, id: NodeId) -> Option<&NodeConfig> {
         self.nodes.iter().find(|node| node.id == id)
     }
 
-    /// The node that the file lists first. A restored or recovered cluster begins with it. Internal.
+    /// The first node in the file, which bootstraps a restored or recovered cluster. Internal.
     #[doc(hidden)]
     pub fn first_node(&self) -> Option<&NodeConfig> {
-        // A program may have changed the list.
+        // The application may have changed the list.
         self.node(self.origin.first_node).or(self.nodes.first())
     }
 
-    /// Returns the name of a node in etcd's list of members. The node need not be in the file.
+    /// Returns a node's name in etcd's member list. The node need not be in the file.
     pub fn node_name(&self, id: NodeId) -> String {
         let named = self.node_options.get(&id).map(|options| options.name.clone());
         named.unwrap_or_else(|| node_options::default_name(id))
     }
 
-    /// Returns the addresses at which a node listens. It is internal to the project.
+    /// Returns a node's listen addresses. Internal to this workspace.
     #[doc(hidden)]
     pub fn listen_lists(&self, node: &NodeConfig) -> ListenLists {
         let given = self.node_options.get(&node.id).map(|options| options.listen.clone());
@@ -277,15 +277,15 @@ impl ClusterSpec {
         }
     }
 
-    /// Whether the file lacks the client address of a node. The leader then writes the addresses that the
-    /// nodes announce into the log. It is internal to the project.
+    /// Whether the file omits any node's client address. If so, the leader records the announced
+    /// addresses in the Raft log. Internal to this workspace.
     #[doc(hidden)]
     pub fn has_announced_addresses(&self) -> bool {
         self.nodes.iter().any(|node| node.client.is_empty())
     }
 
-    /// Returns the hash of the cluster's name (FNV-1a, 64 bits). Nodes with different hashes refuse
-    /// each other. This is not the cluster's random id, which a running node reports.
+    /// Returns the 64-bit FNV-1a hash of the cluster name. Nodes with different hashes reject each
+    /// other. This is not the random cluster ID that a running node reports.
     pub fn cluster_id(&self) -> ClusterId {
         let mut hash = FnvHasher::default();
         hash.write(self.name.as_bytes());
@@ -295,7 +295,7 @@ impl ClusterSpec {
     /// Returns the initial configuration of a new cluster, in which every node is a voter.
     pub fn membership(&self) -> Membership {
         let member = |node: &NodeConfig| {
-            // All nodes must begin with the same configuration, although their files differ.
+            // All nodes must bootstrap with the same configuration, even if their files differ.
             let addresses = if self.has_announced_addresses() {
                 NodeAddresses { peer: node.peer.clone(), ..NodeAddresses::default() }
             } else {
@@ -314,38 +314,41 @@ impl ClusterSpec {
         validate::newcomer(self, id, addr)
     }
 
-    /// Returns the addresses for clients that the file contains, in the order of the nodes.
+    /// Returns the client addresses in the file, in node order.
     pub fn client_endpoints(&self) -> Vec<String> {
-        self.nodes.iter().map(|node| node.client.clone()).filter(|it| !it.is_empty()).collect()
+        self.nodes
+            .iter()
+            .map(|node| node.client.clone())
+            .filter(|address| !address.is_empty())
+            .collect()
     }
 
-    /// Checks whether a program may create the data directories. The result is an error if
-    /// `storage.dir` contains a part that only a shell would replace, such as `~` in `~/raft`. Call
-    /// this function before creating a data directory. Existing directories remain in use, and
-    /// [`ClusterSpec::warnings`] names them.
+    /// Checks whether the data directories may be created. Fails if `storage.dir` relies on shell
+    /// expansion, as in `~/raft`. Call this before creating a data directory. Existing directories
+    /// remain in use, and [`ClusterSpec::warnings`] reports them.
     pub fn check_data_dirs(&self) -> Result<(), ConfigError> {
         paths::check_data_dirs(self)
     }
 
-    /// Fails if the node's directory has no data, but the directory that older programs chose for it
-    /// has. It is internal to the project.
+    /// Fails if the node's directory has no data, but the one that older versions used does.
+    /// Internal to this workspace.
     #[doc(hidden)]
     pub fn check_former_data_dir(&self, node: &NodeConfig) -> Result<(), ConfigError> {
         paths::check_former_data_dir(self, node)
     }
 
-    /// Checks whether a program may create the directory for the nodes' output, `runner.logs.dir`.
-    /// The rules are the same as for [`ClusterSpec::check_data_dirs`].
+    /// Checks whether the logs directory, `runner.logs.dir`, may be created. The rules are the same
+    /// as for [`ClusterSpec::check_data_dirs`].
     pub fn check_logs_dir(&self) -> Result<(), ConfigError> {
         paths::check_logs_dir(self)
     }
 
-    /// Returns warnings about settings that are valid but probably a mistake, one line each.
+    /// Returns one-line warnings about valid but suspicious settings.
     pub fn warnings(&self) -> Vec<String> {
         [validate::warnings(self), self.access_warnings()].concat()
     }
 
-    /// Checks the sections `tls` and `access` again, for a cluster with another name than in its file.
+    /// Renames the cluster and revalidates the `tls` and `access` sections.
     pub(crate) fn rename(&mut self, name: &str) -> Result<(), ConfigError> {
         let raw::File { tls, access, .. } = self.source().parse()?;
         let (mode, _rules) = security::check(self.source(), tls, access, &self.origin.base, name)?;
@@ -372,8 +375,8 @@ fn locate_from(
         Some((path, _)) => vec![here.join(path), here.join("configs").join(path)],
         None => ["cluster.yaml", "configs/cluster.yaml"].map(|path| here.join(path)).to_vec(),
     };
-    // A pipe is as good as a file. `--config <(...)` names one.
-    let is_readable = |path: &&PathBuf| path.metadata().is_ok_and(|about| !about.is_dir());
+    // Accept pipes too, as in `--config <(...)`.
+    let is_readable = |path: &&PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir());
     match candidates.iter().find(is_readable) {
         Some(found) => Ok(Some(found.clone())),
         None => match named {
@@ -390,8 +393,8 @@ fn locate_from(
 mod tests {
     use super::*;
 
-    /// The given file has priority over the environment variable, which has priority over the
-    /// default paths. If a named file does not exist, the error names the paths that were tried.
+    /// An explicit path overrides the environment variable, which overrides the default paths. If a
+    /// specified file does not exist, the error lists the paths tried.
     #[test]
     fn the_file_is_found_in_order() {
         let dir = tempfile::tempdir().unwrap();

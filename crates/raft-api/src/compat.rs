@@ -1,4 +1,4 @@
-//! The former interface to the cluster file, as adapters around [`ClusterSpec`].
+//! The deprecated cluster file API, implemented as adapters around [`ClusterSpec`].
 
 #![expect(deprecated, reason = "this module defines the deprecated items")]
 
@@ -14,8 +14,8 @@ use crate::cluster::{
     StorageConfig, TlsMode,
 };
 
-/// A part of a [`ClusterSpec`]. The fields and the methods mean the same as there, but most methods read
-/// the file again.
+/// A subset of [`ClusterSpec`]. Fields and methods have the same meaning, but most methods reread
+/// the file.
 #[deprecated(note = "use `ClusterSpec`")]
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "`ClusterSpec` describes the fields")]
@@ -28,12 +28,12 @@ pub struct ClusterConfig {
     pub runner: RunnerConfig,
 }
 
-/// What a [`ClusterConfig`] has no field for.
+/// State that has no field in [`ClusterConfig`].
 struct Loaded {
-    /// The paths of all loaded files. Only they distinguish a file that has disappeared from a
-    /// configuration that a program has built.
+    /// The paths of all loaded files, needed to distinguish a deleted file from a configuration
+    /// built in code.
     paths: BTreeSet<PathBuf>,
-    /// The content of the pipes, because a pipe can be read only once.
+    /// Cached pipe contents, because a pipe can be read only once.
     pipes: BTreeMap<(u64, u64), ClusterSpec>,
 }
 
@@ -45,7 +45,7 @@ fn loaded() -> MutexGuard<'static, Loaded> {
 
 /// The device and the inode of a pipe, which can have several paths.
 fn pipe_at(path: &Path) -> Option<(u64, u64)> {
-    path.metadata().ok().filter(|about| !about.is_file()).map(|about| (about.dev(), about.ino()))
+    path.metadata().ok().filter(|meta| !meta.is_file()).map(|meta| (meta.dev(), meta.ino()))
 }
 
 fn read(path: &Path) -> Result<ClusterSpec, ConfigError> {
@@ -119,7 +119,8 @@ impl ClusterConfig {
     }
 
     /// Adds the other settings from the file. A file that has disappeared since
-    /// [`ClusterConfig::load`] is an error. A configuration that never had a file gets the defaults.
+    /// [`ClusterConfig::load`] is an error. A configuration that never had a file gets the
+    /// defaults.
     pub fn to_spec(&self) -> Result<ClusterSpec, ConfigError> {
         let was_loaded = loaded().paths.contains(&self.path);
         if !was_loaded && matches!(self.path.try_exists(), Ok(false)) {
@@ -128,7 +129,7 @@ impl ClusterConfig {
         self.with_file()
     }
 
-    /// Adds the defaults of the other settings, such as no TLS. It is internal to the project.
+    /// Adds the defaults of the other settings, such as no TLS. Internal to this workspace.
     #[doc(hidden)]
     pub fn with_defaults(&self) -> ClusterSpec {
         let spec = ClusterSpec::new("default", &[(NodeId(1), "127.0.0.1:7001")], Path::new("/"));

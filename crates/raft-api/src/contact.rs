@@ -1,4 +1,4 @@
-//! The addresses of a member, as the log stores them, and lists of members in gRPC messages.
+//! Member addresses as stored in the Raft log, and member lists in gRPC messages.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -15,35 +15,35 @@ pub use self::NodeAddresses as Contact;
 /// The addresses of a member, each as `host:port`. An unknown address is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodeAddresses {
-    /// Address for other members.
+    /// The peer address.
     pub peer: String,
-    /// Address for clients.
+    /// The client address.
     pub client: String,
-    /// Address for health checks.
+    /// The health check address.
     pub http: String,
 }
 
-/// All that the log stores about a member: the fields of [`NodeAddresses`], and the details for etcd's
-/// API, which older programs skip. It is internal to the project.
+/// Everything the Raft log stores about a member: the fields of [`NodeAddresses`], plus etcd API
+/// details that older versions ignore. Internal to this workspace.
 #[doc(hidden)]
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct MemberRecord {
-    /// Address for other members.
+    /// The peer address.
     #[prost(string, tag = "1")]
     pub peer: String,
-    /// Address for clients.
+    /// The client address.
     #[prost(string, tag = "2")]
     pub client: String,
-    /// Address for health checks.
+    /// The health check address.
     #[prost(string, tag = "3")]
     pub http: String,
     /// The name that the running member has published.
     #[prost(string, tag = "16")]
     pub name: String,
-    /// The URLs for other members, as they were given. The first one has the address `peer`.
+    /// The peer URLs, verbatim. The first corresponds to `peer`.
     #[prost(string, repeated, tag = "17")]
     pub peer_urls: Vec<String>,
-    /// The URLs for clients, as they were given. The first one has the address `client`.
+    /// The client URLs, verbatim. The first corresponds to `client`.
     #[prost(string, repeated, tag = "18")]
     pub client_urls: Vec<String>,
     /// Whether this learner becomes a voter as soon as it has caught up.
@@ -52,7 +52,7 @@ pub struct MemberRecord {
 }
 
 impl MemberRecord {
-    /// The record of a member. It is empty if the configuration has none, or a damaged one.
+    /// A member's record. Empty if it is missing or corrupt.
     pub fn of(membership: &Membership, id: NodeId) -> Self {
         Self::decode(membership.contact(id)).unwrap_or_default()
     }
@@ -62,13 +62,13 @@ impl MemberRecord {
     }
 }
 
-/// Adds the details from `present` to the members for which `target` has only addresses. If an
-/// address changes, the member loses the URLs of that address. It is internal to the project.
+/// Copies details from `current` to the members for which `target` has only addresses. Changing an
+/// address clears its URLs. Internal to this workspace.
 #[doc(hidden)]
-pub fn keep_details(target: &mut Membership, present: &Membership) {
+pub fn keep_details(target: &mut Membership, current: &Membership) {
     for (&id, seat) in target.seats.iter_mut().filter(|(_, seat)| !seat.contact.is_empty()) {
         let new = MemberRecord::decode(seat.contact.clone()).unwrap_or_default();
-        let mut record = MemberRecord::of(present, id);
+        let mut record = MemberRecord::of(current, id);
         if new.has_details() || !record.has_details() {
             continue;
         }
@@ -76,7 +76,7 @@ pub fn keep_details(target: &mut Membership, present: &Membership) {
             record.peer = new.peer;
             record.peer_urls.clear();
         }
-        // A cluster file lacks the addresses that the member announces.
+        // A cluster file omits announced addresses.
         if !new.client.is_empty() {
             if new.client != record.client {
                 record.client = new.client;
@@ -91,14 +91,14 @@ pub fn keep_details(target: &mut Membership, present: &Membership) {
 /// Why a list of members is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MembersError {
-    /// A member has the id 0, but ids start at 1.
-    #[error("0 is not a node id")]
+    /// A member has ID 0, but IDs start at 1.
+    #[error("0 is not a valid node ID")]
     NoId,
     /// A member occurs twice.
-    #[error("node {0} is in the list twice")]
+    #[error("node {0} is listed twice")]
     Twice(u64),
     /// The role is unknown, or it is a role that only the cluster itself assigns.
-    #[error("node {0} can be a voter or a learner")]
+    #[error("node {0} must be a voter or a learner")]
     Role(u64),
     /// A member has an invalid address.
     #[error("node {id}: {why}")]
@@ -118,11 +118,12 @@ impl NodeAddresses {
 
     /// Checks that every known address is valid.
     pub fn check(&self) -> Result<(), String> {
-        let given = [&self.peer, &self.client, &self.http].into_iter().filter(|it| !it.is_empty());
-        given.into_iter().try_for_each(|it| address::check(it))
+        let given =
+            [&self.peer, &self.client, &self.http].into_iter().filter(|addr| !addr.is_empty());
+        given.into_iter().try_for_each(|addr| address::check(addr))
     }
 
-    /// Decodes the addresses. If the bytes are damaged, all addresses are unknown.
+    /// Decodes the addresses. Corrupt input leaves all of them unknown.
     pub fn decode(bytes: &Bytes) -> Self {
         pb::Contact::decode(bytes.clone()).unwrap_or_default().into()
     }

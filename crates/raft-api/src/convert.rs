@@ -1,8 +1,7 @@
-//! Converts the messages between members to protobuf and back.
+//! Converts peer messages to and from protobuf.
 //!
-//! Every message can be converted to protobuf. The other direction can fail. It only checks that
-//! the input has the form of a message; the core checks whether the message is valid in the
-//! protocol.
+//! Encoding is infallible. Decoding only checks that a message is well-formed; the core validates
+//! it against the protocol.
 
 mod outgoing;
 
@@ -23,16 +22,16 @@ use crate::pb::peer_message::Body as Wire;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WireError {
     /// The body is missing, or a later version added its type.
-    #[error("a message without a known body")]
+    #[error("missing or unknown message body")]
     UnknownBody,
     /// A required field is missing.
-    #[error("a message without its `{0}`")]
+    #[error("missing message field `{0}`")]
     Missing(&'static str),
-    /// The entries of an append request cannot be decoded.
-    #[error("entries that cannot be read")]
+    /// The entries of an AppendEntries request cannot be decoded.
+    #[error("corrupt entries")]
     DamagedEntries,
     /// The membership of a snapshot cannot be decoded.
-    #[error("a membership that cannot be read")]
+    #[error("corrupt membership")]
     DamagedMembership,
 }
 
@@ -60,9 +59,10 @@ pub fn to_frame(messages: Vec<Message>) -> pb::PeerFrame {
     }
 }
 
-/// Unpacks the messages of a frame. If a single message is invalid, the function refuses the whole
-/// frame, because the sender is broken or has another version. `packer` copies the commands out
-/// of the frame, so that they do not keep the whole frame in memory.
+/// Unpacks the messages of a frame.
+///
+/// One invalid message rejects the whole frame, because the sender is faulty or runs a different
+/// version. `packer` copies the commands out, so that they do not pin the frame in memory.
 pub fn from_frame(
     frame: pb::PeerFrame,
     packer: &mut BytesArena,

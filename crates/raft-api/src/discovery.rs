@@ -1,8 +1,8 @@
-//! Finds the cluster that a command without options refers to.
+//! Finds the cluster that a command targets by default.
 //!
-//! `chaos-ctl up` and `raft-server --dev` can create a cluster of their own, with a file in
-//! `.raft/NAME/`. While this cluster runs, all programs in the same working directory refer to it,
-//! unless `chaos-ctl` runs the cluster of the usual file as well.
+//! `chaos-ctl up` and `raft-server --dev` can generate a cluster, with its file in `.raft/NAME/`.
+//! While it is running, all commands in the same working directory target it, unless `chaos-ctl` is
+//! also running the default file's cluster.
 
 #[doc(hidden)]
 pub mod ports;
@@ -14,27 +14,28 @@ use serde::Deserialize;
 
 use crate::cluster::{ClusterSpec, ConfigError, named_in_environment};
 
-/// The beginning of a cluster file that `chaos-ctl up` has written.
+/// The header of a cluster file written by `chaos-ctl up`.
 pub const MADE: &str = "# Written by `chaos-ctl up`";
 
-/// The beginning of a cluster file that `raft-server --dev` has written. It is internal to the project.
+/// The header of a cluster file written by `raft-server --dev`. Internal to this workspace.
 #[doc(hidden)]
 pub const MADE_BY_DEV: &str = "# Written by `raft-server --dev`";
 
 /// The clusters that a command may refer to.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Discovered {
-    /// There is no file, and no created cluster runs here.
+    /// There is no file, and no generated cluster is running here.
     Nothing,
     /// The command refers to this cluster.
     One(Box<ClusterSpec>),
-    /// Several created clusters run here, and the cluster of the usual file does not run.
+    /// Several generated clusters are running here, and the default file's cluster is not.
     Several(Vec<ClusterSpec>),
 }
 
-/// Finds the cluster. The order of priority is: the file that is given here or in `RAFT_CONFIG`,
-/// the usual file if `chaos-ctl` runs its cluster, a running cluster that a program has
-/// created, and the usual file in any other case.
+/// Finds the cluster.
+///
+/// In order of precedence: the file given here or in `RAFT_CONFIG`, the default file if `chaos-ctl`
+/// is running its cluster, a running generated cluster, and finally the default file.
 pub fn find(explicit: Option<&Path>) -> Result<Discovered, ConfigError> {
     let is_named = explicit.is_some() || named_in_environment().is_some();
     let located = ClusterSpec::locate(explicit)?;
@@ -70,7 +71,7 @@ pub fn home(config: &ClusterSpec) -> PathBuf {
     }
 }
 
-/// Returns the running clusters in these directories that a program has created.
+/// Returns the running generated clusters in these directories.
 fn running_created_clusters(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
     dirs.dedup();
     let entries = dirs.iter().filter_map(|dir| fs::read_dir(dir).ok()).flatten().flatten();
@@ -83,7 +84,7 @@ fn running_created_clusters(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
     configs.filter(is_run).collect()
 }
 
-/// Whether `chaos-ctl up` has written this file.
+/// Whether this file was written by `chaos-ctl up`.
 pub fn is_made(file: &Path) -> bool {
     begins_with(file, &[MADE])
 }
@@ -92,8 +93,7 @@ fn begins_with(file: &Path, marks: &[&str]) -> bool {
     fs::read(file).is_ok_and(|text| marks.iter().any(|mark| text.starts_with(mark.as_bytes())))
 }
 
-/// The state file of a cluster that `chaos-ctl` runs. Only the fields that are needed here are
-/// read.
+/// The relevant fields of a `chaos-ctl` state file.
 #[derive(Deserialize)]
 struct RunState {
     runner: RunnerProcess,
@@ -104,33 +104,33 @@ struct RunState {
 #[derive(Deserialize, PartialEq)]
 struct RunnerProcess {
     pid: u32,
-    /// The start time of the process, in clock ticks since the machine started.
+    /// The process start time, in clock ticks since boot.
     start_ticks: u64,
-    /// The random id that the kernel generated when the machine started.
+    /// The kernel's random boot ID.
     boot: String,
 }
 
-/// Whether `chaos-ctl` or `raft-server --dev` currently runs this cluster.
+/// Whether `chaos-ctl` or `raft-server --dev` is running this cluster.
 pub fn is_run(config: &ClusterSpec) -> bool {
     state_of_runner(&home(config)).is_some()
 }
 
-/// Internal to `raft-client bench`. Whether the random faults of `chaos-ctl` are sure to kill a
-/// leader of the cluster with this [`home`]. `None` if no more random faults will come.
+/// Internal to `raft-client bench`. Whether the random faults of `chaos-ctl` are guaranteed to kill
+/// a leader of the cluster with this [`home`]. `None` if no random faults remain.
 #[doc(hidden)]
 pub fn will_kill_leader(home: &Path) -> Option<bool> {
     state_of_runner(home)?.will_kill_leader
 }
 
-/// The state file, if its runner is alive.
+/// The state file, if its supervisor is alive.
 fn state_of_runner(home: &Path) -> Option<RunState> {
     let state = fs::read_to_string(home.join("state.json")).ok();
-    // The parser for YAML also reads JSON.
+    // The YAML parser also accepts JSON.
     let state: Option<RunState> = state.and_then(|text| serde_yaml::from_str(&text).ok());
     state.filter(|RunState { runner, .. }| RunnerProcess::of(runner.pid).as_ref() == Some(runner))
 }
 
-/// Records that this process runs the cluster, for [`is_run`]. It is internal to the project.
+/// Records that this process runs the cluster, for [`is_run`]. Internal to this workspace.
 #[doc(hidden)]
 pub fn record_run(config: &ClusterSpec) -> io::Result<()> {
     // Without /proc, no other process could check the record.
@@ -144,10 +144,10 @@ pub fn record_run(config: &ClusterSpec) -> io::Result<()> {
 }
 
 impl RunnerProcess {
-    /// The process with this id, if it is alive.
+    /// The process with this ID, if it is alive.
     fn of(pid: u32) -> Option<Self> {
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
-        // The kernel shortens the name of a program to 15 bytes, possibly within a character.
+        // The kernel truncates the process name to 15 bytes, possibly mid-character.
         let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
         let stat = String::from_utf8_lossy(&stat);
         let (_, after_name) = stat.rsplit_once(')')?;
@@ -189,7 +189,7 @@ mod tests {
         assert_eq!(find(None, false), Discovered::Nothing);
         let one = write(&raft.join("one"), "one", MADE);
         let other = write(&raft.join("other"), "other", MADE_BY_DEV);
-        assert_eq!(find(None, false), Discovered::Nothing, "none of them runs");
+        assert_eq!(find(None, false), Discovered::Nothing, "neither is running");
         assert_eq!(find(Some(&usual), false), Discovered::One(Box::new(usual.clone())));
         record_run(&one).unwrap();
         assert_eq!(find(None, false), Discovered::One(Box::new(one.clone())));
@@ -197,7 +197,7 @@ mod tests {
         assert_eq!(
             find(Some(&usual), true),
             Discovered::One(Box::new(usual.clone())),
-            "it was named"
+            "it was specified"
         );
         record_run(&other).unwrap();
         assert_eq!(find(Some(&usual), false), Discovered::Several(vec![one, other]));

@@ -1,5 +1,5 @@
-//! etcd's v3 API, generated from `proto/etcd/`. The messages that the store itself handles are those of
-//! `raft_kv::messages`. The module is internal to the project.
+//! etcd's v3 API, generated from `proto/etcd/`. Messages handled by the store itself come from
+//! `raft_kv::messages`. Internal to this workspace.
 
 #![expect(
     unused_qualifications,

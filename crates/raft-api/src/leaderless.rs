@@ -1,6 +1,6 @@
-//! Says why a cluster has no leader. All programs use the same sentence.
+//! Explains why a cluster has no leader, with the same wording in all binaries.
 
-/// How many of the nodes that can vote answer.
+/// How many voters are responding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct VoterCount {
     pub up: usize,
@@ -8,20 +8,20 @@ pub struct VoterCount {
 }
 
 impl VoterCount {
-    /// The number of nodes that must answer.
+    /// The quorum size.
     pub fn needed(self) -> usize {
         self.all / 2 + 1
     }
 
-    /// `no leader for 3.1 s: 1 of 3 nodes up, 2 needed`. `lasts` is the time without a leader, if it is
+    /// `no leader for 3.1 s: 1 of 3 nodes up, 2 needed`. `elapsed` is the time without a leader, if
     /// known.
-    pub fn why_leaderless(self, lasts: Option<&str>) -> String {
+    pub fn why_leaderless(self, elapsed: Option<&str>) -> String {
         let Self { up, all } = self;
         let needed = self.needed();
-        let lasts = lasts.map(|lasts| format!(" for {lasts}")).unwrap_or_default();
+        let elapsed = elapsed.map(|elapsed| format!(" for {elapsed}")).unwrap_or_default();
         let why =
             if up < needed { format!("{needed} needed") } else { "none elected yet".to_owned() };
-        format!("no leader{lasts}: {up} of {all} nodes up, {why}")
+        format!("no leader{elapsed}: {up} of {all} nodes up, {why}")
     }
 }
 

@@ -1,4 +1,4 @@
-//! What clients, servers and tools must agree on: the generated gRPC code, and the cluster file
+//! Definitions shared by clients, servers and tools: the generated gRPC code and the cluster file,
 //! `cluster.yaml`.
 
 pub mod address;
@@ -28,7 +28,7 @@ pub use cluster::{ClusterSpec, ConfigError};
 pub use contact::NodeAddresses;
 pub use raft_core::{MEMBERS_MAX, NodeId};
 
-// Former paths of public items, for programs that use them.
+// Former paths of public items, kept for backward compatibility.
 #[cfg(feature = "config")]
 #[expect(deprecated, reason = "the former paths")]
 pub use compat::{ClusterConfig, local};

@@ -1,4 +1,4 @@
-//! Reads a password from a file. This module is internal to the programs of this workspace.
+//! Reads a password from a file. Internal to this workspace.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -6,31 +6,33 @@ use std::path::Path;
 
 use raft_console::owners::name_owner;
 
-/// No password is longer. The limit ends the reading of a wrong file.
+/// Longer than any password. Bounds the read if the wrong file is given.
 const FILE_BYTES_MAX: u64 = 1 << 10;
 
-/// Returns the only line of a file, without its line end. The error names the file, and nothing of its content.
+/// Returns the file's only line, without the line ending. Errors include the path, but never the
+/// contents.
 pub fn read(path: &Path) -> Result<String, String> {
     let error = |why: &dyn std::fmt::Display| format!("the password file {} {why}", path.display());
     // A missing file in the working directory may be the password itself.
     if path.components().count() == 1 && !path.exists() {
-        return Err("the working directory has no password file of this name".to_owned());
+        return Err("password file not found in the working directory".to_owned());
     }
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
         .map_err(|why| error(&format_args!("cannot be read: {}", name_owner(path, why))))?;
-    let text = str::from_utf8(&bytes).or(Err(error(&"is not in UTF-8")))?;
+    let text = str::from_utf8(&bytes).or(Err(error(&"is not valid UTF-8")))?;
     match text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']) {
         "" => Err(error(&"is empty")),
         line if line.contains(['\n', '\0']) || bytes.len() as u64 == FILE_BYTES_MAX => {
-            Err(error(&"is not one short line in UTF-8"))
+            Err(error(&"is not a single short line of UTF-8"))
         }
         line => Ok(line.to_owned()),
     }
 }
 
-/// The warning if the password from this file begins or ends with a space. `echo secret > file` of Windows adds one.
+/// Warns if the password has a leading or trailing space. On Windows, `echo secret > file` adds
+/// one.
 pub fn warning(path: &Path, password: &str) -> Option<String> {
     (password.trim() != password).then(|| {
         format!(

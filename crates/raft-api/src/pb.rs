@@ -1,5 +1,4 @@
-//! The code generated from `proto/`. After a change there,
-//! `UPDATE_GOLDENFILES=1 cargo codegen` writes it again.
+//! Code generated from `proto/`. Regenerate it with `UPDATE_GOLDENFILES=1 cargo codegen`.
 
 #![expect(
     missing_docs,
@@ -13,25 +12,25 @@
 
 include!("../generated/raft.v1.rs");
 
-/// A small part of etcd's API.
+/// A small subset of etcd's API.
 #[cfg(feature = "etcd")]
-#[deprecated(note = "use a client library of etcd, or `raft_sdk`")]
+#[deprecated(note = "use an etcd client library, or `raft_sdk`")]
 #[expect(deprecated, reason = "the generated code uses its own items")]
 pub mod etcd {
     include!("../generated/etcdserverpb.rs");
 }
 
-/// The metadata with which a client asks a follower to forward `ManagementRpc.OpenSession` or `Propose`.
-/// It is internal to the project.
+/// The metadata key that asks a follower to forward `ManagementRpc.OpenSession` or `Propose`.
+/// Internal to this workspace.
 #[doc(hidden)]
 pub const FORWARD: &str = "raft-forward";
 
-/// The method for a stream of linearizable reads. It takes [`QueryRequest`]s, and answers them in their order, with the
-/// messages of `ProposeStream`. It is internal to the project.
+/// The streaming method for linearizable reads. It takes [`QueryRequest`]s and responds in order,
+/// with the same messages as `ProposeStream`. Internal to this workspace.
 #[doc(hidden)]
 pub const QUERY_STREAM: &str = "/raft.v1.Reads/QueryStream";
 
-/// No server can be configured to accept a larger command. It is internal to the project.
+/// No server can be configured to accept a larger command. Internal to this workspace.
 #[doc(hidden)]
 pub const COMMAND_BYTES_MAX: usize = 16 << 20;
 

@@ -1,8 +1,7 @@
-//! The reason for a refusal where [`pb::Refusal`] or the code of a gRPC status has several meanings.
-//! This module is internal to the programs of this workspace.
+//! Subcodes that disambiguate a [`pb::Refusal`] or a gRPC status code. Internal to this workspace.
 //!
-//! The released messages cannot gain fields, so a node sends the number of the reason beside them: as
-//! field 101 of a `ProposeResponse` if it encodes the message itself, and otherwise as metadata.
+//! Released messages cannot gain fields, so a node sends the subcode separately: as field 101 of a
+//! `ProposeResponse` if it encodes the message itself, and as metadata otherwise.
 
 use bytes::{Buf, BufMut, Bytes};
 use prost::encoding::{DecodeContext, WireType, int32};
@@ -16,17 +15,21 @@ use crate::status_warnings::{DENIED, OVER_QUOTA, PEER_PORT};
 const METADATA_KEY: &str = "raft-reason";
 const FIELD: u32 = 101;
 
-/// Why a node has refused a request. The numbers are part of the API.
+/// A subcode that refines a [`pb::Refusal`] or a gRPC status code. The numbers are part of the API.
+///
+/// `Refusal` is the primary error code in a response. `Reason` only distinguishes causes that share
+/// a code, such as an exceeded quota and a full disk. The SDK's `membership::Refused` is the
+/// client-side subset of `Refusal`: the membership errors that the SDK does not retry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[non_exhaustive]
 pub enum Reason {
-    /// The refusal or the code says everything, or this version does not know the reason.
+    /// The primary code is sufficient, or this version does not recognise the subcode.
     Other = 0,
     /// The write would exceed `storage.quota`.
     OverQuota = 1,
-    /// The section `access`, or the roles of its user, do not give the client this right.
+    /// Permission denied by the `access` section or by the user's roles.
     Denied = 2,
-    /// A client has called the port for peers.
+    /// A client called the peer port.
     PeerPort = 3,
     /// The certificate belongs neither to a client nor to a member of the cluster.
     Certificate = 4,
@@ -35,7 +38,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// The reason of a call that has ended with an error.
+    /// Extracts the reason from a failed call.
     pub fn of_status(status: &Status) -> Self {
         let message = status.message();
         Self::in_metadata(status.metadata()).unwrap_or_else(|| match status.code() {
@@ -58,7 +61,7 @@ impl Reason {
     }
 
     fn in_metadata(metadata: &MetadataMap) -> Option<Self> {
-        let number = metadata.get(METADATA_KEY)?.to_str().ok().and_then(|it| it.parse().ok());
+        let number = metadata.get(METADATA_KEY)?.to_str().ok().and_then(|text| text.parse().ok());
         Some(number.map_or(Self::Other, Self::of_number))
     }
 
@@ -67,17 +70,17 @@ impl Reason {
     }
 }
 
-/// The answer to a write, with the reason for a refusal.
+/// The response to a write, with the reason if it was rejected.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ProposeAnswer {
-    /// The answer as every version knows it.
+    /// The fields that all versions understand.
     pub response: pb::ProposeResponse,
-    /// `None` if the write is done, or if the node is too old to send a reason.
+    /// `None` if the write succeeded, or if the node is too old to send a reason.
     reason: Option<Reason>,
 }
 
 impl ProposeAnswer {
-    /// The answer to a write that is done.
+    /// The response to a successful write.
     pub fn done(header: pb::Header, result: Bytes, duplicate: bool) -> Self {
         let response = pb::ProposeResponse {
             success: header.success,
@@ -95,12 +98,12 @@ impl ProposeAnswer {
         Self { response, reason: None }
     }
 
-    /// The answer to a write that was refused.
+    /// The response to a rejected write.
     pub fn refused(header: pb::Header, reason: Reason) -> Self {
         Self { reason: Some(reason), ..Self::done(header, Bytes::new(), false) }
     }
 
-    /// The reason for a refusal. The wording counts only if the node is too old to send a reason.
+    /// The rejection reason. Falls back to matching the message if the node is too old to send one.
     pub fn reason(&self) -> Reason {
         let message = &self.response.message;
         self.reason.unwrap_or_else(|| match self.response.refusal() {
@@ -110,7 +113,7 @@ impl ProposeAnswer {
         })
     }
 
-    /// Returns the fields that other answers have in their header, and the state machine's result.
+    /// Splits the response into the common header fields and the state machine's result.
     pub fn into_header_and_result(self) -> (pb::Header, Bytes) {
         let response = self.response;
         let header = pb::Header {

@@ -1,61 +1,60 @@
-//! Warnings for operators that follow from the status of a node.
+//! Operator warnings derived from a node's status.
 
 use crate::pb::{DiskSpace, StatusResponse};
 
 /// The advice for a node that other machines can reach without TLS.
-pub const USE_TLS: &str = "docs/guides/tls.md shows how to switch TLS on, and `tls: off` in a \
-                           cluster file confirms that it is not needed";
+pub const USE_TLS: &str = "docs/guides/tls.md shows how to enable TLS, and `tls: off` in a cluster file confirms that \
+     it is not needed";
 
 /// The advice for such a node if TLS is optional.
-pub const REQUIRE_TLS: &str = "when all nodes and clients use TLS, remove `optional: true` from the \
-                               cluster file, and restart the nodes one by one";
+pub const REQUIRE_TLS: &str = "once all nodes and clients use TLS, remove `optional: true` from the cluster file, and do a \
+     rolling restart";
 
-/// These words are in the message of a refusal for a used-up quota. Older clients depend on them.
+/// Part of the error message for an exceeded quota. Older clients match on it.
 pub const OVER_QUOTA: &str = "(`storage.quota`)";
 
-/// Begins the refusal of a client at the port for peers. Older clients depend on these words.
+/// The error prefix for a client that calls the peer port. Older clients match on it.
 pub const PEER_PORT: &str = "this port is for the nodes of the cluster";
 
-/// Begins the refusal of a client that lacks the right. Older clients depend on these words.
+/// The error prefix for a missing permission. Older clients match on it.
 pub const DENIED: &str = "access denied";
 
-/// The checksum of the rights on a node with TLS and without a section `access`. This constant is
-/// internal to the programs of this workspace.
+/// The permissions checksum of a node with TLS but no `access` section. Internal to this workspace.
 #[doc(hidden)]
 pub const UNRESTRICTED_CHECKSUM: u32 = 0x147e_9acc;
 
-/// In the metadata of the answer to `GetIdentity`, names the file to which `certificate_days_left`
-/// refers. Internal.
+/// `GetIdentity` response metadata: the file that `certificate_days_left` refers to. Internal.
 #[doc(hidden)]
 pub const EXPIRING_FILE: &str = "raft-expiring-file";
 
-/// In the metadata of the answer to `GetIdentity`, the name of the node's state machine. Internal.
+/// `GetIdentity` response metadata: the name of the node's state machine. Internal.
 #[doc(hidden)]
 pub const STATE_MACHINE: &str = "raft-state-machine-bin";
 
-/// In the metadata of the answer to `GetIdentity`, `ADDRESS=IP:PORT` for each member whose client address
-/// has a host name, and which has connected to the node. Internal.
+/// `GetIdentity` response metadata: `ADDRESS=IP:PORT` for each member that has connected to the
+/// node and whose client address has a host name. Internal.
 #[doc(hidden)]
 pub const DETOURS: &str = "raft-detours";
 
-/// In the metadata of the answer to `GetIdentity`, if the node serves [`QUERY_STREAM`](crate::pb::QUERY_STREAM). Internal.
+/// `GetIdentity` response metadata: present if the node serves
+/// [`QUERY_STREAM`](crate::pb::QUERY_STREAM). Internal.
 #[doc(hidden)]
 pub const HAS_QUERY_STREAM: &str = "raft-has-query-stream";
 
-/// In the metadata of the answer to `GetMemory`, the number of bytes of the history. Internal.
+/// `GetMemory` response metadata: the history size in bytes. Internal.
 #[doc(hidden)]
 pub const HISTORY_BYTES: &str = "raft-history-bytes";
 
-/// If the disk of a member is full, describes the effect and the remedy.
+/// If a member's disk is full, describes the impact and the fix.
 pub fn full_disk(status: &StatusResponse) -> Option<String> {
     let effect = match status.disk_space() {
         DiskSpace::Enough => return None,
-        DiskSpace::Short => "takes no writes from clients",
-        DiskSpace::Out => "stores nothing",
+        DiskSpace::Short => "is rejecting client writes",
+        DiskSpace::Out => "cannot store anything",
     };
     let StatusResponse { node_id, data_dir, .. } = status;
     let warning = format!(
-        "n{node_id} {effect}: its disk is full; free some space there, at {data_dir}, and it goes on"
+        "n{node_id} {effect}: its disk is full; free some space in {data_dir}, and it will resume"
     );
     (!status.removed).then_some(warning)
 }
@@ -73,10 +72,13 @@ mod tests {
                 StatusResponse { node_id: 2, data_dir, disk_space, removed, ..Default::default() };
             full_disk(&status)
         };
-        let rest = "its disk is full; free some space there, at /data/n2, and it goes on";
-        let short = format!("n2 takes no writes from clients: {rest}");
+        let rest = "its disk is full; free some space in /data/n2, and it will resume";
+        let short = format!("n2 is rejecting client writes: {rest}");
         assert_eq!(warning(DiskSpace::Short, false), Some(short));
-        assert_eq!(warning(DiskSpace::Out, false), Some(format!("n2 stores nothing: {rest}")));
+        assert_eq!(
+            warning(DiskSpace::Out, false),
+            Some(format!("n2 cannot store anything: {rest}"))
+        );
         assert_eq!(warning(DiskSpace::Enough, false), None);
         assert_eq!(warning(DiskSpace::Out, true), None);
     }

@@ -1,5 +1,5 @@
-//! Checks that the files in `generated/` are what the files in `proto/` compile to, or rewrites them
-//! if `UPDATE_GOLDENFILES` is 1. They are checked in, so that a build needs no Protobuf compiler.
+//! Checks that `generated/` is up to date with `proto/`, or regenerates it if `UPDATE_GOLDENFILES`
+//! is 1. The output is checked in, so builds do not need a Protobuf compiler.
 
 use std::fs;
 use std::path::Path;
@@ -7,9 +7,9 @@ use std::path::Path;
 use prost::Message as _;
 use prost_build::{Config, Service, ServiceGenerator};
 
-/// Generates the code of services. Each method of a server's trait has a default, which refuses the
-/// call, so that servers written for an earlier version compile when the service gets a method.
-/// `ManagementRpc` and `PeerRpc` were released without defaults, and cannot get a method.
+/// Generates service code. Each server trait method has a default stub that rejects the call, so
+/// existing implementations still compile when a method is added. `ManagementRpc` and `PeerRpc`
+/// were released without stubs and cannot gain methods.
 struct Services {
     growing: Box<dyn ServiceGenerator>,
     fixed: Box<dyn ServiceGenerator>,
@@ -31,8 +31,8 @@ impl ServiceGenerator for Services {
     }
 }
 
-/// Whether a release up to 31fa00e9 has this message or enum. These releases let programs list all
-/// fields and variants, so their types must stay exhaustive.
+/// Whether this message or enum shipped in a release up to 31fa00e9. Those releases allowed
+/// exhaustive construction and matching, so their types must stay exhaustive.
 fn is_exhaustive(name: &str) -> bool {
     let all_releases = include_str!("../../tests/it/generated/released.rs");
     let (earlier, rest) = all_releases.split_once("of release 31fa00e").unwrap();
@@ -65,7 +65,7 @@ fn generate(proto: &Path, out: &Path) {
     tonic_prost_build::configure().out_dir(out).bytes(".").compile_fds(descriptors).unwrap();
 }
 
-/// Compiles the messages of the store into `store`, and etcd's services, which use them, into `api`.
+/// Compiles the store messages into `store`, and the etcd services that use them into `api`.
 fn generate_etcd(proto: &Path, store: &Path, api: &Path) {
     const MESSAGES: &str = "::raft_kv::messages";
     let descriptors = protox::compile(["etcd/store.proto", "etcd/auth.proto"], [proto]).unwrap();
@@ -95,8 +95,7 @@ fn compare(fresh: &Path, checked_in: &Path) {
         }
         assert!(
             std::env::var_os("UPDATE_GOLDENFILES").is_some_and(|value| value == "1"),
-            "{} does not match proto/; \
-             `UPDATE_GOLDENFILES=1 cargo codegen` writes it again",
+            "{} does not match proto/; regenerate it with `UPDATE_GOLDENFILES=1 cargo codegen`",
             path.display()
         );
         fs::write(path, wanted).unwrap();

@@ -1,4 +1,4 @@
-//! The section `auth`: the settings for passwords and tokens.
+//! The `auth` section: password and token settings.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -9,20 +9,20 @@ use raft_console::yaml::{ConfigError, Source};
 
 use super::{raw, settings};
 
-/// The settings for passwords and tokens. It is internal to the project.
+/// Password and token settings. Internal to this workspace.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuthConfig {
-    /// The file with the password of the user root.
+    /// The file containing the root user's password.
     pub root_password_file: Option<PathBuf>,
     pub bcrypt_cost: u32,
     pub token_ttl: Duration,
     pub jwt: Option<JwtConfig>,
-    /// Whether a client without a token is the user that its certificate names.
+    /// Whether a client without a token is authenticated as the user in its certificate.
     pub trusts_certificates: bool,
 }
 
-/// The key for tokens that all nodes share. It is internal to the project.
+/// The token signing key shared by all nodes. Internal to this workspace.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JwtConfig {
@@ -31,7 +31,7 @@ pub struct JwtConfig {
     pub public_key: Option<PathBuf>,
 }
 
-/// Relative paths begin at `base`.
+/// Relative paths are resolved against `base`.
 pub(super) fn check(
     source: &Source,
     auth: raw::Auth,
@@ -40,7 +40,7 @@ pub(super) fn check(
     let cost = settings::BCRYPT_COST.value(source, auth.bcrypt_cost.map(Count))?;
     let ttl = settings::TOKEN_TTL.value(source, auth.token_ttl)?;
 
-    // A key without a value is an error. If it counted as missing, the cluster would stay open.
+    // Reject a key without a value: treating it as absent would leave the cluster open.
     let at = [Key("auth"), Key("root_password_file")];
     let file = auth.root_password_file.filter(|path| !path.trim().is_empty());
     if file.is_none() && source.line(&at).is_some() {

@@ -1,11 +1,11 @@
-//! Finds the directory at which the relative paths in a cluster file begin.
+//! Finds the base directory for relative paths in a cluster file.
 
 use std::fs;
 use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-/// Returns the directory of the file at the absolute `path`, which need not exist. A device or a descriptor has no
-/// directory for data, so the working directory takes its place.
+/// Returns the parent of the absolute `path`, which need not exist. Falls back to the working
+/// directory for a device or file descriptor, whose parent cannot hold data.
 pub(super) fn base_directory(path: &Path) -> PathBuf {
     match path.parent() {
         Some(parent) if !is_device(path) && !is_descriptor(path) => parent.to_owned(),
@@ -13,8 +13,8 @@ pub(super) fn base_directory(path: &Path) -> PathBuf {
     }
 }
 
-/// Returns the directory that older programs took in place of `dir`, if that is another one. They took every file
-/// below `/dev` for a pipe, also in `/dev/shm`. This function is internal to the project.
+/// Returns the directory that older versions used instead of `dir`, if it differs. They treated
+/// every file under `/dev` as a pipe, even in `/dev/shm`. Internal to this workspace.
 pub fn former_base_directory(dir: &Path) -> Option<PathBuf> {
     let dir = std::path::absolute(dir).ok()?;
     let dir = dir.canonicalize().unwrap_or(dir);
@@ -23,15 +23,16 @@ pub fn former_base_directory(dir: &Path) -> Option<PathBuf> {
 }
 
 fn is_device(path: &Path) -> bool {
-    fs::symlink_metadata(path).is_ok_and(|it| it.file_type().is_char_device())
+    fs::symlink_metadata(path).is_ok_and(|metadata| metadata.file_type().is_char_device())
 }
 
-/// Whether the path names an open file of a process, like `/dev/fd/63`, or is a link to such a name, like
-/// `/dev/stdin`. The open file may be a pipe or a regular file.
+/// Whether the path is a file descriptor, like `/dev/fd/63`, or a link to one, like `/dev/stdin`.
+/// The descriptor may refer to a pipe or a regular file.
 fn is_descriptor(path: &Path) -> bool {
     let Ok(descriptors) = fs::metadata("/dev/fd") else { return false };
-    let is_among_them =
-        |path: &Path| fs::symlink_metadata(path).is_ok_and(|it| it.dev() == descriptors.dev());
+    let is_among_them = |path: &Path| {
+        fs::symlink_metadata(path).is_ok_and(|metadata| metadata.dev() == descriptors.dev())
+    };
     let target = fs::read_link(path).ok().zip(path.parent()).map(|(target, dir)| dir.join(target));
     is_among_them(path) || target.is_some_and(|target| is_among_them(&target))
 }

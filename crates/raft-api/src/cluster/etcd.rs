@@ -1,4 +1,4 @@
-//! The section `etcd`: the limits of etcd's API, and automatic compaction.
+//! The `etcd` section: etcd API limits and auto-compaction.
 
 use std::time::Duration;
 
@@ -9,27 +9,27 @@ use raft_console::yaml::{ConfigError, Source};
 use super::raw;
 use super::settings::{self, Limits};
 
-/// The settings of etcd's API.
+/// etcd API settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct EtcdConfig {
-    /// The maximum size of a request that writes, in bytes. `None` means the maximum size of a command.
+    /// The maximum size of a write request, in bytes. `None` means the maximum command size.
     pub request_bytes_max: Option<u64>,
-    /// The maximum number of comparisons of a transaction, and of operations in each branch.
+    /// The maximum number of comparisons in a transaction, and of operations in each branch.
     pub operations_max: u64,
-    /// The time without events after which a watch gets a progress notification, if it has asked for them.
+    /// The interval between progress notifications for idle watches that requested them.
     pub progress_interval: Duration,
-    /// The history that automatic compaction keeps. `None` means that only its size limits the history.
+    /// The auto-compaction retention. With `None`, the history is bounded only by size.
     pub retention: Option<Retention>,
 }
 
-/// The history that automatic compaction keeps.
+/// How much history auto-compaction retains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Retention {
-    /// The revisions of this past time.
+    /// Revisions up to this age.
     Age(Duration),
-    /// This number of revisions.
+    /// This many revisions.
     Revisions(u64),
 }
 
@@ -65,7 +65,7 @@ fn retention(source: &Source, etcd: &raw::Etcd) -> Result<Option<Retention>, Con
         }
         (Some(_), Some(_)) => {
             let at = [Key("etcd"), Key("keep_revisions")];
-            let what = "`keep_age` and `keep_revisions` exclude each other";
+            let what = "`keep_age` and `keep_revisions` are mutually exclusive";
             Err(source.error(&at, what).with_hint("keep one of them"))
         }
     }

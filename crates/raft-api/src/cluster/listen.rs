@@ -1,4 +1,4 @@
-//! The host at which all nodes listen, if it is not the host of their addresses.
+//! The host that all nodes listen on, if it differs from their advertised host.
 
 use std::net::Ipv6Addr;
 
@@ -7,7 +7,7 @@ use crate::address::{Address, check_host};
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Source};
 
-/// Returns `cluster.listen` in the form that `host:port` needs: an IPv6 address is in brackets.
+/// Returns `cluster.listen` formatted for use in `host:port`, with brackets for IPv6.
 pub(super) fn host(source: &Source, cluster: &raw::Cluster) -> Result<Option<String>, ConfigError> {
     let Some(text) = &cluster.listen else { return Ok(None) };
     if let Ok(ip) = text.parse::<Ipv6Addr>() {
@@ -17,10 +17,10 @@ pub(super) fn host(source: &Source, cluster: &raw::Cluster) -> Result<Option<Str
     match (check_host(text), Address::parse(text)) {
         (Ok(()), _) => Ok(Some(text.clone())),
         (Err(_), Ok(_)) => Err(source
-            .error(&at, format!("`{text}` has a port, and only the host belongs here"))
+            .error(&at, format!("`{text}` includes a port; specify only the host"))
             .with_hint("each node listens on the ports of its addresses")),
         (Err(what), Err(_)) => {
-            let hint = "write an address of the machine, or 0.0.0.0 for all of them";
+            let hint = "use a local address, or 0.0.0.0 for all interfaces";
             Err(source.error(&at, what).with_hint(hint))
         }
     }

@@ -1,4 +1,4 @@
-//! The keys of a node for which [`super::NodeConfig`] has no field: `name` and `listen`.
+//! Node settings that have no field in [`super::NodeConfig`]: `name` and `listen`.
 
 use std::collections::BTreeMap;
 
@@ -15,11 +15,11 @@ pub(super) struct NodeOptions {
     pub(super) listen: ListenLists,
 }
 
-/// The addresses at which a node listens, as `host:port`. It is internal to the project.
+/// A node's listen addresses, as `host:port`. Internal to this workspace.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListenLists {
-    /// For other nodes.
+    /// For peers.
     pub peer: Vec<String>,
     /// For clients.
     pub client: Vec<String>,
@@ -31,7 +31,7 @@ pub(super) fn default_name(id: NodeId) -> String {
     format!("n{}", id.0)
 }
 
-/// `nodes` has the order of the file.
+/// `nodes` is in file order.
 pub(super) fn check(
     source: &Source,
     nodes: &[raw::Node],
@@ -44,14 +44,16 @@ pub(super) fn check(
         if name.is_empty() || name.contains(char::is_control) {
             return Err(source.error(&at, "the name is empty or contains a control character"));
         }
-        if let Some((other, _)) = all.iter().find(|(other, it)| it.name == name && **other != id) {
-            let what = format!("nodes {} and {} have the name `{name}`", other.0, id.0);
+        if let Some((other, _)) =
+            all.iter().find(|(other, options)| options.name == name && **other != id)
+        {
+            let what = format!("nodes {} and {} are both named `{name}`", other.0, id.0);
             return Err(source.error(&at, what));
         }
         let list = |role, addresses: Option<Vec<String>>| {
             let addresses = addresses.unwrap_or_default();
             let at = [Key("nodes"), Item(position), Key("listen"), Key(role)];
-            let checked = addresses.iter().try_for_each(|it| address::check_listen(it));
+            let checked = addresses.iter().try_for_each(|addr| address::check_listen(addr));
             checked.map(|()| addresses).map_err(|what| source.error(&at, what))
         };
         let raw::Listen { peer, client, http } = node.listen.clone().unwrap_or_default();

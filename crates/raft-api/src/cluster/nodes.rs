@@ -1,4 +1,4 @@
-//! The sections `cluster` and `nodes`: the name of the cluster, and the addresses of its nodes.
+//! The `cluster` and `nodes` sections: the cluster name and node addresses.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -10,13 +10,13 @@ use raft_core::NodeId;
 use super::{NodeConfig, raw, settings};
 use crate::address::{Address, check_host};
 
-/// The distances of a node's other ports from its peer port.
+/// The offsets of a node's other ports from its peer port.
 const CLIENT_PORT_OFFSET: u64 = 100;
 const HTTP_PORT_OFFSET: u64 = 200;
 
 const NAME_LEN_MAX: usize = 64;
 
-/// The checked section `cluster`.
+/// The validated `cluster` section.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct ClusterSection {
     pub(super) name: String,
@@ -34,25 +34,25 @@ impl ClusterSection {
             || !name.bytes().all(plain)
             || !begins_well(&name)
         {
-            let what = format!("`{name}` is not a name for a cluster");
+            let what = format!("invalid cluster name `{name}`");
             let error = source.error(&[Key("cluster"), Key("name")], what);
             return Err(error.with_hint(
-                "1 to 64 letters, digits, `_`, `.` or `-`, and no `.` or `-` first: it becomes \
-                 part of a path",
+                "use 1 to 64 letters, digits, `_`, `.` or `-`, not starting with `.` or `-`: the \
+                 name becomes part of a path",
             ));
         }
         let host = cluster.host.unwrap_or_else(|| settings::HOST.to_owned());
         let at = [Key("cluster"), Key("host")];
         check_host(&host).map_err(|what| match Address::parse(&host) {
             Ok(_) => source
-                .error(&at, format!("`{host}` has a port, and only the host belongs here"))
-                .with_hint("the nodes' ports follow from `base_port`"),
+                .error(&at, format!("`{host}` includes a port; specify only the host"))
+                .with_hint("node ports are derived from `base_port`"),
             Err(_) => source.error(&at, what),
         })?;
         let base_port = cluster.base_port.unwrap_or(settings::BASE_PORT.into());
         if u64::from(u16::MAX) < base_port {
             let at = [Key("cluster"), Key("base_port")];
-            let what = format!("{base_port} is not a port: the last is {}", u16::MAX);
+            let what = format!("{base_port} is not a port: the maximum is {}", u16::MAX);
             return Err(source.error(&at, what));
         }
         Ok(Self { name, host, base_port })
@@ -68,11 +68,11 @@ impl ClusterSection {
         let at = |key| [Key("nodes"), Item(position), Key(key)];
         let id = node.id;
         if id == 0 {
-            let error = source.error(&at("id"), "0 is not a node id");
-            return Err(error.with_hint("ids begin at 1"));
+            let error = source.error(&at("id"), "0 is not a valid node ID");
+            return Err(error.with_hint("IDs start at 1"));
         }
         if node.addr.is_some() && node.peer.is_some() {
-            let what = format!("node {id} has `addr` and `peer`, which are the same");
+            let what = format!("node {id} has both `addr` and `peer`, which are synonyms");
             return Err(source.error(&at("peer"), what).with_hint("keep one of them"));
         }
         let peer_key = if node.addr.is_some() { "addr" } else { "peer" };
@@ -85,8 +85,8 @@ impl ClusterSection {
         let derived = |role, host: &str, port: u64| {
             Address::new(host, port).map_err(|what| {
                 let what = format!("the {role} address of node {id}: {what}");
-                let hint = "addresses that are not written follow from others: peer is base_port + \
-                            id, client is peer + 100, http is peer + 200";
+                let hint = "omitted addresses are derived: peer is base_port + id, client is peer + 100, \
+                     http is peer + 200";
                 source
                     .error(&at(if role == "peer" { "id" } else { peer_key }), what)
                     .with_hint(hint)
@@ -110,7 +110,7 @@ impl ClusterSection {
         let http = or_beside_peer("http", node.http, HTTP_PORT_OFFSET, "off")?;
         let env = node.env.unwrap_or_default();
         if let Some(name) = env.keys().find(|name| name.is_empty() || name.contains(['=', '\0'])) {
-            return Err(source.error(&at("env"), format!("`{name}` cannot name a variable")));
+            return Err(source.error(&at("env"), format!("invalid variable name `{name}`")));
         }
         Ok(NodeConfig {
             id: NodeId(id),
@@ -129,16 +129,16 @@ pub(super) fn roles(node: &NodeConfig) -> impl Iterator<Item = (&'static str, &S
     all.into_iter().filter(|(_, address)| !address.is_empty())
 }
 
-/// Checks that all ids and addresses are different. `nodes` has the order of the file.
+/// Checks that all IDs and addresses are unique. `nodes` is in file order.
 pub(super) fn refuse_duplicates(source: &Source, nodes: &[NodeConfig]) -> Result<(), ConfigError> {
     let mut ids = BTreeMap::new();
     let mut addresses = BTreeMap::new();
     for (position, node) in nodes.iter().enumerate() {
         if let Some(first) = ids.insert(node.id, position) {
             let line = source.line(&[Key("nodes"), Item(first), Key("id")]).unwrap_or_default();
-            let what = format!("node {} is already in line {line}", node.id.0);
+            let what = format!("node {} is already defined on line {line}", node.id.0);
             let error = source.error(&[Key("nodes"), Item(position), Key("id")], what);
-            return Err(error.with_hint("every node has an id of its own"));
+            return Err(error.with_hint("node IDs must be unique"));
         }
         for (role, address) in roles(node) {
             let same_host = address.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
@@ -151,8 +151,8 @@ pub(super) fn refuse_duplicates(source: &Source, nodes: &[NodeConfig]) -> Result
             );
             let at = [Key("nodes"), Item(position), Key(role)];
             return Err(source.error(&at, what).with_hint(
-                "every address is used once; one that is not written follows from the peer's: \
-                 client is +100, http is +200",
+                "addresses must be unique; omitted ones are derived from the peer port: client is \
+                 +100, http is +200",
             ));
         }
     }

@@ -1,4 +1,4 @@
-//! Turns the paths in the file into absolute paths, and refuses those that are probably a mistake.
+//! Makes the paths in the file absolute, and rejects suspicious ones.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -11,8 +11,7 @@ use super::base::former_base_directory;
 use super::validate::Origin;
 use super::{ClusterSpec, NodeConfig};
 
-/// Sets the data directory of every node, from the name of the cluster and the template in the
-/// file.
+/// Derives each node's data directory from the cluster name and the template.
 pub(super) fn set_data_dirs(
     source: &Source,
     nodes: &mut [NodeConfig],
@@ -23,16 +22,16 @@ pub(super) fn set_data_dirs(
     let at = [Key("storage"), Key("dir")];
     if !template.contains("{id}") {
         let mut hosts = BTreeMap::new();
-        // A node whose address is announced has a file of its own.
+        // A node with an announced address uses a separate file.
         for node in nodes.iter().filter(|node| !node.client.is_empty()) {
             let Some(other) = hosts.insert(machine(&node.peer), node.id) else { continue };
             let what = format!(
-                "nodes {} and {} are on one host and would share one directory",
+                "nodes {} and {} are on the same host and would share a directory",
                 other.0, node.id.0
             );
             return Err(source
                 .error(&at, what)
-                .with_hint("put {id} into it, as in .raft/{name}/n{id}"));
+                .with_hint("include {id} in the path, as in .raft/{name}/n{id}"));
         }
     }
     for node in nodes {
@@ -42,7 +41,7 @@ pub(super) fn set_data_dirs(
     Ok(())
 }
 
-/// Returns the host of an address. All names of this machine give the same result.
+/// Returns the host of an address, with local addresses normalized to `localhost`.
 fn machine(address: &str) -> String {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).to_ascii_lowercase();
     let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
@@ -50,7 +49,8 @@ fn machine(address: &str) -> String {
     if is_here { "localhost".to_owned() } else { host }
 }
 
-/// Converts a template to an absolute path. Relative paths start at the directory of the file.
+/// Expands a template to an absolute path. Relative paths are resolved against the file's
+/// directory.
 pub(super) fn directory(
     source: &Source,
     at: &[Step],
@@ -64,26 +64,26 @@ pub(super) fn directory(
         refuse_shell_words(source, at, template)?;
     }
     if path.contains(['{', '}']) {
-        let error = source.error(at, format!("`{template}` has a placeholder that is not known"));
-        return Err(error.with_hint("known are {name}, and for data {id}"));
+        let error = source.error(at, format!("unknown placeholder in `{template}`"));
+        return Err(error.with_hint("the placeholders are {name} and, for data directories, {id}"));
     }
     Ok(normalized(&base.join(path)))
 }
 
 pub(super) fn check_path(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
     if path.trim().is_empty() {
-        return Err(source.error(at, "an empty path"));
+        return Err(source.error(at, "the path is empty"));
     }
     if path.contains(char::is_control) {
-        let error = source.error(at, "a path with a line break or another control character");
-        let hint = "between double quotes `\\` begins an escape: put the path in single quotes";
+        let error = source.error(at, "the path contains a line break or another control character");
+        let hint =
+            "in double quotes, `\\` starts an escape sequence: put the path in single quotes";
         return Err(error.with_hint(hint));
     }
     Ok(())
 }
 
-/// Returns an error if `storage.dir` contains a part that only a shell would replace, unless such
-/// directories already exist.
+/// Fails if `storage.dir` relies on shell expansion, unless such directories already exist.
 pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
     if config.nodes.iter().any(|node| node.data_dir.exists()) {
         return Ok(());
@@ -92,7 +92,7 @@ pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
     refuse_shell_words(config.source(), &at, &config.origin.data_dir)
 }
 
-/// Returns an error if the node would start empty, although an older program has put its data into the working
+/// Fails if the node would start empty even though an older version stored its data in the working
 /// directory.
 pub(super) fn check_former_data_dir(
     config: &ClusterSpec,
@@ -111,15 +111,15 @@ pub(super) fn check_former_data_dir(
     let former = former.display();
     let own = node.data_dir.display();
     let what = format!(
-        "node {id} has no data in {own}, but an older program may have put them into {former}"
+        "node {id} has no data in {own}, but an older version may have stored it in {former}"
     );
     Err(source.error(&at, what).with_hint(format!(
-        "move {former} to {own}. If these are the data of another node, start in another working directory"
+        "move {former} to {own}. If that data belongs to another node, start from a different \
+         working directory"
     )))
 }
 
-/// Returns an error if `runner.logs.dir` contains a part that only a shell would replace, unless
-/// the directory already exists.
+/// Fails if `runner.logs.dir` relies on shell expansion, unless the directory already exists.
 pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
     if config.runner.logs_dir.exists() {
         return Ok(());
@@ -128,29 +128,29 @@ pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
     refuse_shell_words(config.source(), &at, &config.origin.logs_dir)
 }
 
-/// Returns an error if the path contains a part that a shell would replace. This program does not
-/// replace it, because the file must mean the same directories for every user.
+/// Fails if the path relies on shell expansion. That is unsupported, because the file must resolve
+/// to the same directories for every user.
 fn refuse_shell_words(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
     let Some(word) = shell_word(path) else { return Ok(()) };
-    let error = source.error(at, format!("`{word}` is not replaced in this file"));
+    let error = source.error(at, format!("`{word}` is not expanded in this file"));
     let home = std::env::var("HOME").ok().filter(|home| home.starts_with('/'));
     let hint = match home {
         Some(home) if ["~", "$HOME", "${HOME}"].contains(&word) => {
-            format!("write the whole path, such as {}", path.replacen(word, &home, 1))
+            format!("use the full path, such as {}", path.replacen(word, &home, 1))
         }
-        _ => "write the whole path".to_owned(),
+        _ => "use the full path".to_owned(),
     };
     Err(error.with_hint(hint))
 }
 
-/// Returns the first part of a path that a shell would replace: `~`, `~user`, `$NAME` or `${NAME}`.
+/// Returns the first part of a path that a shell would expand: `~`, `~user`, `$NAME` or `${NAME}`.
 pub(super) fn shell_word(path: &str) -> Option<&str> {
     if path.starts_with('~') {
         return path.split('/').next();
     }
     let is_name = |symbol: char| symbol.is_ascii_alphanumeric() || symbol == '_';
-    path.match_indices('$').find_map(|(place, _)| {
-        let word = &path[place..];
+    path.match_indices('$').find_map(|(start, _)| {
+        let word = &path[start..];
         let name = word[1..].strip_prefix('{').unwrap_or(&word[1..]);
         let name_len = name.find(|symbol| !is_name(symbol)).unwrap_or(name.len());
         if name_len == 0 {
@@ -161,8 +161,8 @@ pub(super) fn shell_word(path: &str) -> Option<&str> {
     })
 }
 
-/// Returns the absolute path of the file. Symbolic links in its directory are resolved, so that a
-/// later `..` has a definite meaning.
+/// Returns the absolute path of the file. Symlinks in its directory are resolved, so that a later
+/// `..` is unambiguous.
 pub(super) fn absolute(path: &Path) -> std::io::Result<PathBuf> {
     let path = std::path::absolute(path)?;
     match (path.parent(), path.file_name()) {

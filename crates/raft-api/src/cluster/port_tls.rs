@@ -1,4 +1,4 @@
-//! `tls.clients` and `tls.peers`: certificates that name hosts, with separate files for each port.
+//! `tls.clients` and `tls.peers`: per-port TLS with host certificates.
 
 use std::path::{Path, PathBuf};
 
@@ -8,8 +8,8 @@ use crate::address;
 use raft_console::yaml::Step::Key;
 use raft_console::yaml::{ConfigError, Source};
 
-/// The TLS settings of the two ports. A port without settings does not use TLS. It is internal to the
-/// project.
+/// The TLS settings of the two ports. A port without settings does not use TLS. Internal to this
+/// workspace.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TlsPorts {
@@ -17,23 +17,24 @@ pub struct TlsPorts {
     pub peers: Option<PortTls>,
 }
 
-/// The TLS settings of a port. It is internal to the project.
+/// The TLS settings of a port. Internal to this workspace.
 #[doc(hidden)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PortTls {
-    /// The files with the certificate of the server, and with its key.
+    /// The server certificate and key files.
     pub server: [PathBuf; 2],
-    /// The same for the connections that a node opens to its peers.
+    /// The certificate and key files for outbound peer connections.
     pub client: [PathBuf; 2],
-    /// The authorities. Without them, nobody needs a certificate, and a node accepts that of any peer.
+    /// The CA bundle. Without it, client certificates are not required, and a node accepts any
+    /// peer's certificate.
     pub ca: Option<PathBuf>,
-    /// Unless it is empty, the other end needs one of these common names.
+    /// If non-empty, the remote certificate must have one of these common names.
     pub allowed_names: Vec<String>,
-    /// Unless it is empty, the other end needs a certificate for one of these hosts.
+    /// If non-empty, the remote certificate must be valid for one of these hosts.
     pub allowed_hosts: Vec<String>,
-    /// Whether a peer that connects needs a certificate for the host of its address.
+    /// Whether a connecting peer's certificate must be valid for the host of its address.
     pub checks_host: bool,
-    /// Further addresses at which the port accepts connections without TLS.
+    /// Additional addresses that accept plaintext connections.
     pub plain: Vec<String>,
     pub has_tls_1_2: bool,
     pub has_tls_1_3: bool,
@@ -42,13 +43,13 @@ pub struct PortTls {
 }
 
 impl TlsMode {
-    /// The scheme of the URLs for clients: `http` or `https`. It is internal to the project.
+    /// The client URL scheme: `http` or `https`. Internal to this workspace.
     #[doc(hidden)]
     pub fn client_scheme(&self) -> &'static str {
         self.scheme(|ports| ports.clients.is_some())
     }
 
-    /// The scheme of the URLs for peers. It is internal to the project.
+    /// The peer URL scheme. Internal to this workspace.
     #[doc(hidden)]
     pub fn peer_scheme(&self) -> &'static str {
         self.scheme(|ports| ports.peers.is_some())
@@ -62,30 +63,31 @@ impl TlsMode {
         }
     }
 
-    /// The addresses at which the port for clients does not use TLS although it has a certificate. It
-    /// is internal to the project.
+    /// The plaintext addresses of a client port that otherwise uses TLS. Internal to this
+    /// workspace.
     #[doc(hidden)]
     pub fn plain_client_addresses(&self) -> &[String] {
         let Self::Ports(ports) = self else { return &[] };
         ports.clients.as_ref().map_or(&[], |clients| &clients.plain)
     }
 
-    /// Whether certificates identify the clients, so that rights can be enforced. It is internal to the
-    /// project.
+    /// Whether certificates identify clients, so that permissions can be enforced. Internal to this
+    /// workspace.
     #[doc(hidden)]
     pub fn identifies_clients(&self) -> bool {
         let is_closed = |port: &PortTls| port.ca.is_some() && port.plain.is_empty();
         match self {
             Self::On(_) => true,
-            Self::Ports(ports) => {
-                [&ports.clients, &ports.peers].iter().all(|it| it.as_ref().is_some_and(is_closed))
-            }
+            Self::Ports(ports) => [&ports.clients, &ports.peers]
+                .iter()
+                .all(|port| port.as_ref().is_some_and(is_closed)),
             Self::Off | Self::Unset => false,
         }
     }
 }
 
-/// Checks the settings of `port`, which is `clients` or `peers`. Relative paths begin at `base`.
+/// Validates the settings of `port`, which is `clients` or `peers`. Relative paths are resolved
+/// against `base`.
 pub(super) fn check(
     source: &Source,
     port: &'static str,
@@ -94,12 +96,12 @@ pub(super) fn check(
 ) -> Result<PortTls, ConfigError> {
     let at = |key| [Key("tls"), Key(port), Key(key)];
     let error = |key, what: &str| source.error(&at(key), format!("`{key}` {what}"));
-    // A key without a value is an error. If it counted as missing, it would switch a check off.
+    // Reject a key without a value: treating it as absent would disable a check.
     for (key, has_value) in [
         ("ca", raw.ca.is_some()),
-        ("allowed_names", raw.allowed_names.as_ref().is_some_and(|it| is_filled(it))),
-        ("allowed_hosts", raw.allowed_hosts.as_ref().is_some_and(|it| is_filled(it))),
-        ("cipher_suites", raw.cipher_suites.as_ref().is_some_and(|it| is_filled(it))),
+        ("allowed_names", raw.allowed_names.as_ref().is_some_and(|names| is_filled(names))),
+        ("allowed_hosts", raw.allowed_hosts.as_ref().is_some_and(|hosts| is_filled(hosts))),
+        ("cipher_suites", raw.cipher_suites.as_ref().is_some_and(|suites| is_filled(suites))),
         ("min_version", raw.min_version.is_some()),
     ] {
         if !has_value && source.line(&at(key)).is_some() {
@@ -114,7 +116,7 @@ pub(super) fn check(
     let min = raw.min_version.unwrap_or(Version::Tls12);
     let max = raw.max_version.unwrap_or(Version::Tls13);
     for (key, is_wrong, what) in [
-        ("ca", needs_ca && !has_ca, "is missing: a node cannot check its peers without it"),
+        ("ca", needs_ca && !has_ca, "is missing: a node cannot verify its peers without it"),
         ("verify", raw.verify == Some(false) && has_ca, "is false, so `ca` would have no effect"),
         ("verify", raw.verify.is_some() && !is_for_peers, "is only for peers"),
         ("allowed_names", raw.allowed_names.is_some() && !has_ca, "needs `ca`"),
@@ -122,7 +124,11 @@ pub(super) fn check(
         ("client_cert", has_client && !is_for_peers, "is only for peers"),
         ("check_host", raw.check_host.is_some() && !is_for_peers, "is only for peers"),
         ("plain", raw.plain.is_some() && is_for_peers, "is only for clients"),
-        ("client_key", has_client != raw.client_key.is_some(), "and `client_cert` belong together"),
+        (
+            "client_key",
+            has_client != raw.client_key.is_some(),
+            "and `client_cert` must be set together",
+        ),
         ("min_version", max < min, "is above `max_version`"),
     ] {
         if is_wrong {
@@ -131,7 +137,7 @@ pub(super) fn check(
     }
 
     let plain = raw.plain.unwrap_or_default();
-    let checked = plain.iter().try_for_each(|it| address::check_listen(it));
+    let checked = plain.iter().try_for_each(|addr| address::check_listen(addr));
     checked.map_err(|what| source.error(&at("plain"), what))?;
     let path = |key, path: String| {
         if path.trim().is_empty() {

@@ -1,5 +1,5 @@
-//! The settings for TLS, and the rights of clients. A typing error in these sections must not give
-//! anybody more rights, so every ambiguous value is an error.
+//! TLS settings and client permissions. Validation fails closed: a typo must never widen access, so
+//! every ambiguous value is an error.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -18,14 +18,14 @@ use raft_console::yaml::{ConfigError, Part, Source};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum TlsMode {
-    /// The file has no setting for TLS, so the cluster does not use it.
+    /// TLS is not configured, and therefore not used.
     #[default]
     Unset,
-    /// The cluster is meant to do without TLS.
+    /// TLS is explicitly disabled.
     Off,
     /// The cluster uses TLS.
     On(TlsFiles),
-    /// One port or both use TLS, with certificates that name hosts. It is internal to the project.
+    /// One or both ports use TLS with host certificates. Internal to this workspace.
     #[doc(hidden)]
     Ports(Box<TlsPorts>),
 }
@@ -34,38 +34,38 @@ pub enum TlsMode {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TlsFiles {
-    /// The absolute path of the directory with the certificates.
+    /// The absolute path of the certificate directory.
     pub dir: PathBuf,
-    /// The name of the cluster in its certificates.
+    /// The cluster name used in certificates.
     pub name: String,
-    /// Whether nodes and clients also accept connections without TLS.
+    /// Whether nodes and clients also accept plaintext connections.
     pub optional: bool,
-    /// How long a running node still trusts an authority that has left `ca.crt`.
+    /// How long a running node keeps trusting a CA after its removal from `ca.crt`.
     pub overlap: Duration,
-    /// Further host names for the certificates of all nodes.
+    /// Additional host names for every node certificate.
     pub hosts: Vec<String>,
 }
 
-/// The rights of a client.
+/// A client's permissions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ClientRights {
-    /// The client may do everything, including changes of the members.
+    /// Full access, including membership changes.
     All,
     /// The client may only read and write.
     Limited {
-        /// The prefixes of the keys that the client may read. An empty prefix means every key.
+        /// The key prefixes that the client may read. An empty prefix matches every key.
         read: Vec<String>,
-        /// The prefixes of the keys that the client may write.
+        /// The key prefixes that the client may write.
         write: Vec<String>,
     },
 }
 
-/// The rights of all clients, by their names. Clients that are not listed have no rights.
+/// Permissions by client name. Unlisted clients have none.
 pub type AccessRules = BTreeMap<String, ClientRights>;
 
 impl TlsFiles {
-    /// Requires TLS, with the certificates in `dir`. `name` is the name of the cluster in them.
+    /// Requires TLS, using the certificates in `dir`, issued for the cluster `name`.
     pub fn new(dir: impl Into<PathBuf>, name: impl Into<String>) -> Self {
         Self {
             dir: dir.into(),
@@ -78,8 +78,8 @@ impl TlsFiles {
 }
 
 impl ClusterSpec {
-    /// Returns warnings about rights that are valid but probably a mistake, one line each. It is
-    /// internal to the project.
+    /// Returns one-line warnings about valid but suspicious permissions. Internal to this
+    /// workspace.
     #[doc(hidden)]
     pub fn access_warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
@@ -94,8 +94,8 @@ impl ClusterSpec {
             let starred = read.iter().chain(write).filter(|prefix| prefix.ends_with('*'));
             warnings.extend(starred.collect::<BTreeSet<_>>().into_iter().map(|prefix| {
                 format!(
-                    "the prefix {prefix:?} of {client} covers only keys that contain the `*`, which \
-                     is no wildcard"
+                    "the prefix {prefix:?} of {client} only matches keys with a literal `*`, \
+                     which is not a wildcard"
                 )
             }));
         }
@@ -103,7 +103,7 @@ impl ClusterSpec {
     }
 }
 
-/// Checks both sections. `base` is the directory at which relative paths begin.
+/// Validates both sections. Relative paths are resolved against `base`.
 pub(super) fn check(
     source: &Source,
     tls: Option<Tls>,
@@ -113,7 +113,7 @@ pub(super) fn check(
 ) -> Result<(TlsMode, Option<AccessRules>), ConfigError> {
     for (key, has_value, hint) in [
         ("tls", tls.is_some(), "write `tls: {dir: certs}`, or `tls: off`"),
-        ("access", access.is_some(), "list the clients below it. `access: {}` admits no client"),
+        ("access", access.is_some(), "list the clients below it. `access: {}` denies all clients"),
     ] {
         if !has_value && source.line(&[Key(key)]).is_some() {
             return Err(source.error(&[Key(key)], format!("`{key}` has no value")).with_hint(hint));
@@ -123,7 +123,7 @@ pub(super) fn check(
     let has_ports = matches!(mode, TlsMode::Ports(_));
     let rules = access.map(|access| access_rules(source, access, &mode)).transpose()?;
     if rules.is_some() && !mode.identifies_clients() {
-        let error = source.error(&[Key("access")], "rights need TLS, which identifies the clients");
+        let error = source.error(&[Key("access")], "permissions require TLS to identify clients");
         return Err(error.with_hint(if has_ports {
             "give both `tls.clients` and `tls.peers` a `ca`, and remove `plain`"
         } else {
@@ -164,7 +164,7 @@ fn tls_mode(
     if !is_usable_cluster(&name) {
         let at = if is_named { &[Key("tls"), Key("name")][..] } else { &[Key("tls")] };
         let error = source.error(at, format!("`{name}` cannot be part of a name in a certificate"));
-        let hint = "set `name` in `tls` to letters, digits and `-`, 63 at most between two dots";
+        let hint = "set `name` in `tls` to letters, digits and `-`, at most 63 between dots";
         return Err(error.with_hint(hint));
     }
     let optional = section.optional.unwrap_or(settings::TLS_OPTIONAL);
@@ -201,13 +201,13 @@ fn access_rules(
     access: BTreeMap<String, Rights>,
     mode: &TlsMode,
 ) -> Result<AccessRules, ConfigError> {
-    // A common name is any text, and its case counts.
+    // A common name is an arbitrary, case-sensitive string.
     let has_common_names = matches!(mode, TlsMode::Ports(_));
     let mut rules = AccessRules::new();
     for (client, rights) in access {
         let at = [Part::Key("access"), Part::Key(&client)];
         if !has_common_names && !is_usable_client(&client) {
-            let what = format!("`{client}` cannot be the name of a client in a certificate");
+            let what = format!("`{client}` is not a valid client name for a certificate");
             let hint = "use 1 to 63 letters, digits, `_` or `-`";
             return Err(source.error_at(&at, what).with_hint(hint));
         }
@@ -220,15 +220,14 @@ fn access_rules(
         };
         let name = if has_common_names { client.clone() } else { client.to_ascii_lowercase() };
         if rules.insert(name, rights).is_some() {
-            let what =
-                format!("the client `{client}` is here twice, in different upper and lower case");
+            let what = format!("duplicate client `{client}`: names are case-insensitive");
             return Err(source.error_at(&at, what).with_hint("keep one of them"));
         }
     }
     Ok(rules)
 }
 
-/// Checks the list `read` or `write` of a client.
+/// Validates a client's `read` or `write` list.
 fn prefixes(
     source: &Source,
     client: &str,
@@ -239,15 +238,15 @@ fn prefixes(
     let mut seen = BTreeSet::new();
     for (position, item) in items.into_iter().enumerate() {
         let at = [Part::Key("access"), Part::Key(client), Part::Key(list), Part::Item(position)];
-        // YAML has several notations for an empty text, and only the quoted one is written on purpose.
+        // YAML has several notations for an empty string, and only the quoted one is intentional.
         let Some(prefix) = item.filter(|prefix| !prefix.is_empty() || source.is_quoted(&at)) else {
             let hint = "remove the whole item, or put the prefix in quotes. `\"\"` means all keys";
             let what = format!("an item in `{list}` of {client} has no value");
             return Err(source.error_at(&at, what).with_hint(hint));
         };
-        // An operator who removes one of two equal items would not withdraw the right.
+        // Removing only one of two duplicates would not revoke the permission.
         if !seen.insert(prefix.clone()) {
-            let what = format!("the prefix {prefix:?} is twice in `{list}` of {client}");
+            let what = format!("duplicate prefix {prefix:?} in `{list}` of {client}");
             return Err(source.error_at(&at, what).with_hint("keep one of them"));
         }
         prefixes.push(prefix);

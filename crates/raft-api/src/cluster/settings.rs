@@ -1,6 +1,7 @@
-//! The default and the limits of each setting in the cluster file. The checks of the file, its
-//! schema, the manual and etcd's flags take them from here. A setting without limits is only a
-//! constant with its default. This module is internal to the project.
+//! The default and limits of each setting in the cluster file.
+//!
+//! Validation, the schema, the manual and the etcd flags all use these definitions. A setting
+//! without limits is a plain constant holding its default. Internal to this workspace.
 
 mod definition;
 
@@ -13,18 +14,18 @@ pub(super) use self::definition::schema::default_is;
 pub use self::definition::{Limits, Setting};
 use super::MemoryLimits;
 
-/// The upper limit of the settings that only the machine's memory limits in practice.
+/// The maximum for settings that are bounded in practice only by physical memory.
 const SIZE_MAX: ByteSize = ByteSize(1 << 50);
 
 const TEN_YEARS: HumanDuration = HumanDuration(Duration::from_hours(24 * 3650));
 
-// The section `cluster`.
+// The `cluster` section.
 
 pub const NAME: &str = "default";
 pub const HOST: &str = "127.0.0.1";
 pub const BASE_PORT: u16 = 7000;
 
-// The section `raft`.
+// The `raft` section.
 
 pub const HEARTBEAT: Setting<HumanDuration> = Setting {
     key: "raft.heartbeat",
@@ -37,11 +38,11 @@ pub const ELECTION_TIMEOUT: DurationRange =
     DurationRange::new(Duration::from_millis(300), Duration::from_millis(600))
         .expect("the bounds are in order");
 
-/// The minimum number of heartbeats in the shortest election timeout, so that one heartbeat can be
-/// late and another heartbeat can be lost.
+/// The minimum number of heartbeats per election timeout, allowing for one late and one lost
+/// heartbeat.
 pub const HEARTBEATS_PER_ELECTION_MIN: u32 = 3;
 
-/// The limits of the longest election timeout.
+/// Limits for the upper bound of the election timeout.
 pub const ELECTION_TIMEOUT_END: Limits<HumanDuration> = Limits {
     key: "raft.election_timeout",
     min: HumanDuration(Duration::ZERO),
@@ -73,7 +74,7 @@ pub const SNAPSHOT_BYTES: Setting<ByteSize> = Setting {
 
 pub const SNAPSHOT_TRAILING: Count = Count(10_000);
 
-// The section `storage`.
+// The `storage` section.
 
 pub const DATA_DIR: &str = ".raft/{name}/n{id}";
 
@@ -97,7 +98,7 @@ pub const HISTORY: Setting<ByteSize> = Setting {
     max: SIZE_MAX,
 };
 
-/// The value of `storage.history` lowers the maximum.
+/// Also capped by `storage.history`.
 pub const HISTORY_SAVED: Setting<ByteSize> = Setting {
     key: "storage.history_saved",
     default: ByteSize(1 << 20),
@@ -105,9 +106,9 @@ pub const HISTORY_SAVED: Setting<ByteSize> = Setting {
     max: HISTORY.max,
 };
 
-// The section `etcd`.
+// The `etcd` section.
 
-/// The value of `raft.command_max` lowers the maximum.
+/// Also capped by `raft.command_max`.
 pub const REQUEST_MAX: Limits<ByteSize> =
     Limits { key: "etcd.request_max", min: ByteSize(1), max: COMMAND_MAX.max };
 
@@ -132,7 +133,7 @@ pub const KEEP_AGE: Limits<HumanDuration> =
 pub const KEEP_REVISIONS: Limits<Count> =
     Limits { key: "etcd.keep_revisions", min: Count(1), max: Count(1 << 60) };
 
-// The section `auth`. Its defaults are those of etcd.
+// The `auth` section. The defaults match etcd's.
 
 pub const BCRYPT_COST: Setting<Count> =
     Setting { key: "auth.bcrypt_cost", default: Count(10), min: Count(4), max: Count(31) };
@@ -146,7 +147,7 @@ pub const TOKEN_TTL: Setting<HumanDuration> = Setting {
 
 pub const AUTH_CERTIFICATES: bool = true;
 
-// The section `tls`.
+// The `tls` section.
 
 pub const TLS_OVERLAP: Setting<HumanDuration> = Setting {
     key: "tls.overlap",
@@ -159,7 +160,7 @@ pub const TLS_OPTIONAL: bool = false;
 pub const TLS_CHECK_HOST: bool = true;
 pub const TLS_VERIFY: bool = true;
 
-// The section `runner`.
+// The `runner` section.
 
 pub const READY_TIMEOUT: Setting<HumanDuration> = Setting {
     key: "runner.ready_timeout",

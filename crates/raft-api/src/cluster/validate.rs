@@ -1,4 +1,4 @@
-//! Checks the content of the file and converts it to a [`ClusterSpec`].
+//! Validates the file and converts it to a [`ClusterSpec`].
 
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -16,17 +16,17 @@ use raft_console::units::HumanDuration;
 use raft_console::yaml::Step::{Item, Key};
 use raft_console::yaml::{ConfigError, Source};
 
-/// The ports that Linux uses for outgoing connections. A server with such a port sometimes finds it
-/// in use.
+/// Linux's ephemeral port range. A server may find such a port taken by an outbound connection.
 const EPHEMERAL_PORTS: RangeInclusive<u16> = 32_768..=60_999;
 
-/// The parts of the file that methods of [`ClusterSpec`] need later. No method reads the file again.
+/// The parts of the file that methods of [`ClusterSpec`] need later. No method reads the file
+/// again.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Origin {
     pub(super) source: Source,
     /// Whether the text comes from a regular file, which can be read again.
     pub(super) is_file: bool,
-    /// The directory at which relative paths begin.
+    /// The base directory for relative paths.
     pub(super) base: PathBuf,
     pub(super) access: Option<AccessRules>,
     /// The node that the file lists first.
@@ -37,7 +37,7 @@ pub(super) struct Origin {
     pub(super) logs_dir: String,
 }
 
-/// Reads and checks a file.
+/// Reads and validates a file.
 pub(super) fn load(path: &Path) -> Result<ClusterSpec, ConfigError> {
     of_source(Source::read(path)?, path, path.is_file())
 }
@@ -52,7 +52,7 @@ pub(super) fn of_source(
     check(source, file, path, is_file)
 }
 
-/// Checks a cluster as if a file in `dir` contained it.
+/// Validates a cluster as if it were defined by a file in `dir`.
 pub(super) fn without_file(
     name: &str,
     nodes: &[(NodeId, &str)],
@@ -83,7 +83,7 @@ pub(super) fn newcomer(
     nodes.push(cluster.node(source, nodes.len(), node_at(id, addr))?);
     refuse_duplicates(source, &nodes)?;
     set_data_dirs(source, &mut nodes, base, &cluster.name, data_dir)?;
-    Ok(nodes.pop().expect("it was put in last"))
+    Ok(nodes.pop().expect("it was just pushed"))
 }
 
 fn check(
@@ -95,7 +95,7 @@ fn check(
     let base = base_directory(&path);
     if let Some(version) = file.version.filter(|version| *version != 1) {
         let error = source.error(&[Key("version")], format!("unknown version {version}"));
-        return Err(error.with_hint("this program reads version 1"));
+        return Err(error.with_hint("only version 1 is supported"));
     }
 
     let cluster = file.cluster.unwrap_or_default();
@@ -106,8 +106,7 @@ fn check(
     let mut nodes = Vec::new();
     let listed = file.nodes.unwrap_or_default();
     if listed.len() > MEMBERS_MAX {
-        let what =
-            format!("{} nodes are more than the {MEMBERS_MAX} a cluster may have", listed.len());
+        let what = format!("too many nodes: {}, the maximum is {MEMBERS_MAX}", listed.len());
         return Err(source.error(&[Key("nodes"), Item(MEMBERS_MAX)], what));
     }
     let node_options = node_options::check(&source, &listed)?;
@@ -158,13 +157,13 @@ fn check(
     })
 }
 
-/// Returns warnings about settings that are valid but probably a mistake.
+/// Returns warnings about valid but suspicious settings.
 pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
     let mut warnings = Vec::new();
     let count = config.nodes.len();
     if count.is_multiple_of(2) {
         let fewer = count - 1;
-        warnings.push(format!("{count} nodes survive no more failures than {fewer} would"));
+        warnings.push(format!("{count} nodes tolerate no more failures than {fewer} would"));
     }
     for node in &config.nodes {
         for (role, address) in roles(node) {
@@ -172,8 +171,8 @@ pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
             if port.is_some_and(|port| EPHEMERAL_PORTS.contains(&port)) {
                 let (first, last) = EPHEMERAL_PORTS.into_inner();
                 warnings.push(format!(
-                    "the {role} port of node {} ({address}) is among those that outgoing \
-                     connections take ({first}-{last})",
+                    "the {role} port of node {} ({address}) is in the ephemeral port range \
+                     ({first}-{last})",
                     node.id.0
                 ));
             }
@@ -185,12 +184,11 @@ pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
     let named = dirs.filter_map(|dir| shell_word(&written(dir)).map(|word| (dir, word.to_owned())));
     for (dir, word) in named.filter(|(dir, _)| dir.exists()) {
         let dir = dir.display();
-        warnings.push(format!("{dir} is in a directory that is really called `{word}`"));
+        warnings.push(format!("{dir} is in a directory literally named `{word}`"));
     }
     if count > 1 && config.raft.election_timeout.width() < config.raft.heartbeat {
         warnings.push(format!(
-            "an election timeout of {} is hardly random: nodes may campaign at once, again and \
-             again",
+            "an election timeout of {} has too little jitter, which may cause repeated split votes",
             config.raft.election_timeout
         ));
     }
@@ -206,12 +204,13 @@ fn raft(source: &Source, raft: raw::Raft) -> Result<RaftConfig, ConfigError> {
     if election_timeout.min() < needed {
         let key = if raft.election_timeout.is_some() { "election_timeout" } else { "heartbeat" };
         let what = format!(
-            "an election timeout from {} is too short for a heartbeat of {}: no leader would last",
+            "a minimum election timeout of {} is too short for a heartbeat of {}: leadership \
+             would be unstable",
             HumanDuration(election_timeout.min()),
             HumanDuration(heartbeat)
         );
         let needed = HumanDuration(needed);
-        let hint = format!("three heartbeats must fit: let election_timeout begin at {needed}");
+        let hint = format!("allow for three heartbeats: set election_timeout to at least {needed}");
         return Err(source.error(&[Key("raft"), Key(key)], what).with_hint(hint));
     }
 
@@ -245,7 +244,7 @@ fn history(source: &Source, storage: &raw::Storage) -> Result<HistoryLimits, Con
     let in_memory = settings::HISTORY.value(source, storage.history)?;
     let setting = Setting { max: in_memory, ..settings::HISTORY_SAVED };
     let saved = setting.value(source, storage.history_saved).map_err(|error| {
-        error.with_hint(format!("write a size from {} to `storage.history`", setting.min))
+        error.with_hint(format!("use a size between {} and `storage.history`", setting.min))
     })?;
     Ok(HistoryLimits { bytes_max: in_memory.0, saved_bytes_max: saved.0 })
 }

@@ -1,4 +1,4 @@
-//! Encodes a frame for a peer with a single copy of each command.
+//! Encodes a peer frame, copying each command only once.
 
 use bytes::BufMut;
 use prost::Message as _;
@@ -13,8 +13,8 @@ const MESSAGES: u32 = 5;
 const APPEND: u32 = 6;
 const ENTRIES: u32 = 2;
 
-/// The frame that [`to_frame`] returns, but its appends still share their entries with the log.
-/// `to_frame` copies the entries into a field, and encoding the frame copies them again.
+/// Like the frame from [`to_frame`], but still sharing its entries with the Raft log. `to_frame`
+/// copies the entries into a field, and encoding copies them again.
 #[derive(Debug)]
 pub struct OutgoingFrame {
     /// The frame without its messages.
@@ -24,14 +24,14 @@ pub struct OutgoingFrame {
 
 #[derive(Debug)]
 struct OutgoingMessage {
-    /// The message. If it is an append, its body is in `append` instead.
+    /// The message. An AppendEntries body is stored in `append` instead.
     head: pb::PeerMessage,
     append: Option<OutgoingAppend>,
 }
 
 #[derive(Debug)]
 struct OutgoingAppend {
-    /// The append without its entries.
+    /// The AppendEntries request without its entries.
     head: pb::Append,
     entries: Entries,
     /// The length of the encoded entries.
@@ -97,7 +97,7 @@ impl OutgoingAppend {
     }
 }
 
-/// Passes the encoding of the entries to `take`, in parts.
+/// Passes the encoded entries to `take`, in chunks.
 fn each_part(entries: &Entries, mut take: impl FnMut(&[u8])) {
     let mut head = Vec::with_capacity(32);
     for entry in entries {
@@ -113,7 +113,7 @@ fn field_len(number: u32, len: usize) -> usize {
     key_len(number) + encoded_len_varint(len as u64) + len
 }
 
-/// Appends what precedes a value of `len` bytes.
+/// Appends the tag and length prefix for a value of `len` bytes.
 fn begin_field(number: u32, len: usize, out: &mut impl BufMut) {
     encode_key(number, WireType::LengthDelimited, out);
     encode_varint(len as u64, out);

@@ -1,4 +1,4 @@
-//! Chooses the ports of a cluster on this machine. This module is internal to the project.
+//! Allocates ports for a local cluster. Internal to this workspace.
 
 use std::net::{TcpListener, UdpSocket};
 use std::sync::{Mutex, PoisonError};
@@ -8,7 +8,7 @@ use crate::cluster::settings::BASE_PORT;
 /// The maximum number of nodes of a temporary cluster.
 pub const IDS_MAX: u16 = RANGE_DISTANCE - 5;
 
-/// The distance between the port ranges of two kinds, for example peer and client ports.
+/// The offset between adjacent port ranges, such as peer and client ports.
 const RANGE_DISTANCE: u16 = 100;
 
 /// The message if [`free_base`] finds nothing.
@@ -16,14 +16,14 @@ pub const NONE_FREE: &str = "no free ports from 7400 to 9800";
 
 static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
 
-/// The default base port, if the ports of this many nodes are free above it. Clients find these ports
-/// from every directory.
+/// The default base port, if there are free ports for this many nodes above it. Clients find these
+/// ports from any directory.
 pub fn usual_base(ids: u16) -> Option<u16> {
     Some(BASE_PORT).filter(|base| reserve(*base, ids))
 }
 
-/// Finds a base port above which the ports of this many nodes are free. The search begins at a
-/// place that depends on the id of this process, so that runs seldom get the ports of the run before.
+/// Finds a base port with free ports for this many nodes above it. The starting point depends on
+/// the PID, so consecutive runs rarely reuse ports.
 pub fn free_base(ids: u16) -> Option<u16> {
     // A block has three ranges: for peer, client and HTTP ports. A cluster takes the same slot in
     // each range of one block.
@@ -31,28 +31,28 @@ pub fn free_base(ids: u16) -> Option<u16> {
     const FIRST_BASE: u16 = 7400;
     let width = ids + 1;
     let slots = (RANGE_DISTANCE - 4) / width;
-    let places = BLOCKS * slots;
-    let own = std::process::id() % u32::from(places);
-    let own = u16::try_from(own).expect("below a small number");
-    let mut bases = (0..places).map(|n| {
-        let place = (own + n) % places;
-        let block = place / slots;
-        let slot = place % slots;
+    let positions = BLOCKS * slots;
+    let own = std::process::id() % u32::from(positions);
+    let own = u16::try_from(own).expect("the modulus is a u16");
+    let mut bases = (0..positions).map(|n| {
+        let position = (own + n) % positions;
+        let block = position / slots;
+        let slot = position % slots;
         FIRST_BASE + block * (3 * RANGE_DISTANCE) + slot * width
     });
     bases.find(|base| reserve(*base, ids))
 }
 
-/// Ends all reservations of this process. None of its clusters may run.
+/// Releases all of this process's reservations. None of its clusters may be running.
 pub fn release_all() {
     RESERVED.lock().unwrap_or_else(PoisonError::into_inner).clear();
 }
 
 /// Reserves the ports of this many nodes above this base, if they are free.
 ///
-/// The port of a node that is down or joins later looks free. So this process binds the UDP ports
-/// with the numbers of the peer ports. Other processes then cannot reserve them, and the nodes, which
-/// use only TCP, are not affected.
+/// The port of a node that is down or joins later looks free, so this process binds the peer port
+/// numbers over UDP. That keeps other processes from reserving them, and does not affect the nodes,
+/// which use only TCP.
 fn reserve(base: u16, ids: u16) -> bool {
     let sockets = (1..=ids).map(|id| UdpSocket::bind(("127.0.0.1", base + id)));
     let Ok(sockets) = sockets.collect::<Result<Vec<_>, _>>() else { return false };

@@ -1,4 +1,4 @@
-//! No slip in the sections `tls` and `access` gives anybody more rights.
+//! A typo in the `tls` or `access` section never widens access.
 
 use raft_api::ClusterSpec;
 use raft_api::cluster::{AccessRules, ClientRights};
@@ -8,7 +8,7 @@ use crate::cluster::{load, load_err};
 /// The first two lines of a file.
 const WITH_TLS: &str = "nodes: [{id: 1}]\ntls: {dir: certs}\n";
 
-/// A file whose line 7 is the second item of a list of `web`.
+/// A file whose line 7 is the second item in one of `web`'s lists.
 fn with_item(list: &str, item: &str) -> String {
     format!("{WITH_TLS}access:\n  web:\n    {list}:\n      - web/\n      - {item}\n")
 }
@@ -35,7 +35,8 @@ fn an_item_without_a_value_is_an_error() {
 #[test]
 fn only_a_quoted_empty_prefix_means_all_keys() {
     let rights = |read: &[&str], write: &[&str]| {
-        let [read, write] = [read, write].map(|it| it.iter().map(|&it| it.to_owned()).collect());
+        let [read, write] =
+            [read, write].map(|list| list.iter().map(|&prefix| prefix.to_owned()).collect());
         Some(AccessRules::from([("web".to_owned(), ClientRights::Limited { read, write })]))
     };
     for (item, prefix) in [("\"\"", ""), ("''", ""), ("'#a'", "#a"), ("007", "007"), ("1.0", "1.0")]
@@ -50,10 +51,10 @@ fn only_a_quoted_empty_prefix_means_all_keys() {
 #[test]
 fn a_duplicate_is_an_error() {
     let (line, _, what, _) = load_err(&with_item("write", "'web/'"));
-    assert_eq!((line, what.as_str()), (7, "the prefix \"web/\" is twice in `write` of web"));
+    assert_eq!((line, what.as_str()), (7, "duplicate prefix \"web/\" in `write` of web"));
     for (first, second, line) in [("web", "web", 5), ("Web", "web", 5), ("web", "WEB", 4)] {
         let found = load_err(&format!("{WITH_TLS}access:\n  {first}: all\n  {second}: {{}}\n"));
-        assert!(found.0 == line && found.2.contains("is here twice"), "{found:?}");
+        assert!(found.0 == line && found.2.contains("duplicate "), "{found:?}");
     }
 }
 
@@ -77,7 +78,7 @@ fn rights_need_tls_and_a_known_word() {
     for tls in ["", "tls: off\n"] {
         let (_, _, what, _) =
             load_err(&format!("nodes: [{{id: 1}}]\n{tls}access: {{admin: all}}\n"));
-        assert_eq!(what, "rights need TLS, which identifies the clients");
+        assert_eq!(what, "permissions require TLS to identify clients");
     }
     let (_, _, what, _) = load_err(&format!("{WITH_TLS}access: {{admin: some}}\n"));
     assert!(what.contains("`all`"), "{what}");
@@ -107,7 +108,7 @@ fn rights_that_a_program_has_set_follow_no_file() {
     assert_eq!(built.file_with_rights(), None);
 }
 
-/// The former type reads the file again after the program has loaded it.
+/// The deprecated type rereads the file after loading.
 #[test]
 #[expect(deprecated, reason = "the subject of the test")]
 fn a_file_that_disappears_or_changes_does_not_open_the_node() {
@@ -116,7 +117,7 @@ fn a_file_that_disappears_or_changes_does_not_open_the_node() {
     let config = raft_api::ClusterConfig::load(&spec.path).unwrap();
     assert_eq!(config.to_spec().unwrap(), spec);
     std::fs::write(&config.path, "nodes: [{id: 1}]\naccess: {admin: all}\n").unwrap();
-    assert!(config.to_spec().unwrap_err().reason().starts_with("rights need TLS"));
+    assert!(config.to_spec().unwrap_err().reason().starts_with("permissions require TLS"));
     std::fs::remove_file(&config.path).unwrap();
     assert!(config.to_spec().unwrap_err().is_not_found());
 
@@ -141,7 +142,7 @@ fn setting_of_a_port_takes_effect_or_is_an_error() {
         ("{clients: {FILES, allowed_hosts: [a]}}", "`allowed_hosts` needs `ca`"),
         ("{clients: {FILES, check_host: true}}", "`check_host` is only for peers"),
         ("{peers: {FILES, ca: c, plain: ['a:1']}}", "`plain` is only for clients"),
-        ("{peers: {FILES, ca: c, client_cert: b}}", "belong together"),
+        ("{peers: {FILES, ca: c, client_cert: b}}", "must be set together"),
         ("{clients: {FILES, min_version: TLS1.1}}", "TLS1.1"),
         ("{clients: {FILES, min_version: TLS1.3, max_version: TLS1.2}}", "is above"),
     ] {
@@ -162,7 +163,7 @@ fn rights_need_certificates_at_every_address_of_both_ports() {
         "{clients: {FILES}, peers: {FILES, ca: c}}",
         "{clients: {FILES, ca: c, plain: ['a:1']}, peers: {FILES, ca: c}}",
     ] {
-        assert!(load_err(&file(tls)).2.starts_with("rights need TLS"), "{tls}");
+        assert!(load_err(&file(tls)).2.starts_with("permissions require TLS"), "{tls}");
     }
     let rules = access(&file("{clients: {FILES, ca: c}, peers: {FILES, ca: c}}"));
     assert_eq!(rules, Some([("system:Web".to_owned(), ClientRights::All)].into()));

@@ -1,4 +1,4 @@
-//! Valid and invalid cluster files, and the messages about them.
+//! Valid and invalid cluster files, and their diagnostics.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -114,7 +114,7 @@ fn addresses_follow_from_what_is_given() {
     assert_eq!(config.raft.heartbeat, Duration::from_millis(50));
 }
 
-/// Paths depend on the location of the file and not on the working directory. The cluster id
+/// Paths depend on the location of the file and not on the working directory. The cluster ID
 /// depends only on the name.
 #[test]
 fn paths_are_absolute_and_the_id_comes_from_the_name() {
@@ -132,8 +132,8 @@ fn paths_are_absolute_and_the_id_comes_from_the_name() {
     assert_eq!(config.runner.bin, Some(base.parent().unwrap().join("bin/raft-server")));
     assert_eq!(config.cluster_id(), load_ok("cluster: {name: one}\nnodes: [id: 1]").cluster_id());
     assert_ne!(config.cluster_id(), load_ok("cluster: {name: two}\nnodes: [id: 1]").cluster_id());
-    // A published test value of FNV-1a. The id must never change, because the nodes would refuse
-    // their own data directories.
+    // A published FNV-1a test vector. The ID must never change, or nodes would reject their own
+    // data directories.
     let foobar = load_ok("cluster: {name: foobar}\nnodes: [id: 1]").cluster_id();
     assert_eq!(foobar.0, 0x8594_4171_f739_67e8);
 }
@@ -154,7 +154,7 @@ fn explained(rows: &[Mistake]) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
 }
 
-/// The parser would need minutes for such a file.
+/// Parsing such a file would take minutes.
 #[test]
 fn deep_nesting_is_refused_at_once() {
     let deep = "lists and maps are nested more than 200 levels deep";
@@ -177,22 +177,22 @@ fn deep_nesting_is_refused_at_once() {
 #[test]
 fn mistakes_in_shape_are_explained_where_they_are() {
     explained(&[
-        // Errors of the whole file.
+        // File-level errors.
         ("", (0, 0), "the file is empty", ""),
         ("# only this\n\n", (0, 0), "the file is empty", ""),
         ("[1, 2]", (1, 1), "expected a mapping with `nodes`", ""),
         ("nodes: [", (1, 9), "a value is missing", "close the bracket"),
-        ("a: b: c", (1, 5), "a `:` where no key can be", "on a line of its own"),
+        ("a: b: c", (1, 5), "`:` where no key is allowed", "on its own line"),
         ("version: 2\nnodes: [id: 1]", (1, 10), "unknown version 2", "version 1"),
         // Errors in keys.
         ("nodez: []", (1, 1), "unknown key `nodez`", "did you mean `nodes`?"),
         ("raft:\n  hartbeat: 1s", (2, 3), "raft: unknown key `hartbeat`", "`heartbeat`?"),
         ("raft: {election-timeout: 1s}", (1, 8), "unknown key", "`election_timeout`?"),
-        ("raft: {fsync: never}", (1, 8), "unknown key `fsync`", "known here: election_timeout,"),
+        ("raft: {fsync: never}", (1, 8), "unknown key `fsync`", "valid keys: election_timeout,"),
         ("nodes:\n- {id: 1, adr: x}", (2, 11), "nodes[0]: unknown key `adr`", "`addr`?"),
         ("runner: {stop: {grase: 1s}}", (1, 17), "runner.stop: unknown key", "`grace`?"),
-        ("raft:\n  heartbeat: 1s\n  heartbeat: 2s", (3, 3), "`heartbeat` is here twice", ""),
-        ("nodes: [id: 1]\nnodes: [id: 2]", (2, 1), "`nodes` is here twice", ""),
+        ("raft:\n  heartbeat: 1s\n  heartbeat: 2s", (3, 3), "duplicate key `heartbeat`", ""),
+        ("nodes: [id: 1]\nnodes: [id: 2]", (2, 1), "duplicate key `nodes`", ""),
         ("nodes: [{addr: 'a:1'}]", (1, 9), "missing key `id`", ""),
         // Errors in values.
         ("nodes: 3", (1, 8), "this is the number `3`, expected a list", ""),
@@ -200,21 +200,21 @@ fn mistakes_in_shape_are_explained_where_they_are() {
         ("nodes: [id: one]", (1, 13), "this is the text \"one\", expected a whole number", ""),
         ("raft: {heartbeat: 50}", (1, 19), "`50` is not a duration: it needs a unit", ""),
         ("raft: {heartbeat: 5 bars}", (1, 19), "unknown unit `bars`", ""),
-        ("raft: {election_timeout: 9-3s}", (1, 26), "the first bound is longer", ""),
+        ("raft: {election_timeout: 9-3s}", (1, 26), "the lower bound exceeds", ""),
         ("storage: {segment: 64MiBs}", (1, 20), "`64MiBs` is not a size", ""),
         ("raft: {snapshot: {entries: -5}}", (1, 28), "expected a count such as 10k", ""),
     ]);
 }
 
-/// Errors in ids and addresses.
+/// Errors in IDs and addresses.
 #[test]
 fn mistakes_about_nodes_are_explained_where_they_are() {
     explained(&[
         ("version: 1", (1, 1), "at least one node", "nodes: ["),
         ("nodes: []", (1, 8), "at least one node", ""),
-        ("nodes: [id: 0]", (1, 13), "0 is not a node id", "ids begin at 1"),
-        ("nodes:\n- id: 1\n- id: 2\n- id: 1", (4, 7), "node 1 is already in line 2", ""),
-        ("nodes: [{id: 1, addr: 'a:1', peer: 'a:1'}]", (1, 36), "which are the same", ""),
+        ("nodes: [id: 0]", (1, 13), "0 is not a valid node ID", "IDs start at 1"),
+        ("nodes:\n- id: 1\n- id: 2\n- id: 1", (4, 7), "node 1 is already defined on line 2", ""),
+        ("nodes: [{id: 1, addr: 'a:1', peer: 'a:1'}]", (1, 36), "which are synonyms", ""),
         ("nodes: [{id: 1, addr: localhost}]", (1, 23), "`localhost` is not an address", ""),
         ("nodes: [{id: 1, addr: 'a:0'}]", (1, 23), "port 0", ""),
         ("nodes: [{id: 1, addr: 'a:65536'}]", (1, 23), "65536 is not a port", ""),
@@ -232,7 +232,7 @@ fn mistakes_about_nodes_are_explained_where_they_are() {
             "nodes:\n- {id: 1, addr: 'h:1'}\n- {id: 2, peer: 'h:9', http: 'h:101'}",
             (3, 30),
             "h:101 is the http address of node 2 and the client address of node 1",
-            "used once",
+            "must be unique",
         ),
         (
             "nodes: [{id: 1, peer: 'localhost:1'}, {id: 2, peer: '127.0.0.1:1'}]",
@@ -240,53 +240,58 @@ fn mistakes_about_nodes_are_explained_where_they_are() {
             "the peer address of node 2 and the peer address of node 1",
             "",
         ),
-        ("nodes: [{id: 1, env: {A=B: x}}]", (1, 22), "`A=B` cannot name a variable", ""),
+        ("nodes: [{id: 1, env: {A=B: x}}]", (1, 22), "invalid variable name `A=B`", ""),
     ]);
 }
 
-/// The number of nodes is limited, because a leader cannot serve any number of nodes.
+/// The node count is capped, because a leader cannot serve arbitrarily many nodes.
 #[test]
 fn node_count_has_a_limit() {
     let list = |count| (1..=count).map(|id| format!("\n- id: {id}")).collect::<Vec<_>>().concat();
     assert_eq!(load_ok(&format!("nodes:{}", list(31))).nodes.len(), 31);
     let (_dir, loaded) = load(&format!("nodes:{}", list(32)));
     let error = loaded.unwrap_err().to_string();
-    assert!(error.contains(":33:3: 32 nodes are more than the 31"), "{error}");
+    assert!(error.contains(":33:3: too many nodes: 32, the maximum is 31"), "{error}");
 }
 
 /// Values of the right type that are invalid.
 #[test]
 fn mistakes_in_settings_are_explained_where_they_are() {
     explained(&[
-        ("cluster: {name: ''}\nnodes: [id: 1]", (1, 17), "not a name", "1 to 64"),
-        ("cluster: {name: ../up}\nnodes: [id: 1]", (1, 17), "`../up` is not a name", ""),
-        ("cluster: {name: \"a\\nb\"}\nnodes: [id: 1]", (1, 17), "not a name", ""),
-        ("cluster: {name: ..}\nnodes: [id: 1]", (1, 17), "`..` is not a name", ""),
+        ("cluster: {name: ''}\nnodes: [id: 1]", (1, 17), "invalid cluster name", "1 to 64"),
+        ("cluster: {name: ../up}\nnodes: [id: 1]", (1, 17), "invalid cluster name `../up`", ""),
+        ("cluster: {name: \"a\\nb\"}\nnodes: [id: 1]", (1, 17), "invalid cluster name", ""),
+        ("cluster: {name: ..}\nnodes: [id: 1]", (1, 17), "invalid cluster name `..`", ""),
         ("cluster: {base_port: 70000}\nnodes: [id: 1]", (1, 22), "70000 is not a port", ""),
-        (
-            "cluster: {host: 'a:1'}\nnodes: [id: 1]",
-            (1, 17),
-            "only the host belongs here",
-            "base_port",
-        ),
+        ("cluster: {host: 'a:1'}\nnodes: [id: 1]", (1, 17), "specify only the host", "base_port"),
         ("cluster: {listen: '::1:70000'}\nnodes: [id: 1]", (1, 19), "in brackets", ""),
         ("cluster: {listen: '[::]:7'}\nnodes: [id: 1]", (1, 19), "only the host", "the ports of"),
         ("cluster: {listen: a b}\nnodes: [id: 1]", (1, 19), "`a b` is not a host", "0.0.0.0"),
         (
             "nodes: [id: 1]\nraft:\n  heartbeat: 60ms\n  election_timeout: 150-300ms",
             (4, 21),
-            "from 150ms is too short for a heartbeat of 60ms",
-            "begin at 180ms",
+            "of 150ms is too short for a heartbeat of 60ms",
+            "at least 180ms",
         ),
-        ("nodes: [id: 1]\nraft: {heartbeat: 1s}", (2, 19), "too short", "begin at 3s"),
-        ("nodes: [id: 1]\nraft: {heartbeat: 0s}", (2, 19), "0s is less than the 1ms", ""),
-        ("nodes: [id: 1]\nraft: {command_max: 1GiB}", (2, 21), "more than the 16MiB", ""),
-        ("nodes: [id: 1]\nstorage: {segment: 32k}", (2, 20), "32KiB is less than the 64KiB", ""),
-        ("nodes: [id: 1]\nstorage: {segment: 2GiB}", (2, 20), "more than the 1GiB it may be", ""),
-        ("nodes: [{id: 1}, {id: 2}]\nstorage: {dir: x}", (2, 16), "share one directory", "{id}"),
-        ("nodes: [id: 1]\nstorage: {dir: '{nid}'}", (2, 16), "placeholder", "known are"),
+        ("nodes: [id: 1]\nraft: {heartbeat: 1s}", (2, 19), "too short", "at least 3s"),
+        (
+            "nodes: [id: 1]\nraft: {heartbeat: 0s}",
+            (2, 19),
+            "0s is less than the minimum of 1ms",
+            "",
+        ),
+        ("nodes: [id: 1]\nraft: {command_max: 1GiB}", (2, 21), "exceeds the maximum of 16MiB", ""),
+        (
+            "nodes: [id: 1]\nstorage: {segment: 32k}",
+            (2, 20),
+            "32KiB is less than the minimum of 64KiB",
+            "",
+        ),
+        ("nodes: [id: 1]\nstorage: {segment: 2GiB}", (2, 20), "exceeds the maximum of 1GiB", ""),
+        ("nodes: [{id: 1}, {id: 2}]\nstorage: {dir: x}", (2, 16), "share a directory", "{id}"),
+        ("nodes: [id: 1]\nstorage: {dir: '{nid}'}", (2, 16), "placeholder", "the placeholders are"),
         ("nodes: [id: 1]\nrunner: {logs: {dir: 'l{id}'}}", (2, 22), "placeholder", ""),
-        ("nodes: [id: 1]\nrunner: {bin: ''}", (2, 15), "an empty path", ""),
+        ("nodes: [id: 1]\nrunner: {bin: ''}", (2, 15), "the path is empty", ""),
     ]);
 }
 
@@ -300,7 +305,7 @@ fn an_error_shows_the_place() {
     std::fs::write(&path, "cluster: {name: demo}\nraft:\n  heartbeat: fast   # very\n").unwrap();
     let shown = ClusterSpec::load(&path).unwrap_err().to_string();
     let expected = format!(
-        "{}:3:14: raft.heartbeat: `fast` is not a duration: write 15s, 500ms or 1m 30s\n   |\n \
+        "{}:3:14: raft.heartbeat: `fast` is not a duration: try 15s, 500ms or 1m 30s\n   |\n \
          3 |   heartbeat: fast   # very\n   |              ^",
         path.display()
     );
@@ -319,12 +324,11 @@ fn files_that_cannot_be_read_are_named() {
     std::fs::write(dir.path().join("binary.yaml"), b"nodes: \xff").unwrap();
     let binary = ClusterSpec::load(&dir.path().join("binary.yaml")).unwrap_err();
     assert_eq!(binary.position(), Some((1, 8)));
-    assert!(binary.to_string().contains("the byte 0xff is no UTF-8 text"), "{binary}");
+    assert!(binary.to_string().contains("the byte 0xff is not valid UTF-8"), "{binary}");
     assert!(binary.hint().unwrap().starts_with("save the file in UTF-8"), "{binary:?}");
 }
 
-/// A device such as `/dev/zero` has no end, so the size of a file does not show how much there is
-/// to read.
+/// A device such as `/dev/zero` never reaches EOF, so the file size does not bound the read.
 #[test]
 fn a_file_that_is_too_large_is_refused() {
     let dir = tempfile::tempdir().unwrap();
@@ -342,7 +346,7 @@ fn a_file_that_is_too_large_is_refused() {
     assert!(!error.contains("larger"), "{error}");
 }
 
-/// `ls` shows a broken link, so the error says where it leads.
+/// A dangling symlink shows up in `ls`, so the error reports its target.
 #[test]
 fn a_broken_link_is_named_with_its_target() {
     let dir = tempfile::tempdir().unwrap();
@@ -353,7 +357,7 @@ fn a_broken_link_is_named_with_its_target() {
     link("left.yaml", "right.yaml");
     link("right.yaml", "left.yaml");
     let missing = format!("{}, which does not exist", at("gone/three.yaml").display());
-    let circle = format!("{}, and the links form a circle", at("right.yaml").display());
+    let circle = format!("{}, and the links form a loop", at("right.yaml").display());
     for (name, what) in [("one.yaml", missing), ("left.yaml", circle)] {
         let expected = format!("{}: is a symbolic link to {what}", at(name).display());
         assert_eq!(ClusterSpec::load(&at(name)).unwrap_err().to_string(), expected);
@@ -392,11 +396,16 @@ fn a_file_may_be_saved_in_any_usual_way() {
     }
 }
 
-/// Text that looks right but has another meaning in YAML is explained at its own line.
+/// Text that looks right but means something else in YAML is reported on the offending line.
 #[test]
 fn common_yaml_mistakes_are_explained_where_they_are() {
     explained(&[
-        ("cluster:\n\tname: a\nnodes: [id: 1]", (2, 1), "a tab: YAML is indented by", "spaces"),
+        (
+            "cluster:\n\tname: a\nnodes: [id: 1]",
+            (2, 1),
+            "a tab: YAML must be indented with",
+            "spaces",
+        ),
         ("nodes:\n  - id: 1\n  \t  addr: a:1", (3, 3), "a tab", "spaces"),
         ("version:\u{a0}1\nnodes: [id: 1]", (1, 9), "a no-break space", "replace it"),
         ("cluster:\n  name:\u{a0}demo\nnodes: [id: 1]", (2, 8), "a no-break space", "replace it"),
@@ -412,8 +421,8 @@ fn common_yaml_mistakes_are_explained_where_they_are() {
             "\"{name}/n{id}\"",
         ),
         ("nodes: [id: 1]\nstorage: {dir: a/n{id}}", (2, 16), "a placeholder", "\"a/n{id}\""),
-        ("cluster: {name: @home}", (1, 17), "`@` cannot begin a value", "in quotes"),
-        ("cluster: {name: *home}", (1, 17), "`*` refers to another value", "put it in quotes"),
+        ("cluster: {name: @home}", (1, 17), "a value cannot start with `@`", "in quotes"),
+        ("cluster: {name: *home}", (1, 17), "`*` refers to an anchor", "put it in quotes"),
         // Valid text in the previous line is not reported.
         (
             "storage:\n  dir: a/{name}/n{id}\n  segment 1MiB\nraft:",
@@ -424,18 +433,23 @@ fn common_yaml_mistakes_are_explained_where_they_are() {
         ("nodes:\n  - id: 1\n    addr:a:1", (3, 5), "a key without a value", "with a space"),
         ("nodes:\n  - id:1", (2, 5), "this is the text \"id:1\"", "write `id: ` with a space"),
         ("nodes:\n  -id: 1", (2, 3), "a `-` without a space", "put a space"),
-        ("nodes:\n  – id: 1", (2, 3), "`–` begins no list item", "a hyphen"),
+        ("nodes:\n  – id: 1", (2, 3), "`–` does not start a list item", "a hyphen"),
         ("nodes:\n  - id: 1\n   addr: a:1", (3, 4), "not the next item", "the same column"),
-        ("// all\nnodes: [id: 1]", (1, 1), "this begins no comment", "begin a comment with `#`"),
-        ("nodes: [id: 1]\nstorage: {dir: 'a/n{id}}", (2, 16), "the end of the file comes", "both"),
+        (
+            "// all\nnodes: [id: 1]",
+            (1, 1),
+            "this does not start a comment",
+            "start a comment with `#`",
+        ),
+        ("nodes: [id: 1]\nstorage: {dir: 'a/n{id}}", (2, 16), "the file ends before", "both"),
         (
             "nodes: [id: 1]\nstorage: {dir: \"C:\\raft\"}",
             (2, 16),
-            "a path with a line break",
+            "the path contains a line break",
             "single",
         ),
-        ("nodes: [{id: 1, addr: “a:1”}]", (1, 23), "`“` is no quotation mark", ""),
-        ("cluster: {host: 'http://a'}\nnodes: [id: 1]", (1, 17), "a host is written without", ""),
+        ("nodes: [{id: 1, addr: “a:1”}]", (1, 23), "`“` is not a quotation mark", ""),
+        ("cluster: {host: 'http://a'}\nnodes: [id: 1]", (1, 17), "write the host without", ""),
         ("nodes: [id: 99999999999999999999]", (1, 13), "expected a whole number from 0 to 18", ""),
         ("```yaml\nnodes: [id: 1]\n```", (1, 1), "a Markdown fence", "remove the lines"),
         ("version: \"1\"\nnodes: [id: 1]", (1, 10), "expected a whole number", "without quotes"),
@@ -444,7 +458,7 @@ fn common_yaml_mistakes_are_explained_where_they_are() {
     ]);
 }
 
-/// The result is the text before the port of an address.
+/// The result is the host part of an address.
 #[test]
 fn the_nodes_can_listen_at_another_host() {
     for (listen, expected) in [
@@ -473,13 +487,13 @@ fn nodes_on_different_hosts_may_have_the_same_directory() {
             "nodes: [{{id: 1, addr: {one}}}, {{id: 2, addr: {other}}}]\nstorage: {{dir: x}}"
         );
         let (_, _, what, hint) = load_err(&text);
-        assert_eq!(what, "nodes 1 and 2 are on one host and would share one directory");
+        assert_eq!(what, "nodes 1 and 2 are on the same host and would share a directory");
         assert!(hint.contains("{id}"), "{hint}");
     }
 }
 
-/// Only a shell replaces `~` and `$HOME`. The programs do not create a directory with such a name.
-/// But if an older version has created it, it remains in use.
+/// Only a shell expands `~` and `$HOME`. A directory with such a name is never created, but remains
+/// in use if an older version created it.
 #[test]
 fn shell_words_in_directories_are_refused() {
     for (written, word) in [
@@ -493,19 +507,19 @@ fn shell_words_in_directories_are_refused() {
         assert_eq!(config.warnings(), [""; 0]);
         let error = config.check_data_dirs().unwrap_err();
         assert_eq!(error.position(), Some((2, 16)));
-        assert!(error.reason().starts_with(&format!("`{word}` is not replaced")), "{error}");
-        assert!(error.hint().unwrap().starts_with("write the whole path"), "{error:?}");
+        assert!(error.reason().starts_with(&format!("`{word}` is not expanded")), "{error}");
+        assert!(error.hint().unwrap().starts_with("use the full path"), "{error:?}");
         let data = &config.nodes[0].data_dir;
         if data.starts_with(dir.path().canonicalize().unwrap()) {
             std::fs::create_dir_all(data).unwrap();
             config.check_data_dirs().unwrap();
             let warned = config.warnings();
-            assert!(warned[0].ends_with(&format!("really called `{word}`")), "{warned:?}");
+            assert!(warned[0].ends_with(&format!("literally named `{word}`")), "{warned:?}");
         }
     }
     for (written, word) in [("${HOME}/n{id}", "${HOME}"), ("/data/${A€/x", "${A€/x")] {
         let (_, _, what, _) = load_err(&format!("nodes: [id: 1]\nstorage: {{dir: '{written}'}}"));
-        assert_eq!(what, format!("`{word}` is not replaced in this file"));
+        assert_eq!(what, format!("`{word}` is not expanded in this file"));
     }
     let logs = load("nodes: [id: 1]\nrunner: {logs: {dir: ~/logs}}");
     assert!(logs.1.unwrap().check_logs_dir().is_err());
@@ -517,12 +531,12 @@ fn unusual_settings_get_a_warning() {
     let warnings = |text| load_ok(text).warnings();
     assert_eq!(warnings("nodes: [id: 1]"), Vec::<String>::new());
     let even = warnings("nodes: [{id: 1}, {id: 2}]");
-    assert_eq!(even, ["2 nodes survive no more failures than 1 would"]);
+    assert_eq!(even, ["2 nodes tolerate no more failures than 1 would"]);
     let ports = warnings("nodes: [{id: 1, addr: 'h:32700'}]");
     assert_eq!(ports.len(), 2, "{ports:?}");
     assert!(ports[0].contains("client port of node 1 (h:32800)"), "{ports:?}");
     let fixed = warnings("nodes: [{id: 1}, {id: 2}, {id: 3}]\nraft: {election_timeout: 300ms}");
-    assert!(fixed[0].contains("hardly random"), "{fixed:?}");
+    assert!(fixed[0].contains("too little jitter"), "{fixed:?}");
 }
 
 /// YAML features that this file does not support.
@@ -533,7 +547,7 @@ fn yaml_tricks_are_refused() {
     let merged = load_err("raft: &r {heartbeat: 1s}\nstorage: {<<: *r}");
     assert_eq!((merged.0, merged.1), (2, 11), "{merged:?}");
     assert!(merged.2.contains("merge keys (`<<`) are not supported"), "{merged:?}");
-    assert!(merged.3.contains("write out what it stands for"), "{merged:?}");
+    assert!(merged.3.contains("write out the merged keys"), "{merged:?}");
     let two = load_err("nodes: [id: 1]\n---\nnodes: [id: 2]\n");
     assert!(two.2.contains("more than one document"), "{two:?}");
     let level = |level: usize| {
@@ -549,7 +563,7 @@ fn yaml_tricks_are_refused() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(300))]
 
-    /// A damaged file gives a valid cluster or an error message, never a panic.
+    /// A corrupt file yields a valid cluster or an error, never a panic.
     #[test]
     fn damaged_file_is_explained(
         edits in prop::collection::vec((any::<prop::sample::Index>(), 0..30_usize, ".{0,3}"), 1..5),

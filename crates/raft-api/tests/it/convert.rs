@@ -1,4 +1,4 @@
-//! Messages survive the conversion to protobuf and back, and invalid messages are refused.
+//! Messages round-trip through protobuf, and invalid messages are rejected.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,7 @@ fn entries() -> impl Strategy<Value = Entry> {
     let payload = prop_oneof![
         Just(Payload::Noop),
         data().prop_map(Payload::Data),
-        memberships().prop_map(|it| Payload::Config(it.into())),
+        memberships().prop_map(|membership| Payload::Config(membership.into())),
     ];
     (log_ids(), payload).prop_map(|(id, payload)| Entry { id, payload })
 }
@@ -74,7 +74,8 @@ fn pleas() -> impl Strategy<Value = VoteRequest> {
     )
 }
 
-/// A message body of every type. [`every_body_is_tried`] checks that none is missing.
+/// A message body of every type. [`strategy_covers_every_message_body`] checks that none is
+/// missing.
 fn bodies() -> impl Strategy<Value = Body> {
     let appends = (log_ids(), proptest::collection::vec(entries(), 0..4), any::<u64>(), met());
     let pieces = (metas(), any::<u64>(), data());
@@ -184,7 +185,7 @@ proptest! {
         prop_assert_eq!(from_frame(frame, &mut BytesArena::default()), Ok(messages));
     }
 
-    /// A frame with changed bytes gives messages or an error, never a panic.
+    /// A corrupt frame yields messages or an error, never a panic.
     #[test]
     fn damaged_frames_never_panic(
         body in bodies(),
@@ -217,7 +218,7 @@ proptest! {
         };
         let mut frame = to_frame(vec![message.clone()]);
         let Some(pb::peer_message::Body::Append(append)) = &mut frame.messages[0].body else {
-            panic!("an append stays one");
+            panic!("expected AppendEntries");
         };
         let whole = append.entries.clone();
         append.entries = [&whole[..], &garbage[..]].concat().into();

@@ -1,4 +1,4 @@
-//! The keys of the cluster file for the history, for etcd's API and for members with etcd's flags.
+//! Cluster file keys for the history, the etcd API, and members started with etcd flags.
 
 use std::time::Duration;
 
@@ -28,13 +28,13 @@ fn history_and_etcd_settings_have_defaults() {
 #[test]
 fn invalid_history_and_etcd_settings_are_refused_at_their_line() {
     for (line, error) in [
-        ("storage: {history: 1k}", "is less than the 1MiB"),
-        ("storage: {history_saved: 65MiB}", "is more than the 64MiB"),
-        ("etcd: {request_max: 5MiB}", "is more than the 4MiB"),
+        ("storage: {history: 1k}", "is less than the minimum of 1MiB"),
+        ("storage: {history_saved: 65MiB}", "exceeds the maximum of 64MiB"),
+        ("etcd: {request_max: 5MiB}", "exceeds the maximum of 4MiB"),
         ("etcd: {operations_max: 0}", "is less than"),
         ("etcd: {progress_interval: 1ms}", "is less than"),
-        ("etcd: {keep_age: 1h, keep_revisions: 1}", "exclude each other"),
-        ("- {id: 2, name: n1}", "nodes 1 and 2 have the name `n1`"),
+        ("etcd: {keep_age: 1h, keep_revisions: 1}", "mutually exclusive"),
+        ("- {id: 2, name: n1}", "nodes 1 and 2 are both named `n1`"),
         ("- {id: 2, listen: {client: [nowhere]}}", "is not an address"),
     ] {
         let (number, _, what, _) = load_err(&format!("nodes:\n- {{id: 1}}\n{line}\n"));

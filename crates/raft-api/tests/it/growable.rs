@@ -1,5 +1,5 @@
-//! Every new public struct of the workspace can gain a field, and every new enum a variant. After a
-//! release it is too late to allow that, because programs may list all fields or variants.
+//! Every new public struct and enum in the workspace must be non-exhaustive. Making it so after a
+//! release would break code that lists all fields or variants.
 //!
 //! The test follows the modules and re-exports that rustdoc shows. It sees the generated Protobuf
 //! messages, but no types that other macros define.
@@ -19,7 +19,7 @@ struct Binding {
     meaning: Meaning,
 }
 
-/// All paths begin with the name of a crate.
+/// All paths start with the name of a crate.
 #[derive(Clone)]
 enum Meaning {
     Module { path: String },
@@ -27,15 +27,15 @@ enum Meaning {
     Import { path: String },
 }
 
-/// The names in the modules of the workspace. A module is parsed at its first use.
+/// The names in each workspace module. Modules are parsed lazily.
 #[derive(Default)]
 struct Modules(BTreeMap<String, Vec<Binding>>);
 
-/// The types that cannot grow, by the path of their definition, each with its public paths.
+/// The public paths of each exhaustive type, keyed by its definition path.
 type FixedTypes = BTreeMap<String, Vec<String>>;
 
 impl Modules {
-    /// Collects the types that cannot grow from a module that users reach as `public_path`.
+    /// Collects the exhaustive types of a module exported as `public_path`.
     fn collect(&mut self, module: &str, public_path: &str, found: &mut FixedTypes) {
         for name in self.names(module).into_iter().filter(|name| name.is_shown) {
             let public_path = format!("{public_path}::{}", name.name);
@@ -49,7 +49,7 @@ impl Modules {
         }
     }
 
-    /// Follows imports. Returns `None` for other items than modules and types of the workspace.
+    /// Resolves imports. Returns `None` for anything but workspace modules and types.
     fn definition(&mut self, meaning: Meaning) -> Option<Meaning> {
         let Meaning::Import { path } = meaning else { return Some(meaning) };
         let Some((parent, last)) = path.rsplit_once("::") else {
@@ -83,7 +83,8 @@ impl Modules {
         };
         match item {
             Item::Struct(item) => {
-                let hides_field = item.fields.iter().any(|it| !is_shown(&it.vis, &it.attrs));
+                let hides_field =
+                    item.fields.iter().any(|field| !is_shown(&field.vis, &field.attrs));
                 let can_grow = hides_field || is_non_exhaustive(&item.attrs);
                 new_type(item.ident.to_string(), is_shown(&item.vis, &item.attrs), can_grow)
             }

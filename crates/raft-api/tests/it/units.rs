@@ -1,5 +1,4 @@
-//! Valid quantities are parsed, invalid quantities are refused, and displayed quantities can be
-//! parsed again.
+//! Valid quantities parse, invalid ones are rejected, and formatting round-trips.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -87,12 +86,12 @@ fn invalid_units_are_explained() {
         ("", "empty"),
         ("15", "needs a unit, as in 15s"),
         ("15 parsecs", "unknown unit `parsecs`"),
-        ("-3s", "write 15s"),
-        ("s", "write 15s"),
+        ("-3s", "try 15s"),
+        ("s", "try 15s"),
         ("99999999999999999999s", "too large"),
     ]);
     refused::<DurationRange>(&[
-        ("30-15s", "longer than the second"),
+        ("30-15s", "exceeds the upper bound"),
         ("-5s", "a bound is missing"),
     ]);
     refused::<DurationRange>(&[("5s-", "a bound is missing"), ("5-1m 30s", "a unit of its own")]);
@@ -110,7 +109,7 @@ fn invalid_units_are_explained() {
 }
 
 proptest! {
-    /// A displayed quantity is parsed as the same quantity.
+    /// Formatting and parsing round-trip.
     #[test]
     fn displayed_units_parse_again(a in any::<u64>(), b in any::<u64>(), small in 0..100_000_u64) {
         for number in [a, small, small << 10, small * 1000] {
@@ -126,7 +125,7 @@ proptest! {
         prop_assert_eq!(range.to_string().parse(), Ok(range));
     }
 
-    /// Every text gives a quantity or an error, never a panic.
+    /// Any input yields a quantity or an error, never a panic.
     #[test]
     fn unit_parsers_never_panic(text in "[0-9a-zA-Z. _µ-]{0,12}|.{0,12}") {
         let read = (

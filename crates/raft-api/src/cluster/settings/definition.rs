@@ -1,4 +1,4 @@
-//! The types that define a setting. They check a value, and describe the setting in the schema.
+//! Setting definitions, which validate values and describe themselves in the schema.
 
 use std::fmt::Display;
 
@@ -7,7 +7,7 @@ use raft_console::yaml::{ConfigError, Source, Step};
 /// A setting with a fixed default and with limits.
 #[derive(Clone, Copy, Debug)]
 pub struct Setting<T> {
-    /// The path of keys in the file, such as `raft.snapshot.bytes`.
+    /// The key path, such as `raft.snapshot.bytes`.
     pub key: &'static str,
     pub default: T,
     pub min: T,
@@ -17,14 +17,14 @@ pub struct Setting<T> {
 /// The limits of a setting that has no fixed default.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits<T> {
-    /// The path of keys in the file, such as `storage.quota`.
+    /// The key path, such as `storage.quota`.
     pub key: &'static str,
     pub min: T,
     pub max: T,
 }
 
 impl<T: Copy + PartialOrd + Display> Setting<T> {
-    /// Returns the value that the file gives, or the default. Fails if it is outside the limits.
+    /// Returns the configured value or the default. Fails if it is out of range.
     pub(crate) fn value(&self, source: &Source, given: Option<T>) -> Result<T, ConfigError> {
         let value = given.unwrap_or(self.default);
         self.limits().check(source, value)?;
@@ -42,12 +42,12 @@ impl<T: Copy + PartialOrd + Display> Setting<T> {
 }
 
 impl<T: Copy + PartialOrd + Display> Limits<T> {
-    /// Fails if the value is outside the limits. The error names the line of the key.
+    /// Fails if the value is out of range. The error points to the key's line.
     pub(crate) fn check(&self, source: &Source, value: T) -> Result<(), ConfigError> {
         let message = if value < self.min {
-            format!("{value} is less than the {} it must be", self.min)
+            format!("{value} is less than the minimum of {}", self.min)
         } else if self.max < value {
-            format!("{value} is more than the {} it may be", self.max)
+            format!("{value} exceeds the maximum of {}", self.max)
         } else {
             return Ok(());
         };
@@ -67,7 +67,7 @@ pub(super) mod schema {
 
     use super::{Limits, Setting};
 
-    /// Begins the last sentence of a description. The manual has a column for that sentence.
+    /// The prefix of a description's last sentence, which the manual shows in a separate column.
     const DEFAULT: &str = "Default: ";
 
     impl<T: Copy + PartialOrd + Display + Default> Transform for &Setting<T> {
@@ -101,7 +101,7 @@ pub(super) mod schema {
         }
     }
 
-    /// The comment of a key, in one line.
+    /// A key's doc comment, joined into one line.
     fn description(schema: &mut Schema) -> &mut String {
         let Some(Value::String(text)) = schema.get_mut("description") else {
             panic!("a key of the cluster file has no comment");
