@@ -1,7 +1,7 @@
-//! Sends a request to a node and interprets the answer or the error.
+//! Sends a request to a node and interprets the response or the error.
 //!
-//! The functions for single RPCs return nested results. The outer error is the gRPC status of a
-//! failed call. The inner error is a refusal in the node's answer.
+//! The per-RPC functions return nested results: the outer error is the gRPC status of a failed
+//! call, and the inner error is a rejection in the node's response.
 
 use std::error::Error as _;
 use std::sync::Arc;
@@ -42,30 +42,30 @@ pub(crate) enum LeaderRequest<'a> {
         consistency: Consistency,
     },
     SetConfiguration(&'a pb::SetConfigurationRequest),
-    /// The node that should lead. 0 means that the leader selects a node.
+    /// The transfer target. 0 lets the leader choose.
     TransferLeadership(u64),
     Upgrade,
     Etcd(&'a EtcdRequest),
 }
 
-/// The leader that should get a request. If the connection leads to another node, that node acts as
-/// a relay.
+/// The leader that a request is meant for. If the connection goes to another node, that node acts
+/// as a relay.
 #[derive(Clone, Copy)]
 pub(crate) struct Target {
     pub(crate) leader: u64,
-    /// The time before which a relay must answer.
+    /// The deadline for a relay's response.
     pub(crate) relay_deadline: Instant,
 }
 
-/// The answer to a [`LeaderRequest`].
+/// The response to a [`LeaderRequest`].
 pub(crate) struct Reply {
     /// The result of the state machine. Empty for other requests.
     pub(crate) result: Bytes,
-    /// The id of the new session. 0 for other requests.
+    /// The ID of the new session. 0 for other requests.
     pub(crate) session: u64,
     /// The result of an upgrade. All zeros for other requests.
     pub(crate) upgraded: Upgraded,
-    /// The answer of an etcd service, whose receipt is empty.
+    /// The response from an etcd service. In this case, the receipt is empty.
     pub(crate) etcd: Option<Box<EtcdReply>>,
     pub(crate) receipt: Receipt,
 }
@@ -95,7 +95,7 @@ impl Reply {
     }
 }
 
-/// The leader, according to a node that has refused a request.
+/// The leader, according to a node that rejected a request.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaderHint {
     pub(crate) node: u64,
@@ -107,12 +107,11 @@ pub(crate) struct LeaderHint {
 pub(crate) struct AttemptError {
     pub(crate) fault: NodeFault,
     pub(crate) hint: Option<LeaderHint>,
-    /// The term of the node that refused.
+    /// The rejecting node's term.
     pub(crate) term: u64,
-    /// The reason for which the node refused. `Refusal::None` if it did not refuse.
+    /// The error code, or `Refusal::None` if the node did not reject the request.
     pub(crate) refusal: Refusal,
-    /// Index of the entry that made the configuration, according to that node. 0 if the node did
-    /// not name it.
+    /// The index of that node's current configuration entry. 0 if not reported.
     pub(crate) members_as_of: u64,
 }
 
@@ -123,12 +122,12 @@ impl<F: Into<NodeFault>> From<F> for AttemptError {
 }
 
 impl<'a> LeaderRequest<'a> {
-    /// Like [`LeaderRequest::send`], for an answer that can outlast its attempt.
+    /// Like [`LeaderRequest::send`], but the future can outlive its attempt.
     pub(crate) fn send_boxed(self, link: Arc<Link>, target: Option<Target>) -> PendingAnswer<'a> {
         Box::pin(async move { self.send(&link, target).await })
     }
 
-    /// Whether the request changes the replicated state, so that an attempt without an answer has
+    /// Whether the request changes the replicated state, so that an attempt without a response has
     /// an unknown outcome.
     pub(crate) fn is_write(&self) -> bool {
         match self {
@@ -145,8 +144,8 @@ impl<'a> LeaderRequest<'a> {
         )
     }
 
-    /// Sends the request to a node and waits for the answer. The caller limits the wait. If the
-    /// node refuses the client's token, the client logs in again and repeats the request.
+    /// Sends the request and waits for the response. The caller enforces the timeout. If the node
+    /// rejects the token, the client logs in again and retries.
     pub(crate) async fn send(
         self,
         link: &Link,
@@ -162,7 +161,7 @@ impl<'a> LeaderRequest<'a> {
             if link.logins() == 0 {
                 break answer;
             }
-            // The session may have stored the denial of a write, and would only repeat the denial.
+            // The session may have cached the denial, in which case a retry would only replay it.
             if is_repeat && matches!(self, Self::Propose { .. }) {
                 break answer;
             }
@@ -207,8 +206,8 @@ impl<'a> LeaderRequest<'a> {
 
     async fn send_on(self, link: &Link, target: Option<Target>) -> Result<Reply, AttemptError> {
         let connection = link.connection(self.bytes(link)).await.map_err(before_request)?;
-        // Compare the leader with the node of this connection, because each connection to a load
-        // balancer can lead to another node.
+        // Check against this connection's node, because each connection through a load balancer may
+        // reach a different one.
         let relay_target = target.filter(|target| target.leader != connection.identity.node);
         let is_relayed = relay_target.is_some();
         let forward_deadline = relay_target.map(|target| target.relay_deadline);
@@ -255,7 +254,7 @@ impl<'a> LeaderRequest<'a> {
             && let Err(error) = &mut answer
             && error.refusal == Refusal::NotLeader
         {
-            // The node does not reach the leader either, or its program is older and forwards nothing.
+            // The node cannot reach the leader either, or is too old to forward requests.
             link.redial(Duration::ZERO);
             if let Some(hint) = &error.hint {
                 error.fault = NodeFault::of_failed_leader(hint.node, &error.fault.detail);
@@ -265,8 +264,8 @@ impl<'a> LeaderRequest<'a> {
     }
 }
 
-/// Creates a request. With `forward_deadline`, a follower passes the request to the leader, and
-/// answers before that deadline.
+/// Creates a request. With `forward_deadline`, a follower forwards it to the leader and responds
+/// before that deadline.
 fn request<T>(message: T, forward_deadline: Option<Instant>) -> Request<T> {
     let mut request = Request::new(message);
     if let Some(deadline) = forward_deadline {
@@ -346,7 +345,7 @@ pub(crate) fn propose_request(command: &Bytes, ticket: &Ticket) -> pb::ProposeRe
     pb::ProposeRequest { data: command.clone(), session: Some(ticket.header()) }
 }
 
-/// Interprets the answer to a write in the stream of a connection.
+/// Interprets the response to a streamed write.
 pub(crate) fn streamed_reply(
     link: &Link,
     connection: &Connection,
@@ -354,21 +353,21 @@ pub(crate) fn streamed_reply(
 ) -> Result<Reply, AttemptError> {
     let status = match answer.map(ProposeAnswer::decode) {
         Ok(Ok(answer)) => return reply_of(answer),
-        Ok(Err(error)) => Status::internal(format!("invalid answer: {error}")),
+        Ok(Err(error)) => Status::internal(format!("invalid response: {error}")),
         Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
     };
     Err(failed_on(link, connection, of_status(&status)))
 }
 
-/// Returns the answer to a read in a stream, if the read has succeeded.
+/// Returns the response to a streamed read, if it succeeded.
 pub(crate) fn streamed_read(link: &Link, answer: Result<Bytes, Loss>) -> Option<Reply> {
     let reply = reply_of(ProposeAnswer::decode(answer.ok()?).ok()?).ok()?;
     link.choice.note_read(reply.result.len());
     Some(reply)
 }
 
-/// Discards the connection, unless the node itself has answered.
+/// Discards the connection, unless the node itself has responded.
 fn failed_on(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptError {
     if !fault.kind.is_answer() {
         link.discard(connection);
@@ -401,7 +400,7 @@ async fn read(
         .map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
 }
 
-/// Converts the header of an answer into a receipt, or into the node's refusal.
+/// Converts a response header into a receipt or a rejection.
 pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, AttemptError> {
     let refusal = header.refusal();
     if header.success {
@@ -427,8 +426,8 @@ pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, 
     Err(AttemptError { fault, hint, term: header.term, refusal, members_as_of })
 }
 
-/// Measures the time in which a node refuses an invalid write. The write has sequence number 0, and
-/// a session's numbers begin at 1.
+/// Measures the round-trip time with a write that the node rejects: its sequence number is 0, and
+/// valid ones start at 1.
 pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, NodeFault> {
     let knocking = async {
         let connection = link.connection(0).await?;
@@ -444,7 +443,7 @@ pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, Nod
     link.answer_within(within, knocking).await
 }
 
-/// Asks a node for information about itself, even if the node belongs to another cluster.
+/// Queries a node about itself, even if it belongs to another cluster.
 pub(crate) async fn ask_node<T: TracedAnswer>(
     link: &Link,
     within: Duration,
@@ -453,7 +452,7 @@ pub(crate) async fn ask_node<T: TracedAnswer>(
     ask_with_identity(link, within, call).await.map(|(answer, _)| answer)
 }
 
-/// Like [`ask_node`], but also returns the identity of the node that answered.
+/// Like [`ask_node`], but also returns the identity of the responding node.
 pub(crate) async fn ask_with_identity<T: TracedAnswer>(
     link: &Link,
     within: Duration,
@@ -462,7 +461,7 @@ pub(crate) async fn ask_with_identity<T: TracedAnswer>(
     traced(link, ask_untraced(link, within, call)).await
 }
 
-/// Reports a question and its answer to the tracer.
+/// Reports a request and its response to the tracer.
 pub(crate) async fn traced<T: TracedAnswer>(
     link: &Link,
     asking: impl Future<Output = Result<(T, Arc<NodeIdentity>), NodeFault>>,
@@ -493,7 +492,7 @@ pub(crate) async fn ask_untraced<T>(
     if connection.identity.has_cluster_id() {
         return Ok((answer, connection.identity));
     }
-    // Since the connection was opened, the cluster may have got its random id or other members.
+    // The cluster may have gained its random ID or changed members since the connection opened.
     let identity = link.answer_within(within, link.identity_since(began, &connection)).await?;
     Ok((answer, identity))
 }
@@ -505,7 +504,7 @@ pub(crate) fn of_status(status: &Status) -> NodeFault {
 /// Converts a gRPC status.
 pub fn fault_of(status: &Status) -> Fault {
     let kind = match status.code() {
-        // The server has checked and refused the request.
+        // The server has checked and rejected the request.
         Code::InvalidArgument
         | Code::NotFound
         | Code::AlreadyExists
@@ -523,7 +522,7 @@ pub fn fault_of(status: &Status) -> Fault {
     Fault::new(kind, status.message())
 }
 
-/// Whether the client closed the connection because no data arrived, not even the answer to a ping.
+/// Whether the client closed the connection after a keepalive timeout.
 fn kept_silent(status: &Status) -> bool {
     matches!(broken(status), Some(Broken::Silent))
 }

@@ -1,23 +1,22 @@
-//! Pauses between attempts.
+//! Exponential backoff with jitter.
 
 use std::time::Duration;
 
 use crate::{Options, random};
 
-/// Pauses that double, with jitter, so that clients that failed at the same time do not retry at
-/// the same time.
+/// Exponential backoff. Jitter keeps clients that failed together from retrying in lockstep.
 pub(crate) struct Backoff {
     next: Duration,
     max: Duration,
-    /// The number of short pauses so far.
+    /// The number of short delays so far.
     short_pauses: u32,
 }
 
-/// After the leader's process has exited, the election takes a few milliseconds. Pauses that double
-/// would lengthen the outage by half, so this many pauses are short.
+/// The number of short delays before exponential backoff starts. After the leader's process exits,
+/// an election takes only a few milliseconds, and doubling would lengthen the outage by half.
 const SHORT_PAUSES: u32 = 16;
 
-/// A short pause is the usual pause divided by this number.
+/// The ratio of a normal delay to a short one.
 const SHORT_DIVISOR: u32 = 5;
 
 impl Backoff {
@@ -25,7 +24,7 @@ impl Backoff {
         Self { next: options.backoff_min, max: options.backoff_max, short_pauses: 0 }
     }
 
-    /// The next pause of a client that has lost its leader.
+    /// The next delay after losing the leader.
     pub(crate) fn pause_for_election(&mut self) -> Duration {
         if self.short_pauses >= SHORT_PAUSES {
             return self.pause();
@@ -34,7 +33,7 @@ impl Backoff {
         with_jitter(self.next.min(self.max) / SHORT_DIVISOR)
     }
 
-    /// The next pause. It is random, between half of the current step and the whole step.
+    /// The next delay, drawn between half and all of the current step.
     pub(crate) fn pause(&mut self) -> Duration {
         let step = self.next.min(self.max);
         self.next = (step * 2).min(self.max);

@@ -1,4 +1,4 @@
-//! Calls that take their time limit and their consistency before they are awaited.
+//! Lazy futures whose timeout and consistency can be set before they are awaited.
 
 use std::fmt;
 use std::pin::Pin;
@@ -9,10 +9,10 @@ use futures_util::future::BoxFuture;
 
 use crate::{Client, Consistency, StoreError};
 
-/// An operation that begins when it is awaited.
+/// An operation that starts when awaited.
 ///
-/// If a write is dropped before it ends, it may still take effect. So prefer [`Call::within`] to a timeout around
-/// the call: its error says whether the write may have been done.
+/// A write that is dropped before completion may still take effect. Prefer [`Call::within`] to an
+/// external timeout: its error indicates whether the write may have been applied.
 #[must_use = "a call does nothing unless it is awaited"]
 pub struct Call<'a, T, E = StoreError> {
     limit: Option<Duration>,
@@ -33,7 +33,7 @@ impl<'a, T, E> Call<'a, T, E> {
         ReadCall::new(client, |client, _| run(client)).0
     }
 
-    /// `run` gets the time limit that the caller has set.
+    /// `run` receives the timeout set by the caller.
     pub(crate) fn with_limit<F>(
         run: impl FnOnce(Option<Duration>, Consistency) -> F + Send + 'a,
     ) -> Self
@@ -45,7 +45,7 @@ impl<'a, T, E> Call<'a, T, E> {
         Self { limit: None, consistency: Consistency::default(), start: Some(start), running: None }
     }
 
-    /// Sets the time limit for the whole call, with all its attempts. The default is
+    /// Sets the timeout for the whole call, including retries. The default is
     /// [`Options::operation_timeout`](crate::Options::operation_timeout).
     pub fn within(self, limit: Duration) -> Self {
         Self { limit: Some(limit), ..self }
@@ -57,7 +57,7 @@ impl<T, E> Future for Call<'_, T, E> {
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         let Self { limit, consistency, start, running } = self.get_mut();
-        let begin = || start.take().expect("the call begins once")(*limit, *consistency);
+        let begin = || start.take().expect("the call starts only once")(*limit, *consistency);
         running.get_or_insert_with(begin).as_mut().poll(context)
     }
 }
@@ -68,7 +68,8 @@ impl<T, E> fmt::Debug for Call<'_, T, E> {
     }
 }
 
-/// A read that begins when it is awaited. By default, it sees every write that was acknowledged before.
+/// A read that starts when awaited. It is linearizable by default: it sees every previously
+/// acknowledged write.
 #[derive(Debug)]
 #[must_use = "a call does nothing unless it is awaited"]
 pub struct ReadCall<'a, T, E = StoreError>(Call<'a, T, E>);
@@ -92,7 +93,7 @@ impl<'a, T, E> ReadCall<'a, T, E> {
         Self(self.0.within(limit))
     }
 
-    /// Reads the state of any node, which may be out of date. This also works without a leader.
+    /// Reads from any node, so the result may be stale. Works even without a leader.
     pub fn stale(self) -> Self {
         Self(Call { consistency: Consistency::Stale, ..self.0 })
     }

@@ -1,4 +1,4 @@
-//! The cause of a failed attempt, as a value. A [`Fault`] has the cause only in its text.
+//! Structured causes of failed attempts. A [`Fault`] carries its cause only as text.
 
 use std::ops::Deref;
 
@@ -8,28 +8,28 @@ use raft_rpc::tls::TlsError;
 
 use crate::{Fault, FaultKind};
 
-/// Why an attempt failed, where its [`FaultKind`] has several meanings. See
+/// Why an attempt failed, when its [`FaultKind`] is ambiguous. See
 /// [`Reasons::cause`](crate::Reasons::cause).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FaultCause {
     /// The write would exceed `storage.quota`.
     OverQuota,
-    /// The client lacks the right.
+    /// Permission denied.
     Denied,
-    /// The address is the node's port for peers.
+    /// The address is the node's peer port.
     PeerPort,
     /// The client has no certificate that the node accepts, or only one end uses TLS.
     Certificate,
-    /// The client refuses the certificate of the node.
+    /// The client rejected the node's certificate.
     UntrustedNode,
-    /// The node serves a cluster with another name than the user's cluster.
+    /// The node's cluster name is not the expected one.
     OtherName,
-    /// The node named a leader that did not serve the client.
+    /// The node pointed to a leader that failed to serve the client.
     FailedLeader,
     /// The request is for the key-value store, and the node runs another state machine.
     OtherStateMachine,
-    /// The cluster needs a user and a password, and the client has none or wrong ones.
+    /// The cluster requires a user name and password, which are missing or wrong.
     Credentials,
 }
 
@@ -37,7 +37,7 @@ pub enum FaultCause {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeFault {
     pub(crate) fault: Fault,
-    /// The cause, if the kind does not say everything.
+    /// The cause, if the kind alone is ambiguous.
     pub cause: Option<FaultCause>,
 }
 
@@ -47,7 +47,7 @@ impl NodeFault {
         Self { fault: Fault::new(kind, detail), cause: Some(cause) }
     }
 
-    /// The node has answered with this reason.
+    /// A fault with the reason that the node returned.
     pub(crate) fn with_reason(fault: Fault, reason: Reason) -> Self {
         let cause = match reason {
             Reason::OverQuota => Some(FaultCause::OverQuota),
@@ -60,7 +60,7 @@ impl NodeFault {
         Self { fault, cause }
     }
 
-    /// The node serves the cluster `found`, and the user named the cluster `expected`.
+    /// The node serves the cluster `found`, but the user specified `expected`.
     pub(crate) fn of_other_name(found: &str, expected: &str) -> Self {
         let detail = format!("it serves '{found}', not '{expected}'");
         Self::new(FaultKind::OtherCluster, FaultCause::OtherName, detail)
@@ -73,24 +73,25 @@ impl NodeFault {
         Self::new(FaultKind::Rejected, FaultCause::OtherStateMachine, detail)
     }
 
-    /// The node named a leader that had just failed to serve the client. `message` may be empty.
+    /// The node pointed to a leader that had just failed to serve the client. `message` may be
+    /// empty.
     pub(crate) fn of_failed_leader(leader: u64, message: &str) -> Self {
         let colon = if message.is_empty() { "" } else { ": " };
         let detail = format!("it names n{leader}, which did not serve us{colon}{message}");
         Self::new(FaultKind::NotLeader, FaultCause::FailedLeader, detail)
     }
 
-    /// One end has refused the TLS handshake.
+    /// One end has rejected the TLS handshake.
     #[cfg(feature = "tls")]
     pub(crate) fn of_handshake(error: &TlsError) -> Self {
         let (cause, detail) = match error {
             TlsError::Untrusted(why) => (
                 FaultCause::UntrustedNode,
-                format!("this client refuses the certificate of the node: {why}"),
+                format!("this client rejected the node's certificate: {why}"),
             ),
             TlsError::Refused(why) => (
                 FaultCause::Certificate,
-                format!("the node refuses the certificate of this client: {why}"),
+                format!("the node rejected this client's certificate: {why}"),
             ),
             other => (FaultCause::Certificate, other.to_string()),
         };

@@ -1,4 +1,4 @@
-//! The certificate with which a client identifies itself to a cluster that uses TLS.
+//! Client certificates for mTLS, with hot reloading.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -12,15 +12,15 @@ use raft_rpc::tls::pem::Blocks;
 use raft_rpc::tls::{Credentials, CredentialsError, TlsStream, few_days_until};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-/// The certificate of a client, its key, and the authorities that issue the certificates of the
-/// nodes. `raft-server certs` writes them into one file, such as `alice.pem`.
+/// A client's certificate and key, and the CAs that issue node certificates. `raft-server certs`
+/// bundles them in one file, such as `alice.pem`.
 #[derive(Clone, Debug)]
 pub struct ClientCertificate {
-    /// The file, which may be replaced while the client runs.
+    /// The file, which may be replaced at runtime.
     path: Option<PathBuf>,
     current: Arc<Mutex<CertificateContent>>,
-    /// The name that the certificate of every node of the cluster contains. `None` if the
-    /// certificates name hosts. Only the client's own certificate decides this, and never a server.
+    /// The name shared by all node certificates, or `None` for host certificates. It is derived
+    /// only from the client's own certificate, never from a server.
     node_name: Option<String>,
     /// Whether the client also connects to nodes that do not use TLS.
     pub(crate) is_optional: bool,
@@ -32,13 +32,13 @@ struct CertificateContent {
     /// The last valid content of the file.
     pem: Vec<u8>,
     former: FormerAuthorities,
-    /// `pem` together with the former authorities. `credentials` is built from these bytes.
+    /// `pem` plus the previous CAs. `credentials` is built from these bytes.
     trusted_pem: Vec<u8>,
     credentials: Credentials,
 }
 
-/// How long after a change of its file a running client still trusts the former authorities. The new
-/// files may reach the nodes later.
+/// How long a running client keeps trusting the previous CAs after its file changes. The rotation
+/// may reach the nodes later.
 const OVERLAP: Duration = Duration::from_mins(5);
 
 /// Why a client cannot use a certificate.
@@ -66,15 +66,14 @@ pub enum CertificateError {
 const NO_NAME: &str = "no DNS name (subjectAltName)";
 
 impl ClientCertificate {
-    /// Reads a file that contains the certificate, its key and the authorities in PEM format. The
-    /// certificate of the client comes first. `path` can also be a directory with the three files
-    /// `tls.crt`, `tls.key` and `ca.crt`.
+    /// Reads a PEM file containing the certificate, its key and the CAs. The client certificate
+    /// comes first. `path` can also be a directory containing `tls.crt`, `tls.key` and `ca.crt`.
     pub fn read(path: &Path) -> Result<Self, CertificateError> {
         Ok(Self { path: Some(path.to_owned()), ..Self::from_pem(&content(path)?)? })
     }
 
-    /// Like [`ClientCertificate::read`], but also accepts a certificate without any name of a client or
-    /// a node, and a file with only authorities. The client then checks the host of each node. Internal.
+    /// Like [`ClientCertificate::read`], but also accepts a certificate with no client or node
+    /// name, or a file with only CAs. The client then verifies each node's host name. Internal.
     #[doc(hidden)]
     pub fn read_any(path: &Path) -> Result<Self, CertificateError> {
         let pem = content(path)?;
@@ -86,9 +85,9 @@ impl ClientCertificate {
         Ok(Self { path: Some(path.to_owned()), ..read? })
     }
 
-    /// Uses the content of such a file.
+    /// Parses the contents of such a file.
     pub fn from_pem(pem: &[u8]) -> Result<Self, CertificateError> {
-        // The file contains no root that a server could not check, so it is also the chain.
+        // A server can verify every root in the file, so the file doubles as the chain.
         let credentials = Credentials::from_pem(pem, pem, pem)?;
         let names = credentials.names();
         let cluster = names.iter().find_map(|name| client_and_cluster(name));
@@ -128,8 +127,8 @@ impl ClientCertificate {
         self.node_name.as_deref().unwrap_or_else(|| host_of(address))
     }
 
-    /// The certificate for a new connection. If the file has valid new content for the same cluster, the
-    /// client uses it.
+    /// The credentials for a new connection. Reloads the file if it has changed and is valid for
+    /// the same cluster.
     pub(crate) fn credentials(&self) -> Credentials {
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
         let current = &mut *current;
@@ -142,8 +141,8 @@ impl ClientCertificate {
         if let Some(pem) = content(path).ok().filter(|pem| *pem != current.pem)
             && let Some(new) = parse_valid(&pem)
         {
-            // The overlap begins when the file changes, which the client may notice days later.
-            let age = path.metadata().ok().and_then(|it| it.modified().ok()?.elapsed().ok());
+            // The overlap starts when the file changes, which the client may notice days later.
+            let age = path.metadata().ok().and_then(|meta| meta.modified().ok()?.elapsed().ok());
             current.former.keep(&current.pem, now, OVERLAP.saturating_sub(age.unwrap_or(OVERLAP)));
             current.trusted_pem = pem.clone();
             current.credentials = new.credentials();
@@ -160,14 +159,14 @@ impl ClientCertificate {
         current.credentials.clone()
     }
 
-    /// The file and the days until the certificate expires, if they are few. Internal.
+    /// The file and the days remaining, if the certificate expires soon. Internal.
     #[doc(hidden)]
     pub fn expires_soon(&self) -> Option<(&Path, i64)> {
         Some((self.path.as_deref()?, few_days_until(self.credentials().expires_at()?)?))
     }
 
-    /// Opens a TLS connection to a node on this stream. Programs need this only for services that
-    /// [`Client`](crate::Client) does not offer.
+    /// Opens a TLS connection to a node over this stream. Only needed for services that
+    /// [`Client`](crate::Client) does not expose.
     pub async fn connect<T>(&self, stream: T) -> io::Result<TlsStream<T>>
     where
         T: AsyncRead + AsyncWrite + Unpin,
@@ -177,15 +176,14 @@ impl ClientCertificate {
         Ok(self.credentials().connect(stream, name).await?)
     }
 
-    /// Also connects to nodes without TLS. This is necessary only while a running cluster changes to
-    /// TLS.
+    /// Allows falling back to plaintext. Only needed while enabling TLS on a running cluster.
     #[must_use]
     pub fn or_without_tls(self) -> Self {
         Self { is_optional: true, ..self }
     }
 }
 
-/// Reads a file, or the files of a secret of Kubernetes in a directory.
+/// Reads a file, or a directory holding a Kubernetes secret.
 fn content(path: &Path) -> Result<Vec<u8>, CertificateError> {
     let read = |path: PathBuf| {
         std::fs::read(&path).map_err(|error| CertificateError::Unreadable { path, error })

@@ -4,21 +4,21 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Selects one of the connections to a node for each request.
 ///
-/// All small requests share the first connection. Requests that are sent at the same time then need
-/// a single system call at each end, and the node writes them to its log together. Large requests
-/// use the other connections in turn, so that no small request waits behind them.
+/// All small requests share the first connection, so concurrent ones take a single system call at
+/// each end and are written to the WAL together. Large requests use the other connections
+/// round-robin, to avoid head-of-line blocking.
 #[derive(Debug, Default)]
 pub(crate) struct ConnectionChoice {
     /// The number of large requests so far.
     large_requests: AtomicUsize,
-    /// The size of the last result of a read.
+    /// The size of the last read result.
     read_bytes: AtomicUsize,
 }
 
 /// The maximum size of a small request and of its result, in bytes.
 const SMALL_MAX: usize = 16 << 10;
 
-/// The position of the connection that all small requests share.
+/// The slot of the connection shared by all small requests.
 pub(crate) const SMALL_REQUESTS_SLOT: usize = 0;
 
 impl ConnectionChoice {
@@ -31,12 +31,12 @@ impl ConnectionChoice {
         1 + self.large_requests.fetch_add(1, Ordering::Relaxed) % others
     }
 
-    /// The expected size of the next read's result: that of the last one.
+    /// The expected size of the next read result, estimated from the last one.
     pub(crate) fn expected_read_bytes(&self) -> usize {
         self.read_bytes.load(Ordering::Relaxed)
     }
 
-    /// Notes the size of a read's result.
+    /// Records the size of a read result.
     pub(crate) fn note_read(&self, bytes: usize) {
         self.read_bytes.store(bytes, Ordering::Relaxed);
     }

@@ -2,8 +2,8 @@
 //!
 //! A write takes these steps:
 //!
-//! 1. The write gets a ticket, which is its sequence number in the client's session. By this
-//!    number the cluster recognises a repeated write, so the client may send the write again.
+//! 1. The write takes a ticket: its sequence number in the client's session. The cluster
+//!    deduplicates by this number, so retries are safe.
 //! 2. If the write is small and a connection to the leader is open, the client sends the write on
 //!    the fast path in [`first_attempt`].
 //! 3. Otherwise, or if that attempt fails or is slow, the retry loop in [`leader`] takes over. The
@@ -48,17 +48,17 @@ use crate::retry::{RequestError, RetryState};
 use crate::session::{Session, SessionState};
 use crate::{ClientCertificate, ClientError, FailedKind, FaultCause, Login, Options};
 
-/// If the leader has not answered a linearizable read for this time, the client asks the other
-/// members too. They may reach a leader that this client cannot reach.
+/// The delay before a linearizable read is hedged to the other members. They may reach a leader
+/// that this client cannot.
 const HEDGE_DELAY: Duration = Duration::from_secs(1);
 
-/// The longest time limit of a call. A longer limit could overflow the clock.
+/// The maximum call timeout. A longer one could overflow the clock.
 const LIMIT_MAX: Duration = Duration::from_hours(365 * 24);
 
-/// Minimum time limit for an attempt to find the cluster, even if the limit for writes is shorter.
+/// The minimum timeout for a discovery attempt, even if the write timeout is shorter.
 const DISCOVERY_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
-/// Connects to a cluster without TLS. Some of its addresses for clients are enough, each as `host:port`. See
+/// Connects to a cluster without TLS, given some of its client addresses as `host:port`. See
 /// [`Client::connect`].
 pub async fn connect(
     endpoints: impl IntoIterator<Item = impl Into<String>>,
@@ -66,11 +66,11 @@ pub async fn connect(
     Client::new(Options::new(endpoints)).connect().await
 }
 
-/// A handle on a cluster. Clones share the connections, the session and the known leader. [`Client::kv`] has the
-/// operations of the key-value store.
+/// A handle to a cluster. Clones share connections, the session and the cached leader.
+/// [`Client::kv`] provides the key-value operations.
 ///
-/// The client sends its requests to the leader. If it cannot connect to the leader's address, any other
-/// node that it reaches forwards its writes and serves its reads, with the same guarantees.
+/// Requests go to the leader. If the client cannot connect to it, any reachable node forwards
+/// writes and serves reads, with the same guarantees.
 ///
 /// ```no_run
 /// use std::time::Duration;
@@ -94,14 +94,14 @@ pub async fn connect(
 /// # use raft_sdk::{Client, ClientError};
 /// # async fn example(client: &Client) {
 /// match client.propose("add 5".into()).await {
-///     Ok(done) => println!("the log has it at index {}", done.receipt.index),
-///     // No attempt of it will ever take effect: it may be repeated.
+///     Ok(done) => println!("applied at index {}", done.receipt.index),
+///     // The write will never take effect, so it is safe to retry.
 ///     Err(ClientError::Failed(failed)) => {
 ///         for (addr, fault) in failed.reasons.iter() {
 ///             println!("{addr}: {fault}");
 ///         }
 ///     }
-///     // It may be there, or come later. To repeat it could do it twice: read first.
+///     // It may have been applied, or still be. A retry could apply it twice: read first.
 ///     Err(ClientError::Unknown(unknown)) => println!("unknown after {:?}", unknown.after),
 /// }
 /// # }
@@ -131,15 +131,15 @@ impl Client {
         Self::with_certificate(options, None)
     }
 
-    /// Like [`Client::new`], for a cluster that uses TLS. Without a certificate, the client does not
-    /// use TLS.
+    /// Like [`Client::new`], for a cluster that uses TLS. Without a certificate, the client does
+    /// not use TLS.
     pub fn with_certificate(options: Options, certificate: Option<ClientCertificate>) -> Self {
         let directory = Directory::new(options.clone(), certificate);
         Self::with_directory(directory, options)
     }
 
-    /// Lets the client log in as this user before its first request, and again whenever its token has ended. Call it
-    /// once, on a new client. A cluster without authentication ignores the user.
+    /// Makes the client log in as this user before its first request, and again whenever its token
+    /// expires. Call it once, on a new client. A cluster without authentication ignores the user.
     #[must_use]
     pub fn with_login(self, login: impl Into<Option<Login>>) -> Self {
         if let Some(login) = login.into() {
@@ -160,7 +160,8 @@ impl Client {
         Self { shared: Arc::new(shared), deadline: None }
     }
 
-    /// Checks the addresses, and waits until the client has found the leader. An invalid address fails at once.
+    /// Validates the addresses and waits until the leader is found. An invalid address fails
+    /// immediately.
     pub async fn connect(self) -> Result<Self, ClientError> {
         let endpoints = &self.shared.options.endpoints;
         if endpoints.is_empty() {
@@ -185,7 +186,7 @@ impl Client {
         Self { shared: Arc::clone(&self.shared), deadline: None }
     }
 
-    /// The time limit of a read or a write that begins now.
+    /// The timeout of a read or a write that starts now.
     pub(crate) fn time_limit(&self) -> Duration {
         match self.deadline {
             Some(deadline) => deadline.saturating_duration_since(Instant::now()),
@@ -198,55 +199,54 @@ impl Client {
         &self.shared.options
     }
 
-    /// The number of failed attempts so far, by their reason.
+    /// The number of failed attempts so far, by reason.
     pub fn counters(&self) -> Counters {
         self.shared.tally.read()
     }
 
-    /// Finds the leader, opens the session and all connections to the leader. So the first write
-    /// has no such delay.
+    /// Finds the leader, and opens the session and all connections to it, so that the first write
+    /// does not pay for the setup.
     pub async fn ready(&self, within: Duration) -> Result<LeaderInfo, ClientError> {
         let mut tries = RetryState::new(&self.shared.options, within);
         tries.attempt_timeout = tries.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         self.session(&mut tries).await?;
         let leader = self.route(&mut tries).await?;
-        // If a connection breaks, the client opens it again when it needs it.
+        // Broken connections are reopened on demand.
         if let Ok(Err(fault)) = timeout_at(tries.deadline, leader.link.connect_all()).await {
-            tracing::debug!(addr = &**leader.link.addr(), fault = %*fault, "not all connections were made");
+            tracing::debug!(addr = &**leader.link.addr(), fault = %*fault, "failed to open some connections");
         }
         Ok(leader.info())
     }
 
     /// The state of this client's session. Opens a session if there is none.
     ///
-    /// Save this state before a write that must not be done twice, even if this process ends before
-    /// it knows the outcome. [`Client::resume`] shows how to continue.
+    /// Save this state before a write that must not be applied twice, even if this process exits
+    /// before learning the outcome. See [`Client::resume`].
     pub async fn session_state(&self) -> Result<SessionState, ClientError> {
         let mut tries =
             RetryState::new(&self.shared.options, self.shared.options.operation_timeout);
         Ok(self.session(&mut tries).await?.state())
     }
 
-    /// Continues the session of another process instead of opening a new session.
+    /// Resumes another process's session instead of opening a new one.
     ///
-    /// The first write must be the one that the other process wanted to make. If the cluster has
-    /// applied it already, it returns the earlier answer and does not apply it again. If the
-    /// session has expired meanwhile, the outcome of that write is unknown, and the write ends with
-    /// [`ClientError::Unknown`]. The next write opens a new session.
+    /// The first write must be the one that the other process intended. If it was already applied,
+    /// the cluster returns the cached response without applying it again. If the session has since
+    /// expired, the write returns [`ClientError::Unknown`], and the next write opens a new session.
     ///
     /// ```no_run
     /// # use raft_sdk::{Client, ClientError, Options, SessionState};
-    /// # fn written_down() -> Option<SessionState> { None }
-    /// # fn write_down(state: SessionState) {}
+    /// # fn load_state() -> Option<SessionState> { None }
+    /// # fn save_state(state: SessionState) {}
     /// # async fn pay(client: &Client) -> Result<(), ClientError> {
-    /// if let Some(state) = written_down() {
-    ///     client.resume(state); // An earlier process may have made the payment already.
+    /// if let Some(state) = load_state() {
+    ///     client.resume(state); // An earlier process may already have made the payment.
     /// } else {
-    ///     write_down(client.session_state().await?);
+    ///     save_state(client.session_state().await?);
     /// }
     /// let paid = client.append("payments".into(), "42;".into()).await?;
     /// if paid.receipt.duplicate {
-    ///     println!("it had been paid already");
+    ///     println!("already paid");
     /// }
     /// # Ok(())
     /// # }
@@ -255,12 +255,12 @@ impl Client {
         self.shared.session.resume(state);
     }
 
-    /// Appends a command to the log, once, and waits until it has been applied.
+    /// Proposes a command with exactly-once semantics, and waits until it is applied.
     pub async fn propose(&self, command: Bytes) -> Result<Applied, ClientError> {
         self.propose_within(command, self.time_limit()).await
     }
 
-    /// Like [`Client::propose`], with another time limit.
+    /// Like [`Client::propose`], with an explicit timeout.
     pub async fn propose_within(
         &self,
         command: Bytes,
@@ -269,7 +269,7 @@ impl Client {
         self.propose_until(command, within, std::future::pending()).await
     }
 
-    /// Like [`Client::propose_within`], but ends early when `abandoned` completes.
+    /// Like [`Client::propose_within`], but returns early when `abandoned` completes.
     #[doc(hidden)]
     pub async fn propose_until(
         &self,
@@ -279,11 +279,11 @@ impl Client {
     ) -> Result<Applied, ClientError> {
         if command.len() > COMMAND_BYTES_MAX {
             let why =
-                format!("the command has {} bytes, more than a server accepts", command.len());
+                format!("the command is {} bytes, more than any server accepts", command.len());
             return Err(ClientError::out_of_bounds(why));
         }
         let mut tries = RetryState::new(&self.shared.options, within);
-        // An attempt without any time would have an unknown outcome.
+        // An attempt with a zero timeout would have an unknown outcome.
         if within.is_zero() {
             return Err(tries.end(FailedKind::Unserved));
         }
@@ -304,8 +304,8 @@ impl Client {
         ended.unwrap_or_else(|| Err(tries.abandon()))
     }
 
-    /// Sends a write through the retry loop. Starts again with a new ticket if the cluster has
-    /// forgotten the session or has refused the client's token.
+    /// Sends a write through the retry loop. Starts over with a new ticket if the session has
+    /// expired or the token was rejected.
     async fn propose_with_retries(
         &self,
         command: &Bytes,
@@ -329,8 +329,8 @@ impl Client {
             let request = LeaderRequest::Propose { command, ticket: &ticket };
             match self.ask_leader_after(attempt, request, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
-                // The cluster may have stored the denial as the answer for this sequence number, so
-                // the write needs a new ticket. That helps only if the client has a new token.
+                // The cluster may have cached the denial for this sequence number, so the write
+                // needs a new ticket. That helps only if the client has a new token.
                 Err(RequestError::Final(ClientError::Failed(failed)))
                     if logins() != logins_at_last_denial
                         && failed.reasons.have_cause(FaultCause::Credentials) =>
@@ -344,7 +344,7 @@ impl Client {
         }
     }
 
-    /// Reads the state machine. The leader answers linearizable reads, and any node answers stale
+    /// Queries the state machine. The leader serves linearizable reads, and any node serves stale
     /// reads.
     pub async fn query(
         &self,
@@ -358,7 +358,7 @@ impl Client {
         self.query_from(query, consistency, from, self.time_limit()).await
     }
 
-    /// Reads the state machine from the selected nodes, with another time limit.
+    /// Reads the state machine from the selected nodes, with an explicit timeout.
     pub async fn query_from(
         &self,
         query: Bytes,
@@ -373,8 +373,12 @@ impl Client {
                 match self.query_fast(&query, &mut tries).await {
                     Ok(reply) => Ok(reply),
                     Err(first) => {
-                        Box::pin(self.read_from_leader(first.map(|it| *it), request, &mut tries))
-                            .await
+                        Box::pin(self.read_from_leader(
+                            first.map(|attempt| *attempt),
+                            request,
+                            &mut tries,
+                        ))
+                        .await
                     }
                 }
             }
@@ -408,7 +412,8 @@ impl Client {
         Self::with_directory(self.shared.directory.sibling(options.clone()), options)
     }
 
-    /// Creates a client with the same options and login, but with its own connections and session. Internal.
+    /// Creates a client with the same options and login, but with its own connections and session.
+    /// Internal.
     #[doc(hidden)]
     #[must_use]
     pub fn separate(&self) -> Self {
@@ -416,7 +421,7 @@ impl Client {
         Self::with_directory(self.shared.directory.sibling(options.clone()), options)
     }
 
-    /// Releases a dropped lock in the background. Without a runtime, its lease must expire.
+    /// Releases a dropped lock in the background. Without a runtime, its lease is left to expire.
     pub(crate) fn release_later(&self, release: impl Future<Output = ()> + Send + 'static) {
         let mut releases = self.shared.releases.lock().unwrap_or_else(PoisonError::into_inner);
         while releases.try_join_next().is_some() {}
@@ -455,7 +460,7 @@ impl Client {
         if let Some(session) = self.shared.session.get() {
             return Ok(session);
         }
-        // A repeated request may open a second session, which expires unused.
+        // A retry may open a second session, which expires unused.
         match Box::pin(self.ask_leader(LeaderRequest::OpenSession, tries)).await {
             Ok(reply) => {
                 let session = permit.store(reply.session);

@@ -1,4 +1,4 @@
-//! Connections to a node, and the limits for messages on them.
+//! Connection setup and message size limits.
 
 use std::io;
 use std::pin::Pin;
@@ -24,11 +24,11 @@ use crate::{ClientCertificate, Fault, FaultCause, FaultKind};
 /// Largest command, in bytes. No server can be configured to accept more.
 pub(crate) const COMMAND_BYTES_MAX: usize = raft_api::pb::COMMAND_BYTES_MAX;
 
-/// Largest message, in bytes: a command with its metadata, or the answer to a read.
+/// Largest message, in bytes: a command with its metadata, or the response to a read.
 pub const MESSAGE_BYTES_MAX: usize = COMMAND_BYTES_MAX + (64 << 10);
 
-/// HTTP/2 windows of a stream and of a connection. A large message fits without a further round
-/// trip.
+/// The HTTP/2 stream and connection flow-control windows. A large message fits without an extra
+/// round trip.
 const STREAM_WINDOW: u32 = 4 << 20;
 const CONNECTION_WINDOW: u32 = 8 << 20;
 
@@ -48,7 +48,7 @@ const HANDSHAKE_FACTOR: u32 = 8;
 /// The generated client of the management service.
 pub(crate) type Api = ManagementRpcClient<Channel>;
 
-/// Takes the place of `ClientCertificate` without the feature `tls`. It has no values.
+/// An uninhabited placeholder for `ClientCertificate` when the `tls` feature is disabled.
 #[cfg(not(feature = "tls"))]
 #[derive(Debug)]
 pub enum NoCertificate {}
@@ -94,10 +94,10 @@ pub(crate) async fn channel_in_steps(
         let stream = dial(&authority, within).await?;
         on_step();
         let credentials = certificate.credentials();
-        // On the heap, because a handshake needs much more memory than any request.
+        // Boxed, because a handshake needs much more memory than any request.
         let connecting = Box::pin(credentials.connect(stream, certificate.name_at(addr)));
         let connecting = timeout(within.saturating_mul(HANDSHAKE_FACTOR), connecting).await;
-        match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake took too long"))? {
+        match connecting.map_err(|_elapsed| unreachable(&"the TLS handshake timed out"))? {
             Ok(stream) => {
                 on_step();
                 let channel = Box::pin(Channel::open_tls(stream, authority, options)).await;
@@ -114,11 +114,11 @@ pub(crate) async fn channel_in_steps(
     let stream = PlainStream { stream, greeting: Some(Arc::clone(greeting)) };
     timeout(within, Channel::open(stream, authority, options))
         .await
-        .map_err(|_elapsed| unreachable(&"the HTTP/2 connection was not ready in time"))?
+        .map_err(|_elapsed| unreachable(&"the HTTP/2 handshake timed out"))?
         .map_err(|error| unreachable(&error))
 }
 
-/// The protocol of the service at an address, according to its first frame.
+/// The protocol spoken at an address, sniffed from the first frame.
 #[derive(Debug, Default)]
 pub struct Greeting(AtomicU8);
 
@@ -134,9 +134,9 @@ impl Greeting {
             HTTP2 => None,
             TLS => {
                 let why = if cfg!(feature = "tls") {
-                    "it requires TLS: name your certificate with --cert or RAFT_CERT"
+                    "it requires TLS: specify your certificate with --cert or RAFT_CERT"
                 } else {
-                    "it requires TLS, but this program was built without the feature `tls` of raft-sdk"
+                    "it requires TLS, but this binary was built without raft-sdk's `tls` feature"
                 };
                 Some(NodeFault::new(FaultKind::Rejected, FaultCause::Certificate, why))
             }
@@ -159,14 +159,14 @@ impl Greeting {
 /// connection carries up to 1.6 times as many requests.
 struct PlainStream {
     stream: TcpStream,
-    /// Learns the protocol of the peer. `None` once its first frame has arrived.
+    /// Records the peer's protocol. `None` once its first frame has arrived.
     greeting: Option<Arc<Greeting>>,
 }
 
 /// A server's first frame is `SETTINGS` (RFC 9113 §3.4). The fourth byte contains the frame's type.
 const SETTINGS: u8 = 4;
 
-/// The first bytes of the answer of a TLS server to a client that does not use TLS.
+/// The first bytes that a TLS server sends to a plaintext client.
 const TLS_ALERT: u8 = 0x15;
 const TLS_VERSION: u8 = 3;
 

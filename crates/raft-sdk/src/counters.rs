@@ -10,14 +10,13 @@ use crate::FaultKind;
 pub struct Counters {
     /// Attempts that followed a failed attempt of the same operation.
     pub retries: u64,
-    /// Writes that an earlier attempt had already done, so that the node returned the earlier
-    /// answer.
+    /// Deduplicated writes, for which the node returned a cached response.
     pub duplicates: u64,
-    /// Failed attempts by kind, without kinds that did not occur.
+    /// Failed attempts by kind, omitting zero counts.
     pub faults: Vec<(FaultKind, u64)>,
 }
 
-/// The counters while they change.
+/// The live atomic counters.
 #[derive(Debug, Default)]
 pub struct Tally {
     retries: AtomicU64,
@@ -26,7 +25,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Counts a repeated attempt.
+    /// Counts a retry.
     pub fn retry(&self) {
         self.retries.fetch_add(1, Ordering::Relaxed);
     }
@@ -40,7 +39,7 @@ impl Tally {
         self.faults[kind.position()].fetch_add(1, Ordering::Relaxed);
     }
 
-    /// The present values.
+    /// The current values.
     pub fn read(&self) -> Counters {
         let count = |kind: &FaultKind| self.faults[kind.position()].load(Ordering::Relaxed);
         let faults = FaultKind::ALL.iter().map(|kind| (*kind, count(kind)));

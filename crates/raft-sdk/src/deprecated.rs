@@ -1,15 +1,15 @@
-//! Adapters for older programs. A [`Fault`] has no field for its cause, so they read its wording.
+//! Deprecated adapters. A [`Fault`] has no field for its cause, so they match on its message.
 
 use crate::{Fault, FaultKind};
 
 impl Fault {
-    /// Whether the node serves a cluster with another name than the user's cluster.
+    /// Whether the node's cluster name differs from the expected one.
     #[deprecated = "use `Reasons::cause` and `FaultCause::OtherName`"]
     pub fn is_of_other_name(&self) -> bool {
         self.kind == FaultKind::OtherCluster && self.detail.starts_with("it serves")
     }
 
-    /// Whether the node named a leader that did not serve the client.
+    /// Whether the node pointed to a leader that failed to serve the client.
     #[deprecated = "use `Reasons::cause` and `FaultCause::FailedLeader`"]
     pub fn names_failed_leader(&self) -> bool {
         self.kind == FaultKind::NotLeader && self.detail.starts_with("it names")

@@ -1,7 +1,7 @@
-//! Opens TCP connections to addresses whose host may be a name.
+//! Resolves host names and opens TCP connections, using Happy Eyeballs.
 //!
-//! A name can have several addresses, and the node may listen at only one of them: `localhost`
-//! often means both `::1` and `127.0.0.1`.
+//! A name can resolve to several addresses, and the node may listen on only one: `localhost` often
+//! means both `::1` and `127.0.0.1`.
 
 use std::error::Error;
 use std::io;
@@ -16,10 +16,10 @@ use tonic::codegen::http::uri::{Authority, PathAndQuery, Scheme};
 
 use crate::{Fault, FaultKind};
 
-/// After this time, the client also tries the addresses of the other family (IPv4 or IPv6).
+/// The delay before also trying the other address family (IPv4 or IPv6).
 const OTHER_FAMILY: Duration = Duration::from_millis(50);
 
-/// Connects to any address of the host. The addresses of each family share the time limit.
+/// Connects to any address of the host. The addresses of each family share the timeout.
 pub(crate) async fn dial(authority: &Authority, within: Duration) -> Result<TcpStream, Fault> {
     connect(HttpConnector::new(), authority, within).await
 }
@@ -43,14 +43,14 @@ where
         .authority(authority.clone())
         .path_and_query(PathAndQuery::from_static("/"))
         .build()
-        .expect("all three parts are there");
+        .expect("all three parts are set");
     match connector.call(uri).await {
         Ok(stream) => Ok(stream.into_inner()),
         Err(error) => Err(fault(&error, within)),
     }
 }
 
-/// Converts the error. Its innermost cause is the error of the operating system.
+/// Converts the error, whose root cause is the OS error.
 fn fault(error: &(dyn Error + 'static), within: Duration) -> Fault {
     let mut cause = error;
     while let Some(source) = cause.source() {
@@ -59,7 +59,7 @@ fn fault(error: &(dyn Error + 'static), within: Duration) -> Fault {
     match cause.downcast_ref().map(io::Error::kind) {
         Some(io::ErrorKind::ConnectionRefused) => Fault::new(FaultKind::ConnectRefused, ""),
         Some(io::ErrorKind::TimedOut) => {
-            let why = format!("no connection in {} ms", within.as_millis());
+            let why = format!("connection timed out after {} ms", within.as_millis());
             Fault::new(FaultKind::Unreachable, why)
         }
         _ => Fault::new(FaultKind::Unreachable, cause.to_string()),

@@ -1,8 +1,9 @@
-//! Finds the leader and the members of the cluster.
+//! Leader and member discovery.
 //!
-//! The directory keeps the leader until a request to it fails. Then it asks all known nodes at
-//! once. It believes a node that leads itself, and a node that names another leader, unless that
-//! leader has just failed in the same term. Operations that fail at the same time share one search.
+//! The directory caches the leader until a request to it fails, and then queries all known nodes
+//! concurrently. It trusts a node that claims leadership, and a node that points to another leader,
+//! unless that leader has just failed in the same term. Operations that fail at the same time share
+//! one search (single-flight).
 
 mod members;
 mod refresh;
@@ -27,25 +28,24 @@ use crate::link::Link;
 use crate::login::Authenticator;
 use crate::{ClientCertificate, LeaderInfo, Options, Reasons};
 
-/// After the first node has answered a search, the client waits this much longer for the other
-/// nodes.
+/// How long a search waits for stragglers after the first response.
 const STRAGGLER_WAIT: Duration = Duration::from_millis(20);
 
 /// How long a search waits for the members' addresses, unless the search itself took longer. The
 /// operation can continue without these addresses.
 const MEMBERS_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// Interval at which the client reads the members again while it uses a leader.
+/// The membership refresh interval while a leader is known.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The same interval while no leader is known. It is short, because all known nodes may have been
 /// replaced and may soon be gone.
 const REFRESH_INTERVAL_LEADERLESS: Duration = Duration::from_millis(100);
 
-/// A node that is believed to lead.
+/// The presumed leader.
 #[derive(Clone, Debug)]
 pub(crate) struct Leader {
-    /// Leads to this node, or to a relay.
+    /// The link to this node, or to a relay.
     pub(crate) link: Arc<Link>,
     pub(crate) node: u64,
     pub(crate) term: u64,
@@ -58,7 +58,7 @@ impl Leader {
         Self { link, node, term, own_addr: None }
     }
 
-    /// The leader that a relay has named.
+    /// The leader reported by a relay.
     fn behind(relay: &Arc<Link>, hint: &pb::GetLeaderResponse) -> Self {
         let own_addr = Some(hint.leader_addr.as_str().into());
         Self { link: Arc::clone(relay), node: hint.leader_id, term: hint.term, own_addr }
@@ -74,11 +74,11 @@ impl Leader {
     }
 }
 
-/// The nodes and the leader of a cluster, as far as the client knows them.
+/// The client's view of the cluster's nodes and leader.
 #[derive(Debug)]
 pub(crate) struct Directory {
     options: Options,
-    /// The cluster that the client works with.
+    /// The cluster that the client is bound to.
     binding: Arc<ClusterBinding>,
     links: RwLock<Vec<Arc<Link>>>,
     known: watch::Sender<KnownCluster>,
@@ -101,8 +101,7 @@ pub(crate) struct KnownCluster {
     members: KnownMembers,
     /// Nodes that reported that they have been removed.
     removed: BTreeSet<Arc<str>>,
-    /// Name of the cluster whose leader the client found first. The client uses this cluster if its
-    /// options name none.
+    /// The cluster name of the first leader found. Used if the options do not specify one.
     cluster: Option<String>,
 }
 
@@ -112,12 +111,12 @@ impl Directory {
         Self::of_cluster(options, binding)
     }
 
-    /// Makes the directory of another client for the same cluster.
+    /// Creates a directory for another client of the same cluster.
     pub(crate) fn sibling(&self, options: Options) -> Self {
         Self::of_cluster(options, Arc::clone(&self.binding))
     }
 
-    /// What logs the client in, if it has a user.
+    /// The authenticator, if the client has a user.
     pub(crate) fn authenticator(&self) -> &OnceLock<Authenticator> {
         &self.binding.authenticator
     }
@@ -135,7 +134,7 @@ impl Directory {
         }
     }
 
-    /// Whether the client knows which cluster it works with.
+    /// Whether the client is bound to a cluster.
     pub(crate) fn knows_cluster(&self) -> bool {
         self.binding.chosen.is_known()
     }
@@ -160,7 +159,7 @@ impl Directory {
         self.links.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// The nodes known to be members. Until a leader has named the members, these are all known
+    /// The nodes known to be members. Until a leader has reported the members, these are all known
     /// nodes.
     pub(crate) fn members(&self) -> Vec<Arc<Link>> {
         let mut links = self.links();
@@ -194,8 +193,8 @@ impl Directory {
         self.known.subscribe()
     }
 
-    /// Stores this leader, unless a leader of a later term is known. If no leader is known, an
-    /// earlier term is accepted too, because the cluster may have been created again.
+    /// Caches this leader, unless one with a higher term is known. If none is known, a lower term
+    /// is accepted too, because the cluster may have been recreated.
     pub(crate) fn adopt(&self, leader: Leader) {
         self.known.send_if_modified(|known| {
             let changed = known.route.adopt(leader);
@@ -206,7 +205,7 @@ impl Directory {
         });
     }
 
-    /// Forgets this leader or relay because a request to it failed, unless another is known by now.
+    /// Forgets this leader or relay after a failed request, unless it has already been replaced.
     pub(crate) fn suspect(&self, failed: &Leader) {
         self.known.send_if_modified(|known| {
             known.route.forget(failed);
@@ -214,9 +213,9 @@ impl Directory {
         });
     }
 
-    /// Searches for a leader and stores it. If there is none, returns each node's reason. The
-    /// search gives up a node that is silent for `within`. It takes little longer than `limit`, unless it has to
-    /// wait for the search of another operation.
+    /// Searches for a leader and caches it, or returns each node's error. Gives up on a node that
+    /// is silent for `within`. Takes little longer than `limit`, unless it has to wait for another
+    /// operation's search.
     pub(crate) async fn search(&self, within: Duration, limit: Duration) -> Result<(), Reasons> {
         let since = Instant::now();
         let mut last = loop {
@@ -235,8 +234,9 @@ impl Directory {
             if !has_waited {
                 break last;
             }
-            // The other search ended without a result, for example at its caller's deadline. The oldest
-            // operation has the least time for the next search, so younger operations go first.
+            // The other search ended without a result, for example at its caller's deadline. The
+            // oldest operation has the least time for the next search, so younger operations go
+            // first.
             drop(last);
             sleep(STRAGGLER_WAIT.min(since.elapsed() / 8)).await;
         };
@@ -259,7 +259,7 @@ impl Directory {
                 let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
                 if answered && self.refresh.try_claim(REFRESH_INTERVAL_LEADERLESS, Instant::now()) {
                     // Wait only briefly: this request delays the next search, and the old leader
-                    // may never answer.
+                    // may never respond.
                     let within = since.elapsed().clamp(STRAGGLER_WAIT, MEMBERS_TIMEOUT);
                     drop(Box::pin(self.configuration(within, Instant::now() + within)).await);
                 }
@@ -277,7 +277,7 @@ impl Directory {
         }
     }
 
-    /// Searches for another leader while the known leader does not answer.
+    /// Searches for a new leader while the cached one is unresponsive.
     pub(crate) async fn search_other_leader(&self) {
         let Ok(_guard) = self.searching.try_lock() else { return };
         let within = self.options.attempt_timeout;
@@ -286,8 +286,8 @@ impl Directory {
         }
     }
 
-    /// Does the work, and reads the members at the same time if they were not read lately. So the
-    /// client knows new members before the old ones are gone.
+    /// Runs `work`, and concurrently refreshes the membership if it is due. This way, the client
+    /// learns of new members before the old ones are gone.
     pub(crate) async fn refresh_members_during<T>(
         &self,
         leader: &Leader,
@@ -310,8 +310,8 @@ impl Directory {
         }
     }
 
-    /// Compares the configuration's index in an answer with the index in the previous answer. If it
-    /// is new, the next operation reads the members again, even if they were read lately.
+    /// Records the configuration index from a response. A change forces a membership refresh on the
+    /// next operation.
     pub(crate) fn note_members_as_of(&self, as_of: u64) {
         self.refresh.note_members_as_of(as_of);
     }
@@ -342,7 +342,7 @@ impl Directory {
         self.refresh.is_due(REFRESH_INTERVAL, now)
     }
 
-    /// Asks this leader for the members and stores them.
+    /// Fetches the members from this leader and caches them.
     pub(crate) async fn members_from(
         &self,
         leader: &Leader,
@@ -354,7 +354,7 @@ impl Directory {
         Ok(configuration)
     }
 
-    /// The endpoints that do not lead to any member. Empty until a leader has named the members.
+    /// The endpoints that do not lead to any member. Empty until a leader has reported the members.
     pub(crate) fn non_member_endpoints(&self) -> Vec<String> {
         let stand_ins = self.stand_ins();
         let stands_in = |addr: &str| stand_ins.iter().any(|(link, _)| **link.addr() == *addr);
@@ -363,8 +363,8 @@ impl Directory {
         self.options.endpoints.iter().filter(is_non_member).cloned().collect()
     }
 
-    /// Stores the members' addresses. If a leader names them and its configuration is not joint,
-    /// the client forgets all other nodes, except its endpoints and the current leader.
+    /// Caches the members' addresses. If they come from a leader whose configuration is not joint,
+    /// the client forgets all other nodes except its endpoints and the current leader.
     fn note_members(&self, answer: &pb::GetConfigurationResponse) {
         let addrs = answer.members.iter().map(|member| &member.client_addr);
         let addrs: Vec<String> = addrs.filter(|addr| !addr.is_empty()).cloned().collect();

@@ -1,4 +1,4 @@
-//! Errors of operations, and their reasons.
+//! Operation errors and their causes.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -10,7 +10,8 @@ use raft_api::reason::Reason;
 
 use crate::cause::{FaultCause, NodeFault};
 
-/// Rust prints an error that `main` returns, or that `unwrap` meets, with `Debug`. So `Debug` shows the message.
+/// Implements `Debug` as `Display`, because Rust uses `Debug` for errors that are returned from
+/// `main` or unwrapped.
 macro_rules! debug_as_display {
     ($($error:ty),+) => {$(
         impl std::fmt::Debug for $error {
@@ -36,23 +37,23 @@ debug_as_display!(crate::CertificateError);
 /// An operation that failed, or whose outcome is unknown.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
-    /// The operation was not done, and no attempt can still take effect.
+    /// The operation did not take effect, and never will.
     #[error(transparent)]
     Failed(#[from] Failed),
-    /// The operation may have been done, or may still take effect.
+    /// The operation may have been applied, or may still take effect.
     #[error(transparent)]
     Unknown(#[from] Unknown),
 }
 
 impl ClientError {
-    /// The state machine has not accepted a request.
+    /// The state machine rejected a request.
     pub(crate) fn refusal(kind: FailedKind, fault: impl Into<NodeFault>) -> Self {
         let mut reasons = Reasons::default();
         reasons.add(&"the state machine".into(), fault);
         Self::Failed(Failed { kind, after: Duration::ZERO, reasons })
     }
 
-    /// The client refused the operation and sent nothing, because it could not succeed.
+    /// The client rejected the operation without sending it, because it could not succeed.
     pub(crate) fn out_of_bounds(why: String) -> Self {
         let mut reasons = Reasons::default();
         reasons.add(&"this client".into(), Fault::new(FaultKind::Invalid, why));
@@ -60,14 +61,14 @@ impl ClientError {
     }
 }
 
-/// An operation that was not done.
+/// An operation that did not take effect.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Failed {
     /// Why the operation failed.
     pub kind: FailedKind,
     /// How long the client tried.
     pub after: Duration,
-    /// The last answer or error of each node, where it matters.
+    /// Each node's last response or error, where relevant.
     pub reasons: Reasons,
 }
 
@@ -81,7 +82,7 @@ impl fmt::Display for Failed {
         }
         match kind {
             FailedKind::NoCluster if reasons.have(FaultKind::TimedOut) => {
-                write!(f, "no node answered in {}", Seconds(*after))?;
+                write!(f, "no node responded in {}", Seconds(*after))?;
             }
             FailedKind::NoCluster => write!(f, "no node could be reached in {}", Seconds(*after))?,
             FailedKind::NoLeader => write!(f, "no leader was found in {}", Seconds(*after))?,
@@ -89,12 +90,12 @@ impl fmt::Display for Failed {
                 write!(f, "the leader did not serve the request within {}", Seconds(*after))?;
             }
             FailedKind::TooLarge => write!(f, "the command is too large")?,
-            FailedKind::Invalid => write!(f, "the state machine refused the request")?,
+            FailedKind::Invalid => write!(f, "the state machine rejected the request")?,
             FailedKind::Rejected if reasons.are_untrusted_nodes() => {
-                write!(f, "the client trusts no node")?;
+                write!(f, "the client does not trust any node")?;
             }
-            FailedKind::Rejected => write!(f, "the server refused the request")?,
-            // The client asked no node, so the message names no address.
+            FailedKind::Rejected => write!(f, "the server rejected the request")?,
+            // No node was contacted, so there is no address to show.
             FailedKind::OutOfBounds => return write!(f, "{}", reasons.details()),
         }
         write!(f, "{reasons}")
@@ -104,9 +105,9 @@ impl fmt::Display for Failed {
 /// Why an operation failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FailedKind {
-    /// No node answered.
+    /// No node responded.
     NoCluster,
-    /// A node answered, but the cluster had no leader.
+    /// A node responded, but the cluster had no leader.
     NoLeader,
     /// The cluster had a leader, but the leader did not accept the request in time.
     Unserved,
@@ -116,8 +117,7 @@ pub enum FailedKind {
     Invalid,
     /// The server does not accept requests of this kind.
     Rejected,
-    /// The operation exceeds the limits of the store. The client knows these limits and sent
-    /// nothing.
+    /// The operation exceeds the store's limits, so the client did not send it.
     OutOfBounds,
 }
 
@@ -135,7 +135,7 @@ impl FailedKind {
         }
     }
 
-    /// Whether the client or the server refused the operation, so that a retry would be refused
+    /// Whether the client or the server rejected the operation, so that a retry would be rejected
     /// too.
     pub fn is_refusal(self) -> bool {
         match self {
@@ -145,15 +145,15 @@ impl FailedKind {
     }
 }
 
-/// A write that may have been done.
+/// A write that may have been applied.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Unknown {
     /// How long the client tried.
     pub after: Duration,
-    /// Whether the client gave up because the session no longer exists. The session would have
-    /// shown whether the write was done.
+    /// Whether the client gave up because the session, which would have revealed the outcome, no
+    /// longer exists.
     pub session_lost: bool,
-    /// The last answer or error of each node.
+    /// The last response or error from each node.
     pub reasons: Reasons,
 }
 
@@ -161,31 +161,35 @@ impl std::error::Error for Unknown {}
 
 impl fmt::Display for Unknown {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let why = if self.session_lost { "the session was lost" } else { "no answer in time" };
+        let why = if self.session_lost { "the session was lost" } else { "timed out" };
         let Self { after, reasons, .. } = self;
-        // A time of zero means that an answer has arrived, but the client cannot decode it.
+        // Zero means that a response arrived but could not be decoded.
         if after.is_zero() {
-            return write!(f, "the write may or may not be done: {}", reasons.details());
+            return write!(f, "the write may or may not have been applied: {}", reasons.details());
         }
-        write!(f, "the write may or may not be done: {why} after {}{reasons}", Seconds(*after))
+        write!(
+            f,
+            "the write may or may not have been applied: {why} after {}{reasons}",
+            Seconds(*after)
+        )
     }
 }
 
-/// The last answer or error of each node, by its address. Displayed as ` (address: reason; …)`.
+/// The last response or error from each node, by its address. Displayed as ` (address: reason; …)`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Reasons {
     pub(crate) by_addr: BTreeMap<Arc<str>, NodeFault>,
-    /// If the nodes belong to different clusters: a message that names the cluster of each node.
+    /// If the nodes belong to different clusters, a message listing each node's cluster.
     conflict: Option<Arc<str>>,
 }
 
 impl Reasons {
-    /// The addresses and their reasons, in the order of the addresses.
+    /// The addresses and their errors, sorted by address.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &Fault)> {
         self.by_addr.iter().map(|(addr, fault)| (&**addr, &**fault))
     }
 
-    /// The cause of the fault at this address, if its kind does not say everything.
+    /// The cause of the fault at this address, if its kind alone is ambiguous.
     pub fn cause(&self, addr: &str) -> Option<FaultCause> {
         self.by_addr.get(addr)?.cause
     }
@@ -196,8 +200,8 @@ impl Reasons {
         details.join("; ")
     }
 
-    /// Whether no node that was asked will ever serve this client: each of them is another service, or
-    /// refuses the client, for example because of its certificate. Internal.
+    /// Whether all errors are permanent: every address contacted hosts a different service or
+    /// rejects the client, for example because of its certificate. Internal.
     #[doc(hidden)]
     pub fn are_final(&self) -> bool {
         let is_final =
@@ -205,40 +209,39 @@ impl Reasons {
         !self.by_addr.is_empty() && self.by_addr.values().all(is_final)
     }
 
-    /// Whether the client has refused the certificate of each node.
+    /// Whether the client has rejected the certificate of each node.
     fn are_untrusted_nodes(&self) -> bool {
         let is_untrusted = |fault: &NodeFault| fault.cause == Some(FaultCause::UntrustedNode);
         !self.by_addr.is_empty() && self.by_addr.values().all(is_untrusted)
     }
 
-    /// Adds that the client cannot tell which of several clusters it should use.
+    /// Records that the client cannot decide between several clusters.
     pub(crate) fn with_conflict(self, conflict: String) -> Self {
         Self { conflict: Some(conflict.into()), ..self }
     }
 
-    /// If the nodes belong to different clusters, a message that names the cluster of each node.
+    /// If the nodes belong to different clusters, a message listing each node's cluster.
     pub fn conflict(&self) -> Option<&str> {
         self.conflict.as_deref()
     }
 
-    /// Whether this is the reason of at least one node.
+    /// Whether any node failed with this kind of fault.
     pub(crate) fn have(&self, kind: FaultKind) -> bool {
         self.by_addr.values().any(|fault| fault.kind == kind)
     }
 
-    /// Whether the fault of at least one node has this cause. Internal.
+    /// Whether any node's fault has this cause. Internal.
     #[doc(hidden)]
     pub fn have_cause(&self, cause: FaultCause) -> bool {
         self.by_addr.values().any(|fault| fault.cause == Some(cause))
     }
 
-    /// Whether the reason of this node is known.
+    /// Whether an error is recorded for this node.
     pub(crate) fn knows(&self, addr: &Arc<str>) -> bool {
         self.by_addr.contains_key(addr)
     }
 
-    /// Replaces the reasons by newer reasons. A node that had no time to answer keeps its older
-    /// reason. Internal.
+    /// Merges in newer errors. A timeout does not overwrite a node's earlier error. Internal.
     #[doc(hidden)]
     pub fn renew(&mut self, newer: Self) {
         self.conflict = newer.conflict;
@@ -249,7 +252,7 @@ impl Reasons {
         }
     }
 
-    /// Stores the reason of a node. Internal.
+    /// Records a node's error. Internal.
     #[doc(hidden)]
     pub fn add(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
         self.by_addr.insert(Arc::clone(addr), fault.into());
@@ -315,25 +318,25 @@ macro_rules! fault_kinds {
 }
 
 fault_kinds! {
-    /// The node refused the connection, because no process listens at its address.
+    /// Connection refused: nothing is listening on the node's address.
     ConnectRefused = "connect_refused", "connection refused";
     /// The connection could not be made for another reason.
     Unreachable = "unreachable", "unreachable";
     /// The connection had been closed before the request could be sent.
     ConnectionClosed = "connection_closed", "connection closed";
-    /// The connection broke before an answer came.
+    /// The connection broke before a response arrived.
     ConnectionLost = "connection_lost", "connection lost";
-    /// No answer came in time.
-    TimedOut = "timed_out", "no answer in time";
-    /// This node did not answer, and meanwhile the client found a later leader.
-    Superseded = "superseded", "no answer, and another node is the leader now";
-    /// The node does not lead.
+    /// The attempt timed out.
+    TimedOut = "timed_out", "timed out";
+    /// The client found a newer leader while waiting for this node.
+    Superseded = "superseded", "no response, and another node is now the leader";
+    /// The node is not the leader.
     NotLeader = "not_leader", "not the leader";
-    /// The node is no member any more.
+    /// The node is no longer a member.
     Removed = "removed", "removed from the cluster";
     /// The node serves another cluster.
     OtherCluster = "other_cluster", "member of another cluster";
-    /// The node has too many requests waiting.
+    /// The node has too many pending requests.
     Overloaded = "overloaded", "overloaded";
     /// The node is shutting down.
     Stopping = "stopping", "stopping";
@@ -341,26 +344,26 @@ fault_kinds! {
     DiskFull = "disk_full", "no space";
     /// The leader is transferring leadership.
     Transferring = "transferring", "transferring leadership";
-    /// The leader refused this change of the members or of the leader, or refused it for now.
-    Reconfiguration = "reconfiguration", "change refused";
+    /// The leader rejected a membership change or leadership transfer, possibly only temporarily.
+    Reconfiguration = "reconfiguration", "change rejected";
     /// The node has not applied the required index yet.
     Behind = "behind", "not up to date";
-    /// The node ended the stream of writes before it accepted this write.
+    /// The node closed the write stream before accepting this write.
     NotTakenUp = "not_taken_up", "closed the stream before it accepted the write";
     /// The node accepted the command and then lost leadership.
     OutcomeUnknown = "outcome_unknown", "lost leadership after it had accepted the write";
     /// The node does not know the session.
     SessionUnknown = "session_unknown", "unknown session";
-    /// The node no longer has the answer for this sequence number.
-    SessionStale = "session_stale", "answer no longer available";
+    /// The node no longer has the response for this sequence number.
+    SessionStale = "session_stale", "response no longer available";
     /// The command is larger than the server accepts.
     TooLarge = "too_large", "too large";
     /// The state machine cannot understand the command or query.
     Invalid = "invalid", "invalid";
-    /// The node answered with a gRPC error that means that nothing was done.
+    /// The node returned a gRPC error that guarantees the request had no effect.
     Rejected = "rejected", "rejected";
     /// The node speaks gRPC, but does not serve clients.
-    OtherService = "other_service", "answers, but does not serve clients";
+    OtherService = "other_service", "responds, but does not serve clients";
 }
 
 impl FaultKind {
@@ -372,7 +375,7 @@ impl FaultKind {
         )
     }
 
-    /// Whether the node itself answered.
+    /// Whether the node itself responded.
     pub fn is_answer(self) -> bool {
         !matches!(
             self,
@@ -393,8 +396,8 @@ impl FaultKind {
             Refusal::NotLeader => Self::NotLeader,
             Refusal::Removed => Self::Removed,
             Refusal::Overloaded => Self::Overloaded,
-            // The answer names neither success nor a known reason, so it comes from a newer server.
-            // The outcome is unknown.
+            // Neither a success nor a known error code, so it comes from a newer server. The
+            // outcome is unknown.
             Refusal::OutcomeUnknown | Refusal::None => Self::OutcomeUnknown,
             Refusal::SessionUnknown => Self::SessionUnknown,
             Refusal::SessionStale => Self::SessionStale,
@@ -404,7 +407,7 @@ impl FaultKind {
             }
             Refusal::Invalid => Self::Invalid,
             Refusal::Stopping => Self::Stopping,
-            // Only deletions make space, so the client does not try again.
+            // Only deletions free up quota, so the client does not retry.
             Refusal::DiskFull if reason == Reason::OverQuota => Self::Rejected,
             Refusal::DiskFull => Self::DiskFull,
             Refusal::Transferring => Self::Transferring,

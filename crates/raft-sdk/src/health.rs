@@ -1,8 +1,8 @@
-//! Rules for the health of a cluster. They judge the status reports of its nodes.
+//! Cluster health checks, based on the nodes' status reports.
 //!
-//! The functions take the reports of one cluster, with at most one report for each node. They
-//! report [`Problem`]s, whose [`Display`](fmt::Display) output is a message for people.
-//! [`StateHashes`] compares the states of the nodes.
+//! The functions take the reports of one cluster, at most one per node. They return [`Problem`]s,
+//! whose [`Display`](fmt::Display) output is human-readable. [`StateHashes`] detects state
+//! divergence.
 //!
 //! ```
 //! use raft_api::pb::{Role, StatusResponse};
@@ -12,7 +12,7 @@
 //! let follower = StatusResponse { node_id: 2, leader_id: 1, ..Default::default() };
 //! let reports = [&leader, &follower];
 //! let problems = health::replication_problems(&reports, &reports);
-//! assert_eq!(problems[0].to_string(), "n1 is the leader, but has committed no entry");
+//! assert_eq!(problems[0].to_string(), "n1 is the leader, but has not committed any entries");
 //! ```
 
 mod states;
@@ -27,21 +27,21 @@ pub use states::{Divergence, StateHashes};
 use crate::NodeIdentity;
 
 /// If the leader has not heard from a follower for longer than this, the follower is cut off. A
-/// healthy follower answers the leader many times a second.
+/// healthy follower responds to the leader many times a second.
 pub const SILENCE_MAX: Duration = Duration::from_secs(2);
 
-/// A problem of a cluster whose nodes answer.
+/// A problem in a cluster whose nodes are responding.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Problem {
-    /// All nodes answer, but there is no leader.
+    /// All nodes respond, but there is no leader.
     NoLeader,
-    /// The leader has committed no entry.
+    /// The leader has not committed any entries.
     NothingCommitted {
         /// The leader.
         leader: u64,
     },
-    /// Some nodes have begun with new data directories, while others still have the earlier log.
+    /// Some nodes started with new data directories, while others still have the earlier log.
     NewDirectories {
         /// The nodes with new data directories.
         new: Vec<u64>,
@@ -50,7 +50,7 @@ pub enum Problem {
         /// The last index of the earlier log.
         last_index: u64,
     },
-    /// The log of a node has become shorter than the part that the node had acknowledged.
+    /// A node's log is missing entries that it had acknowledged.
     LostEntries {
         /// The node.
         node: u64,
@@ -70,7 +70,7 @@ pub enum Problem {
         /// The reason, as far as the reports show it.
         cause: Cause,
     },
-    /// A node applies no entries, although the leader does.
+    /// A node is not applying entries, although the leader is.
     Stuck {
         /// The node.
         node: u64,
@@ -81,7 +81,7 @@ pub enum Problem {
         /// The reason, as far as the reports show it.
         cause: Cause,
     },
-    /// A node's disk is slow, and has stored no entry between two reports.
+    /// A node's disk is slow, and persisted no entries between two reports.
     DiskStalled {
         /// The node.
         node: u64,
@@ -99,7 +99,7 @@ pub enum Problem {
     },
 }
 
-/// Why a node gets no entries from the leader.
+/// Why a node is not receiving entries from the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Cause {
@@ -107,11 +107,11 @@ pub enum Cause {
     Unknown,
     /// The node has an empty log, so its data directory may have been replaced.
     DirectoryReplaced,
-    /// The node has a log, but the other nodes refuse it. They may have lost their logs.
+    /// The node has a log, but the other nodes reject it. They may have lost their logs.
     DirectoryRefused,
     /// The leader may be unable to connect to the node.
     NoConnection,
-    /// The node is receiving a snapshot, and continues after it.
+    /// The node is receiving a snapshot, and will resume afterwards.
     ReceivesSnapshot,
 }
 
@@ -135,12 +135,12 @@ impl fmt::Display for Problem {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NoLeader => f.write_str(
-                "all nodes answer, but there is no leader: an election is in progress, the election \
-                 timeout is too short for the distance between the nodes, or too many nodes refuse \
-                 each other because their data directories were replaced",
+                "all nodes respond, but there is no leader: an election is in progress, the \
+                 election timeout is too short for the latency between the nodes, or too many \
+                 nodes reject each other because their data directories were replaced",
             ),
             Self::NothingCommitted { leader } => {
-                write!(f, "n{leader} is the leader, but has committed no entry")
+                write!(f, "n{leader} is the leader, but has not committed any entries")
             }
             Self::NewDirectories { new, old, last_index } => {
                 let new = names(new);
@@ -148,9 +148,9 @@ impl fmt::Display for Problem {
                 write!(
                     f,
                     "{new} have new data directories, and only {old} has the earlier log, up to \
-                     index {last_index}. Put the earlier directories of {new} back. If they are \
-                     lost, make a new cluster from the data of {old} with `raft-server recover`. \
-                     Until then, keep {old} and its data directory"
+                     index {last_index}. Restore the earlier directories of {new}. If they are \
+                     lost, create a new cluster from the data of {old} with `raft-server \
+                     recover`. Until then, keep {old} and its data directory"
                 )
             }
             Self::LostEntries { node, last_index, acknowledged } => write!(
@@ -160,51 +160,56 @@ impl fmt::Display for Problem {
             ),
             Self::Unheard { node, leader, silence, cause } => {
                 let seconds = silence.as_secs();
-                write!(f, "n{node} answers, but the leader has not heard from it for {seconds} s")?;
+                write!(
+                    f,
+                    "n{node} responds, but the leader has not heard from it for {seconds} s"
+                )?;
                 match cause {
                     Cause::NoConnection => write!(
                         f,
-                        ": n{leader} may be unable to connect to n{node}; the log of n{leader} has \
-                         the reason"
+                        ": n{leader} may be unable to connect to n{node}; check the logs of \
+                         n{leader}"
                     ),
                     cause => write!(f, "{cause}"),
                 }
             }
             Self::Stuck { node, applied, committed, cause } => write!(
                 f,
-                "n{node} answers, but makes no progress at index {applied} of {committed}{cause}"
+                "n{node} responds, but is stalled at index {applied} of {committed}{cause}"
             ),
             Self::DiskStalled { node } => {
-                write!(f, "n{node} waits for its disk, and continues when the disk answers")
+                write!(f, "n{node} is waiting for its disk, and will resume when the disk responds")
             }
             Self::Behind { node, applied, goal, cause } => {
-                write!(f, "n{node} answers, but is at index {applied} of {goal}{cause}")
+                write!(f, "n{node} responds, but is at index {applied} of {goal}{cause}")
             }
         }
     }
 }
 
-/// Continues the description of a problem. Empty if the cause is unknown.
+/// A suffix for the problem's description. Empty if the cause is unknown.
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Unknown => "",
             Self::DirectoryReplaced => ": its data directory may have been replaced",
             Self::DirectoryRefused => {
-                ": the other nodes refuse it, but its log has entries, so keep its data directory"
+                ": the other nodes reject it, but its log has entries, so keep its data directory"
             }
             Self::NoConnection => ": the leader may be unable to connect to it",
-            Self::ReceivesSnapshot => " yet, because it is receiving a snapshot from the leader",
+            Self::ReceivesSnapshot => " while it is receiving a snapshot from the leader",
         })
     }
 }
 
-/// Whether one of these nodes has data, and has met this member. While a new cluster elects its first leader,
-/// some of its members have not taken part yet. Internal.
+/// Whether any of these nodes has data and knows this member's incarnation. During a new cluster's
+/// first election, some members have not participated yet. Internal.
 #[doc(hidden)]
 pub fn took_part(id: u64, nodes: &[(&StatusResponse, &NodeIdentity)]) -> bool {
-    nodes.iter().any(|(report, it)| {
-        0 < report.last_index && it.members.contains_key(&id) && !it.unmet_members.contains(&id)
+    nodes.iter().any(|(report, identity)| {
+        0 < report.last_index
+            && identity.members.contains_key(&id)
+            && !identity.unmet_members.contains(&id)
     })
 }
 
@@ -214,18 +219,18 @@ pub fn names(ids: impl IntoIterator<Item = impl fmt::Display>) -> String {
     ids.into_iter().map(|id| format!("n{id}")).collect::<Vec<_>>().join(", ")
 }
 
-/// The leader. If several nodes call themselves leader, it is the node with the highest term. The
-/// others have been replaced and do not know it yet.
+/// The leader. If several nodes claim leadership, the highest term wins. The others have been
+/// deposed and do not know it yet.
 pub fn leader<'a>(reports: &[&'a StatusResponse]) -> Option<&'a StatusResponse> {
     let leaders = reports.iter().filter(|report| report.role() == Role::Leader);
     leaders.max_by_key(|report| report.term).copied()
 }
 
-/// Explains why a cluster has no leader, as far as its nodes show it. `None` if it has a leader, or if
-/// the nodes that do not answer may be the reason.
+/// Explains why a cluster has no leader, as far as its nodes show it. `None` if it has a leader, or
+/// if the nodes that do not respond may be the reason.
 ///
-/// `nodes` has the report of each node that answers, and its identity if it is known. `all_answer`
-/// says whether these are all nodes of the cluster.
+/// `nodes` holds each responding node's report and, if known, its identity. `all_answer` indicates
+/// whether these are all of the cluster's nodes.
 pub fn why_no_leader(
     nodes: &[(&StatusResponse, Option<&NodeIdentity>)],
     all_answer: bool,
@@ -236,8 +241,8 @@ pub fn why_no_leader(
     lost_majority(nodes).or_else(|| all_answer.then_some(Problem::NoLeader))
 }
 
-/// The problem if so many members have lost their data directories that the others cannot elect a
-/// leader. The others refuse the new directories, so there is no second cluster.
+/// Detects quorum loss caused by too many members losing their data directories. The others reject
+/// the new directories, so there is no split brain.
 fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Problem> {
     let known = nodes.iter().filter(|(report, _)| !report.removed);
     let known = known.filter_map(|(report, identity)| Some((*report, (*identity)?)));
@@ -253,12 +258,13 @@ fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<P
     is_majority_lost.then_some(Problem::NewDirectories { new, old, last_index })
 }
 
-/// Whether newer reports could show more: a node is behind the leader or waits for its disk, or the
+/// Whether polling again could reveal more: a node is lagging or waiting for its disk, or the
 /// leader has not applied anything yet.
 pub fn is_uneven(reports: &[&StatusResponse]) -> bool {
     leader(reports).is_some_and(|leader| {
         let applied = leader.applied_index;
-        applied == 0 || reports.iter().any(|it| it.applied_index < applied || waits_for_disk(it))
+        applied == 0
+            || reports.iter().any(|report| report.applied_index < applied || waits_for_disk(report))
     })
 }
 
@@ -266,7 +272,7 @@ fn waits_for_disk(report: &StatusResponse) -> bool {
     report.disk_slow && report.durable_index < report.last_index
 }
 
-/// The problem of a node that has waited for its disk in both reports, without any progress.
+/// Detects a node that was waiting for its disk in both reports, without progress.
 fn stalled_disk(node: &StatusResponse, earlier: &[&StatusResponse]) -> Option<Problem> {
     let before = earlier.iter().find(|report| report.node_id == node.node_id)?;
     // Without a second poll, the caller passes the same report twice.
@@ -276,10 +282,10 @@ fn stalled_disk(node: &StatusResponse, earlier: &[&StatusResponse]) -> Option<Pr
     has_stalled.then_some(Problem::DiskStalled { node: node.node_id })
 }
 
-/// The problems of nodes that answer, but get no entries from the leader or cannot store them.
+/// Finds nodes that respond, but are not receiving entries or cannot persist them.
 ///
-/// `earlier` has reports of the same nodes from a moment before. They distinguish a busy node from a
-/// node that makes no progress. Without earlier reports, the function finds fewer problems.
+/// `earlier` holds slightly older reports from the same nodes, which distinguish a busy node from a
+/// stuck one. Without them, fewer problems are detected.
 pub fn replication_problems(
     reports: &[&StatusResponse],
     earlier: &[&StatusResponse],
@@ -289,7 +295,7 @@ pub fn replication_problems(
     };
     let nothing_committed =
         (leader.commit_index == 0).then_some(Problem::NothingCommitted { leader: leader.node_id });
-    let followers = reports.iter().filter(|it| it.node_id != leader.node_id && !it.removed);
+    let followers = reports.iter().filter(|node| node.node_id != leader.node_id && !node.removed);
     let problems = followers.filter_map(|node| problem_of_follower(node, leader, reports, earlier));
     let disks = reports.iter().filter_map(|node| stalled_disk(node, earlier));
     nothing_committed.into_iter().chain(disks).chain(problems).collect()
@@ -326,8 +332,7 @@ fn problem_of_follower(
     let peer = leader.peers.iter().find(|peer| peer.id == id);
     let silence = peer.map_or(Duration::ZERO, |peer| Duration::from_millis(peer.heard_ms));
     if silence > SILENCE_MAX {
-        // If a node has another data directory, its messages reach the leader, and the leader drops
-        // them.
+        // If a node's data directory was replaced, its messages reach the leader, which drops them.
         let cause = if leader.messages_dropped == 0 { Cause::NoConnection } else { cause };
         return Some(Problem::Unheard { node: id, leader: leader.node_id, silence, cause });
     }
@@ -373,12 +378,12 @@ fn lost_entries(
     (is_same_term && node.last_index < peer.match_index).then_some(peer.match_index)
 }
 
-/// The problem of a node that has not applied this index, if it is a member.
+/// Reports a member that has not applied this index.
 pub fn behind(node: &StatusResponse, goal: u64) -> Option<Problem> {
     if node.removed || goal <= node.applied_index {
         return None;
     }
-    // A node that answers but has committed nothing is refused by the others: either its data
+    // A node that responds but has committed nothing is rejected by the others: either its data
     // directory was replaced, or it has the old log and the others lost theirs.
     let cause = match (node.commit_index, node.last_index) {
         (0, 0) => Cause::DirectoryReplaced,
@@ -438,15 +443,15 @@ mod tests {
     #[test]
     fn a_busy_node_has_no_problem_and_a_stuck_node_has_one() {
         assert!(messages(&pair(30, 20), &pair(20, 10)).is_empty());
-        assert!(messages(&pair(30, 20), &pair(20, 20)).is_empty(), "n2 was level a moment ago");
-        let stuck = "n2 answers, but makes no progress at index 10 of 30";
+        assert!(messages(&pair(30, 20), &pair(20, 20)).is_empty(), "n2 was caught up a moment ago");
+        let stuck = "n2 responds, but is stalled at index 10 of 30";
         assert_eq!(messages(&pair(30, 10), &pair(20, 10)), [stuck]);
-        let empty = "n2 answers, but makes no progress at index 0 of 30: its data directory may have \
-                     been replaced";
+        let empty = "n2 responds, but is stalled at index 0 of 30: its data directory may have been \
+             replaced";
         assert_eq!(messages(&pair(30, 0), &pair(30, 0)), [empty]);
         let mut receives = pair(30, 10);
         receives[1].snapshot_bytes_received = 5;
-        let busy = format!("{stuck} yet, because it is receiving a snapshot from the leader");
+        let busy = format!("{stuck} while it is receiving a snapshot from the leader");
         assert_eq!(messages(&receives, &pair(20, 10)), [busy]);
         let mut removed = pair(30, 10);
         removed[1].removed = true;
@@ -457,18 +462,18 @@ mod tests {
     fn the_leader_reports_nodes_that_it_does_not_hear() {
         let mut unheard = pair(30, 0);
         unheard[0].peers[0].heard_ms = 12_345;
-        let replaced = "n2 answers, but the leader has not heard from it for 12 s: its data \
-                        directory may have been replaced";
+        let replaced = "n2 responds, but the leader has not heard from it for 12 s: its data directory may \
+             have been replaced";
         assert_eq!(messages(&unheard, &unheard), [replaced]);
         unheard[0].messages_dropped = 0;
-        let no_connection = "n2 answers, but the leader has not heard from it for 12 s: n1 may be \
-                             unable to connect to n2; the log of n1 has the reason";
+        let no_connection = "n2 responds, but the leader has not heard from it for 12 s: n1 may be unable to \
+             connect to n2; check the logs of n1";
         assert_eq!(messages(&unheard, &unheard), [no_connection]);
         unheard[0].peers[0].heard_ms = 2_000;
         assert!(!messages(&unheard, &unheard).contains(&no_connection.to_owned()));
     }
 
-    /// The node is reported even if the cluster is idle. It is not reported if its answer may be
+    /// The node is reported even if the cluster is idle. It is not reported if its response may be
     /// older than the leader's, or if the terms differ: then the node may have received the entries
     /// since, or a new leader may have removed them.
     #[test]
@@ -510,17 +515,17 @@ mod tests {
             |node: &StatusResponse| behind(node, 4006).map(|problem| problem.to_string());
         let [leader, mut follower] = pair(4006, 0);
         assert_eq!(messages(&leader), None);
-        let replaced = "n2 answers, but is at index 0 of 4006: its data directory may have been \
-                        replaced";
+        let replaced =
+            "n2 responds, but is at index 0 of 4006: its data directory may have been replaced";
         assert_eq!(messages(&follower).as_deref(), Some(replaced));
         // The other nodes lost their directories, and this node has the remaining log.
         follower.last_index = 22;
-        let refused = "n2 answers, but is at index 0 of 4006: the other nodes refuse it, but its log \
-                       has entries, so keep its data directory";
+        let refused = "n2 responds, but is at index 0 of 4006: the other nodes reject it, but its log has \
+             entries, so keep its data directory";
         assert_eq!(messages(&follower).as_deref(), Some(refused));
         follower.commit_index = 22;
         follower.applied_index = 22;
-        assert_eq!(messages(&follower).as_deref(), Some("n2 answers, but is at index 22 of 4006"));
+        assert_eq!(messages(&follower).as_deref(), Some("n2 responds, but is at index 22 of 4006"));
         follower.removed = true;
         assert_eq!(messages(&follower), None);
     }

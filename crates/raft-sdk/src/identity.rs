@@ -1,10 +1,9 @@
-//! Determines to which cluster a node belongs, and with which cluster the client works.
+//! Cluster identity: which cluster a node belongs to, and which one the client is bound to.
 //!
-//! Two clusters can have the same name, because a node that was started without `--join` founds a
-//! cluster of its own. So on each new connection, the client asks for the node's identity, and
-//! sends no further requests to other clusters. Each cluster has a random id. Clusters of older
-//! programs have none. There, two nodes belong to the same cluster if each of them has the other
-//! among its members.
+//! Two clusters can have the same name, because a node started without `--join` bootstraps its own.
+//! The client therefore checks the node's identity on each new connection, and sends nothing else
+//! to other clusters. Each cluster has a random ID, except on older versions. There, two nodes
+//! belong to the same cluster if each lists the other as a member.
 
 mod binding;
 mod chosen;
@@ -25,48 +24,43 @@ use crate::{Fault, FaultKind};
 pub struct NodeIdentity {
     /// The cluster's name.
     pub cluster: String,
-    /// The cluster's random id, which the cluster got when it was founded or upgraded. 0 if the
-    /// cluster has none.
+    /// The cluster's random ID, assigned at bootstrap or upgrade. 0 if it has none.
     pub cluster_id: u64,
-    /// The node's id.
+    /// The node's ID.
     pub node: u64,
-    /// A random number that the node's data directory got when it was created. 0 if the node does
-    /// not report it.
+    /// The random ID assigned to the data directory at creation. 0 if not reported.
     pub incarnation: u64,
-    /// A random number that the process drew when it started. 0 if the node does not report it.
+    /// The random ID generated at process startup. 0 if not reported.
     pub process: u64,
-    /// The members that the node knows, with their client addresses. Empty while the node waits to
-    /// be added.
+    /// The members known to the node, with their client addresses. Empty while it is waiting to be
+    /// added.
     pub members: BTreeMap<u64, String>,
-    /// By how many milliseconds the node's wall clock was ahead of this machine's clock when the
-    /// node answered. `None` if the node does not report its time.
+    /// The clock skew: how many milliseconds the node's wall clock was ahead of the local one when
+    /// it responded. `None` if not reported.
     pub clock_ahead_ms: Option<i64>,
     /// The initial members that have never taken part in the node's cluster. Such a member may have
     /// the data of an earlier cluster. Empty if the node does not report them.
     pub unmet_members: BTreeSet<u64>,
-    /// Whether the node's process is the first on a copy of a data directory.
+    /// Whether this is the first process to run on a copied data directory.
     pub runs_on_copy: bool,
-    /// Whether processes on other machines can connect to the node without a certificate, although its
-    /// cluster file does not confirm this.
+    /// Whether remote processes can connect without a certificate, even though the cluster file
+    /// does not explicitly allow it.
     pub is_open: bool,
-    /// A checksum of the rights that the node gives to clients. `None` if the node does not use TLS.
+    /// A checksum of the node's client permissions. `None` if the node does not use TLS.
     pub rights_checksum: Option<u32>,
-    /// Why the node keeps its old certificates or rights, although their files have changed.
+    /// Why the node failed to reload its changed certificates or permissions.
     pub reload_error: Option<String>,
-    /// The days until the certificate of the node or of its authority expires, if they are few. They
-    /// are negative after the expiry.
+    /// The days until the node or CA certificate expires, if that is soon. Negative after expiry.
     pub certificate_days_left: Option<i64>,
-    /// The level of the formats that the cluster uses. 0 if the node does not report it, like the next
-    /// three numbers.
+    /// The cluster's format version. This and the next three fields are 0 if not reported.
     pub level: u32,
-    /// The highest level that the node's program supports.
+    /// The highest format version that the node supports.
     pub level_max: u32,
-    /// The version of the state machine's rules that the cluster uses.
+    /// The cluster's state machine version.
     pub rules: u32,
-    /// The newest version of these rules that the node's program knows.
+    /// The highest state machine version that the node supports.
     pub rules_max: u32,
-    /// The name of the file with the certificate that expires soon. `None` if the node does not
-    /// report it.
+    /// The file name of the expiring certificate. `None` if not reported.
     pub expiring_file: Option<String>,
     /// The name of the node's state machine. `None` if the node does not report it.
     pub state_machine: Option<String>,
@@ -90,7 +84,7 @@ impl NodeIdentity {
         self.has_member(other) && other.has_member(self)
     }
 
-    /// Whether the node has reported the cluster's random id.
+    /// Whether the node has reported the cluster's random ID.
     pub(crate) fn has_cluster_id(&self) -> bool {
         self.cluster_id != 0
     }
@@ -105,7 +99,7 @@ impl NodeIdentity {
         self.members.get(&self.node).map(String::as_str).filter(|addr| !addr.is_empty())
     }
 
-    /// Whether this node has the other node among its members.
+    /// Whether this node lists the other as a member.
     fn has_member(&self, other: &Self) -> bool {
         let Some(addr) = self.members.get(&other.node) else { return false };
         other.own_address().is_none_or(|own| addr.is_empty() || own == addr)
@@ -143,7 +137,7 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
     }
 }
 
-/// Converts the answer of an older program, which has no identity.
+/// Converts the response from an older version, which does not report an identity.
 impl From<pb::GetConfigurationResponse> for NodeIdentity {
     fn from(answer: pb::GetConfigurationResponse) -> Self {
         let members = Self::client_addresses(answer.members);
@@ -160,8 +154,7 @@ pub fn by_cluster(nodes: &[&NodeIdentity]) -> Vec<Vec<usize>> {
         let is_of = |cluster: &Vec<usize>| {
             cluster.iter().any(|&other| node.shares_cluster_with(nodes[other]))
         };
-        // A node can show that two groups are the same cluster, because a member that lags knows
-        // only some of the other members.
+        // A node can merge two groups, because a lagging member knows only some of the others.
         let (same, others) = clusters.into_iter().partition::<Vec<_>, _>(is_of);
         clusters = others;
         let mut cluster: Vec<usize> = same.concat();
@@ -179,7 +172,7 @@ pub(crate) fn foreign(node: &NodeIdentity) -> Fault {
     let why = if node.is_member_somewhere() {
         format!("n{id} belongs to another cluster that is also called '{cluster}'")
     } else {
-        format!("n{id} belongs to no cluster yet")
+        format!("n{id} does not belong to a cluster yet")
     };
     Fault::new(FaultKind::OtherCluster, why)
 }
@@ -190,7 +183,7 @@ mod tests {
 
     use super::*;
 
-    /// The node with this id, in a cluster with this id and these members. Node 1 has the client
+    /// The node with this ID, in a cluster with this ID and these members. Node 1 has the client
     /// address `n1`, and so on.
     fn node(id: u64, cluster_id: u64, members: &[u64]) -> NodeIdentity {
         NodeIdentity {
@@ -204,8 +197,8 @@ mod tests {
         }
     }
 
-    /// A description, the nodes that answer, the expected clusters, and the expected choice for the
-    /// addresses n1, n2 and n3.
+    /// A description, the nodes that respond, the expected clusters, and the expected choice for
+    /// the addresses n1, n2 and n3.
     type Case = (&'static str, Vec<NodeIdentity>, Vec<Vec<usize>>, ClusterChoice);
 
     #[test]
@@ -218,19 +211,19 @@ mod tests {
                 ClusterChoice::Only,
             ),
             (
-                "n3 founded a cluster of its own",
+                "n3 bootstrapped a cluster of its own",
                 vec![node(1, 7, &[1, 2, 3]), node(2, 7, &[1, 2, 3]), node(3, 8, &[3])],
                 vec![vec![0, 1], vec![2]],
                 ClusterChoice::Most(vec![0, 1]),
             ),
             (
-                "the same without ids",
+                "the same without IDs",
                 vec![node(3, 0, &[3]), node(1, 0, &[1, 2, 3]), node(2, 0, &[1, 2, 3])],
                 vec![vec![0], vec![1, 2]],
                 ClusterChoice::Most(vec![1, 2]),
             ),
             (
-                "each node founded its own",
+                "each node bootstrapped its own",
                 vec![node(1, 7, &[1]), node(2, 8, &[2]), node(3, 9, &[3])],
                 vec![vec![0], vec![1], vec![2]],
                 ClusterChoice::Ambiguous,
@@ -242,19 +235,19 @@ mod tests {
                 ClusterChoice::Most(vec![0, 1]),
             ),
             (
-                "n3 founded its own, and n2 is silent",
+                "n3 bootstrapped its own, and n2 is silent",
                 vec![node(3, 8, &[3]), node(1, 7, &[1, 2, 3])],
                 vec![vec![0], vec![1]],
                 ClusterChoice::Most(vec![1]),
             ),
             (
-                "n1 was left alone on purpose, and n2 founded its own",
+                "n1 was left alone on purpose, and n2 bootstrapped its own",
                 vec![node(1, 7, &[1]), node(2, 8, &[2])],
                 vec![vec![0], vec![1]],
                 ClusterChoice::Ambiguous,
             ),
             (
-                "n2 has the cluster's id already, n1 not yet; n4 waits to be added",
+                "n2 has the cluster's ID already, n1 not yet; n4 waits to be added",
                 vec![node(1, 0, &[1, 2, 3]), node(2, 7, &[1, 2, 3]), node(4, 0, &[])],
                 vec![vec![0, 1]],
                 ClusterChoice::Only,
@@ -303,8 +296,8 @@ mod tests {
         chosen.choose(&node(2, 7, &[1, 2, 3]));
         chosen.choose(&stranger);
         assert_eq!(chosen.cluster_id(), 7);
-        chosen.check(&node(3, 7, &[3])).expect("the id decides");
+        chosen.check(&node(3, 7, &[3])).expect("the ID decides");
         let message = chosen.check(&node(1, 0, &[1, 2, 3])).unwrap_err().to_string();
-        assert!(message.contains("n1 does not know the id of this cluster"), "{message}");
+        assert!(message.contains("n1 does not know the ID of this cluster"), "{message}");
     }
 }

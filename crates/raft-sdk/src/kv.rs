@@ -1,4 +1,4 @@
-//! The handle for applications that use the key-value store.
+//! The application-facing key-value API.
 
 mod commands;
 mod error;
@@ -33,7 +33,8 @@ use crate::{Call, Client, ClientError, Consistency, Failed, Fault, FaultKind, Re
 
 /// The key-value store of a cluster. Clones share their connections.
 ///
-/// Keys and values are strings or bytes. Each call can have its own time limit, and each read its own consistency:
+/// Keys and values are strings or bytes. Each call can have its own timeout, and each read its own
+/// consistency:
 ///
 /// ```no_run
 /// # use std::time::Duration;
@@ -46,8 +47,8 @@ use crate::{Call, Client, ClientError, Consistency, Failed, Fault, FaultKind, Re
 /// # }
 /// ```
 ///
-/// The cluster applies each write once, however often the client has to send it. Only after [`StoreError::Unknown`]
-/// may a failed write have been done.
+/// Writes are deduplicated, so retries never apply them twice. [`StoreError::Unknown`] is the only
+/// error after which a write may have been applied.
 #[derive(Clone, Debug)]
 pub struct Kv(Client);
 
@@ -59,7 +60,7 @@ impl Client {
 }
 
 impl Kv {
-    /// The client below this handle, which also manages the cluster.
+    /// The underlying client, which also provides cluster management.
     pub fn client(&self) -> &Client {
         &self.0
     }
@@ -72,7 +73,7 @@ impl Kv {
         })
     }
 
-    /// Reads keys with their revisions. All keys are from the same revision, however many they are.
+    /// Reads any number of keys with their revisions, from a consistent snapshot.
     ///
     /// ```no_run
     /// use raft_sdk::{Keys, Kv, Read, StoreError};
@@ -91,7 +92,8 @@ impl Kv {
         })
     }
 
-    /// Like [`Kv::read`], but returns pages of a few MiB. If the revision is compacted meanwhile, the next page fails.
+    /// Like [`Kv::read`], but returns pages of a few MiB. If the revision is compacted meanwhile,
+    /// the next page fails.
     pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
         self.0.read_pages(read)
     }
@@ -101,7 +103,7 @@ impl Kv {
         Call::new(&self.0, |client| async move { client.count(keys).await })
     }
 
-    /// Streams the keys that begin with the prefix, which must not be empty.
+    /// Streams the keys that start with the prefix, which must not be empty.
     pub fn scan(&self, prefix: impl AsRef<[u8]>) -> Scan {
         Scan::new(&self.0, Keys::prefix(prefix))
     }
@@ -119,7 +121,7 @@ impl Kv {
         Call::new(&self.0, |client| async move { Ok(client.delete(key).await?.value) })
     }
 
-    /// Removes keys in one step. Returns their number.
+    /// Deletes keys atomically. Returns how many were deleted.
     pub fn delete_keys(&self, keys: Keys) -> Call<'static, u64> {
         Call::new(&self.0, |client| async move { Ok(client.delete_keys(keys).await?.value) })
     }
@@ -131,9 +133,10 @@ impl Kv {
         Call::new(&self.0, |client| async move { Ok(client.append(key, data).await?.value) })
     }
 
-    /// Replaces the value of a key by the result of `change`, as one step, and returns the new value. `None` means
-    /// no value, so returning it deletes the key. If another client changes the key meanwhile, `change` runs again
-    /// with the newer value. If it returns the old value, nothing is written.
+    /// Atomically replaces a key's value with the result of `change`, and returns the new value.
+    /// `None` means absent, so returning it deletes the key. This is a compare-and-swap loop: after
+    /// a concurrent write, `change` runs again with the newer value. If it returns the old value,
+    /// nothing is written.
     ///
     /// ```no_run
     /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
@@ -174,38 +177,38 @@ impl Kv {
         Call::new(&self.0, |client| async move { Ok(client.txn(txn).await?.value) })
     }
 
-    /// Watches the changes after this call. The watch waits through every outage of the cluster. The time limit
-    /// applies only to its start.
+    /// Watches for changes after this call. The watch survives cluster outages. The timeout applies
+    /// only to its creation.
     pub fn watch(&self, keys: Keys) -> Call<'static, Watch> {
         Call::new(&self.0, |client| async move { Ok(client.watch(keys).await?.through_outages()) })
     }
 
-    /// Like [`Kv::watch`], from this revision on, which may lie in the past.
+    /// Like [`Kv::watch`], but starts at this revision, which may be in the past.
     pub fn watch_from(&self, keys: Keys, revision: i64) -> Call<'static, Watch> {
         Call::new(&self.0, move |client| async move {
             Ok(client.watch_from(keys, revision).await?.through_outages())
         })
     }
 
-    /// Reads keys into a copy that follows their changes.
+    /// Creates a local copy of the keys that tracks their changes.
     pub fn mirror(&self, keys: Keys) -> Call<'static, Mirror> {
         Call::new(&self.0, |client| async move { Mirror::read(&client, keys).await })
     }
 
-    /// Creates a lease that renews itself until it is dropped. The client rounds the time to live up to whole
-    /// seconds, and the cluster raises it to at least 1.5 election timeouts.
+    /// Creates a lease that renews itself until it is dropped. The client rounds the TTL up to
+    /// whole seconds, and the cluster raises it to at least 1.5 election timeouts.
     pub fn lease(&self, ttl: Duration) -> Call<'static, KeepAlive> {
         Call::new(&self.0, move |client| async move {
             Ok(KeepAlive::start(&client, client.grant_lease(ttl).await?))
         })
     }
 
-    /// Like [`Kv::lease`], but nothing renews the lease. So its keys end after `ttl`.
+    /// Like [`Kv::lease`], but without automatic renewal, so its keys expire after `ttl`.
     pub fn grant(&self, ttl: Duration) -> Call<'static, Lease> {
         Call::new(&self.0, move |client| async move { client.grant_lease(ttl).await })
     }
 
-    /// Gives a lease its full time to live again.
+    /// Renews a lease, resetting its TTL.
     pub fn renew(&self, lease: LeaseId) -> Call<'static, Lease> {
         Call::new(&self.0, move |client| async move { client.renew_lease(lease).await })
     }
@@ -225,7 +228,7 @@ impl Kv {
         Call::new(&self.0, |client| async move { client.leases().await })
     }
 
-    /// Sets a key, which the store deletes when the lease ends.
+    /// Sets a key and attaches it to a lease. It is deleted when the lease expires or is revoked.
     pub fn put_with_lease(
         &self,
         key: impl AsRef<[u8]>,
@@ -239,23 +242,24 @@ impl Kv {
         })
     }
 
-    /// Ends a lease now, and deletes its keys.
+    /// Revokes a lease and deletes its keys.
     pub fn revoke(&self, lease: LeaseId) -> Call<'static, ()> {
         Call::new(&self.0, move |client| async move { client.revoke_lease(lease).await })
     }
 
-    /// Waits until this client holds the lock. Clients get it in the order in which they asked. If a holder dies, the
-    /// lock is free after about `ttl`. The keys of the lock begin with `name` and a slash, and no other key may.
+    /// Acquires the lock. Waiters are served in FIFO order. If a holder dies, the lock is released
+    /// after about `ttl`. The prefix `name` plus a slash is reserved for the lock's keys.
     ///
-    /// The wait has no time limit, unless [`Call::within`] sets one. Then it can end with [`StoreError::LockTimeout`].
+    /// Waits indefinitely, unless [`Call::within`] sets a timeout. In that case, it can fail with
+    /// [`StoreError::LockTimeout`].
     pub fn lock(&self, name: impl AsRef<[u8]>, ttl: Duration) -> Call<'static, Lock> {
         let client = self.0.clone();
         let name = copy(name);
         with_lock_timeout(async move { client.lock(name, ttl).await })
     }
 
-    /// Waits until this client wins an election. An election is a [lock](Kv::lock) whose holder publishes a value,
-    /// such as its address.
+    /// Waits until this client wins an election. An election is a [lock](Kv::lock) whose holder
+    /// publishes a value, such as its address.
     pub fn campaign(
         &self,
         name: impl AsRef<[u8]>,
@@ -268,7 +272,7 @@ impl Kv {
         with_lock_timeout(async move { client.campaign(name, value, ttl).await })
     }
 
-    /// The key and the value of the client that has won an election, if there is a candidate.
+    /// The election winner's key and value, if there is a candidate.
     pub fn elected(&self, name: impl AsRef<[u8]>) -> Call<'static, Option<KeyValue>> {
         let name = copy(name);
         Call::new(&self.0, |client| async move { client.elected(name).await })
@@ -283,7 +287,7 @@ fn revision_of(header: Option<ResponseHeader>) -> i64 {
     header.map_or(0, |header| header.revision)
 }
 
-/// Makes the error of the last attempt of an update describe the whole call.
+/// Extends the error from an update's last attempt to describe the whole call.
 fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> ClientError {
     let (ClientError::Failed(Failed { after, reasons, .. })
     | ClientError::Unknown(Unknown { after, reasons, .. })) = &mut error;
@@ -295,8 +299,8 @@ fn after_conflicts(mut error: ClientError, began: Instant, conflicts: u64) -> Cl
     error
 }
 
-/// Applies the caller's time limit to the wait for a lock. The timeout may drop `lock` at any
-/// point, because the client then leaves the queue of the lock.
+/// Applies the caller's timeout to a lock acquisition. `lock` is cancel-safe: dropping it leaves
+/// the wait queue.
 fn with_lock_timeout(
     lock: impl Future<Output = Result<Lock, StoreError>> + Send + 'static,
 ) -> Call<'static, Lock> {

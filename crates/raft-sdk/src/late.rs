@@ -1,7 +1,7 @@
-//! Answers that arrive after the client has begun its next attempt.
+//! Request hedging: accepts responses that arrive after the next attempt has started.
 //!
-//! A distant node or a slow disk delays every attempt alike. If each attempt cancelled the one before, none would
-//! ever succeed.
+//! A WAN link or a slow disk delays every attempt equally. If each attempt cancelled the previous
+//! one, none would ever succeed.
 
 use std::future::poll_fn;
 use std::task::Poll;
@@ -14,14 +14,14 @@ use tokio::time::Instant;
 use crate::attempt::{AttemptError, Reply};
 use crate::cause::NodeFault;
 
-/// The answer to an attempt that was sent.
+/// The response to an in-flight attempt.
 pub(crate) type PendingAnswer<'a> = BoxFuture<'a, Result<Reply, AttemptError>>;
 
-/// The number of overdue attempts that an operation keeps. The oldest attempts are answered first, so later
-/// ones are cancelled.
+/// The maximum number of overdue attempts per operation. The oldest complete first, so newer ones
+/// are cancelled.
 const OVERDUE_MAX: usize = 8;
 
-/// The attempts of one operation that had no answer in time. Each has a `T`, which says where it went.
+/// An operation's timed-out attempts, each tagged with its target `T`.
 pub(crate) struct OverdueAttempts<'a, T>(Vec<(T, PendingAnswer<'a>)>);
 
 impl<'a, T> OverdueAttempts<'a, T> {
@@ -35,8 +35,8 @@ impl<'a, T> OverdueAttempts<'a, T> {
         }
     }
 
-    /// Waits for an attempt that succeeds. A late failure changes nothing: the operation has already
-    /// counted the attempt as one with an unknown outcome.
+    /// Waits for an attempt that succeeds. A late failure changes nothing: the operation has
+    /// already counted the attempt as one with an unknown outcome.
     pub(crate) async fn success(&mut self) -> (T, Reply) {
         poll_fn(|context| {
             let mut place = 0;
@@ -56,14 +56,15 @@ impl<'a, T> OverdueAttempts<'a, T> {
     }
 }
 
-/// A question that callers ask one node again and again. If a caller stops waiting, the next caller can get its answer.
+/// A recurring request to one node. If a caller stops waiting, the next caller can reuse the
+/// response.
 #[derive(Debug)]
 pub(crate) struct Question<T>(Mutex<JoinSet<TimedAnswer<T>>>);
 
 #[derive(Debug)]
 struct TimedAnswer<T> {
-    /// After its arrival, an answer stays valid for as long as the node took to answer. So a caller
-    /// never gets an old answer from a near node.
+    /// A response stays valid for as long as it took to arrive, so callers never see a stale one
+    /// from a nearby node.
     valid_until: Instant,
     result: Result<T, NodeFault>,
 }
@@ -73,7 +74,7 @@ impl<T: Send + 'static> Question<T> {
         Self(Mutex::new(JoinSet::new()))
     }
 
-    /// Returns the result of `asking`, or the answer to an earlier caller if that arrives first.
+    /// Returns the result of `asking`, or the response to an earlier caller if that arrives first.
     pub(crate) async fn ask<F>(&self, asking: impl Fn() -> F) -> Result<T, NodeFault>
     where
         F: Future<Output = Result<T, NodeFault>> + Send + 'static,
@@ -86,7 +87,7 @@ impl<T: Send + 'static> Question<T> {
         }
 
         if task.is_empty() {
-            // Ask in a task, which continues if this caller stops waiting.
+            // Spawn a task, so that the request survives if this caller stops waiting.
             task.spawn(timed(asking()));
             return match task.join_next().await {
                 Some(Ok(answer)) => answer.result,

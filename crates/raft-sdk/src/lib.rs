@@ -17,20 +17,21 @@
 //! }
 //! ```
 //!
-//! [`connect()`] needs some of the cluster's addresses, and returns a [`Client`], which learns the others, finds the
-//! leader and retries operations. [`Kv`] has the operations of the key-value store: reads, writes, transactions,
-//! watches, leases and locks. With the feature `typed`, `Client::typed` is the client of your own state machine. The default
-//! feature `tls` has `ClientCertificate`, and needs a C compiler. A cluster with passwords needs a [`Login`].
+//! [`connect()`] takes some of the cluster's addresses and returns a [`Client`], which discovers
+//! the rest, finds the leader and retries operations. [`Kv`] provides reads, writes, transactions,
+//! watches, leases and locks. With the `typed` feature, `Client::typed` returns a client for your
+//! own state machine. The default `tls` feature provides `ClientCertificate`, and requires a C
+//! compiler. Password authentication requires a [`Login`].
 //!
-//! Every request has a time limit, and each operation has one of three outcomes:
+//! Every request has a timeout, and each operation has one of three outcomes:
 //!
-//! * The operation is done: `Ok`.
-//! * The operation may have been done, or may still take effect: [`StoreError::Unknown`] or [`ClientError::Unknown`].
-//!   Only writes have this outcome.
-//! * The operation is **not** done and cannot take effect later: any other error.
+//! * The operation succeeded: `Ok`.
+//! * The operation may have been applied, or may still take effect: [`StoreError::Unknown`] or
+//!   [`ClientError::Unknown`]. Only writes have this outcome.
+//! * The operation did **not** take effect, and never will: any other error.
 //!
-//! The client repeats a write only within a replicated session. By the session, the cluster recognises a repeated
-//! write and applies it only once (Raft dissertation §6.3).
+//! Writes are retried only within a replicated client session, which lets the cluster deduplicate
+//! them for exactly-once semantics (Raft dissertation §6.3).
 
 mod attempt;
 mod backoff;
@@ -94,7 +95,7 @@ pub use membership::{
 };
 pub use observer::{Attempt, Observer};
 pub use options::Options;
-/// The messages of the API, which some results contain.
+/// The API messages that appear in some results.
 pub use raft_api::pb;
 #[cfg(feature = "typed")]
 pub use raft_typed::Typed;

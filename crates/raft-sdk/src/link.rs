@@ -1,8 +1,8 @@
-//! The address of a node and the connections to it.
+//! A node's address and connection pool.
 //!
-//! The client discards a broken connection, and the next attempt opens a new connection
-//! immediately. Only the retry loop makes pauses: a pause here would lengthen every failover. On
-//! each new connection, the client first asks for the node's identity.
+//! A broken connection is discarded, and the next attempt reconnects immediately. Only the retry
+//! loop backs off: a delay here would lengthen every failover. Each new connection starts with an
+//! identity request.
 
 mod current;
 mod dialer;
@@ -34,11 +34,11 @@ use crate::{Fault, FaultCause, FaultKind, Options};
 /// The round trips of a new connection: TCP, TLS, and the node's identity.
 const CONNECT_STEPS: usize = 3;
 
-/// After a node has not answered, the client asks other nodes first for this time.
+/// How long an unresponsive node is deprioritized.
 const AVOIDANCE: Duration = Duration::from_secs(2);
 
-/// Requests up to this size share a stream. A node may let larger writes wait, and in a stream all later
-/// requests would wait with them.
+/// Requests up to this size share a stream. A node may delay larger writes, which would cause
+/// head-of-line blocking.
 const SHARED_BYTES_MAX: usize = 4 << 10;
 
 const PROPOSE_STREAM: PathAndQuery =
@@ -46,26 +46,26 @@ const PROPOSE_STREAM: PathAndQuery =
 
 const QUERY_STREAM: PathAndQuery = PathAndQuery::from_static(pb::QUERY_STREAM);
 
-/// The streams that the small requests of a connection share. Each opens with its first request.
+/// The streams shared by a connection's small requests. Each is opened lazily.
 #[derive(Debug)]
 pub(crate) struct Streams {
     pub(crate) writes: CallStream<pb::ProposeRequest>,
     pub(crate) reads: CallStream<pb::QueryRequest>,
 }
 
-/// The address of a node and the connections to it.
+/// A node's address and connection pool.
 #[derive(Debug)]
 pub(crate) struct Link {
     addr: Arc<str>,
     dialer: Arc<Dialer>,
-    /// The cluster that the client works with.
+    /// The cluster that the client is bound to.
     binding: Arc<ClusterBinding>,
     /// Whether large writes share a stream, too.
     pipelined: bool,
-    /// Until this time, requests that any member can answer go to other nodes first, because this
-    /// node did not answer.
+    /// Set when the node fails to respond. Until this time, requests that any member can serve try
+    /// other nodes first.
     avoided_until: Mutex<Option<Instant>>,
-    /// The last term in which a leader has answered at this address, or 0.
+    /// The last term in which a leader has responded at this address, or 0.
     leader_term: AtomicU64,
     slots: Vec<Slot>,
     pub(crate) choice: ConnectionChoice,
@@ -75,7 +75,7 @@ pub(crate) struct Link {
 #[derive(Debug, Default)]
 struct Slot {
     current: Mutex<CurrentConnection>,
-    /// Held by the caller that waits for a new connection.
+    /// Held while waiting for a new connection.
     connecting: tokio::sync::Mutex<Connecting>,
 }
 
@@ -84,11 +84,12 @@ struct Connecting {
     /// The last error and its time. Tasks that waited for the same connection return this error
     /// too.
     failure: Option<(Instant, NodeFault)>,
-    /// Opens the connection. It continues when its caller stops waiting, and the next caller gets its result.
+    /// The connect task. It keeps running if its caller stops waiting, and the next caller takes
+    /// the result.
     task: JoinSet<ConnectOutcome>,
 }
 
-/// The end of an attempt to connect, and its result.
+/// The completion time and result of a connection attempt.
 type ConnectOutcome = (Instant, Result<(Channel, NodeIdentity), NodeFault>);
 
 /// A connection that worked a moment ago.
@@ -99,8 +100,8 @@ pub(crate) struct Connection {
     pub(crate) streams: Arc<Streams>,
     /// The identity of the node.
     pub(crate) identity: Arc<NodeIdentity>,
-    /// The random id of the client's cluster when the client checked that the node belongs to that
-    /// cluster. `None` before the first check.
+    /// The client's cluster ID at the time this node was verified to belong to the cluster. `None`
+    /// before the first check.
     trusted_for: Option<u64>,
     slot: usize,
     number: u64,
@@ -141,7 +142,7 @@ impl Link {
         }
     }
 
-    /// A link to the same node with a connection of its own.
+    /// A link to the same node with a dedicated connection.
     pub(crate) fn with_own_connection(&self) -> Self {
         let connect_timeout = self.dialer.connect_timeout;
         let tracer = self.dialer.tracer.clone();
@@ -153,45 +154,44 @@ impl Link {
         &self.addr
     }
 
-    /// Remembers that the node did not answer, so that the client asks other nodes first for a
-    /// while.
+    /// Temporarily deprioritizes the node after it failed to respond.
     pub(crate) fn avoid(&self) {
         let until = Instant::now() + AVOIDANCE;
         *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner) = Some(until);
     }
 
-    /// Whether the node did not answer lately.
+    /// Whether the node recently failed to respond.
     pub(crate) fn is_avoided(&self) -> bool {
         let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
         until.is_some_and(|until| Instant::now() < until)
     }
 
-    /// Remembers that the leader of this term has answered at this address.
+    /// Remembers that the leader of this term has responded at this address.
     pub(crate) fn note_leader(&self, term: u64) {
-        // Every request comes here, and concurrent stores would compete for the processor's cache.
+        // This runs for every request, and unconditional stores would contend for the cache line.
         if !self.has_led_in(term) {
             self.leader_term.store(term, Ordering::Relaxed);
         }
     }
 
-    /// Whether the leader of this term has answered at this address.
+    /// Whether the leader of this term has responded at this address.
     pub(crate) fn has_led_in(&self, term: u64) -> bool {
         self.leader_term.load(Ordering::Relaxed) == term
     }
 
-    /// Whether a node has ever answered at this address.
+    /// Whether a node has ever responded at this address.
     fn was_reached(&self) -> bool {
         (0..self.slots.len()).any(|slot| self.lock(slot).was_ever_open())
     }
 
-    /// Whether a request to this address has failed, and no node has ever answered there.
+    /// Whether a request to this address has failed, and no node has ever responded there.
     pub(crate) fn is_out_of_reach(&self) -> bool {
         let until = *self.avoided_until.lock().unwrap_or_else(PoisonError::into_inner);
         let has_ever_failed = until.is_some();
         has_ever_failed && !self.was_reached()
     }
 
-    /// The own address of the last node that answered here, if it is another address.
+    /// The advertised address of the last node that responded here, if it differs from this one.
     pub(crate) fn stands_in_for(&self) -> Option<String> {
         self.lock(SMALL_REQUESTS_SLOT)
             .identity()
@@ -200,26 +200,26 @@ impl Link {
             .map(str::to_owned)
     }
 
-    /// Discards the connections of at least this age that lead to a node with another address. A load
-    /// balancer chooses a node for each new connection. Requests that are under way continue.
+    /// Discards proxied connections of at least this age, because a load balancer picks a node per
+    /// connection. In-flight requests continue.
     pub(crate) fn redial(&self, age: Duration) {
         for slot in 0..self.slots.len() {
             self.lock(slot).discard_if_indirect(&self.addr, age);
         }
     }
 
-    /// Begins a step for the tracer. The caller ends it with the node's answer.
+    /// Starts a trace span. The caller ends it with the node's response.
     pub(crate) fn span(&self, what: &'static str) -> Span<'_> {
         Span::begin(self.dialer.tracer.as_ref(), &self.addr, what)
     }
 
-    /// Converts a gRPC status of this node. If the service at this address does not speak HTTP/2, the
-    /// fault names this cause and not the broken connection.
+    /// Converts a gRPC status from this node. If the service does not speak HTTP/2, the fault
+    /// reports that rather than the broken connection.
     pub(crate) fn fault(&self, status: &Status) -> NodeFault {
         self.dialer.fault(status)
     }
 
-    /// Whether the client refused the certificate of the last peer at this address.
+    /// Whether the client rejected the certificate of the last peer at this address.
     pub(crate) fn is_untrusted(&self) -> bool {
         self.dialer.is_untrusted.load(Ordering::Relaxed)
     }
@@ -233,7 +233,8 @@ impl Link {
             connection = Box::pin(self.check_cluster(connection)).await?;
         }
         self.binding.store.check(&connection.identity)?;
-        if let Some(authenticator) = self.binding.authenticator.get().filter(|it| it.logins() == 0)
+        if let Some(authenticator) =
+            self.binding.authenticator.get().filter(|auth| auth.logins() == 0)
         {
             Box::pin(self.log_in(authenticator, &connection, 0)).await?;
         }
@@ -245,8 +246,8 @@ impl Link {
         self.binding.authenticator.get().map_or(0, Authenticator::logins)
     }
 
-    /// Logs in again if the node has refused the token of a request. `logins_seen` is the number of
-    /// logins before that request. Returns whether the caller should repeat the request.
+    /// Logs in again if the node rejected a request's token. `logins_seen` is the login count
+    /// before that request. Returns whether the caller should retry.
     pub(crate) async fn renew_token(
         &self,
         fault: &NodeFault,
@@ -276,8 +277,7 @@ impl Link {
         })
     }
 
-    /// A connection to the node at this address, of any cluster. Opens a connection if there is
-    /// none.
+    /// Returns or opens a connection to this address, regardless of the node's cluster.
     pub(crate) async fn any_connection(&self) -> Result<Connection, NodeFault> {
         self.connection_at(self.choice.choose(0, self.slots.len())).await
     }
@@ -312,7 +312,7 @@ impl Link {
                 }
                 Some(Ok((at, Err(fault)))) => connecting.failure = Some((at, fault)),
                 Some(Err(error)) if error.is_panic() => resume_unwind(error.into_panic()),
-                // The runtime of an earlier caller has ended.
+                // An earlier caller's runtime has shut down.
                 Some(Err(_)) | None => (),
             }
         }
@@ -340,8 +340,8 @@ impl Link {
         Connection { channel, streams, identity, trusted_for: None, slot, number }
     }
 
-    /// Waits for a request to this node until the node has been silent for `limit`. Each round trip of a new
-    /// connection restarts this time, so a distant node needs no longer limit for its first request.
+    /// Awaits a request with an inactivity timeout of `limit`. Each round trip during connection
+    /// setup resets it, so the first request to a cross-region node does not need a longer timeout.
     pub(crate) fn answer_within<T, E: From<Fault>>(
         &self,
         limit: Duration,
@@ -364,7 +364,7 @@ impl Link {
         }
     }
 
-    /// The identity of the node. The client asks again, unless it has asked since this time.
+    /// The node's identity, fetched again if it is older than `since`.
     pub(crate) async fn identity_since(
         &self,
         since: Instant,
@@ -386,8 +386,8 @@ impl Link {
         Ok(identity)
     }
 
-    /// Returns the connection if the node belongs to the client's cluster. If the node lacked the
-    /// cluster's random id, the client asks again, because the node may have got the id meanwhile.
+    /// Returns the connection if the node belongs to the client's cluster. If the node had no
+    /// cluster ID, its identity is fetched again, because it may have one by now.
     async fn check_cluster(&self, connection: Connection) -> Result<Connection, NodeFault> {
         let cluster_id = self.binding.chosen.cluster_id();
         let mut identity = Arc::clone(&connection.identity);
@@ -395,7 +395,7 @@ impl Link {
             identity = self.identify_again(&connection).await?;
         }
         self.binding.check(&identity)?;
-        // Only a node of the client's cluster gets the token.
+        // Send the token only to nodes of the client's cluster.
         if let Some(authenticator) = self.binding.authenticator.get() {
             connection.channel.use_token(&authenticator.token);
         }
@@ -408,7 +408,7 @@ impl Link {
         self.lock(connection.slot).discard(connection.number);
     }
 
-    /// Replaces the streams after a write that began at `began` has timed out. A stream answers in
+    /// Replaces the streams after a write that began at `began` has timed out. A stream responds in
     /// order, so later writes would wait behind that write. The writes in the old stream continue.
     pub(crate) fn replace_streams(&self, began: Instant) {
         for slot in 0..self.slots.len() {

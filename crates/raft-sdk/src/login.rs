@@ -1,4 +1,4 @@
-//! The user and the password of a client, and the token that it gets for them.
+//! Password authentication and token renewal.
 
 use std::env::VarError;
 use std::fmt;
@@ -18,10 +18,11 @@ use crate::{Fault, FaultCause, FaultKind};
 
 const AUTHENTICATE: PathAndQuery = PathAndQuery::from_static("/etcdserverpb.Auth/Authenticate");
 
-/// The limit for the messages of a login.
+/// The size limit for login messages.
 const MESSAGE_BYTES_MAX: usize = 16 << 10;
 
-/// A user and its password, for a cluster with authentication. See [`Client::with_login`](crate::Client::with_login).
+/// A user and its password, for a cluster with authentication. See
+/// [`Client::with_login`](crate::Client::with_login).
 ///
 /// ```no_run
 /// use raft_sdk::{Client, Login, Options};
@@ -36,7 +37,7 @@ const MESSAGE_BYTES_MAX: usize = 16 << 10;
 pub struct Login {
     user: String,
     password: Password,
-    /// A probable mistake in the password's file.
+    /// A likely problem with the password file.
     warning: Option<String>,
 }
 
@@ -57,7 +58,8 @@ impl Login {
         Self { user: user.into(), password: Password::Text(password.into()), warning: None }
     }
 
-    /// A user whose password is the only line of a file. The client reads the file again for each login, unless it is a pipe.
+    /// A user whose password is the only line of a file. The client reads the file again for each
+    /// login, unless it is a pipe.
     pub fn from_file(user: impl Into<String>, path: impl AsRef<Path>) -> Result<Self, LoginError> {
         let path = path.as_ref();
         let text = raft_api::password::read(path).map_err(LoginError)?;
@@ -67,19 +69,19 @@ impl Login {
         Ok(Self { user: user.into(), password, warning })
     }
 
-    /// A probable mistake in the password's file. Internal.
+    /// A likely problem with the password file. Internal.
     #[doc(hidden)]
     pub fn warning(&self) -> Option<&str> {
         self.warning.as_deref()
     }
 
-    /// The user in the variable `RAFT_USER`, or `None` without it. Its password follows a colon there, or is in
-    /// `RAFT_PASSWORD`, or in the file that `RAFT_PASSWORD_FILE` names.
+    /// Reads the user from `RAFT_USER`, or returns `None` if it is unset. The password comes from a
+    /// `:password` suffix, `RAFT_PASSWORD`, or the file specified by `RAFT_PASSWORD_FILE`.
     pub fn from_env() -> Result<Option<Self>, LoginError> {
         Self::from_options(None, None)
     }
 
-    /// Like [`Login::from_env`], but the options of a command line take precedence. Internal.
+    /// Like [`Login::from_env`], but command-line options take precedence. Internal.
     #[doc(hidden)]
     pub fn from_options(
         user: Option<&str>,
@@ -101,7 +103,7 @@ impl Login {
             None => (&*user, None),
         };
         if name.is_empty() {
-            return Err(error("the name of the user is empty"));
+            return Err(error("the user name is empty"));
         }
 
         let env_password = env_var("RAFT_PASSWORD")?;
@@ -127,7 +129,7 @@ fn env_var(name: &str) -> Result<Option<String>, LoginError> {
     match std::env::var(name) {
         Ok(value) if !value.is_empty() => Ok(Some(value)),
         Ok(_) | Err(VarError::NotPresent) => Ok(None),
-        Err(VarError::NotUnicode(_)) => Err(LoginError(format!("{name} is not in UTF-8"))),
+        Err(VarError::NotUnicode(_)) => Err(LoginError(format!("{name} is not valid UTF-8"))),
     }
 }
 
@@ -137,7 +139,7 @@ impl fmt::Debug for Login {
     }
 }
 
-/// Gets the token that all connections of a client share. Internal.
+/// Obtains the token shared by all of a client's connections. Internal.
 #[derive(Debug)]
 pub struct Authenticator {
     login: Login,
@@ -145,12 +147,12 @@ pub struct Authenticator {
     pub token: SharedToken,
     /// The number of logins so far. A login at a cluster without authentication counts, too.
     logins: AtomicU64,
-    /// Held by the task that logs in.
+    /// Held while logging in.
     logging_in: tokio::sync::Mutex<()>,
 }
 
 impl Authenticator {
-    /// Sends nothing yet.
+    /// Creates an authenticator without logging in.
     pub fn new(login: Login) -> Self {
         let logging_in = tokio::sync::Mutex::new(());
         Self { login, token: Arc::default(), logins: AtomicU64::new(0), logging_in }
@@ -161,7 +163,7 @@ impl Authenticator {
         self.logins.load(Ordering::Acquire)
     }
 
-    /// Logs in, unless another task has done so since the caller has seen this number of logins.
+    /// Logs in, unless another task has done so since the login count was `seen`.
     pub async fn log_in(&self, channel: &Channel, seen: u64) -> Result<(), NodeFault> {
         let _guard = self.logging_in.lock().await;
         if self.logins() != seen {

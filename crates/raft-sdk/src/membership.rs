@@ -1,4 +1,4 @@
-//! The members of a cluster, and changes of the members.
+//! Cluster membership and reconfiguration.
 
 mod change;
 mod plan;
@@ -16,26 +16,26 @@ pub use queries::Lagging;
 /// The role of a member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum MemberRole {
-    /// Counts for majorities.
+    /// Counts towards the quorum.
     Voter,
-    /// Receives the log, but has no vote.
+    /// Receives the log, but does not vote.
     Learner,
-    /// A voter that the current joint configuration removes or makes a learner.
+    /// A voter being removed or demoted by the current joint configuration.
     Outgoing,
 }
 
 /// A member and its addresses, each as `host:port`. An address is empty if it is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// The node's id.
+    /// The node's ID.
     pub id: u64,
     /// The member's role.
     pub role: MemberRole,
-    /// Address for other members.
+    /// The peer address.
     pub peer: String,
-    /// Address for clients.
+    /// The client address.
     pub client: String,
-    /// Address for health checks.
+    /// The health check address.
     pub http: String,
 }
 
@@ -44,26 +44,26 @@ pub struct Member {
 pub struct Configuration {
     /// The cluster's name.
     pub cluster: String,
-    /// All members, by ascending id.
+    /// All members, by ascending ID.
     pub members: Vec<Member>,
     /// Whether this is a joint configuration, between an old and a new configuration.
     pub is_joint: bool,
-    /// The leader, according to the node that answered. 0 if that node knew no leader.
+    /// The leader according to the responding node, or 0 if unknown.
     pub leader: u64,
-    /// The term of the node that answered.
+    /// The term of the responding node.
     pub term: u64,
 }
 
 /// The effect of a change on a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Difference {
-    /// The member stays as it is.
+    /// The member is unchanged.
     Same(Member),
     /// The member is added.
     Added(Member),
     /// The member is removed.
     Removed(Member),
-    /// The member gets another role or other addresses.
+    /// The member's role or addresses change.
     Altered {
         /// The member before the change.
         before: Member,
@@ -95,7 +95,7 @@ impl Member {
         [&self.peer, &self.client, &self.http]
     }
 
-    /// Takes the addresses that are empty here from `before`.
+    /// Fills in empty addresses from `before`.
     fn completed_from(&self, before: &Self) -> Self {
         let or = |new: &String, old: &String| if new.is_empty() { old } else { new }.clone();
         Self {
@@ -109,7 +109,7 @@ impl Member {
 }
 
 impl Configuration {
-    /// The member with this id.
+    /// The member with this ID.
     pub fn member(&self, id: u64) -> Option<&Member> {
         self.members.iter().find(|member| member.id == id)
     }
@@ -178,7 +178,7 @@ fn member_to_wire(member: &Member) -> pb::Member {
     }
 }
 
-/// Configurations for the tests of this module's parts.
+/// Test fixtures for this module and its submodules.
 #[cfg(test)]
 mod samples {
     use super::{Configuration, Member, MemberRole};

@@ -1,4 +1,4 @@
-//! Reports every attempt to the application while operations are under way.
+//! A hook that reports every attempt to the application as it completes.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,30 +6,29 @@ use std::time::Duration;
 
 use crate::Fault;
 
-/// An attempt at an operation. The client reports it when it ends.
+/// A completed attempt at an operation.
 #[derive(Clone, Copy, Debug)]
 pub struct Attempt<'a> {
     /// The node's client address.
     pub addr: &'a str,
-    /// Whether the operation may change something.
+    /// Whether the operation is a write.
     pub write: bool,
     /// How long the attempt took.
     pub took: Duration,
     /// Why it failed, if it did.
     pub fault: Option<&'a Fault>,
-    /// The term of the node that answered. 0 if no node did.
+    /// The term of the responding node. 0 if no node did.
     pub term: u64,
-    /// The leader, according to the node that answered. 0 if that node knows none.
+    /// The leader according to the responding node, or 0 if unknown.
     pub leader: u64,
 }
 
-/// A function that the client calls after every attempt at the leader. It must be fast, because the
-/// operation waits for it.
+/// A callback invoked after every attempt on the leader. It runs inline, so it must be fast.
 #[derive(Clone)]
 pub struct Observer(Arc<dyn Fn(&Attempt<'_>) + Send + Sync>);
 
 impl Observer {
-    /// Calls this function.
+    /// Wraps a callback.
     pub fn new(observe: impl Fn(&Attempt<'_>) + Send + Sync + 'static) -> Self {
         Self(Arc::new(observe))
     }

@@ -1,34 +1,34 @@
-//! The options of a client.
+//! Client options.
 
 use std::time::Duration;
 
 use crate::{Observer, Tracer};
 
-/// The addresses of the cluster, and the time limits.
+/// Endpoints, timeouts and retry settings.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Some of the cluster's client addresses, as `host:port`. The client learns the other
-    /// addresses.
+    /// Some of the cluster's client addresses, as `host:port`. The client discovers the rest.
     pub endpoints: Vec<String>,
     /// The cluster's name. The client ignores nodes of other clusters. Without a name, the client
     /// accepts any cluster.
     pub cluster: Option<String>,
-    /// Connections to each node. All small requests share the first connection, and large requests use
-    /// the others.
+    /// Connections to each node. All small requests share the first connection, and large requests
+    /// use the others.
     pub connections: usize,
-    /// The time without an answer after which the client begins the next attempt. It still accepts a late
-    /// answer to the earlier attempt. The time doubles after each such attempt at the leader, so that the
-    /// client does not send a slow cluster more and more repeated requests.
+    /// How long to wait for a response before retrying. A late response to the earlier attempt is
+    /// still accepted. The timeout doubles each time an attempt on the leader times out, to avoid a
+    /// retry storm on a slow cluster.
     pub attempt_timeout: Duration,
-    /// Time limit for an operation with all its attempts, unless the call sets another limit.
+    /// The default timeout for an operation, including retries.
     pub operation_timeout: Duration,
-    /// Time limit for opening a TCP connection. It must be longer than a round trip, and should be shorter
-    /// than `attempt_timeout`: a write then ends as failed, and not as unknown, if no connection opens.
+    /// The TCP connect timeout. It must exceed a round trip, and should be shorter than
+    /// `attempt_timeout`, so that a write that cannot connect is reported as failed rather than
+    /// unknown.
     pub connect_timeout: Duration,
-    /// Pause before the second attempt. The later pauses double, with jitter. A client that has just
-    /// lost its leader searches five times as often for a moment.
+    /// The initial backoff. Later delays double, with jitter. Right after losing the leader, the
+    /// client briefly searches five times as often.
     pub backoff_min: Duration,
-    /// The longest pause between two attempts.
+    /// The maximum backoff between attempts.
     pub backoff_max: Duration,
     /// Whether writes of more than 4 KiB share the stream of their connection, too. Smaller writes
     /// always do. The guarantees of a write stay the same, but a small write may then wait behind

@@ -1,9 +1,9 @@
-//! Random numbers for pauses, the choice of a node, and the ids of leases.
+//! Random numbers for jitter, node selection and lease IDs.
 
 use std::hash::{BuildHasher as _, RandomState};
 
-/// A random number. The standard library takes the key of the hash from the operating system, and changes it
-/// for each call. So other processes can neither repeat nor guess the number.
+/// A random number. The standard library seeds the hash key from the OS and changes it on each
+/// call, so other processes can neither reproduce nor guess the result.
 pub(crate) fn number() -> u64 {
     RandomState::new().hash_one(())
 }
@@ -25,7 +25,7 @@ mod tests {
 
     use super::*;
 
-    /// Two clients with the same lease id would share a lease.
+    /// Two clients with the same lease ID would share a lease.
     #[test]
     fn numbers_differ_between_calls_and_threads() {
         let draw = || std::thread::spawn(|| [(); 100].map(|()| number())).join().unwrap();

@@ -1,4 +1,4 @@
-//! The attempts of an operation, its time limits, and its end.
+//! Retry state: an operation's attempts, deadlines and final error.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,19 +11,19 @@ use crate::counters::Tally;
 use crate::link::Link;
 use crate::{ClientError, Failed, FailedKind, FaultKind, Options, Reasons, Step, Tracer, Unknown};
 
-/// The time limit for an attempt doubles at most this many times.
+/// The timeout for an attempt doubles at most this many times.
 const DOUBLINGS_MAX: u32 = 8;
 
 /// The state of an operation across its attempts.
 pub(crate) struct RetryState {
     pub(crate) started: Instant,
     pub(crate) deadline: Instant,
-    /// Time limit for an attempt. Each attempt that timed out doubles it.
+    /// The base attempt timeout, doubled for each attempt that timed out.
     pub(crate) attempt_timeout: Duration,
     pub(crate) attempts: u32,
-    /// How many attempts got no answer in time.
+    /// How many attempts timed out.
     pub(crate) timeouts: u32,
-    /// Whether the client followed the last refusal's hint about the leader.
+    /// Whether the client followed the leader hint in the last rejection.
     pub(crate) has_followed_hint: bool,
     /// Whether an attempt may have taken effect.
     pub(crate) may_have_happened: bool,
@@ -33,9 +33,9 @@ pub(crate) struct RetryState {
     tracer: Option<Tracer>,
 }
 
-/// Why the client stopped asking the leader without an answer.
+/// Why the retry loop gave up.
 pub(crate) enum RequestError {
-    /// The operation ends with this error.
+    /// The operation fails with this error.
     Final(ClientError),
     /// The leader no longer knows the session, and no attempt in this session can have taken
     /// effect.
@@ -64,13 +64,12 @@ impl RetryState {
         self.deadline.saturating_duration_since(Instant::now())
     }
 
-    /// How long the operation has tried. A process that was not scheduled at the deadline has not
-    /// tried any longer.
+    /// The time spent, capped at the deadline so that scheduling delays do not count.
     fn spent(&self) -> Duration {
         Instant::now().min(self.deadline).saturating_duration_since(self.started)
     }
 
-    /// The deadline of an attempt that begins now.
+    /// The deadline of an attempt that starts now.
     pub(crate) fn attempt_deadline(&self) -> Instant {
         self.attempt_deadline_from(Instant::now())
     }
@@ -81,7 +80,7 @@ impl RetryState {
         self.deadline.min(began + self.attempt_timeout.saturating_mul(factor))
     }
 
-    /// Waits before the next attempt. Returns an error if no time remains for it.
+    /// Backs off before the next attempt. Fails if the deadline passes first.
     pub(crate) async fn pause(&mut self, kind: FailedKind) -> Result<(), ClientError> {
         let pause = self.backoff.pause();
         self.notify(&Step::Pause(pause));
@@ -90,8 +89,8 @@ impl RetryState {
         if until < self.deadline { Ok(()) } else { Err(self.end(kind)) }
     }
 
-    /// Like [`Self::pause`], after an attempt at the supposed leader. If that node was not the leader
-    /// or could not be reached, the operation ends as it would in the search that follows.
+    /// Like [`Self::pause`], after an attempt on the presumed leader. If that node was unreachable
+    /// or not the leader, the error matches what the next search would return.
     pub(crate) async fn pause_after(&mut self, addr: &str) -> Result<(), ClientError> {
         let kind = match self.reasons.by_addr.get(addr).map(|fault| fault.kind) {
             Some(
@@ -112,7 +111,7 @@ impl RetryState {
         }
     }
 
-    /// The error, if this kind of fault ends the operation.
+    /// The operation's error, if this kind of fault is not retryable.
     pub(crate) fn final_error(&mut self, kind: FaultKind) -> Option<ClientError> {
         Some(match kind {
             FaultKind::TooLarge => self.end(FailedKind::TooLarge),
@@ -130,8 +129,8 @@ impl RetryState {
         })
     }
 
-    /// Ends the operation without an answer. The outcome is unknown if an attempt may have taken
-    /// effect. Otherwise the operation has failed.
+    /// Gives up on the operation. The outcome is unknown if an attempt may have taken effect, and
+    /// failed otherwise.
     pub(crate) fn end(&mut self, kind: FailedKind) -> ClientError {
         let reasons = std::mem::take(&mut self.reasons);
         let after = self.spent();
@@ -143,7 +142,7 @@ impl RetryState {
         let is_unavailable = matches!(kind, FailedKind::NoLeader | FailedKind::Unserved);
         let no_node_answered = !reasons.by_addr.is_empty() && !faults.any(FaultKind::is_answer);
         let kind = if is_unavailable && no_node_answered {
-            // If a request to a leader has timed out, the cluster is not missing.
+            // A timed-out request to a leader shows that the cluster exists.
             let had_leader = self.timeouts > 0 && reasons.have(FaultKind::TimedOut);
             if had_leader { FailedKind::Unserved } else { FailedKind::NoCluster }
         } else {
@@ -158,9 +157,9 @@ impl RetryState {
         self.end(FailedKind::Unserved)
     }
 
-    /// Stores why a node did not help, for the error message. If the operation's deadline cut the
-    /// attempt short, an earlier reason of this node stays, because it says more. Do not call this
-    /// function after an attempt that may have taken effect: that fault must always be stored.
+    /// Records a node's fault for the error message. If the operation's deadline cut the attempt
+    /// short, an earlier, more informative fault is kept. Do not call this after an attempt that
+    /// may have taken effect: that fault must always be recorded.
     pub(crate) fn note_reason(&mut self, addr: &Arc<str>, fault: impl Into<NodeFault>) {
         let fault = fault.into();
         let had_no_time = fault.kind == FaultKind::TimedOut && self.left().is_zero();
@@ -169,7 +168,7 @@ impl RetryState {
         }
     }
 
-    /// Counts and stores the fault of a node. Returns an error if the fault ends the operation.
+    /// Counts and records a node's fault. Returns an error if it is not retryable.
     pub(crate) fn note(
         &mut self,
         tally: &Tally,
@@ -203,10 +202,10 @@ mod tests {
         tries.deadline = Instant::now();
         tries.note_reason(&unknown, Fault::new(FaultKind::TimedOut, ""));
         let end = message(&mut tries);
-        let one = "(n1:7101: no answer in time";
+        let one = "(n1:7101: timed out";
         let other = "; n2:7102: connection refused)";
-        assert!(end.contains(one), "had its time: {end}");
-        assert!(end.contains(other), "had none left: {end}");
+        assert!(end.contains(one), "had its full timeout: {end}");
+        assert!(end.contains(other), "had no time left: {end}");
         tries.note_reason(&known, Fault::new(FaultKind::TimedOut, ""));
         let end = message(&mut tries);
         assert!(end.contains(&format!("{one})")), "nothing else is known: {end}");
@@ -220,7 +219,7 @@ mod tests {
         assert!(failed.after <= timeout, "{failed}");
     }
 
-    /// On full disks, a leader answers, but cannot commit anything.
+    /// On full disks, a leader responds, but cannot commit anything.
     #[test]
     fn a_leader_that_takes_a_request_is_not_unreachable() {
         let end = |timeouts| {
@@ -230,6 +229,6 @@ mod tests {
             tries.end(FailedKind::Unserved).to_string()
         };
         assert!(end(1).starts_with("the leader did not serve the request within "), "{}", end(1));
-        assert!(end(0).starts_with("no node answered in "), "{}", end(0));
+        assert!(end(0).starts_with("no node responded in "), "{}", end(0));
     }
 }

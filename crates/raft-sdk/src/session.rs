@@ -1,24 +1,24 @@
-//! The session that lets the client repeat writes safely.
+//! Client sessions, which give retried writes exactly-once semantics.
 //!
-//! Each write takes the next sequence number and keeps it for all its attempts. The cluster keeps
-//! the answers from the first outstanding number on. To limit their number, a write starts only if
-//! its number is less than the size of the window above the oldest write that is still under way.
+//! Each write takes the next sequence number and keeps it across retries. The cluster caches
+//! responses from the first outstanding number onwards. A sliding window bounds that cache: a write
+//! starts only if it is less than the window size ahead of the oldest in-flight write.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tokio::sync::Notify;
 
-/// How far the newest write of a client may be ahead of its oldest write under way.
+/// How far a client's newest write may be ahead of its oldest in-flight write.
 pub(crate) const WINDOW: usize = 4096;
 
-/// The state of a session, with which another process can resume it.
+/// The state that another process needs to resume a session.
 ///
-/// Save this state before a write. If a process resumes the session and makes the same write again,
-/// the write gets the same sequence number. The cluster recognises it if it was done before.
+/// Save this state before a write. If a process resumes the session and retries the write, it
+/// reuses the sequence number, so the cluster can deduplicate it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SessionState {
-    /// The session's id.
+    /// The session's ID.
     pub id: u64,
     /// The sequence number of the next write.
     pub next: u64,
@@ -32,23 +32,22 @@ pub struct Session {
     /// it. 0 if the session was not resumed.
     resumed_at: u64,
     window: Mutex<Window>,
-    /// Notified when a full window has room again.
+    /// Notified when a full window advances.
     moved: Notify,
 }
 
-/// The sequence numbers from the oldest write under way on.
+/// The sliding window of sequence numbers, starting at the oldest in-flight write.
 #[derive(Debug)]
 struct Window {
     size: usize,
-    /// The smallest number under way. If no write is under way, the next number.
+    /// The lowest in-flight number, or the next number if nothing is in flight.
     first: u64,
-    /// Whether the writes with the numbers `first`, `first + 1`, … have ended. The first element is
-    /// always `false`.
+    /// Whether writes `first`, `first + 1`, … have completed. The first element is always `false`.
     done: VecDeque<bool>,
 }
 
-/// The right to send a write with this sequence number. Dropping the ticket means that the client
-/// no longer waits for the answer.
+/// A permit to send a write with this sequence number. Dropping it means that the client is no
+/// longer waiting for the response.
 #[derive(Debug)]
 pub struct Ticket {
     session: Arc<Session>,
@@ -71,16 +70,17 @@ impl Session {
         Arc::new(Self { id, resumed_at, window, moved: Notify::new() })
     }
 
-    /// The id and the next sequence number.
+    /// The ID and the next sequence number.
     pub fn state(&self) -> SessionState {
         let window = self.window();
         SessionState { id: self.id, next: window.first + window.done.len() as u64 }
     }
 
-    /// Takes the next sequence number. Waits while the window is full. The caller limits the wait.
+    /// Takes the next sequence number, waiting while the window is full. The caller enforces the
+    /// timeout.
     pub(crate) async fn ticket(self: &Arc<Self>) -> Ticket {
         loop {
-            let moved = self.moved.notified(); // Register first, to miss no notification.
+            let moved = self.moved.notified(); // Register first to avoid a lost wakeup.
             if let Some(ticket) = self.try_ticket() {
                 return ticket;
             }
@@ -137,10 +137,10 @@ impl Window {
         Some(self.first + self.done.len() as u64 - 1)
     }
 
-    /// Marks a number as ended. Returns whether a full window has room again.
+    /// Marks a number as completed. Returns whether a full window advanced.
     fn finish(&mut self, sequence: u64) -> bool {
         let was_full = self.done.len() == self.size;
-        let place = usize::try_from(sequence - self.first).expect("lies within the window");
+        let place = usize::try_from(sequence - self.first).expect("it is within the window");
         self.done[place] = true;
         while self.done.front() == Some(&true) {
             self.done.pop_front();
@@ -159,7 +159,7 @@ mod tests {
         let mut window = Window { size: WINDOW, first: 1, done: VecDeque::new() };
         assert_eq!([window.begin(), window.begin(), window.begin()], [Some(1), Some(2), Some(3)]);
         window.finish(2);
-        assert_eq!(window.first, 1, "1 is still under way");
+        assert_eq!(window.first, 1, "1 is still in flight");
         window.finish(1);
         assert_eq!(window.first, 3);
         window.finish(3);

@@ -1,5 +1,5 @@
-//! Surveys a cluster: its members, the status of each node, and who leads. The `status` commands of
-//! `raft-client` and `chaos-ctl` print the result. Internal.
+//! Surveys a cluster's members, node status and leadership for the `status` commands of
+//! `raft-client` and `chaos-ctl`. Internal.
 
 mod leadership;
 
@@ -15,31 +15,31 @@ use crate::{Client, NodeIdentity, NodeStatus};
 
 pub use leadership::Leadership;
 
-/// A survey asks for the status at most this many times. Two answers distinguish a busy node from a
-/// node that makes no progress, if the leader has committed an entry.
+/// The maximum number of status polls. Once the leader has committed an entry, two are enough to
+/// distinguish a busy node from a stuck one.
 const POLLS_MAX: usize = 5;
 
-/// In this time, a busy node makes progress.
+/// Long enough for a busy node to make progress.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-/// The time limit for answers without which a survey can continue.
+/// The timeout for a survey's optional requests.
 pub fn optional_timeout(client: &Client) -> Duration {
     Duration::from_millis(500).min(client.options().operation_timeout / 2)
 }
 
-/// The members of the cluster. The list is empty if no node names them in time.
+/// The cluster's members. Empty if no node reports them in time.
 pub async fn members(client: &Client) -> GetConfigurationResponse {
     let deadline = Instant::now() + client.options().operation_timeout / 2;
     client.get_configuration_until(optional_timeout(client), deadline).await.unwrap_or_default()
 }
 
-/// Asks all these nodes at once.
+/// Polls these nodes concurrently.
 pub async fn poll(client: &Client, addrs: impl IntoIterator<Item = &String>) -> Vec<NodeStatus> {
     join_all(addrs.into_iter().map(|addr| client.status(addr))).await
 }
 
-/// Asks the nodes again while further answers could show more, but not beyond the deadline. Returns
-/// the answers before the last ones, or the same answers if it did not ask.
+/// Keeps polling until the deadline while that could reveal more. Returns the second-to-last
+/// responses, or the current ones if it did not poll.
 pub async fn poll_again(
     client: &Client,
     nodes: &mut Vec<NodeStatus>,
@@ -63,12 +63,12 @@ pub async fn poll_again(
     earlier
 }
 
-/// The reports of the nodes that answered.
+/// The reports of the nodes that responded.
 pub fn reports(nodes: &[NodeStatus]) -> Vec<&StatusResponse> {
     nodes.iter().filter_map(|node| node.status.as_ref().ok()).collect()
 }
 
-/// The identities of the nodes that answered, by address. Their connections already know them.
+/// The identities of the responding nodes, by address. Their connections already cache them.
 pub async fn identities(client: &Client, nodes: &[NodeStatus]) -> BTreeMap<String, NodeIdentity> {
     let answered = nodes.iter().filter(|node| node.status.is_ok());
     let identities = answered
@@ -76,13 +76,14 @@ pub async fn identities(client: &Client, nodes: &[NodeStatus]) -> BTreeMap<Strin
     join_all(identities).await.into_iter().flatten().collect()
 }
 
-/// [`health::why_no_leader`] for the answers of all nodes.
+/// [`health::why_no_leader`] for the responses of all nodes.
 pub fn why_no_leader(
     nodes: &[NodeStatus],
     identities: &BTreeMap<String, NodeIdentity>,
 ) -> Option<Problem> {
-    let answers =
-        nodes.iter().filter_map(|it| Some((it.status.as_ref().ok()?, identities.get(&it.addr))));
+    let answers = nodes
+        .iter()
+        .filter_map(|node| Some((node.status.as_ref().ok()?, identities.get(&node.addr))));
     let answers: Vec<_> = answers.collect();
     health::why_no_leader(&answers, answers.len() == nodes.len())
 }

@@ -1,5 +1,4 @@
-//! Reports the steps of operations to the application: each request to a node, its outcome, and the
-//! pauses between requests.
+//! Operation tracing: reports each request, its outcome and each backoff to the application.
 
 use std::fmt;
 use std::sync::Arc;
@@ -11,7 +10,7 @@ use tokio::time::Instant;
 use crate::cause::NodeFault;
 use crate::{Fault, NodeIdentity};
 
-/// A step of an operation. The client reports it when it ends.
+/// A step of an operation, reported on completion.
 #[derive(Clone, Debug)]
 pub enum Step<'a> {
     /// The client sent a request to a node.
@@ -20,16 +19,16 @@ pub enum Step<'a> {
         addr: &'a str,
         /// A short name of the request.
         what: &'static str,
-        /// How long the client waited for the answer.
+        /// How long the client waited for the response.
         took: Duration,
         /// The outcome.
         outcome: Outcome<'a>,
     },
-    /// The client waits for this time before the next attempt.
+    /// The client backs off for this long before the next attempt.
     Pause(Duration),
-    /// A node refused the request and named the leader, which the client asks next.
+    /// A node redirected the client to the leader.
     Follow {
-        /// The leader's id.
+        /// The leader's ID.
         node: u64,
         /// The leader's client address.
         addr: &'a str,
@@ -39,21 +38,20 @@ pub enum Step<'a> {
 /// The outcome of a request to a node.
 #[derive(Clone, Debug)]
 pub enum Outcome<'a> {
-    /// The node answered. Contains a summary of the answer.
+    /// The node responded. Contains a summary of the response.
     Answered(String),
-    /// The node did not answer or refused.
+    /// The node did not respond, or rejected the request.
     Failed(&'a Fault),
-    /// The client stopped waiting, because another node had answered or the time limit had passed.
+    /// The client stopped waiting, because another node responded or the deadline passed.
     GivenUp,
 }
 
-/// A function that the client calls after every step. It must be fast, because the operation waits
-/// for it.
+/// A callback invoked after every step. It runs inline, so it must be fast.
 #[derive(Clone)]
 pub struct Tracer(Arc<dyn Fn(&Step<'_>) + Send + Sync>);
 
 impl Tracer {
-    /// Calls this function.
+    /// Wraps a callback.
     pub fn new(trace: impl Fn(&Step<'_>) + Send + Sync + 'static) -> Self {
         Self(Arc::new(trace))
     }
@@ -69,8 +67,7 @@ impl fmt::Debug for Tracer {
     }
 }
 
-/// A request to a node, until it ends. If the span is dropped earlier, the client has given up the
-/// request.
+/// An in-flight request. Dropping the span without ending it reports the request as abandoned.
 pub(crate) struct Span<'a> {
     /// The tracer, and the start of the request. Without a tracer, the client does not read the
     /// clock.
@@ -112,12 +109,12 @@ impl Drop for Span<'_> {
     }
 }
 
-/// Answers in which a node describes itself or its cluster.
+/// Responses in which a node describes itself or its cluster.
 pub(crate) trait TracedAnswer {
     /// A short name of the request.
     const WHAT: &'static str;
 
-    /// A summary of the answer.
+    /// A summary of the response.
     fn summary(&self) -> String;
 }
 
@@ -128,7 +125,7 @@ impl TracedAnswer for pb::GetLeaderResponse {
         let Self { leader_id, leader_addr, term, node_id, .. } = self;
         match *leader_id {
             _ if self.removed => format!("n{node_id} was removed"),
-            0 => format!("n{node_id} knows no leader, term {term}"),
+            0 => format!("n{node_id} has no leader, term {term}"),
             id if id == *node_id => format!("n{id} itself, term {term}"),
             id => format!("n{id} at {leader_addr}, term {term}"),
         }

@@ -1,4 +1,4 @@
-//! Transfers leadership on request (dissertation §3.10).
+//! Leadership transfer (dissertation §3.10).
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::discover::Leader;
 use crate::retry::RetryState;
 use crate::{Client, ClientError, FailedKind, FaultKind, LeaderInfo};
 
-/// How often the client requests the transfer again if the cluster elects a different node.
+/// The maximum number of transfers to request if the cluster keeps electing a different node.
 const ROUNDS_MAX: u32 = 3;
 
 /// After this time, a transfer that a leader began has either succeeded or failed.
@@ -21,14 +21,14 @@ const TRANSFER_TIME_MAX: Duration = Duration::from_secs(2);
 pub struct Transferred {
     /// The leader at the time of the request.
     pub from: LeaderInfo,
-    /// The current leader. It equals `from` if the requested node led already.
+    /// The current leader. Equals `from` if the target was already the leader.
     pub to: LeaderInfo,
-    /// How long it took until the client knew the new leader.
+    /// The time until the client learned of the new leader.
     pub took: Duration,
 }
 
 impl Transferred {
-    /// Whether the requested node led already.
+    /// Whether the target was already the leader.
     pub fn led_already(&self) -> bool {
         self.from == self.to
     }
@@ -37,7 +37,7 @@ impl Transferred {
 /// Why leadership was not transferred.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransferError {
-    /// The leader refused and still leads.
+    /// The leader rejected the request and remains leader.
     #[error("{message}")]
     Refused {
         /// The leader.
@@ -51,7 +51,7 @@ pub enum TransferError {
         /// The current leader.
         leader: LeaderInfo,
     },
-    /// The client found no leader to ask, or the outcome is still unknown after the time limit.
+    /// No leader was found, or the outcome was still unknown at the deadline.
     #[error(transparent)]
     Client(#[from] ClientError),
 }
@@ -76,17 +76,17 @@ impl Client {
     }
 }
 
-/// A transfer that is being made.
+/// A transfer in progress.
 struct RunningTransfer<'a> {
     client: &'a Client,
     to: Option<u64>,
     tries: RetryState,
     /// The first leader that the client found.
     from: Option<LeaderInfo>,
-    /// When the client last sent a request that may have started a transfer, although no answer
+    /// When the client last sent a request that may have started a transfer, although no response
     /// arrived.
     in_doubt_since: Option<Instant>,
-    /// Transfers after which a different node led.
+    /// Transfers that elected a different node.
     rounds: u32,
 }
 
@@ -121,8 +121,8 @@ impl RunningTransfer<'_> {
         }
     }
 
-    /// Whether the goal is reached: the requested node leads, or, if the client requested no
-    /// particular node, another node leads after a request without an answer.
+    /// Whether the goal is reached: the target is the leader or, without a target, the leader
+    /// changed after an unanswered request.
     fn is_wanted(&self, current: &LeaderInfo, from: &LeaderInfo) -> bool {
         match self.to {
             Some(to) => to == current.node,
@@ -138,8 +138,8 @@ impl RunningTransfer<'_> {
     async fn ask(&mut self, leader: &Leader) -> Result<bool, TransferError> {
         self.tries.attempts += 1;
         let ask = LeaderRequest::TransferLeadership(self.to.unwrap_or(0));
-        // The attempt may use all the remaining time. A transfer takes several syncs, and the
-        // leader would refuse a second request meanwhile.
+        // The attempt may use all the remaining time. A transfer takes several fsyncs, during which
+        // the leader would reject a second request.
         let attempt = self.client.attempt(ask, leader, Instant::now(), self.tries.deadline);
         let Err(error) = attempt.await else {
             return Ok(true);
@@ -152,7 +152,7 @@ impl RunningTransfer<'_> {
             self.in_doubt_since = Some(Instant::now());
         }
         if error.refusal == Refusal::Transfer {
-            // The transfer that is under way may be the result of this client's earlier request.
+            // The transfer in progress may stem from this client's earlier request.
             if self.in_doubt_since.is_none_or(|since| since.elapsed() > TRANSFER_TIME_MAX) {
                 let message = error.fault.detail.clone();
                 return Err(TransferError::Refused { by: leader.info(), message });
@@ -169,7 +169,7 @@ impl RunningTransfer<'_> {
         Ok(false)
     }
 
-    /// Asks the node whether it leads. If it does not, the client forgets this leader.
+    /// Confirms that the node is the leader, and forgets it otherwise.
     async fn leads(&mut self, leader: &Leader) -> Result<bool, ClientError> {
         let within = self.tries.attempt_deadline().saturating_duration_since(Instant::now());
         match self.client.directory().members_from(leader, within).await {

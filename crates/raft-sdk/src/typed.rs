@@ -1,4 +1,4 @@
-//! The client of a state machine with serde types.
+//! A typed client for a state machine with serde types.
 
 use std::fmt;
 use std::marker::PhantomData;
@@ -30,13 +30,13 @@ impl Client {
 }
 
 impl<T: Typed> TypedClient<T> {
-    /// The client below this one, which also manages the cluster.
+    /// The underlying client, which also provides cluster management.
     pub fn client(&self) -> &Client {
         &self.0
     }
 
-    /// Appends a command to the log, once, and returns the reply of [`Typed::apply`]. Only after
-    /// [`ClientError::Unknown`] may a failed command have been applied.
+    /// Proposes a command with exactly-once semantics, and returns the reply from [`Typed::apply`].
+    /// [`ClientError::Unknown`] is the only error after which it may have been applied.
     #[expect(clippy::needless_pass_by_value, reason = "callers build a command for each call")]
     pub fn propose(&self, command: T::Command) -> Call<'static, T::Reply, ClientError> {
         let command = encoded("command", message::encode(&command));
@@ -49,7 +49,7 @@ impl<T: Typed> TypedClient<T> {
         })
     }
 
-    /// Returns the answer of [`Typed::query`].
+    /// Returns the result of [`Typed::query`].
     #[expect(clippy::needless_pass_by_value, reason = "callers build a query for each call")]
     pub fn query(&self, query: T::Query) -> ReadCall<'static, T::Answer, ClientError> {
         let query = encoded("query", message::encode(&query));

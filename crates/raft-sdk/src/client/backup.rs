@@ -1,4 +1,4 @@
-//! Receives backups.
+//! Streams backups from a node.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,11 +18,11 @@ use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{ClientError, FailedKind, Fault, FaultKind};
 
-/// How long the client waits for the next part. While a node prepares its snapshot, it sends an
-/// empty part every second.
+/// The timeout for each chunk. While a node is preparing its snapshot, it sends an empty chunk
+/// every second.
 const PART_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// A backup that is arriving. [`BackupStream::next`] returns the parts of the file.
+/// An incoming backup. [`BackupStream::next`] returns the file in chunks.
 #[derive(Debug)]
 pub struct BackupStream {
     parts: Streaming<pb::BackupResponse>,
@@ -38,12 +38,11 @@ pub struct BackupStream {
 }
 
 impl Client {
-    /// Asks for a file with all data of the cluster. It contains every write that was acknowledged
-    /// before this call. `raft-server restore` makes a new cluster from it.
+    /// Requests a full backup, which contains every write acknowledged before this call.
+    /// `raft-server restore` creates a new cluster from it.
     ///
-    /// A follower sends the file if possible, so that the leader has no additional work. The client
-    /// tries to find a node that can send the file for the time `within`. The node can take longer
-    /// to write its snapshot.
+    /// A follower is preferred, to keep load off the leader. `within` only bounds the search for a
+    /// node that can send the file. The node may take longer to write its snapshot.
     pub async fn backup(&self, within: Duration) -> Result<BackupStream, ClientError> {
         let mut tries = RetryState::new(&self.shared.options, within);
         match self.begin_backup(&mut tries).await {
@@ -59,7 +58,9 @@ impl Client {
         loop {
             let mut links = self.readers(ReadFrom::Followers);
             let leader = self.shared.directory.leader().map(|leader| leader.link);
-            links.extend(leader.filter(|leader| links.iter().all(|it| it.addr() != leader.addr())));
+            links.extend(
+                leader.filter(|leader| links.iter().all(|link| link.addr() != leader.addr())),
+            );
             for link in links {
                 tries.attempts += 1;
                 match begin(&link).await {
@@ -76,7 +77,7 @@ impl Client {
     }
 }
 
-/// Asks a node for a backup, and waits until it sends the file.
+/// Requests a backup from a node, and waits for the transfer to start.
 async fn begin(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let span = link.span("backup");
     let logins = link.logins();
@@ -130,17 +131,18 @@ impl BackupStream {
         &self.cluster
     }
 
-    /// The random id of the cluster, which distinguishes clusters of the same name. 0 if it has none.
+    /// The random ID of the cluster, which distinguishes clusters of the same name. 0 if it has
+    /// none.
     pub fn cluster_id(&self) -> u64 {
         self.cluster_id
     }
 
-    /// The node that sends the backup.
+    /// The node sending the backup.
     pub fn node(&self) -> u64 {
         self.node
     }
 
-    /// The last log index whose effect the backup contains.
+    /// The last log index included in the backup.
     pub fn index(&self) -> u64 {
         self.index
     }
@@ -150,8 +152,8 @@ impl BackupStream {
         self.bytes
     }
 
-    /// Waits for the next part of the file. Returns `None` after the last part, if all parts have
-    /// arrived and their checksum is correct. After an error, the file must not be used.
+    /// Waits for the next chunk. Returns `None` once all chunks have arrived and the checksum
+    /// matches. After an error, the file must be discarded.
     pub async fn next(&mut self) -> Result<Option<Bytes>, Fault> {
         if self.is_complete {
             return Ok(None);
@@ -162,7 +164,7 @@ impl BackupStream {
         let Some(checksum) = checksum else { return Ok(Some(data)) };
         if (self.received, self.checksum) != (self.bytes, checksum) {
             let why = format!(
-                "it sent a damaged backup: {} of {} bytes, checksum {:08x} instead of {checksum:08x}",
+                "it sent a corrupt backup: {} of {} bytes, checksum {:08x} instead of {checksum:08x}",
                 self.received, self.bytes, self.checksum
             );
             return Err(Fault::new(FaultKind::ConnectionLost, why));

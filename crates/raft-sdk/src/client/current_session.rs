@@ -1,4 +1,4 @@
-//! The session in which a client sends its new writes.
+//! The session used for new writes.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -6,16 +6,16 @@ use crate::session::{Session, SessionState, Ticket, WINDOW};
 
 /// The session that all clones of a client share, if they have one.
 ///
-/// Invariant: only one task at a time opens a session, and a write discards only the session of its
-/// own ticket. So if many writes learn that their session has expired, they share one new session.
+/// Invariant: only one task at a time opens a session, and a write discards only its own ticket's
+/// session. Concurrent writes that find their session expired therefore share one replacement.
 #[derive(Debug, Default)]
 pub(super) struct CurrentSession {
     session: Mutex<Option<Arc<Session>>>,
-    /// Held by the task that opens a session.
+    /// Held while opening a session.
     opening: tokio::sync::Mutex<()>,
 }
 
-/// The exclusive right to open a session.
+/// An exclusive permit to open a session.
 pub(super) struct OpenPermit<'a> {
     current: &'a CurrentSession,
     _guard: tokio::sync::MutexGuard<'a, ()>,
@@ -26,7 +26,7 @@ impl CurrentSession {
         self.lock().clone()
     }
 
-    /// Takes the next sequence number, if there is a session and its window has room.
+    /// Takes the next sequence number, if there is a session and its window is not full.
     pub(super) fn try_ticket(&self) -> Option<Ticket> {
         self.lock().as_ref().and_then(Session::try_ticket)
     }
@@ -36,12 +36,12 @@ impl CurrentSession {
         OpenPermit { current: self, _guard: self.opening.lock().await }
     }
 
-    /// Continues the session of another process.
+    /// Resumes another process's session.
     pub(super) fn resume(&self, state: SessionState) {
         *self.lock() = Some(Session::resumed(state));
     }
 
-    /// Discards the session of this ticket, unless another session has replaced it already.
+    /// Discards this ticket's session, unless it has already been replaced.
     pub(super) fn discard(&self, ticket: &Ticket) {
         let mut current = self.lock();
         if current.as_ref().is_some_and(|session| ticket.is_of(session)) {
@@ -55,7 +55,7 @@ impl CurrentSession {
 }
 
 impl OpenPermit<'_> {
-    /// Stores the session that the leader has opened with this id.
+    /// Stores the session that the leader has opened with this ID.
     pub(super) fn store(&self, id: u64) -> Arc<Session> {
         let session = Session::new(id, WINDOW);
         *self.current.lock() = Some(Arc::clone(&session));

@@ -1,8 +1,8 @@
 //! The fast path: the first attempt at a small write or a linearizable read, when the client has a
 //! connection to the leader.
 //!
-//! Nearly all requests end here, and never enter the retry loop. That loop keeps kilobytes of state
-//! for each request, so a thousand concurrent requests would spend most of their time in cache
+//! Nearly all requests complete here without entering the retry loop. That loop keeps kilobytes of
+//! state per request, so a thousand concurrent requests would spend most of their time on cache
 //! misses.
 
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::link::Link;
 use crate::retry::RetryState;
 use crate::session::Ticket;
 
-/// A first attempt that has failed or is slow. The retry loop continues the attempt.
+/// A failed or slow first attempt, to be continued by the retry loop.
 pub(crate) struct UnfinishedAttempt {
     pub(super) leader: Leader,
     pub(super) answer: BoxFuture<'static, Result<Reply, AttemptError>>,
@@ -34,7 +34,7 @@ pub(super) type Handover = Option<Box<(Ticket, UnfinishedAttempt)>>;
 
 impl Client {
     /// Sends a write if the leader, a connection and a ticket are available without waiting.
-    /// Returns the result if the write succeeds soon, and otherwise hands the write over.
+    /// Returns the result if it succeeds promptly, and hands the write over otherwise.
     pub(super) async fn propose_fast(
         &self,
         command: &Bytes,
@@ -66,7 +66,7 @@ impl Client {
                         failed => Box::pin(ready(failed)),
                     }
                 }
-                // The answer is slow, and the call is still in flight.
+                // The response is slow, and the call is still in flight.
                 Err(call) => {
                     let link = leader.link.clone();
                     Box::pin(async move { streamed_reply(&link, &connection, call.await) })
@@ -75,9 +75,9 @@ impl Client {
         Err(Some(Box::new((ticket, UnfinishedAttempt { leader, answer }))))
     }
 
-    /// Sends a linearizable read in the stream of the connection, and returns the result if the
-    /// read succeeds soon. The client repeats a failed read as a unary call, which can wait for the
-    /// node's memory and can renew a token. The error has the attempt if it is still in flight.
+    /// Sends a linearizable read on the shared stream, and returns the result if it succeeds
+    /// promptly. A failed read is retried as a unary call, which can wait for memory on the node
+    /// and renew a token. The error carries the attempt if it is still in flight.
     pub(super) async fn query_fast(
         &self,
         query: &Bytes,
@@ -88,7 +88,7 @@ impl Client {
         let began = tries.started;
         let leader = self.fast_path_leader(began).ok_or(None)?;
         let connection = leader.link.ready_for(request.bytes(&leader.link), leader.node);
-        let connection = connection.filter(|it| it.identity.has_query_stream).ok_or(None)?;
+        let connection = connection.filter(|open| open.identity.has_query_stream).ok_or(None)?;
 
         let message = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
         let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
@@ -105,7 +105,8 @@ impl Client {
         answer.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
     }
 
-    /// The known leader. `None` if a refresh of the members is due, which the retry loop makes.
+    /// The cached leader. `None` if a membership refresh is due, which only the retry loop
+    /// performs.
     fn fast_path_leader(&self, now: Instant) -> Option<Leader> {
         let directory = &self.shared.directory;
         let leader = directory.leader()?;
@@ -113,7 +114,7 @@ impl Client {
     }
 }
 
-/// Waits for a slow read in the stream, and repeats a failed read as a unary call.
+/// Waits for a slow streamed read, and retries it as a unary call if it fails.
 async fn finish_read(
     link: Arc<Link>,
     query: Bytes,

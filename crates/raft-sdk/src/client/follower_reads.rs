@@ -1,4 +1,4 @@
-//! Reads that any member may answer.
+//! Follower reads and hedged reads.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use crate::retry::{RequestError, RetryState};
 use crate::{FailedKind, Fault, FaultKind};
 
 impl Client {
-    /// The members that may answer a read, in the order in which the client asks them. The order
-    /// begins at a random member. Stand-ins follow, and members that did not answer lately come last.
+    /// The members that may serve a read, in the order to try them, starting at a random one.
+    /// Proxies follow, and recently unresponsive members come last.
     pub(super) fn readers(&self, from: ReadFrom) -> Vec<Arc<Link>> {
         let mut links = self.shared.directory.members();
         if let Some(leader) = self.shared.directory.leader() {
@@ -38,7 +38,7 @@ impl Client {
         links
     }
 
-    /// Asks the leader. If the leader does not answer for a while, asks the other members too.
+    /// Reads from the leader, and hedges to the other members if it is slow to respond.
     pub(crate) async fn read_from_leader(
         &self,
         first: Option<UnfinishedAttempt>,
@@ -62,7 +62,7 @@ impl Client {
         }
     }
 
-    /// Asks one member after the other, beginning at a random member.
+    /// Tries each member in sequence, starting at a random one.
     pub(crate) async fn ask_any_member(
         &self,
         request: LeaderRequest<'_>,
@@ -105,7 +105,8 @@ impl Client {
                         reply.receipt.attempts = tries.attempts;
                         return Ok(reply);
                     }
-                    // Near the deadline, an attempt has almost no time. The earlier reason says more.
+                    // Near the deadline, an attempt has almost no time. The earlier error is more
+                    // informative.
                     Err(error)
                         if deadline < usual_deadline
                             && error.fault.kind == FaultKind::TimedOut
@@ -141,7 +142,7 @@ impl Client {
         Ok(())
     }
 
-    /// Handles the failed attempt at a member. Returns an error if the whole operation has to end.
+    /// Handles a failed attempt on a member. Returns an error if it is not retryable.
     pub(super) fn on_member_error(
         &self,
         link: &Link,

@@ -1,8 +1,8 @@
-//! The retry loop: finds the leader, and sends a request until a leader answers.
+//! The retry loop: finds the leader and retries a request until a leader responds.
 //!
-//! While an attempt has no answer, the client searches for a leader of a later term, and gives up
-//! the attempt if it finds one. An attempt that only times out stays open beside the next attempts,
-//! and its late success ends the operation too.
+//! While an attempt is pending, the client searches for a leader with a higher term, and abandons
+//! the attempt if it finds one. An attempt that merely times out stays in flight alongside later
+//! ones, and a late success still completes the operation.
 
 use std::ops::Range;
 use std::pin::{Pin, pin};
@@ -21,25 +21,25 @@ use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
 
-/// After the leader has not answered for this time, the client searches for another leader.
+/// How long the leader may be silent before the client searches for a new one.
 pub(super) const SILENCE_BEFORE_SEARCH: Duration = Duration::from_millis(250);
 
-/// The interval of these searches. The other nodes need an election timeout to notice that the
-/// leader's host is gone, and elect the next leader between two searches.
+/// The interval between these searches. The other nodes need an election timeout to notice that the
+/// leader's host is gone, and elect a new leader between two searches.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(20);
 
-/// An attempt at the leader that has ended, or for which the client has stopped waiting.
+/// An attempt that has completed, or that the client has stopped waiting for.
 struct EndedAttempt<'a> {
     leader: Leader,
     began: Instant,
     deadline: Instant,
     answer: Result<Reply, AttemptError>,
-    /// The answer that may still arrive.
+    /// The response that may still arrive.
     overdue: Option<PendingAnswer<'a>>,
 }
 
 impl Client {
-    /// The leader. Searches for a leader if the client knows none.
+    /// Returns the cached leader, or searches for one.
     pub(crate) async fn leader(&self, tries: &mut RetryState) -> Result<Leader, ClientError> {
         self.find(Directory::leader, tries).await
     }
@@ -49,7 +49,7 @@ impl Client {
         self.find(Directory::route, tries).await
     }
 
-    /// Searches until `known` returns a leader, or until the operation has to end.
+    /// Searches until `known` returns a leader or the operation fails.
     async fn find(
         &self,
         known: fn(&Directory) -> Option<Leader>,
@@ -90,8 +90,8 @@ impl Client {
             let pause =
                 if had_leader { tries.backoff.pause_for_election() } else { tries.backoff.pause() };
             tries.notify(&Step::Pause(pause));
-            // The first task that finds the leader wakes the other tasks. In each case, the loop
-            // looks again.
+            // The first task to find the leader wakes the others. Either way, the loop checks
+            // again.
             if timeout(tries.left().min(pause), watch.changed()).await.is_err()
                 && tries.left().is_zero()
             {
@@ -100,7 +100,7 @@ impl Client {
         }
     }
 
-    /// Asks the leader until it answers or the time limit has passed.
+    /// Retries the request until the leader responds or the deadline passes.
     pub(crate) fn ask_leader(
         &self,
         request: LeaderRequest<'_>,
@@ -109,7 +109,7 @@ impl Client {
         self.ask_leader_after(None, request, tries)
     }
 
-    /// Like [`Client::ask_leader`], if the first attempt may have begun already.
+    /// Like [`Client::ask_leader`], but the first attempt may already be in flight.
     pub(super) async fn ask_leader_after(
         &self,
         mut first: Option<UnfinishedAttempt>,
@@ -173,9 +173,9 @@ impl Client {
         tries.is_write_in_flight = request.is_write();
 
         let deadline = tries.attempt_deadline_from(began);
-        // A relay refuses before its deadline, so that a write can end as failed and not as
-        // unknown. After a timeout, the relay gets the deadline of the whole operation instead,
-        // unless the request is a write that can still end as failed.
+        // A relay rejects a request before its deadline, so that a write can be reported as failed
+        // rather than unknown. After a timeout, the relay is given the operation's deadline
+        // instead, unless the request is a write that can still fail definitively.
         let may_use_all_time =
             tries.timeouts > 0 && (tries.may_have_happened || !request.is_write());
         let relay_deadline = if may_use_all_time { tries.deadline } else { deadline };
@@ -195,8 +195,7 @@ impl Client {
     }
 
     /// Records a failed attempt. `time` runs from the attempt's start to its deadline. Returns
-    /// whether the client should pause before the next attempt, or the error that ends the
-    /// operation.
+    /// whether to back off before retrying, or the operation's final error.
     fn on_failed_attempt(
         &self,
         request: LeaderRequest<'_>,
@@ -210,13 +209,13 @@ impl Client {
         if request.is_write() && kind.may_have_happened() {
             tries.may_have_happened = true;
         }
-        // A relay gives up shortly before the end of the attempt.
+        // A relay gives up shortly before the attempt's deadline.
         let is_relayed = leader.is_behind_relay();
         let was_slow = is_relayed && (time.end - time.start) / 2 < time.start.elapsed();
         if kind == FaultKind::TimedOut || was_slow {
             tries.timeouts += 1;
         }
-        // A relay that the deadline cuts off has shown no more of the leader than before.
+        // A relayed attempt cut short by the deadline reveals nothing new about the leader.
         if is_relayed && !tries.may_have_happened {
             tries.note_reason(leader.link.addr(), error.fault.clone());
         } else {
@@ -233,13 +232,12 @@ impl Client {
             return Err(RequestError::Final(error));
         }
 
-        // After the first broken connection or stream, the search for the leader begins at once. Without
-        // any time left, the search would only blame nodes that had no time to answer.
+        // After the first broken connection or stream, search for the leader immediately. With no
+        // time left, the search would only blame nodes that had no chance to respond.
         let is_lost = !kind.is_answer() || kind == FaultKind::NotTakenUp;
         let is_first_loss = tries.attempts == 1 && is_lost && !tries.left().is_zero();
         let must_pause = self.on_leader_error(leader, error, tries) && !is_first_loss;
-        // Another attempt would have no time for its answer, so a refused write would end as
-        // unknown.
+        // Another attempt would time out, turning a rejected write into an unknown one.
         if must_pause
             && is_relayed
             && kind == FaultKind::NotLeader
@@ -276,8 +274,8 @@ impl Client {
         });
     }
 
-    /// Updates the known leader after a failed attempt. Returns whether the client should pause
-    /// before the next attempt.
+    /// Updates the cached leader after a failed attempt. Returns whether to back off before
+    /// retrying.
     pub(crate) fn on_leader_error(
         &self,
         leader: &Leader,
@@ -302,8 +300,8 @@ impl Client {
             }
             FaultKind::NotLeader => {
                 directory.suspect(leader);
-                // The client follows a hint immediately. If the next node refuses too, neither node
-                // knows the leader, and the client pauses.
+                // Follow a hint immediately. If that node also rejects the request, neither knows
+                // the leader, so back off.
                 if let Some(hint) = error.hint
                     && !tries.has_followed_hint
                     && **leader.link.addr() != *hint.addr
@@ -336,14 +334,14 @@ impl Client {
         if reply.receipt.duplicate {
             self.shared.tally.duplicate();
         }
-        // The answer of an etcd service has an empty receipt.
+        // etcd responses have an empty receipt.
         if reply.etcd.is_none() {
             self.shared.directory.note_members_as_of(reply.receipt.members_as_of);
         }
         if !leader.is_behind_relay() {
             leader.link.note_leader(leader.term.max(reply.receipt.term));
         }
-        // If the leader itself answered, the term in its answer is certain.
+        // The term is authoritative if the leader itself responded.
         if leader.term < reply.receipt.term && reply.receipt.node == reply.receipt.leader {
             let link = Arc::clone(&leader.link);
             self.shared.directory.adopt(Leader::at(link, reply.receipt.node, reply.receipt.term));
@@ -353,8 +351,7 @@ impl Client {
         reply
     }
 
-    /// Makes a single attempt. It ends early if the leader does not answer and the client finds
-    /// another leader.
+    /// Makes a single attempt. Returns early if the leader is silent and a new one is found.
     pub(crate) async fn attempt(
         &self,
         request: LeaderRequest<'_>,
@@ -369,7 +366,7 @@ impl Client {
             .unwrap_or_else(|kind| Err(Fault::new(kind, "").into()))
     }
 
-    /// Returns the answer, or why the client has stopped waiting for it.
+    /// Returns the response, or why the client has stopped waiting for it.
     async fn await_answer(
         &self,
         mut pending: Pin<&mut (impl Future<Output = Result<Reply, AttemptError>> + ?Sized)>,

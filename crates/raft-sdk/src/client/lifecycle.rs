@@ -1,5 +1,4 @@
-//! Asks a node to found a cluster, and announces that a node will stop. These methods are internal to the
-//! programs of this workspace.
+//! Cluster bootstrap and shutdown notices. Internal to this workspace.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -17,8 +16,8 @@ impl Client {
         self.call_node(addr, async |mut node| node.found(request.clone()).await).await.map(drop)
     }
 
-    /// If a host name leads nowhere, lets the client connect to the IP address from which that member has
-    /// connected to another node. This suits only a client in the network of the nodes. Internal.
+    /// If a member's host name is unreachable, falls back to the IP address from which that member
+    /// connected to another node. Only suitable for a client on the nodes' network. Internal.
     #[doc(hidden)]
     pub fn use_detours(&self) {
         self.shared.directory.use_detours();
@@ -31,7 +30,7 @@ impl Client {
         self.call_node(addr, async |mut node| node.set_stop_notice(request).await).await.map(drop)
     }
 
-    /// Whether a stop of the node at this address is announced. Internal.
+    /// Whether the node at this address has a stop notice. Internal.
     #[doc(hidden)]
     pub async fn has_stop_notice(&self, addr: &str) -> Result<bool, Fault> {
         let request = pb::GetStopNoticeRequest {};
@@ -39,7 +38,7 @@ impl Client {
         Ok(answer.await?.is_announced)
     }
 
-    /// Calls the node at this address, of any cluster. The client logs in if the node asks for it.
+    /// Calls the node at this address, regardless of its cluster. Logs in if required.
     pub(super) async fn call_node<T>(
         &self,
         addr: &str,

@@ -1,4 +1,4 @@
-//! Asks nodes for the memory that they use.
+//! Queries a node's memory usage.
 
 use raft_api::pb;
 use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
@@ -6,35 +6,35 @@ use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use super::Client;
 use crate::Fault;
 
-/// The memory of a node in bytes.
+/// A node's memory usage in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct NodeMemory {
-    /// The memory that the process occupies.
+    /// The memory used by the process.
     pub process: u64,
-    /// The state: all keys and values, with the memory that the store needs to find them.
+    /// The state: all keys and values, including index overhead.
     pub state: u64,
-    /// The recent changes of keys, for watches and for reads at old revisions.
+    /// The revision history, for watches and historical reads.
     pub history: u64,
-    /// The log in memory.
+    /// The in-memory Raft log.
     pub log: u64,
-    /// Old data that only a running snapshot still needs.
+    /// Old data retained only for a snapshot in progress.
     pub snapshot: u64,
-    /// The requests in progress.
+    /// In-flight requests.
     pub requests: u64,
-    /// The number of bytes that state, history, log and snapshot should not exceed together.
+    /// The combined budget for state, history, log and snapshot.
     pub budget: u64,
-    /// The length of all keys and values.
+    /// The total size of all keys and values.
     pub data: u64,
-    /// The limit of `state`. Older programs limit `data` instead.
+    /// The limit of `state`. Older versions limit `data` instead.
     pub quota: u64,
-    /// Whether the disk had no space for the node's last snapshot. Until it has space, the log grows in
-    /// memory and on the disk.
+    /// Whether the last snapshot ran out of disk space. Until space is freed, the Raft log grows in
+    /// memory and on disk.
     pub snapshot_needs_space: bool,
 }
 
 impl Client {
-    /// The memory that the node at this address uses. Programs of older versions do not report it.
+    /// The memory usage of the node at this address. Older versions do not report it.
     pub async fn memory(&self, addr: &str) -> Result<NodeMemory, Fault> {
         let link = self.shared.directory.link(addr);
         let asking = async {
@@ -43,7 +43,7 @@ impl Client {
             let answer = cluster.get_memory(pb::GetMemoryRequest {}).await;
             let answer = answer.map_err(|status| Fault::from(link.fault(&status)))?;
             let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
-            let history = history.and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
+            let history = history.and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0);
             Ok(NodeMemory { history, ..answer.into_inner().into() })
         };
         link.answer_within(self.shared.options.attempt_timeout, asking).await

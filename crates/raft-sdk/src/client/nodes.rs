@@ -1,4 +1,4 @@
-//! Asks nodes about themselves and about the cluster.
+//! Queries nodes about themselves and the cluster.
 
 use std::time::Duration;
 
@@ -23,15 +23,14 @@ impl Client {
         Ok(self.route(&mut tries).await?.info())
     }
 
-    /// Reads the members and their addresses, even if there is no leader. If several nodes answer
-    /// immediately, the client uses the answer with the latest term. It uses the answer of a
-    /// removed node only if no other node answers, including the members that the removed node
-    /// knew.
+    /// Reads the members and their addresses, even without a leader. If several nodes respond
+    /// promptly, the highest term wins. A removed node's response is used only if no other node
+    /// responds, including the members that it last knew.
     pub async fn get_configuration(&self) -> Result<pb::GetConfigurationResponse, ClientError> {
         self.get_configuration_within(self.shared.options.operation_timeout).await
     }
 
-    /// Like [`Client::get_configuration`], with another time limit.
+    /// Like [`Client::get_configuration`], with an explicit timeout.
     pub async fn get_configuration_within(
         &self,
         within: Duration,
@@ -39,8 +38,8 @@ impl Client {
         self.get_configuration_until(within, Instant::now() + within).await
     }
 
-    /// Like [`Client::get_configuration_within`], but a distant node that makes progress has time
-    /// until `deadline`.
+    /// Like [`Client::get_configuration_within`], but a high-latency node that is making progress
+    /// has until `deadline`.
     pub(crate) async fn get_configuration_until(
         &self,
         within: Duration,
@@ -60,7 +59,7 @@ impl Client {
         }
     }
 
-    /// The endpoints that do not lead to any member. Empty until a leader has named the members.
+    /// The endpoints that do not lead to any member. Empty until a leader has reported the members.
     /// The client reads only from members.
     pub fn strange_endpoints(&self) -> Vec<String> {
         self.shared.directory.non_member_endpoints()
@@ -77,27 +76,28 @@ impl Client {
         status_of(&self.shared.directory.link(addr), within, pb::StatusRequest::default()).await
     }
 
-    /// The status of the node, including histograms of the durations of its writes' steps.
+    /// The node's status, including latency histograms for each write stage.
     pub async fn status_with_stages(&self, addr: &str) -> NodeStatus {
         let within = self.shared.options.attempt_timeout;
         let request = pb::StatusRequest { stages: true };
         status_of(&self.shared.directory.link(addr), within, request).await
     }
 
-    /// Whether the client refused the certificate of the last node at this address. Internal.
+    /// Whether the client rejected the certificate of the last node at this address. Internal.
     #[doc(hidden)]
     pub fn distrusts(&self, addr: &str) -> bool {
         self.shared.directory.link(addr).is_untrusted()
     }
 
-    /// Declares whether the following requests of this client and its clones are for the key-value
-    /// store. If so, the client does not send them to a node that names another state machine. Internal.
+    /// Declares whether subsequent requests from this client and its clones target the key-value
+    /// store. If so, they are not sent to a node that reports a different state machine. Internal.
     #[doc(hidden)]
     pub fn set_needs_store(&self, needs_store: bool) {
         self.shared.directory.set_needs_store(needs_store);
     }
 
-    /// The error for a refused request to the key-value store, if the cluster has another state machine.
+    /// The error for a rejected request to the key-value store, if the cluster has another state
+    /// machine.
     pub(crate) fn lack_of_store(&self) -> Option<ClientError> {
         let fault = NodeFault::of_other_state_machine(self.shared.directory.other_machine()?);
         Some(ClientError::refusal(FailedKind::Rejected, fault))
@@ -116,12 +116,13 @@ impl Client {
     }
 
     /// Measures the round-trip time of a request to the node at this address. The request is an
-    /// invalid write, which the node refuses immediately.
+    /// invalid write, which the node rejects immediately.
     pub async fn knock(&self, addr: &str) -> Result<Duration, Fault> {
         Ok(knock(&self.shared.directory.link(addr), self.shared.options.attempt_timeout).await?)
     }
 
-    /// Sends the cheapest request to the leader or its relay. `None` if the client knows neither. Internal.
+    /// Sends the cheapest request to the leader or its relay. `None` if the client knows neither.
+    /// Internal.
     #[doc(hidden)]
     pub async fn ping_leader(&self) -> Option<Result<(), Fault>> {
         let leader = self.shared.directory.route()?;
@@ -134,9 +135,9 @@ impl Client {
         )
     }
 
-    /// The status of all known nodes, in the order in which the client found them. When the client
-    /// has found the leader, the list contains all members, and no endpoints of former members. A
-    /// member that answers only at an endpoint, such as a load balancer, has the address of the endpoint.
+    /// The status of all known nodes, in discovery order. Once the leader is found, the list
+    /// includes all members and no endpoints of former members. A member reachable only through an
+    /// endpoint, such as a load balancer, is listed under that endpoint's address.
     pub async fn status_all(&self) -> Vec<NodeStatus> {
         let within = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         let status = |link| status_of(link, within, pb::StatusRequest::default());
@@ -150,12 +151,12 @@ impl Client {
         )
         .await;
 
-        // The answer of a stand-in replaces the error at the member's own address.
+        // A response through a proxy replaces the error from the member's own address.
         for (other, (link, _)) in others.into_iter().zip(&stand_ins) {
             if other.status.is_err() {
                 continue;
             }
-            // A new connection may have led to another node than before.
+            // A new connection may have reached a different node.
             let own = link.stands_in_for();
             let is_missed =
                 |node: &&mut NodeStatus| node.status.is_err() && Some(&node.addr) == own.as_ref();

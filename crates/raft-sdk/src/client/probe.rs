@@ -1,21 +1,21 @@
-//! Limits how often a client that uses a relay tries the leader's own address.
+//! Rate-limits direct probes of the leader while the client is using a relay.
 
 use std::time::Duration;
 
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// The interval at which a client that uses a relay tries the leader's own address.
+/// The interval between probes.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// The attempts at the leader's own address. They run in a task, because the address may be silent,
-/// and no operation must wait for it.
+/// Probes of the leader's own address. They run in a background task, because the address may be
+/// unresponsive and must not block any operation.
 ///
 /// Invariant: at most one probe runs. Only a new term starts a probe before [`INTERVAL`] has
 /// passed.
 #[derive(Debug, Default)]
 pub(super) struct LeaderProbe {
-    /// The start of the last probe. Before the first probe, the first answer of a relay.
+    /// When the last probe started or, before the first probe, when a relay first responded.
     interval_start: Option<Instant>,
     task: JoinSet<()>,
 }

@@ -1,4 +1,4 @@
-//! The results of operations, and the settings of reads.
+//! Operation results and read settings.
 
 use std::time::Duration;
 
@@ -7,24 +7,24 @@ use raft_api::pb;
 
 use crate::Fault;
 
-/// Describes the node, term and index at which an operation was done.
+/// The node, term and index at which an operation was served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Receipt {
-    /// The term of the node that answered.
+    /// The term of the responding node.
     pub term: u64,
-    /// For a write, the log index at which the cluster applied it. For a read, the last index that
-    /// the node had applied before.
+    /// For a write, the log index at which it was applied. For a read, the node's applied index at
+    /// the time.
     pub index: u64,
-    /// The node that answered.
+    /// The node that responded.
     pub node: u64,
-    /// The leader, according to that node. 0 if that node knows no leader.
+    /// The leader according to that node, or 0 if unknown.
     pub leader: u64,
-    /// Whether an earlier attempt had already done the write, so that this is the answer of that
+    /// Whether the write was deduplicated, so that this is the cached response to an earlier
     /// attempt.
     pub duplicate: bool,
     /// Number of attempts, including the last one.
     pub attempts: u32,
-    /// Index of the entry that made the current configuration, according to that node.
+    /// The index of the current configuration entry, according to that node.
     pub members_as_of: u64,
 }
 
@@ -52,18 +52,18 @@ pub enum Consistency {
     /// The read sees every write that was acknowledged before the read began.
     #[default]
     Linearizable,
-    /// The state of any node, which may be out of date.
+    /// The read is served from any node's local state, which may be stale.
     Stale,
 }
 
-/// The nodes that may answer a read. Every node can give linearizable answers: it asks the leader
-/// up to which index it must have applied the log.
+/// The nodes that may serve a read. Any node can serve linearizable reads, using ReadIndex to learn
+/// from the leader how far it must have applied the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ReadFrom {
     /// The leader.
     #[default]
     Leader,
-    /// Any node except the leader, if another node answers.
+    /// Any node except the leader, if another node responds.
     Followers,
     /// Any node.
     Any,
@@ -72,7 +72,7 @@ pub enum ReadFrom {
 /// The leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LeaderInfo {
-    /// The leader's id.
+    /// The leader's ID.
     pub node: u64,
     /// The leader's client address.
     pub addr: String,
@@ -87,6 +87,6 @@ pub struct NodeStatus {
     pub addr: String,
     /// The node's report, or the reason why there is none.
     pub status: Result<pb::StatusResponse, Fault>,
-    /// How long the node took to answer.
+    /// How long the node took to respond.
     pub round_trip: Duration,
 }

@@ -1,4 +1,4 @@
-//! Upgrades a cluster after all its nodes run a newer program.
+//! Finalizes a rolling upgrade once all nodes are running the new version.
 
 use std::time::Duration;
 
@@ -7,18 +7,17 @@ use crate::attempt::LeaderRequest;
 use crate::retry::{RequestError, RetryState};
 use crate::{ClientError, Failed, FailedKind, FaultKind, Reasons, Unknown};
 
-/// The level of the formats that a cluster uses in its log and snapshots, and the version of its state
-/// machine's rules.
+/// A cluster's format version and state machine version, before and after an upgrade.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Upgraded {
-    /// The current level.
+    /// The current format version of the Raft log and snapshots.
     pub level: u32,
-    /// The level before the request. It equals `level` if the cluster had been upgraded already.
+    /// The format version before the request. Equals `level` if the cluster was already upgraded.
     pub level_before: u32,
-    /// The current version of the state machine's rules. 0 if the leader's program does not report it.
+    /// The current state machine version. 0 if the leader does not report it.
     pub rules: u32,
-    /// This version before the request.
+    /// The state machine version before the request.
     pub rules_before: u32,
 }
 
@@ -26,27 +25,27 @@ pub struct Upgraded {
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum UpgradeError {
-    /// A member may not run the new program.
+    /// Some members might not be running the new version.
     #[error("{message}")]
     Refused {
-        /// The leader's message, which names these members.
+        /// The leader's message, which lists those members.
         message: String,
     },
-    /// The leader runs a program that does not know this request.
-    #[error("the leader at {addr} runs an older program")]
+    /// The leader is too old to support this request.
+    #[error("the leader at {addr} is running an older version")]
     OldLeader {
         /// The leader's client address.
         addr: String,
     },
-    /// The client found no leader to ask, or the leader's answer did not arrive in time.
+    /// No leader was found, or the request timed out.
     #[error(transparent)]
     Client(#[from] ClientError),
 }
 
 impl Client {
-    /// Lets the cluster use the newest formats and the newest rules of the state machine that the
-    /// leader's program knows. Older programs cannot be members afterwards, so the leader first checks
-    /// the program of every member. Repeating the call changes nothing.
+    /// Raises the format version and state machine version to the newest that the leader supports.
+    /// Older binaries cannot be members afterwards, so the leader first checks every member. The
+    /// call is idempotent.
     pub async fn upgrade(&self, within: Duration) -> Result<Upgraded, UpgradeError> {
         let mut tries = RetryState::new(self.options(), within);
         match self.ask_leader(LeaderRequest::Upgrade, &mut tries).await {
@@ -57,7 +56,7 @@ impl Client {
     }
 }
 
-/// Finds out whether the leader refused the upgrade, does not know it, or could not be asked.
+/// Determines whether the leader rejected the upgrade, does not support it, or was unreachable.
 fn classify(error: ClientError) -> UpgradeError {
     let (ClientError::Failed(Failed { reasons, .. })
     | ClientError::Unknown(Unknown { reasons, .. })) = &error;

@@ -1,9 +1,9 @@
-//! The members of the cluster, as a leader has named them.
+//! The cluster's members, as reported by a leader.
 
 /// The client addresses of the members.
 ///
-/// Invariant: the addresses come from the leader of `term`, and `term` never falls. So the late
-/// answer of a deposed leader cannot replace the members that its successor has named.
+/// Invariant: the addresses come from the leader of `term`, and `term` never decreases. A deposed
+/// leader's late response therefore cannot overwrite its successor's.
 #[derive(Debug, Default)]
 pub(super) struct KnownMembers {
     addrs: Vec<String>,
@@ -11,19 +11,18 @@ pub(super) struct KnownMembers {
 }
 
 impl KnownMembers {
-    /// Empty until a leader has named the members.
+    /// Empty until a leader has reported the members.
     pub(super) fn addrs(&self) -> &[String] {
         &self.addrs
     }
 
-    /// Whether this may be the address of a member. Until a leader has named the members, any
+    /// Whether this may be the address of a member. Until a leader has reported the members, any
     /// address may be.
     pub(super) fn may_include(&self, addr: &str) -> bool {
         self.addrs.is_empty() || self.addrs.iter().any(|member| member == addr)
     }
 
-    /// Stores the members that the leader of `term` has named. Returns `false` if they are
-    /// outdated.
+    /// Stores the members reported by the leader of `term`. Returns `false` if they are stale.
     pub(super) fn update(&mut self, addrs: &[String], term: u64) -> bool {
         if term < self.term {
             return false;

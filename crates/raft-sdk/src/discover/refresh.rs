@@ -1,23 +1,23 @@
-//! Decides when the client reads the members of the cluster again.
+//! Schedules membership refreshes.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The value of `refreshed_at_ms` that makes a refresh due at once. No time stamp has this value.
+/// A sentinel for `refreshed_at_ms` that forces an immediate refresh. Never a valid timestamp.
 const DUE: u64 = 0;
 
-/// The time of the last refresh of the members. Every request reads it, without a lock.
+/// The time of the last membership refresh. Lock-free, because every request reads it.
 ///
 /// Invariant: only one caller claims a refresh that is due. The next refresh is due after an
 /// interval, or as soon as the members may have changed.
 #[derive(Debug)]
 pub(super) struct RefreshSchedule {
     epoch: Instant,
-    /// The time stamp of the last claim, or [`DUE`].
+    /// The timestamp of the last claim, or [`DUE`].
     refreshed_at_ms: AtomicU64,
-    /// Index of the entry that made the current configuration, according to the last answer.
+    /// The index of the current configuration entry, according to the last response.
     members_as_of: AtomicU64,
 }
 
@@ -30,7 +30,7 @@ impl RefreshSchedule {
         self.is_stale(self.refreshed_at_ms.load(Ordering::Relaxed), interval, now)
     }
 
-    /// Returns whether the caller should refresh the members, and if so begins the next interval.
+    /// Returns whether the caller should refresh the members, and if so starts the next interval.
     pub(super) fn try_claim(&self, interval: Duration, now: Instant) -> bool {
         let last = self.refreshed_at_ms.load(Ordering::Relaxed);
         if !self.is_stale(last, interval, now) {
@@ -45,7 +45,7 @@ impl RefreshSchedule {
         self.refreshed_at_ms.store(DUE, Ordering::Relaxed);
     }
 
-    /// Makes a refresh due if an answer names another configuration than the previous answer.
+    /// Forces a refresh if the configuration index differs from the previous response's.
     pub(super) fn note_members_as_of(&self, index: u64) {
         if self.members_as_of.swap(index, Ordering::Relaxed) != index {
             self.make_due();

@@ -1,8 +1,8 @@
 //! Reaches the leader through another node, if the client cannot connect to the leader's address.
 //!
-//! A relay is a node that still names a leader which has failed this client. It forwards the client's
-//! writes, and serves its reads itself. A stand-in is an address that leads to a node with another
-//! address, such as a load balancer or a forwarded port.
+//! A relay is a node that still follows a leader that has failed to serve this client. It forwards
+//! the client's writes and serves its reads. A proxy is an address that reaches a node advertised
+//! under a different address, such as a load balancer or a forwarded port.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,11 +12,11 @@ use tokio::time::Instant;
 use super::{Directory, Leader};
 use crate::link::Link;
 
-/// After this time without a leader, the client opens another connection to each stand-in.
+/// How long the client goes without a leader before reconnecting to each proxy.
 const REDIAL_DELAY: Duration = Duration::from_millis(100);
 
 impl Directory {
-    /// The way for writes and reads: to the leader if it is known, or else to a relay.
+    /// The destination for reads and writes: the leader if known, otherwise a relay.
     pub(crate) fn route(&self) -> Option<Leader> {
         let known = self.known.borrow();
         known.route.leader().or(known.route.relay()).cloned()
@@ -26,7 +26,7 @@ impl Directory {
         self.known.borrow().route.relay().is_some()
     }
 
-    /// Stores a relay that a search has found, unless the client still waits for another leader.
+    /// Stores a relay found by a search, unless the client is still waiting for a new leader.
     pub(super) fn offer_relay(&self, relay: Leader) {
         self.known.send_if_modified(|known| {
             known.route.offer_relay(relay);
@@ -34,7 +34,7 @@ impl Directory {
         });
     }
 
-    /// Asks a relay who leads now, and ends the use of the relay if this leader answers.
+    /// Asks a relay for the current leader, and stops using the relay if that leader responds.
     pub(crate) async fn try_leader_again(&self, relay: Arc<Link>) {
         let within = self.options.attempt_timeout;
         let (relay, Ok((hint, _))) = self.who_leads(relay, within).await else { return };
@@ -53,7 +53,7 @@ impl Directory {
         }
     }
 
-    /// The stand-ins that have led to a member, each with the member's own address.
+    /// The proxies that have reached a member, each with the member's own address.
     pub(crate) fn stand_ins(&self) -> Vec<(Arc<Link>, String)> {
         let links = self.links();
         let members = &self.known.borrow().members;
@@ -64,8 +64,8 @@ impl Directory {
         links.into_iter().filter_map(of_member).collect()
     }
 
-    /// Lets the next search open new connections to the stand-ins, for an operation that began at this
-    /// time and has found no leader. A load balancer may then choose a node that leads or knows more.
+    /// Makes the next search reconnect to the proxies, for an operation that has found no leader
+    /// since the given time. A load balancer may then pick the leader or a better-informed node.
     pub(crate) fn redial_stand_ins(&self, began: Instant) {
         if began.elapsed() >= REDIAL_DELAY {
             self.links().iter().for_each(|link| link.redial(REDIAL_DELAY));

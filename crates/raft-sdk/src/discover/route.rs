@@ -1,4 +1,4 @@
-//! Where the client sends its requests: to the leader, to a relay, or nowhere until a search ends.
+//! Request routing: to the leader, to a relay, or nowhere until a search completes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,14 +7,14 @@ use tokio::time::Instant;
 
 use super::Leader;
 
-/// If a failed leader had answered the client in its term, the client waits this long before it
+/// If a failed leader had responded to the client in its term, the client waits this long before it
 /// uses a relay. Such a leader has usually stopped, and a search finds the next leader sooner.
 const RELAY_DELAY: Duration = Duration::from_secs(1);
 
 /// The known leader, or the relay that replaces a failed leader.
 ///
 /// Invariant: there is a relay only while there is no leader, and only after a leader has failed.
-/// While there is a leader, `term` is the leader's term and never falls.
+/// While there is a leader, `term` is its term and never decreases.
 #[derive(Debug, Default)]
 pub(super) struct Route {
     leader: Option<Leader>,
@@ -26,8 +26,7 @@ pub(super) struct Route {
     relay_from: Option<Instant>,
 }
 
-/// A leader to which a request has failed. If other nodes name it as the leader of this term, the
-/// client does not follow them.
+/// A leader that failed a request. The client ignores hints that point to it in this term.
 #[derive(Clone, Debug)]
 pub(super) struct Suspect {
     pub(super) addr: Arc<str>,
@@ -65,7 +64,7 @@ impl Route {
         has_changed
     }
 
-    /// Forgets a leader or a relay that has failed, unless another has replaced it already.
+    /// Forgets a failed leader or relay, unless it has already been replaced.
     pub(super) fn forget(&mut self, failed: &Leader) {
         let has_failed = |known: &Leader| Arc::ptr_eq(&known.link, &failed.link);
         if failed.is_behind_relay() {
@@ -80,7 +79,7 @@ impl Route {
         }
     }
 
-    /// Stores a relay, unless the client has a leader or still waits for one.
+    /// Stores a relay, unless the client has a leader or is still waiting for one.
     pub(super) fn offer_relay(&mut self, relay: Leader) {
         let is_due = self.relay_from.is_some_and(|from| from <= Instant::now());
         if self.leader.is_none() && is_due {
@@ -88,7 +87,7 @@ impl Route {
         }
     }
 
-    /// Stores the leader that a relay names now, if the client still uses that relay.
+    /// Stores the leader that a relay now reports, if that relay is still in use.
     pub(super) fn update_relay(&mut self, relay: Leader, leader_addr: &Arc<str>) {
         if self.relay.as_ref().is_some_and(|known| Arc::ptr_eq(&known.link, &relay.link)) {
             self.suspect = Some(Suspect { addr: Arc::clone(leader_addr), term: relay.term });
@@ -103,7 +102,7 @@ mod tests {
     use crate::Options;
     use crate::discover::Directory;
 
-    /// After a restart, the name of a node can lead to its old address for as long as DNS caches it.
+    /// After a restart, a node's name can resolve to its old address until the DNS cache expires.
     #[test]
     fn relay_is_due_at_once_if_leader_was_reached_only_in_earlier_term() {
         for (term, wait) in [(1, RELAY_DELAY), (3, Duration::ZERO)] {

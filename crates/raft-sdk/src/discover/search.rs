@@ -1,8 +1,8 @@
-//! Asks all known nodes for the leader or the members, and decides which answers to believe.
+//! Queries all known nodes for the leader or the members, and decides which responses to trust.
 //!
-//! A client that knows its cluster's random id believes each node of that cluster. A new client
-//! first has to find out with which cluster it should work. It believes a node if more than half of
-//! the client's addresses belong to that node's cluster, or if no other node answers.
+//! A client that knows its cluster's random ID trusts every node of that cluster. A new client must
+//! first choose a cluster. It trusts a node if more than half of the client's addresses belong to
+//! that node's cluster, or if no other node responds.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,13 +21,13 @@ use crate::identity::{ClusterChoice, NodeIdentity, Responders, foreign};
 use crate::link::Link;
 use crate::{Fault, FaultKind, Reasons};
 
-/// A node's answer and identity.
+/// A node's response and identity.
 type NodeAnswer<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), NodeFault>);
 
-/// A leader, and the identity of the node that named it.
+/// A leader, and the identity of the node that reported it.
 type LeaderCandidate = (Leader, Arc<NodeIdentity>);
 
-/// The answers about the leader so far.
+/// The state of a leader search.
 struct Search<'a> {
     directory: &'a Directory,
     /// The latest term that is known to have had a leader.
@@ -35,7 +35,7 @@ struct Search<'a> {
     responders: Responders,
     /// Possible leaders. The client only has to check that they belong to its cluster.
     candidates: Vec<LeaderCandidate>,
-    /// The nodes that name the leader which has failed.
+    /// The nodes that still point to the failed leader.
     relays: Vec<LeaderCandidate>,
     /// A leader that has been removed. It leads until the other members have elected a new leader.
     removed_leader: Option<Leader>,
@@ -107,7 +107,8 @@ impl Directory {
             first_answer.get_or_insert_with(Instant::now);
         }
 
-        // A search that the operation's deadline cuts short does not show that the other nodes are gone.
+        // A search that the operation's deadline cuts short does not show that the other nodes are
+        // gone.
         let has_silent = !pending.is_empty() || search.reasons.have(FaultKind::TimedOut);
         if has_silent && is_cut_short && self.binding.chosen.is_known() {
             let mut candidates = std::mem::take(&mut search.candidates);
@@ -117,18 +118,18 @@ impl Directory {
         search.end()
     }
 
-    /// The addresses whose nodes should belong to the client's cluster. Until the client has chosen a
-    /// cluster, these are the addresses that the user named: the members that one node names may have
-    /// founded another cluster after they lost their data.
+    /// The addresses expected to belong to the client's cluster. Until it has chosen one, these are
+    /// the configured endpoints: the members listed by a node may have lost their data and
+    /// bootstrapped another cluster.
     fn addresses_of_cluster(&self) -> Vec<String> {
         let members = self.known.borrow().members.addrs().to_vec();
         let has_chosen = self.binding.chosen.is_known();
         if has_chosen && !members.is_empty() { members } else { self.options.endpoints.clone() }
     }
 
-    /// Reads the members from any node, and stores their addresses. The client uses the answer with
-    /// the latest term. After the first answer, it waits only briefly for the other nodes. The time
-    /// limits are those of [`Directory::ask_all`].
+    /// Reads the members from any node, and stores their addresses. The client uses the response
+    /// with the latest term. After the first response, it waits only briefly for the other nodes.
+    /// The timeouts are those of [`Directory::ask_all`].
     pub(crate) async fn configuration(
         &self,
         within: Duration,
@@ -142,7 +143,7 @@ impl Directory {
         let mut answers: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
         let mut wait_until = deadline;
         loop {
-            // Ask the members in the answers too, because all nodes known before may have been
+            // Ask the members in the responses too, because all nodes known before may have been
             // removed.
             let links = self.links().into_iter();
             for link in links.filter(|link| asked_addrs.insert(Arc::clone(link.addr()))) {
@@ -152,7 +153,7 @@ impl Directory {
             let Ok(Some((link, answer))) = timeout_at(wait_until, pending.next()).await else {
                 break;
             };
-            // The time limit of the request may pass before that of this loop.
+            // The request may time out before this loop does.
             if !answer.as_ref().is_err_and(|fault| fault.kind == FaultKind::TimedOut) {
                 silent.remove(link.addr());
             }
@@ -166,7 +167,8 @@ impl Directory {
             self.note_removed(&link, answer.removed);
             if !answer.removed {
                 responders.add(link.addr(), &identity);
-                // A node without a leader may be left over from a cluster that was founded anew.
+                // A leaderless node may be left over from before the cluster was bootstrapped
+                // again.
                 let knows_leader = answer.leader_id != 0;
                 let is_certain = knows_leader && responders.is_backed(&identity);
                 if is_certain {
@@ -190,24 +192,24 @@ impl Directory {
         }
         answers.retain(|(answer, node)| answer.removed || is_chosen(&responders, &choice, node));
 
-        // Until the client knows the cluster's random id, a silent node could still show that an
-        // answer came from another cluster.
+        // Until the client knows the cluster's random ID, a silent node could still show that a
+        // response came from another cluster.
         let has_heard_enough = silent.is_empty() || self.binding.chosen.has_cluster_id();
         for (answer, _) in
-            answers.iter().filter(|(_, it)| has_heard_enough || responders.is_backed(it))
+            answers.iter().filter(|(_, node)| has_heard_enough || responders.is_backed(node))
         {
             self.note_members(answer);
         }
         let rank = |answer: &pb::GetConfigurationResponse| {
             (!answer.removed, answer.term, answer.node_id == answer.leader_id)
         };
-        // Of equal answers, the first is used.
+        // Ties go to the first response.
         let best = answers.into_iter().map(|(answer, _)| answer).rev();
         best.max_by_key(rank).ok_or(reasons)
     }
 
-    /// Asks a node for the leader. A search stops waiting for a distant node soon after a near node
-    /// has answered. The request then continues, and the next search gets its answer.
+    /// Asks a node for the leader. A search stops waiting for a cross-region node soon after a
+    /// nearby one responds. The request stays in flight, and the next search uses its response.
     pub(super) async fn who_leads(
         &self,
         link: Arc<Link>,
@@ -215,8 +217,9 @@ impl Directory {
     ) -> NodeAnswer<pb::GetLeaderResponse> {
         let asking = link.who_leads.ask(|| ask_who_leads(Arc::clone(&link), within));
         let answer = traced(&link, asking).await;
-        let checked = answer
-            .and_then(|(answer, identity)| self.check_cluster(answer, identity, |it| &it.cluster));
+        let checked = answer.and_then(|(answer, identity)| {
+            self.check_cluster(answer, identity, |reply| &reply.cluster)
+        });
         (link, checked)
     }
 
@@ -227,13 +230,13 @@ impl Directory {
     ) -> NodeAnswer<pb::GetConfigurationResponse> {
         let call = async |mut api: Api| api.get_configuration(pb::GetConfigurationRequest {}).await;
         let answer = ask_with_identity(&link, within, call).await;
-        let checked = answer
-            .and_then(|(answer, identity)| self.check_cluster(answer, identity, |it| &it.cluster));
+        let checked = answer.and_then(|(answer, identity)| {
+            self.check_cluster(answer, identity, |reply| &reply.cluster)
+        });
         (link, checked)
     }
 
-    /// Accepts an answer only if its node belongs to the client's cluster, as far as the client knows
-    /// its cluster.
+    /// Rejects a response from a node known to be outside the client's cluster.
     fn check_cluster<T>(
         &self,
         answer: T,
@@ -272,7 +275,7 @@ impl Directory {
 }
 
 impl Search<'_> {
-    /// Stores the answer of a member.
+    /// Stores the response from a member.
     fn on_answer(
         &mut self,
         link: &Arc<Link>,
@@ -284,7 +287,7 @@ impl Search<'_> {
         let knows_leader = answer.leader_id != 0;
         let has_leader_addr = is_leader_itself || !answer.leader_addr.is_empty();
         if !knows_leader || !has_leader_addr {
-            self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "it knows no leader"));
+            self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "no known leader"));
             return;
         }
         let has_failed = suspect.is_some_and(|suspect| {
@@ -310,7 +313,7 @@ impl Search<'_> {
             self.removed_leader.get_or_insert(Leader::at(link, answer.node_id, answer.term));
             return;
         }
-        let why = format!("it last knew the members {}", answer.member_addrs.join(", "));
+        let why = format!("last known members: {}", answer.member_addrs.join(", "));
         self.reasons.add(link.addr(), Fault::new(FaultKind::Removed, why));
     }
 
@@ -319,18 +322,18 @@ impl Search<'_> {
         self.directory.binding.chosen.has_cluster_id() || self.responders.is_backed(identity)
     }
 
-    /// Whether a node that has not answered yet could show that the answers so far come from another
-    /// cluster than the client's. The client then waits for all nodes, because a slow node must not
-    /// lead its writes into the wrong cluster.
+    /// Whether an outstanding response could show that the ones so far come from a different
+    /// cluster. If so, the client waits for all nodes, because a slow node must not cause writes to
+    /// go to the wrong cluster.
     fn needs_all_answers(&self) -> bool {
         let is_suspicious = self.candidates.iter().any(|(_, identity)| !self.is_ours(identity));
-        // Before the client has chosen a cluster, the first node may be left over from a cluster
-        // that the others have founded anew. Such a node knows no leader.
+        // Before the client has chosen a cluster, the first node may be left over from one that the
+        // others have bootstrapped again. Such a node has no leader.
         let is_unsure = self.candidates.is_empty() && !self.directory.binding.chosen.is_known();
         is_suspicious || is_unsure
     }
 
-    /// A leader that the client can use without waiting for other answers.
+    /// A leader that the client can use without waiting for other responses.
     fn certain_leader(&self) -> Option<Leader> {
         let is_certain = |(leader, identity): &&LeaderCandidate| {
             self.known_term <= leader.term && self.is_ours(identity)
@@ -354,7 +357,7 @@ impl Search<'_> {
             && !led_before
     }
 
-    /// Decides by the answers so far, because no further answer arrived in time.
+    /// Decides based on the responses that arrived in time.
     fn end(mut self) -> Result<Leader, Reasons> {
         let choice = self.responders.choice();
         // Without a leader, one of the clusters may still be electing its first leader.
@@ -375,7 +378,7 @@ impl Search<'_> {
         }
 
         // Select the cluster even if it has no leader now, so that the client's writes never reach
-        // another cluster that answers later.
+        // another cluster that responds later.
         let nodes = self.responders.nodes();
         let known = match &choice {
             ClusterChoice::Most(chosen) => {
@@ -387,8 +390,8 @@ impl Search<'_> {
             self.directory.choose(node);
         }
 
-        // A leader of an earlier term is accepted if there is no other leader, because the cluster
-        // may have been created again.
+        // Accept a leader with a lower term if there is no other, because the cluster may have been
+        // recreated.
         let ours = self.candidates.iter().filter(|(leader, node)| {
             is_chosen(&self.responders, &choice, node) && !self.contradicts(leader, node)
         });
@@ -398,7 +401,7 @@ impl Search<'_> {
                 Ok(leader.clone())
             }
             None => {
-                // Of equal relays, the one that answered first is used.
+                // Ties go to the relay that responded first.
                 let relays = self.relays.into_iter().rev();
                 let ours = relays.filter(|(_, node)| is_chosen(&self.responders, &choice, node));
                 let best = ours.max_by_key(|(relay, _)| (!relay.link.is_avoided(), relay.term));

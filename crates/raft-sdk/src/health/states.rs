@@ -1,14 +1,14 @@
-//! Compares the states of the nodes by their hashes.
+//! Detects divergence by comparing state hashes.
 
 use std::collections::BTreeMap;
 
 use raft_api::pb::StatusResponse;
 
-/// The state hashes that the nodes have reported at each index. They allow comparing nodes that pass
-/// the same index at different moments.
+/// The state hashes that the nodes have reported at each index. They allow comparing nodes that
+/// pass the same index at different moments.
 #[derive(Clone, Debug, Default)]
 pub struct StateHashes {
-    /// By index and node id.
+    /// By index and node ID.
     hashes: BTreeMap<u64, BTreeMap<u64, u64>>,
 }
 
@@ -18,22 +18,22 @@ pub struct StateHashes {
 pub struct Divergence {
     /// The last index that both nodes have applied.
     pub index: u64,
-    /// The id and the state hash of the node that reported last.
+    /// The ID and the state hash of the node that reported last.
     pub one: (u64, u64),
-    /// The id and the state hash of the other node.
+    /// The ID and the state hash of the other node.
     pub other: (u64, u64),
 }
 
 impl StateHashes {
-    /// The maximum number of indexes. Beyond it, the lowest indexes are forgotten.
+    /// The maximum number of indexes retained. The lowest are evicted first.
     pub const INDEXES_MAX: usize = 10_000;
 
-    /// Stores the hash of a node's state. Returns a difference from an earlier report, if any.
+    /// Records a node's state hash. Returns any divergence from an earlier report.
     pub fn record(&mut self, report: &StatusResponse) -> Option<Divergence> {
         self.record_hash(report.node_id, report.applied_index, report.state_hash)
     }
 
-    /// Internal to the project. The same for a node of another system.
+    /// The same for a node of another system. Internal to this workspace.
     #[doc(hidden)]
     pub fn record_hash(&mut self, node: u64, index: u64, hash: u64) -> Option<Divergence> {
         let at_index = self.hashes.entry(index).or_default();
@@ -50,7 +50,7 @@ impl StateHashes {
         divergence
     }
 
-    /// The hashes of the nodes at this index, by node id.
+    /// The hashes of the nodes at this index, by node ID.
     pub fn at(&self, index: u64) -> impl Iterator<Item = (u64, u64)> {
         self.hashes.get(&index).into_iter().flatten().map(|(node, hash)| (*node, *hash))
     }

@@ -1,4 +1,4 @@
-//! Keeps a client with the cluster that it has chosen.
+//! Pins a client to its chosen cluster.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -10,10 +10,10 @@ use crate::ClientCertificate;
 use crate::cause::NodeFault;
 use crate::login::Authenticator;
 
-/// The cluster with which the client works. All connections of the client share it.
+/// The cluster that the client is bound to, shared by all of its connections.
 #[derive(Debug, Default)]
 pub(crate) struct ClusterBinding {
-    /// The cluster's name, if the user has named it.
+    /// The cluster name, if the user specified one.
     name: Option<String>,
     /// The certificate of the client, if the cluster uses TLS.
     certificate: Option<ClientCertificate>,
@@ -21,8 +21,7 @@ pub(crate) struct ClusterBinding {
     pub(crate) authenticator: OnceLock<Authenticator>,
     pub(crate) chosen: ChosenCluster,
     pub(crate) store: StoreCheck,
-    /// For the client address of a member, another address at which the client may reach the
-    /// member. Unset unless the client uses detours.
+    /// Fallback addresses ("detours"), keyed by a member's client address. Unset unless enabled.
     pub(crate) detours: OnceLock<Mutex<BTreeMap<String, String>>>,
 }
 
@@ -37,12 +36,12 @@ impl ClusterBinding {
         self.certificate.as_ref()
     }
 
-    /// Another way to this address, if the client uses detours.
+    /// The fallback for this address, if detours are enabled.
     pub(crate) fn detour(&self, addr: &str) -> Option<String> {
         self.detours.get()?.lock().unwrap_or_else(PoisonError::into_inner).get(addr).cloned()
     }
 
-    /// Records pairs of an address and another way to it, if the client uses detours.
+    /// Records (address, fallback) pairs, if detours are enabled.
     pub(crate) fn note_detours<'a>(&self, pairs: impl Iterator<Item = (&'a str, &'a str)>) {
         if let Some(detours) = self.detours.get() {
             let pairs = pairs.filter(|(addr, detour)| addr != detour);
@@ -51,7 +50,7 @@ impl ClusterBinding {
         }
     }
 
-    /// Whether a node's cluster has the name that the user has given.
+    /// Checks a node's cluster name against the configured one.
     fn check_name(&self, found: &str) -> Result<(), NodeFault> {
         match &self.name {
             Some(expected) if !found.is_empty() && expected != found => {
@@ -61,7 +60,7 @@ impl ClusterBinding {
         }
     }
 
-    /// Whether the node belongs to the client's cluster, as far as the client knows its cluster.
+    /// Rejects a node known to be outside the client's cluster.
     pub(crate) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
         self.check_name(&node.cluster)?;
         self.chosen.check(node)

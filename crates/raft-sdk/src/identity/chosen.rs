@@ -8,25 +8,25 @@ use super::{NodeIdentity, foreign};
 use crate::cause::NodeFault;
 use crate::{Fault, FaultKind};
 
-/// The random id or the members by which the client recognises its cluster.
+/// The random ID or the members by which the client recognises its cluster.
 ///
-/// Invariant: the members identify the cluster only until the client knows an id. From then on the
-/// id alone decides, and a later choice changes nothing.
+/// Invariant: the members identify the cluster only until the client knows an ID. From then on the
+/// ID alone decides, and a later choice changes nothing.
 #[derive(Debug, Default)]
 pub(crate) struct ChosenCluster {
-    /// The cluster's random id. 0 if the client does not know it, or if the cluster has none.
+    /// The cluster's random ID. 0 if the client does not know it, or if the cluster has none.
     cluster_id: AtomicU64,
-    /// The members, according to the client's last leader. They identify a cluster that has no id.
+    /// The members, according to the client's last leader. They identify a cluster that has no ID.
     members: Mutex<BTreeMap<u64, String>>,
 }
 
 impl ChosenCluster {
-    /// The cluster's random id. 0 if the client does not know it.
+    /// The cluster's random ID. 0 if the client does not know it.
     pub(crate) fn cluster_id(&self) -> u64 {
         self.cluster_id.load(Ordering::Relaxed)
     }
 
-    /// Whether the client knows the cluster's random id.
+    /// Whether the client knows the cluster's random ID.
     pub(crate) fn has_cluster_id(&self) -> bool {
         self.cluster_id() != 0
     }
@@ -37,8 +37,7 @@ impl ChosenCluster {
         self.has_cluster_id() || !members.is_empty()
     }
 
-    /// Selects this node's cluster for the client. Changes nothing if the client knows its
-    /// cluster's random id already.
+    /// Selects this node's cluster. Does nothing if the cluster ID is already known.
     pub(crate) fn choose(&self, node: &NodeIdentity) {
         if !self.has_cluster_id() {
             self.note_members(node.members.clone());
@@ -51,7 +50,7 @@ impl ChosenCluster {
         *self.members.lock().unwrap_or_else(PoisonError::into_inner) = members;
     }
 
-    /// Refuses a node of another cluster. Before the choice, every node passes.
+    /// Rejects a node from another cluster. Accepts every node until a cluster is chosen.
     pub(super) fn check(&self, node: &NodeIdentity) -> Result<(), NodeFault> {
         let chosen_id = self.cluster_id();
         let knows_id = chosen_id != 0;
@@ -71,7 +70,7 @@ impl ChosenCluster {
             Ok(())
         } else if knows_id && !node.has_cluster_id() && node.is_member_somewhere() {
             let why = format!(
-                "n{} does not know the id of this cluster: its data directory may be new",
+                "n{} does not know the ID of this cluster: its data directory may be new",
                 node.node
             );
             Err(Fault::new(FaultKind::OtherCluster, why).into())

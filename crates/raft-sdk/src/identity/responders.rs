@@ -1,11 +1,11 @@
-//! Chooses the client's cluster, if the nodes that answer belong to several clusters.
+//! Chooses a cluster when the responding nodes belong to several.
 
 use std::sync::Arc;
 
 use super::{NodeIdentity, by_cluster};
 use crate::{Fault, FaultKind, Reasons};
 
-/// The nodes that have answered, while the client does not know its cluster yet.
+/// The nodes that responded before the client chose a cluster.
 #[derive(Debug)]
 pub(crate) struct Responders {
     /// The addresses that the client knows. Their nodes should all belong to the client's cluster.
@@ -13,10 +13,10 @@ pub(crate) struct Responders {
     nodes: Vec<(Arc<str>, Arc<NodeIdentity>)>,
 }
 
-/// The cluster with which the client should work.
+/// The cluster that the client should use.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum ClusterChoice {
-    /// All nodes that answered belong to the same cluster, or to none.
+    /// All nodes that responded belong to the same cluster, or to none.
     Only,
     /// More than half of the addresses belong to the cluster of the nodes at these positions.
     Most(Vec<usize>),
@@ -44,7 +44,7 @@ impl Responders {
     }
 
     /// Whether more than half of the addresses belong to this node's cluster. No other cluster can
-    /// have as many, so the client need not wait for further answers.
+    /// have as many, so the client need not wait for further responses.
     pub(crate) fn is_backed(&self, node: &NodeIdentity) -> bool {
         let is_ours = |other: &NodeIdentity| node.shares_cluster_with(other);
         self.has_most(is_ours, |addr| node.members.values().any(|member| member == addr))
@@ -59,7 +59,7 @@ impl Responders {
             let nodes = || cluster.iter().map(|&position| &**self.identity_at(position));
             let is_ours = |node: &NodeIdentity| nodes().any(|ours| std::ptr::eq(ours, node));
             let lists =
-                |addr: &str| nodes().any(|it| it.members.values().any(|member| member == addr));
+                |addr: &str| nodes().any(|ours| ours.members.values().any(|member| member == addr));
             self.has_most(is_ours, lists)
         };
         let mut found = clusters.iter().filter(has_most);
@@ -70,8 +70,8 @@ impl Responders {
     }
 
     /// Whether a cluster has more than half of the addresses. An address belongs to the cluster if
-    /// one of its nodes answered there. If no node answered, the address belongs to the cluster if
-    /// a member has it.
+    /// one of its nodes responded there. If no node responded, the address belongs to the cluster
+    /// if a member has it.
     fn has_most(
         &self,
         is_ours: impl Fn(&NodeIdentity) -> bool,
@@ -109,7 +109,7 @@ impl Responders {
             .iter()
             .map(|nodes| nodes.iter().map(name).collect::<Vec<_>>().join(", "))
             .collect();
-        // List the clusters by their text, and not in the order in which they answered.
+        // Sort, so that the message does not depend on the response order.
         clusters.sort_unstable();
         reasons.with_conflict(format!(
             "the nodes belong to {} different clusters, so the client sent nothing ({})",

@@ -1,4 +1,4 @@
-//! Keeps requests for the key-value store away from other state machines.
+//! Prevents key-value requests from being sent to other state machines.
 
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -6,14 +6,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::NodeIdentity;
 use crate::cause::NodeFault;
 
-/// The names of the state machines that may understand the requests of the key-value store: the store,
-/// and a state machine without a name of its own, which may contain the store.
+/// The state machines that may understand key-value requests: the store itself, and an unnamed one,
+/// which may wrap it.
 const STORES: [&str; 2] = ["raft-kv", "unnamed"];
 
 /// Compares the state machine of a node with the one that the client needs.
 ///
-/// Invariant: the first other state machine that a node names stays recorded, even if the check
-/// lets the request pass. So the client can explain why that state machine refuses the request.
+/// Invariant: the first foreign state machine reported stays recorded, even if the check passes.
+/// This lets the client explain a later rejection.
 #[derive(Debug, Default)]
 pub(crate) struct StoreCheck {
     /// Whether the client's requests are for the key-value store.
@@ -26,7 +26,7 @@ impl StoreCheck {
         self.needs_store.store(needs_store, Ordering::Relaxed);
     }
 
-    /// The state machine that a node has named, if it is not the key-value store.
+    /// The reported state machine, if it is not the key-value store.
     pub(crate) fn other_machine(&self) -> Option<&str> {
         self.other_machine.get().map(String::as_str)
     }

@@ -1,4 +1,4 @@
-//! The commands and queries of the store that need no revisions, and that every version understands.
+//! Basic commands and queries, which do not use revisions and are supported by every version.
 
 use bytes::Bytes;
 use raft_kv::{Answer, Command, Query, Reply};
@@ -13,16 +13,16 @@ use crate::{
 pub enum CasOutcome {
     /// The key had the expected value and has been changed.
     Swapped,
-    /// The key had another value, which this variant contains. Nothing was changed.
+    /// The key had this value instead. Nothing was changed.
     Mismatch(Option<Bytes>),
 }
 
-/// Keys and their values, in ascending order of the keys.
+/// Key-value pairs in ascending key order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Page {
     /// The keys and values.
     pub pairs: Vec<(Bytes, Bytes)>,
-    /// Whether a limit ended the page early. The next page begins after the last key.
+    /// Whether a limit truncated the page. The next page starts after the last key.
     pub more: bool,
 }
 
@@ -95,8 +95,8 @@ impl Client {
         .await
     }
 
-    /// Reads the keys from `start` up to `end`, without `end` itself. An empty `end` means the end
-    /// of the store. A limit of 0 means as many keys as the store returns at once.
+    /// Reads the keys from `start` (inclusive) to `end` (exclusive). An empty `end` is unbounded. A
+    /// limit of 0 uses the store's maximum page size.
     pub async fn range(
         &self,
         start: Bytes,
@@ -128,16 +128,15 @@ impl Client {
                 Fault::new(FaultKind::Invalid, reason),
             ));
         }
-        let value =
-            expect(reply).ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
+        let value = expect(reply).ok_or_else(|| undecodable_result(&"unexpected response type"))?;
         Ok(Found { value, receipt })
     }
 
-    /// Another state machine refuses the requests of the store as invalid. Replaces such a refusal
-    /// by an error that names the state machine.
+    /// Other state machines reject key-value requests as invalid. Replaces such an error with one
+    /// that identifies the state machine.
     pub(super) fn with_cause(&self, error: ClientError) -> ClientError {
         let is_invalid =
-            matches!(&error, ClientError::Failed(it) if it.kind == FailedKind::Invalid);
+            matches!(&error, ClientError::Failed(failed) if failed.kind == FailedKind::Invalid);
         if is_invalid { self.lack_of_store().unwrap_or(error) } else { error }
     }
 
@@ -151,14 +150,14 @@ impl Client {
         let Found { value, receipt } = found.map_err(|error| self.with_cause(error))?;
         let answer = Answer::decode(&value).map_err(|error| undecodable_answer(&error))?;
         let value =
-            expect(answer).ok_or_else(|| undecodable_answer(&"an answer of another kind"))?;
+            expect(answer).ok_or_else(|| undecodable_answer(&"unexpected response type"))?;
         Ok(Found { value, receipt })
     }
 }
 
-/// The client cannot decode the answer, so the server has a different state machine.
+/// The client cannot decode the response, so the server has a different state machine.
 pub(crate) fn undecodable_answer(why: &dyn std::fmt::Display) -> ClientError {
-    let fault = Fault::new(FaultKind::Rejected, format!("invalid answer: {why}"));
+    let fault = Fault::new(FaultKind::Rejected, format!("invalid response: {why}"));
     ClientError::refusal(FailedKind::Rejected, fault)
 }
 

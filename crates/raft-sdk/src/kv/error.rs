@@ -1,52 +1,52 @@
-//! The errors of the key-value store.
+//! Key-value store errors.
 
 use raft_kv::request::StoreError as Refusal;
 
 use crate::{ClientError, Failed, Unknown};
 
-/// Why an operation of the key-value store failed. Only after
-/// [`StoreError::Unknown`] may a write have been done.
+/// Why a key-value operation failed. [`StoreError::Unknown`] is the only error after which a write
+/// may have been applied.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum StoreError {
-    /// The cluster did not serve the operation, and no attempt can still take effect.
+    /// The cluster did not serve the operation, and it will never take effect.
     #[error(transparent)]
     Failed(Failed),
-    /// The write may have been done, or may still take effect.
+    /// The write may have been applied, or may still take effect.
     #[error(transparent)]
     Unknown(Unknown),
-    /// The cluster runs an older program, or still follows the rules of an older program.
+    /// The cluster is running older binaries, or still uses an older state machine version.
     #[error(
-        "the cluster has no revisions, transactions, watches and leases yet: update all its nodes, \
-         and then run `raft-client upgrade`"
+        "the cluster does not support revisions, transactions, watches or leases yet: upgrade all \
+         its nodes, then run `raft-client upgrade`"
     )]
     NotUpgraded,
-    /// The node no longer has the history of the revision. Read the current keys again.
-    #[error("the revision is compacted{}", oldest_in_words(*oldest))]
+    /// The revision has been compacted. Read the current keys again.
+    #[error("the revision has been compacted{}", oldest_in_words(*oldest))]
     #[non_exhaustive]
     Compacted {
-        /// The oldest revision that the node has, if it named this revision.
+        /// The oldest available revision, if the node reported it.
         oldest: Option<i64>,
     },
     /// The store has not reached the revision.
-    #[error("the revision lies in the future")]
+    #[error("the revision is in the future")]
     FutureRevision,
     /// The lease has expired, was revoked, or was never granted.
     #[error("the lease does not exist")]
     LeaseNotFound,
-    /// The client lost its lease while it waited for a lock. See [`KeepAlive`](crate::KeepAlive).
+    /// The client lost its lease while waiting for a lock. See [`KeepAlive`](crate::KeepAlive).
     #[error("the lease was revoked, or the cluster did not renew it in time")]
     LeaseLost,
-    /// The wait for a lock has reached its time limit. The client leaves the queue of the lock.
-    #[error("the client did not get the lock in time")]
+    /// Timed out waiting for a lock. The client leaves the wait queue.
+    #[error("timed out waiting for the lock")]
     LockTimeout,
-    /// The store does not accept the operation. The text says why.
+    /// The store rejected the operation, for the given reason.
     #[error("{0}")]
     Invalid(String),
 }
 
 fn oldest_in_words(oldest: Option<i64>) -> String {
-    oldest.map(|oldest| format!(": the history begins at revision {oldest}")).unwrap_or_default()
+    oldest.map(|oldest| format!(": the history starts at revision {oldest}")).unwrap_or_default()
 }
 
 impl From<ClientError> for StoreError {
@@ -59,7 +59,8 @@ impl From<ClientError> for StoreError {
 }
 
 impl StoreError {
-    /// Whether the same operation may succeed later, because only the cluster or the lock was unavailable.
+    /// Whether the same operation may succeed later, because only the cluster or the lock was
+    /// unavailable.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Failed(failed) => !failed.kind.is_refusal(),

@@ -1,5 +1,5 @@
-//! Calls of a node's etcd services. They are attempts like those of other requests, so they share the
-//! search for the leader, the check of the cluster's identity and the time limits.
+//! Calls to a node's etcd services. They share leader discovery, cluster identity checks and
+//! timeouts with all other requests.
 
 use std::error::Error as _;
 
@@ -25,10 +25,10 @@ use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{Client, FailedKind, Fault, FaultKind, ReadFrom};
 
-/// A call of an etcd service.
+/// A call to an etcd service.
 pub(crate) enum EtcdRequest {
     Range(RangeRequest),
-    /// A transaction that only reads.
+    /// A read-only transaction.
     Txn(TxnRequest),
     Watch(WatchCreateRequest),
     Grant(LeaseGrantRequest),
@@ -38,7 +38,7 @@ pub(crate) enum EtcdRequest {
     Leases,
 }
 
-/// The answer to an [`EtcdRequest`].
+/// The response to an [`EtcdRequest`].
 pub(crate) enum EtcdReply {
     Range(RangeResponse),
     Txn(TxnResponse),
@@ -51,7 +51,7 @@ pub(crate) enum EtcdReply {
     Revoked,
     TimeToLive(LeaseTimeToLiveResponse),
     Leases(LeaseLeasesResponse),
-    /// The store has refused the request, so another attempt would not help.
+    /// The store has rejected the request, so another attempt would not help.
     Refused(Refusal),
 }
 
@@ -127,14 +127,14 @@ async fn unary<A: prost::Message + Default>(
     channel.unary(PathAndQuery::from_static(path), request, MESSAGE_BYTES_MAX).await
 }
 
-/// Interprets a status. The texts are part of etcd's protocol.
+/// Classifies a status. The messages are part of etcd's protocol.
 fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
     let refused = |refusal| Ok(Ok(EtcdReply::Refused(refusal)));
     let failed = |kind, reason| {
         Ok(Err(NodeFault::with_reason(Fault::new(kind, status.message()), reason).into()))
     };
     match (status.code(), status.message().strip_prefix("etcdserver: ").unwrap_or_default()) {
-        // A status with a source is an error of the connection, and not an answer of the node.
+        // A status with a source is a transport error, not a response from the node.
         _ if status.source().is_some() => Err(status),
         (_, "mvcc: required revision has been compacted") => refused(Refusal::Compacted),
         (_, "mvcc: required revision is a future revision") => refused(Refusal::FutureRevision),
@@ -148,7 +148,7 @@ fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
             failed(FaultKind::Rejected, Reason::Credentials)
         }
         (Code::Unimplemented | Code::FailedPrecondition, _) => refused(Refusal::NotUpgraded),
-        // The answer exceeds a limit of the node or of this client.
+        // The response exceeds a limit of the node or of this client.
         (Code::ResourceExhausted | Code::OutOfRange, _) => refused(Refusal::ReadsTooMuch),
         (Code::Unavailable, _) => failed(FaultKind::OutcomeUnknown, Reason::Other),
         _ => Err(status),
@@ -156,17 +156,17 @@ fn classify(status: Status) -> Result<Result<EtcdReply, AttemptError>, Status> {
 }
 
 impl EtcdReply {
-    /// The error if the caller needs another kind of reply.
+    /// Converts an unexpected reply into an error.
     pub(super) fn into_error(self) -> StoreError {
         match self {
             Self::Refused(refusal) => StoreError::of_refusal(refusal),
-            _ => undecodable_answer(&"an answer of another kind").into(),
+            _ => undecodable_answer(&"unexpected response type").into(),
         }
     }
 }
 
 impl Client {
-    /// Sends the request within the usual time limit.
+    /// Sends the request with the default timeout.
     pub(super) async fn call(&self, request: &EtcdRequest) -> Result<EtcdReply, StoreError> {
         self.call_with(request, &mut self.tries()).await
     }

@@ -1,4 +1,4 @@
-//! Sets of keys, and a key with its value and revisions.
+//! Key selectors and key-value pairs.
 
 use bytes::Bytes;
 use raft_kv::{KeyRange, messages, prefix_end};
@@ -7,8 +7,8 @@ use super::{LeaseId, copy};
 
 /// The keys that an operation reads, deletes or watches.
 ///
-/// Operations refuse an empty key, prefix or start, so that an unset variable cannot select the whole
-/// store. [`Keys::all`] selects it.
+/// Operations reject an empty key, prefix or start, so that an unset variable cannot select the
+/// whole store. [`Keys::all`] selects it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Keys {
     pub(super) key: Bytes,
@@ -21,20 +21,20 @@ impl Keys {
         Self { key: copy(key), range_end: Bytes::new() }
     }
 
-    /// All keys that begin with the prefix.
+    /// All keys that start with the prefix.
     pub fn prefix(prefix: impl AsRef<[u8]>) -> Self {
         let key = copy(prefix);
         Self { range_end: prefix_end(&key), key }
     }
 
-    /// The keys from `start` up to `end`, without `end` itself. An empty `end` means the end of the store.
+    /// The keys from `start` (inclusive) to `end` (exclusive). An empty `end` is unbounded.
     pub fn range(start: impl AsRef<[u8]>, end: impl AsRef<[u8]>) -> Self {
         let key = copy(start);
         let end = copy(end);
         match *end {
             [] => Self { key, ..Self::all() },
-            // No key lies before the byte 0, so the range is empty. In a request, that end would
-            // mean the end of the store.
+            // No key sorts before a zero byte, so the range is empty. On the wire, that end would
+            // mean unbounded.
             [0] => Self { key: Bytes::from_static(&[1]), range_end: Bytes::from_static(&[1]) },
             _ => Self { key, range_end: end },
         }
@@ -56,7 +56,7 @@ impl Keys {
     }
 }
 
-/// A key with its value. The revision of the store rises by one with each write that changes keys.
+/// A key-value pair. Each write that changes keys increments the store's revision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct KeyValue {
@@ -70,7 +70,7 @@ pub struct KeyValue {
     pub mod_revision: i64,
     /// The number of writes to the key since it was created.
     pub version: i64,
-    /// The lease whose end deletes the key.
+    /// The attached lease. The key is deleted when it expires or is revoked.
     pub lease: Option<LeaseId>,
 }
 

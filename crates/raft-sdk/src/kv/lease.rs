@@ -16,15 +16,15 @@ use super::StoreError;
 use super::etcd::{EtcdReply, EtcdRequest};
 use crate::Client;
 
-/// The number in a message for a key without a lease.
+/// The wire value for a key without a lease.
 pub(super) const NO_LEASE: i64 = 0;
 
-/// The id of a lease. Its text has 16 hexadecimal digits, as in `etcdctl`.
+/// A lease ID. Formatted as 16 hexadecimal digits, as in `etcdctl`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LeaseId(pub NonZeroI64);
 
 impl LeaseId {
-    /// Converts the number in a message, where 0 means no lease.
+    /// Converts a wire value, where 0 means no lease.
     pub(super) fn of(number: i64) -> Option<Self> {
         NonZeroI64::new(number).map(Self)
     }
@@ -45,13 +45,13 @@ impl FromStr for LeaseId {
     }
 }
 
-/// A lease that was just granted or renewed. When it ends, the store deletes its keys.
+/// A newly granted or renewed lease. Its keys are deleted when it expires or is revoked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lease {
-    /// The id.
+    /// The ID.
     pub id: LeaseId,
-    /// The time to live: how long the lease lasts after its grant and after each renewal.
+    /// The TTL: how long the lease lasts after its grant and after each renewal.
     pub ttl: Duration,
     /// When the client sent the request that the cluster has confirmed.
     sent: Instant,
@@ -63,9 +63,9 @@ pub struct Lease {
 pub struct LeaseStatus {
     /// How long the lease lasts after each renewal.
     pub ttl: Duration,
-    /// The time until the lease ends, in whole seconds.
+    /// The remaining TTL, in whole seconds.
     pub remaining: Duration,
-    /// The keys that end with the lease.
+    /// The keys attached to the lease.
     pub keys: Vec<Bytes>,
 }
 
@@ -86,7 +86,7 @@ impl Lease {
         self.sent + self.ttl / 4
     }
 
-    /// The end of four fifths of the time to live. See [`KeepAlive`].
+    /// When four fifths of the TTL will have elapsed. See [`KeepAlive`].
     fn lost_at(&self) -> Instant {
         self.sent + self.ttl / 5 * 4
     }
@@ -95,14 +95,14 @@ impl Lease {
 // Applications use these calls through `Kv`.
 #[doc(hidden)]
 impl Client {
-    /// Creates a lease. The client rounds the time to live up to whole seconds, and the cluster raises it
-    /// to at least 1.5 election timeouts.
+    /// Creates a lease. The client rounds the TTL up to whole seconds, and the cluster raises it to
+    /// at least 1.5 election timeouts.
     pub async fn grant_lease(&self, ttl: Duration) -> Result<Lease, StoreError> {
         let ttl = i64::try_from(ttl.as_nanos().div_ceil(1_000_000_000)).unwrap_or(i64::MAX);
         if ttl > TTL_MAX {
             return Err(StoreError::of_refusal(Refusal::TtlTooLong));
         }
-        // The client chooses the id, so that a repeated request creates no second lease.
+        // The client chooses the ID, so that a retry does not create a second lease.
         let id = (crate::random::number() >> 1).max(1).cast_signed();
         let id = LeaseId::of(id).expect("the number is positive");
         match self.call(&EtcdRequest::Grant(LeaseGrantRequest { ttl, id: id.0.get() })).await? {
@@ -111,17 +111,17 @@ impl Client {
         }
     }
 
-    /// Gives a lease its full time to live again.
+    /// Renews a lease, resetting its TTL.
     pub async fn renew_lease(&self, id: LeaseId) -> Result<Lease, StoreError> {
         Lease::of(id, self.call(&EtcdRequest::Renew(id.0.get())).await?)
     }
 
-    /// Ends a lease, and deletes its keys.
+    /// Revokes a lease and deletes its keys.
     pub async fn revoke_lease(&self, id: LeaseId) -> Result<(), StoreError> {
         let mut tries = self.tries();
         match self.call_with(&EtcdRequest::Revoke(id.0.get()), &mut tries).await? {
             EtcdReply::Revoked => Ok(()),
-            // An earlier attempt may have ended the lease.
+            // An earlier attempt may have revoked the lease.
             EtcdReply::Refused(Refusal::LeaseNotFound) if tries.may_have_happened => Ok(()),
             other => Err(other.into_error()),
         }
@@ -144,7 +144,7 @@ impl Client {
     pub async fn leases(&self) -> Result<Vec<LeaseId>, StoreError> {
         match self.call(&EtcdRequest::Leases).await? {
             EtcdReply::Leases(found) => {
-                Ok(found.leases.iter().filter_map(|it| LeaseId::of(it.id)).collect())
+                Ok(found.leases.iter().filter_map(|lease| LeaseId::of(lease.id)).collect())
             }
             other => Err(other.into_error()),
         }
@@ -156,17 +156,17 @@ impl Client {
     }
 }
 
-/// Renews a lease four times in each time to live, and tells its holder when to stop relying on it.
+/// Renews a lease four times per TTL, and signals when the holder must stop relying on it.
 ///
-/// The lease is *lost* if the cluster no longer has it, or if four fifths of the time to live have passed
-/// since the client sent the last confirmed renewal. The last fifth lets the holder stop its work before
-/// the lease can end. A lost lease stays lost.
+/// The lease is *lost* if it no longer exists, or if four fifths of the TTL have elapsed since the
+/// last confirmed renewal was sent. The last fifth gives the holder time to stop before the lease
+/// can expire. A lost lease stays lost.
 ///
-/// Dropping this value ends the renewals. The lease then expires, unless it is revoked earlier.
+/// Dropping this value stops the renewals. The lease then expires, unless it is revoked earlier.
 #[derive(Debug)]
-#[must_use = "dropping it ends the renewals"]
+#[must_use = "dropping it stops the renewals"]
 pub struct KeepAlive {
-    /// The last confirmed renewal. Its time to live becomes zero when the lease is known to have ended.
+    /// The last confirmed renewal. Its TTL is set to zero once the lease is known to be gone.
     lease: watch::Sender<Lease>,
     tasks: JoinSet<()>,
 }
@@ -179,7 +179,7 @@ impl KeepAlive {
         Self { lease, tasks }
     }
 
-    /// The id of the lease.
+    /// The ID of the lease.
     pub fn id(&self) -> LeaseId {
         self.lease.borrow().id
     }
@@ -233,7 +233,7 @@ async fn renew_until_lost(client: Client, lease: watch::Sender<Lease>) {
                 lease.send_modify(|lease| lease.ttl = Duration::ZERO);
             }
             Ok(Err(error)) => {
-                tracing::debug!(lease = %last.id, %error, "the lease was not renewed");
+                tracing::debug!(lease = %last.id, %error, "failed to renew the lease");
                 sleep(client.options().backoff_max).await;
             }
             Err(_elapsed) => return,

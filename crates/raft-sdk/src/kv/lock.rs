@@ -1,4 +1,4 @@
-//! Locks and elections. They use the same keys as etcd's clients, so a lock also excludes those
+//! Distributed locks and leader election. They use etcd's key layout, so a lock also excludes etcd
 //! clients.
 
 use std::time::Duration;
@@ -19,10 +19,11 @@ use crate::Client;
 
 /// A lock that this client holds, with its own lease.
 ///
-/// No lock can stop a holder that was paused for longer than its lease. So make writes to the store
-/// depend on [`Lock::held`], and let other systems check [`Lock::token`].
+/// No lock can stop a holder that was paused for longer than its lease. Guard writes to the store
+/// with [`Lock::held`], and have other systems check [`Lock::token`].
 ///
-/// Dropping the lock releases it in the background. If the process ends first, the lease must expire.
+/// Dropping the lock releases it in the background. If the process exits first, the lock is held
+/// until the lease expires.
 ///
 /// ```no_run
 /// use std::time::Duration;
@@ -83,7 +84,7 @@ impl Lock {
         Condition::create_revision(self.key().clone(), Relation::Equal, self.token())
     }
 
-    /// The lease of the lock. It also counts as lost after the deletion of the lock's key.
+    /// The lock's lease. It also counts as lost if the lock's key is deleted.
     pub fn keep_alive(&self) -> &KeepAlive {
         &self.lease.keep_alive
     }
@@ -93,7 +94,7 @@ impl Lock {
         self.keep_alive().lost().await;
     }
 
-    /// Releases the lock, and ends its lease.
+    /// Releases the lock and revokes its lease.
     pub async fn unlock(mut self) -> Result<(), StoreError> {
         let revoked = self.lease.client.revoke_lease(self.keep_alive().id()).await;
         self.lease.is_revoked = true;
@@ -104,9 +105,9 @@ impl Lock {
     }
 }
 
-/// Refuses a lock whose first key has no lease. It is an ordinary key, which would hold the lock for ever.
+/// Rejects a lock whose first key has no lease. Such an ordinary key would hold the lock forever.
 fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
-    let Some(key) = first.kvs.iter().find(|it| it.lease == NO_LEASE) else { return Ok(()) };
+    let Some(key) = first.kvs.iter().find(|pair| pair.lease == NO_LEASE) else { return Ok(()) };
     let key = key.key.escape_ascii();
     Err(StoreError::Invalid(format!("its name is the prefix of the ordinary key `{key}`")))
 }
@@ -114,10 +115,10 @@ fn check_holder(first: &RangeResponse) -> Result<(), StoreError> {
 // Applications use these calls through `Kv`.
 #[doc(hidden)]
 impl Client {
-    /// Waits without a time limit until this client holds the lock. Clients get it in the order in which
-    /// they asked. If a holder dies, the lock is free after about `ttl`.
+    /// Acquires the lock, waiting indefinitely. Waiters are served in FIFO order. If a holder dies,
+    /// the lock is released after about `ttl`.
     ///
-    /// The keys of the lock begin with `name` and a slash. No other key may begin so.
+    /// The prefix `name` plus a slash is reserved for the lock's keys.
     pub async fn lock(&self, name: impl Into<Bytes>, ttl: Duration) -> Result<Lock, StoreError> {
         Box::pin(self.acquire(name.into(), None, ttl)).await
     }
@@ -133,7 +134,7 @@ impl Client {
         Box::pin(self.acquire(name.into(), Some(value.into()), ttl)).await
     }
 
-    /// The key and the value of the client that has won an election, if there is a candidate.
+    /// The election winner's key and value, if there is a candidate.
     pub async fn elected(&self, name: impl Into<Bytes>) -> Result<Option<KeyValue>, StoreError> {
         match self.call(&EtcdRequest::Range(locks::holder(&name.into()))).await? {
             EtcdReply::Range(found) => {
@@ -151,7 +152,7 @@ impl Client {
         ttl: Duration,
     ) -> Result<Lock, StoreError> {
         if name.is_empty() {
-            return Err(StoreError::Invalid("the name of the lock is empty".to_owned()));
+            return Err(StoreError::Invalid("the lock name is empty".to_owned()));
         }
 
         let id = self.grant_lease(ttl).await?.id;
@@ -160,7 +161,7 @@ impl Client {
 
         let response = self.run_txn(locks::enqueue(&name, id.0.get(), value)).await?.value;
         let (claim, is_first) = Claim::from_response(&name, id.0.get(), &response)
-            .ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
+            .ok_or_else(|| undecodable_result(&"unexpected response type"))?;
         // The second operation of `locks::enqueue` reads the key of the lock's holder.
         let holder_read = &response.responses[1];
         if let Some(OpResult::ResponseRange(first)) = &holder_read.response {
@@ -197,7 +198,7 @@ impl Client {
                 }
                 Err(error) => return Err(error),
             };
-            match state.ok_or_else(|| undecodable_answer(&"an answer of another kind"))? {
+            match state.ok_or_else(|| undecodable_answer(&"unexpected response type"))? {
                 LockState::Holds => return Ok(()),
                 LockState::Behind { key, revision } => {
                     self.wait_for_deletion(key, revision).await?;
@@ -207,7 +208,7 @@ impl Client {
         }
     }
 
-    /// Waits for the deletion of a key that existed at this revision, also through outages.
+    /// Waits, even across outages, for the deletion of a key that existed at this revision.
     async fn wait_for_deletion(&self, key: Bytes, revision: i64) -> Result<(), StoreError> {
         loop {
             match self.watch_deletion(Keys::one(key.clone()), revision).await {
@@ -221,7 +222,7 @@ impl Client {
 
     async fn watch_deletion(&self, key: Keys, revision: i64) -> Result<(), StoreError> {
         let now = self.read(Read::new(key.clone()).keys_only()).await?;
-        if now.pairs.first().is_none_or(|it| it.create_revision > revision) {
+        if now.pairs.first().is_none_or(|pair| pair.create_revision > revision) {
             return Ok(());
         }
         let mut watch = self.watch_after(key, now.revision).await?;

@@ -1,4 +1,4 @@
-//! A copy of some keys that follows their changes.
+//! A local cache of keys, kept current by list-and-watch.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +7,7 @@ use tokio::time::sleep;
 
 use crate::{Client, Event, Keys, StoreError, Watch};
 
-/// A copy of some keys in the application's memory. It always shows the keys of one revision, and changes only in
+/// An in-memory copy of a set of keys. It always reflects a single revision, and changes only in
 /// [`Mirror::changed`].
 ///
 /// ```no_run
@@ -45,9 +45,9 @@ impl Mirror {
         self.values.iter()
     }
 
-    /// Waits for a write to the keys, also through outages, and applies it to the copy. If the nodes no longer have the
-    /// history, the mirror reads the keys again, and skips the states in between. No change is lost if the caller drops
-    /// the future.
+    /// Waits for a write to the keys, even across outages, and applies it to the copy. If the
+    /// history has been compacted, the mirror rereads the keys and skips the intermediate states.
+    /// This method is cancel-safe: dropping the future loses no changes.
     pub async fn changed(&mut self) -> Result<(), StoreError> {
         let events = loop {
             match self.watch.next().await {

@@ -1,4 +1,4 @@
-//! Reads of many keys at one revision.
+//! Paginated range reads at a single revision.
 
 use std::time::Duration;
 
@@ -14,14 +14,15 @@ use crate::Client;
 const FIRST_PAGE_KEYS: u64 = 1000;
 const PAGE_KEYS_MAX: u64 = 100_000;
 
-/// The size that later pages should have, in bytes. The node counts all remaining keys for each page, so
+/// The target size of later pages, in bytes. The node counts all remaining keys for each page, so
 /// small pages would be slow.
 const PAGE_BYTES: usize = 4 << 20;
 
-/// The bytes that a key needs in a page besides its name and value.
+/// The per-key overhead in a page, in bytes.
 const KEY_OVERHEAD: usize = 64;
 
-/// A read for [`Kv::read`](crate::Kv::read). By default, it is linearizable and returns all its keys with their values.
+/// A read for [`Kv::read`](crate::Kv::read). By default, it is linearizable and returns all its
+/// keys with their values.
 #[derive(Clone, Debug, PartialEq)]
 #[must_use]
 pub struct Read {
@@ -52,7 +53,7 @@ impl Read {
         self
     }
 
-    /// Reads the state of any node, which may be out of date.
+    /// Reads from any node, so the result may be stale.
     pub fn stale(mut self) -> Self {
         self.range.serializable = true;
         self
@@ -69,11 +70,11 @@ impl From<Keys> for Read {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Listing {
-    /// The revision of the keys. A watch from the next revision gets all their later changes.
+    /// The revision of the keys. A watch from the next revision receives all their later changes.
     pub revision: i64,
     /// The keys in ascending order.
     pub pairs: Vec<KeyValue>,
-    /// The number of all keys that the read selects, regardless of its limit and of pages.
+    /// The total number of matching keys, regardless of the limit and pagination.
     pub count: u64,
 }
 
@@ -84,7 +85,7 @@ pub struct Pages {
     /// The rest of the read. `None` after the last page.
     rest: Option<Read>,
     page_keys: u64,
-    /// The total number of selected keys, as the first page has reported it.
+    /// The total number of matching keys, as reported by the first page.
     count: Option<u64>,
 }
 
@@ -98,7 +99,8 @@ impl Pages {
         Self { client: self.client.ending_after(limit), ..self }
     }
 
-    /// Reads the next page. The first page exists even without keys. Returns `None` after the last page.
+    /// Reads the next page, or returns `None` after the last. There is always a first page, even if
+    /// it is empty.
     pub async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
         let Some(Read { range, limit }) = &mut self.rest else { return Ok(None) };
         check_range(range).map_err(StoreError::of_refusal)?;
@@ -129,9 +131,9 @@ impl Pages {
         *limit = limit.saturating_sub(kvs.len() as u64);
         match kvs.last() {
             Some(last) if more && *limit > 0 => {
-                // The next page begins at the smallest possible key after `last`.
+                // The next page starts at the smallest possible key after `last`.
                 range.key = Bytes::from([&last.key[..], &[0]].concat());
-                let sizes = kvs.iter().map(|it| KEY_OVERHEAD + it.key.len() + it.value.len());
+                let sizes = kvs.iter().map(|kv| KEY_OVERHEAD + kv.key.len() + kv.value.len());
                 let fitting = PAGE_BYTES / (sizes.sum::<usize>() / kvs.len());
                 self.page_keys = (fitting as u64).clamp(1, PAGE_KEYS_MAX);
             }
@@ -145,7 +147,7 @@ impl Pages {
 // Applications use these calls through `Kv`.
 #[doc(hidden)]
 impl Client {
-    /// Reads keys with their revisions. All keys are from the same revision, however many they are.
+    /// Reads any number of keys with their revisions, from a consistent snapshot.
     pub async fn read(&self, read: impl Into<Read>) -> Result<Listing, StoreError> {
         let mut pages = self.read_pages(read);
         let mut all = pages.next().await?.unwrap_or_default();
@@ -155,8 +157,8 @@ impl Client {
         Ok(all)
     }
 
-    /// Like [`Client::read`], but returns pages of a few MiB. The time limit applies to each page. If the
-    /// revision is compacted meanwhile, the next page fails.
+    /// Like [`Client::read`], but returns pages of a few MiB. The timeout applies to each page. If
+    /// the revision is compacted meanwhile, the next page fails.
     pub fn read_pages(&self, read: impl Into<Read>) -> Pages {
         let rest = Some(read.into());
         Pages { client: self.clone(), rest, page_keys: FIRST_PAGE_KEYS, count: None }

@@ -11,7 +11,8 @@ use futures_util::future::BoxFuture;
 
 use crate::{Client, KeyValue, Keys, Listing, Pages, StoreError};
 
-/// The keys of a prefix in ascending order, all at one revision. Only a page of a few MiB is in memory.
+/// The keys under a prefix in ascending order, all at one revision. Only one page of a few MiB is
+/// buffered.
 ///
 /// ```no_run
 /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
@@ -29,7 +30,7 @@ use crate::{Client, KeyValue, Keys, Listing, Pages, StoreError};
 pub struct Scan {
     limit: Option<Duration>,
     page: vec::IntoIter<KeyValue>,
-    /// `None` while a page is read, and after the end.
+    /// `None` while a page is being read, and after the last page.
     pages: Option<Pages>,
     reading: Option<PageRead>,
     /// The outcome of the first page.
@@ -44,23 +45,24 @@ impl Scan {
         Self { limit: None, page: vec::IntoIter::default(), pages, reading: None, revision: None }
     }
 
-    /// Sets the time limit for each page.
+    /// Sets the timeout for each page.
     pub fn within(self, limit: Duration) -> Self {
         Self { limit: Some(limit), ..self }
     }
 
-    /// Reads the state of any node, which may be out of date.
+    /// Reads from any node, so the result may be stale.
     pub fn stale(self) -> Self {
         Self { pages: self.pages.map(Pages::stale), ..self }
     }
 
-    /// Returns the next key, or `None` after the last key. No key is lost if the caller drops the future.
+    /// Returns the next key, or `None` after the last. This method is cancel-safe: dropping the
+    /// future loses no keys.
     pub async fn next(&mut self) -> Result<Option<KeyValue>, StoreError> {
         poll_fn(|context| Pin::new(&mut *self).poll_next(context)).await.transpose()
     }
 
-    /// The revision of the scanned keys. A watch from the next revision gets all their later changes. The call reads the
-    /// first page, unless [`Scan::next`] has done so.
+    /// The revision of the scanned keys. A watch from the next revision receives all their later
+    /// changes. The call reads the first page, unless [`Scan::next`] has done so.
     ///
     /// ```no_run
     /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
@@ -88,8 +90,9 @@ impl Scan {
         let (page, pages) = ready!(reading.as_mut().poll(context));
         self.reading = None;
         let Some(page) = page.transpose() else { return Poll::Ready(Ok(false)) };
-        self.revision
-            .get_or_insert_with(|| page.as_ref().map(|it| it.revision).map_err(Clone::clone));
+        self.revision.get_or_insert_with(|| {
+            page.as_ref().map(|listing| listing.revision).map_err(Clone::clone)
+        });
         self.page = page?.pairs.into_iter();
         self.pages = Some(pages);
         Poll::Ready(Ok(true))

@@ -1,4 +1,5 @@
-//! Transactions, and the writes that need revisions or leases. They are sent in the client's session.
+//! Transactions, and the writes that need revisions or leases. They are sent in the client's
+//! session.
 
 use bytes::Bytes;
 use raft_kv::messages::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -11,8 +12,8 @@ use super::lease::NO_LEASE;
 use super::{KeyValue, Keys, LeaseId, StoreError, copy, revision_of, undecodable_result};
 use crate::{Applied, Client, ClientError, FailedKind, Found};
 
-/// Conditions and two lists of operations. In one step, the store runs the first list if all
-/// conditions hold, and the second list otherwise.
+/// An atomic if/then/else. The store runs the first list of operations if all conditions hold, and
+/// the second otherwise.
 ///
 /// ```no_run
 /// use raft_sdk::{Condition, Keys, Kv, Op, StoreError, Txn};
@@ -35,7 +36,7 @@ use crate::{Applied, Client, ClientError, FailedKind, Found};
 pub struct Txn(TxnRequest);
 
 impl Txn {
-    /// A transaction without conditions and operations.
+    /// An empty transaction.
     pub fn new() -> Self {
         Self::default()
     }
@@ -59,7 +60,7 @@ impl Txn {
     }
 }
 
-/// How the value or number of a key must relate to the operand of a [`Condition`].
+/// How a key's value, version or revision must compare to the operand of a [`Condition`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Relation {
@@ -125,8 +126,8 @@ impl Condition {
     }
 }
 
-/// An operation of a [`Txn`]. It sees the changes of the operations before it. A branch must not put a
-/// key twice, or put and delete it.
+/// An operation of a [`Txn`]. It sees the changes of the operations before it. A branch must not
+/// put a key twice, or put and delete it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Op(request_op::Request);
 
@@ -136,7 +137,7 @@ impl Op {
         Self::put_with(copy(key), copy(value), NO_LEASE)
     }
 
-    /// Sets a key, which the store deletes when the lease ends.
+    /// Sets a key and attaches it to a lease. It is deleted when the lease expires or is revoked.
     pub fn put_with_lease(key: impl AsRef<[u8]>, value: impl AsRef<[u8]>, lease: LeaseId) -> Self {
         Self::put_with(copy(key), copy(value), lease.0.get())
     }
@@ -155,7 +156,7 @@ impl Op {
         Self(request_op::Request::RequestDeleteRange(keys.into_deletion()))
     }
 
-    /// Reads keys. All reads of a transaction together may return 15 MiB.
+    /// Reads keys. A transaction's reads may return up to 15 MiB in total.
     pub fn get(keys: Keys) -> Self {
         Self(request_op::Request::RequestRange(keys.into_range()))
     }
@@ -169,7 +170,7 @@ pub struct TxnResult {
     pub succeeded: bool,
     /// The revision of the store after the transaction. All its changes have this revision.
     pub revision: i64,
-    /// The results of the operations that ran, in their order.
+    /// The results of the executed operations, in order.
     pub results: Vec<OpResult>,
 }
 
@@ -208,11 +209,11 @@ impl TxnResult {
 // Applications use these calls through `Kv`.
 #[doc(hidden)]
 impl Client {
-    /// Runs a transaction. The cluster applies it once, however often the client has to send it.
+    /// Runs a transaction. Retries are deduplicated, so it is never applied twice.
     pub async fn txn(&self, txn: Txn) -> Result<Found<TxnResult>, StoreError> {
         let Found { value, receipt } = self.run_txn(txn.0).await?;
         let value = TxnResult::of(value);
-        let value = value.ok_or_else(|| undecodable_result(&"an answer of another kind"))?;
+        let value = value.ok_or_else(|| undecodable_result(&"unexpected response type"))?;
         Ok(Found { value, receipt })
     }
 
@@ -220,11 +221,11 @@ impl Client {
         let request = Request::Txn(txn);
         request.check(OPERATIONS_MAX).map_err(StoreError::of_refusal)?;
         let command = request.encode();
-        // The decoder limits the number of all operations together.
+        // The decoder limits the total number of operations.
         Request::decode(&command).map_err(StoreError::of_refusal)?;
         let Applied { result, receipt } =
             self.propose(command).await.map_err(|error| match self.with_cause(error) {
-                // The request has passed the store's checks, so the leader does not know such requests.
+                // The request passed validation, so the leader must be too old to support it.
                 ClientError::Failed(failed) if failed.kind == FailedKind::Invalid => {
                     StoreError::NotUpgraded
                 }
@@ -233,11 +234,11 @@ impl Client {
         match Response::decode(&result) {
             Some(Ok(Response::Txn(value))) => Ok(Found { value, receipt }),
             Some(Err(refusal)) => Err(StoreError::of_refusal(refusal)),
-            Some(Ok(_)) | None => Err(undecodable_result(&"an answer of another kind").into()),
+            Some(Ok(_)) | None => Err(undecodable_result(&"unexpected response type").into()),
         }
     }
 
-    /// Sets a key, which the store deletes when the lease ends. Returns the revision of the write.
+    /// Sets a key and attaches it to a lease. Returns the revision of the write.
     pub async fn put_with_lease(
         &self,
         key: impl AsRef<[u8]>,
@@ -248,12 +249,12 @@ impl Client {
         Ok(Found { value: done.value.revision, receipt: done.receipt })
     }
 
-    /// Deletes keys in one step. Returns their number.
+    /// Deletes keys atomically. Returns how many were deleted.
     pub async fn delete_keys(&self, keys: Keys) -> Result<Found<u64>, StoreError> {
         let Found { value, receipt } = self.txn(Txn::new().then(Op::delete(keys))).await?;
         match value.results[..] {
             [OpResult::Deleted(value)] => Ok(Found { value, receipt }),
-            _ => Err(undecodable_result(&"an answer of another kind").into()),
+            _ => Err(undecodable_result(&"unexpected response type").into()),
         }
     }
 }

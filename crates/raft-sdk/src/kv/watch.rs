@@ -1,4 +1,4 @@
-//! Watches, which resume at another node when their node fails.
+//! Watches, which resume on another node after a failure.
 
 use std::time::Duration;
 
@@ -20,20 +20,20 @@ use super::etcd::{EtcdReply, EtcdRequest};
 use super::{KeyValue, Keys, Read, StoreError, revision_of};
 use crate::Client;
 
-/// After this time without a response, a watch asks for the node's revision. So a watch of quiet keys
-/// resumes from a recent revision, which the next node still has.
+/// The idle time after which a watch requests a progress notification. This lets an idle watch
+/// resume from a recent revision that the next node has not compacted.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The largest response, in bytes. A node sends all events of a revision in one response.
 const RESPONSE_BYTES_MAX: usize = 1 << 30;
 
-/// A change of a key.
+/// A change to a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event {
     /// The key was set.
     Put(KeyValue),
-    /// The key was deleted, or its lease has ended.
+    /// The key was deleted, or its lease expired or was revoked.
     #[non_exhaustive]
     Delete {
         /// The key.
@@ -70,8 +70,7 @@ impl Event {
     }
 }
 
-/// The changes of some keys: in the order of their revisions, without a gap and without a duplicate, also
-/// if nodes fail.
+/// A stream of key changes in revision order, without gaps or duplicates, even if nodes fail.
 ///
 /// Each watch has its own connection, so an unread watch delays no other request. Watch a prefix
 /// instead of many single keys.
@@ -87,18 +86,18 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Waits for events. The result is not empty, and has all events of its revisions. No event is lost if
-    /// the caller drops the future.
+    /// Waits for a non-empty batch of events. A revision is never split across batches. This method
+    /// is cancel-safe: dropping the future loses no events.
     ///
-    /// After [`StoreError::Compacted`], events are lost: read the keys again, and start a new watch. A
-    /// [`Mirror`](crate::Mirror) does this by itself.
+    /// After [`StoreError::Compacted`], events are lost: read the keys again, and start a new
+    /// watch. A [`Mirror`](crate::Mirror) does this automatically.
     ///
-    /// The watch waits through every outage of the cluster.
+    /// The watch survives cluster outages.
     pub async fn next(&mut self) -> Result<Vec<Event>, StoreError> {
         loop {
             match self.next_events().await {
                 Err(error) if self.waits_through_outages && error.is_transient() => {
-                    tracing::debug!(%error, "the watch waits for the cluster");
+                    tracing::debug!(%error, "watch is waiting for the cluster");
                     sleep(self.client.options().backoff_max).await;
                 }
                 ended => return ended,
@@ -138,15 +137,15 @@ impl Watch {
                         Err(status) if status.code() == Code::OutOfRange => {
                             return Err(StoreError::Invalid(status.message().to_owned()));
                         }
-                        _ => tracing::debug!(?ended, self.revision, "the watch resumes"),
+                        _ => tracing::debug!(?ended, self.revision, "resuming the watch"),
                     }
                 }
             }
         }
     }
 
-    /// The revision up to which the watch has returned all events. To continue in another process, watch
-    /// from the next revision.
+    /// The revision up to which the watch has returned all events. To continue in another process,
+    /// watch from the next revision.
     pub fn revision(&self) -> i64 {
         self.revision
     }
@@ -166,14 +165,15 @@ impl Watch {
 // Applications use these calls through `Kv`.
 #[doc(hidden)]
 impl Client {
-    /// Watches the changes after this call. If no node serves the watch within the time limit of an operation, it
-    /// returns a [transient](StoreError::is_transient) error, and its next call continues where it was.
+    /// Watches for changes after this call. If no node serves the watch within the operation
+    /// timeout, it returns a [transient](StoreError::is_transient) error, and the next call resumes
+    /// where it left off.
     pub async fn watch(&self, keys: Keys) -> Result<Watch, StoreError> {
         let revision = self.current_revision(&keys).await?;
         self.watch_after(keys, revision).await
     }
 
-    /// Watches the changes from this revision on, which may lie in the past.
+    /// Watches for changes starting at this revision, which may be in the past.
     pub async fn watch_from(&self, keys: Keys, revision: i64) -> Result<Watch, StoreError> {
         self.current_revision(&keys).await?;
         self.watch_after(keys, revision.max(1) - 1).await
@@ -191,13 +191,13 @@ impl Client {
         Ok(watch)
     }
 
-    /// Reads the revision of the store. The read needs no other rights than a watch of `keys`.
+    /// Reads the store's revision, using only the permissions needed to watch `keys`.
     async fn current_revision(&self, keys: &Keys) -> Result<i64, StoreError> {
         Ok(self.read(Read::new(Keys::one(keys.key.clone())).limit(0)).await?.revision)
     }
 }
 
-/// A watch at one node.
+/// A watch stream to one node.
 #[derive(Debug)]
 pub(crate) struct WatchStream {
     requests: mpsc::Sender<RequestUnion>,

@@ -1,4 +1,4 @@
-//! The connection that one slot of a link uses now.
+//! The current connection in one slot of a link.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,7 +46,7 @@ impl CurrentConnection {
         self.number > 0
     }
 
-    /// The identity of the last node, also after the client has discarded the connection.
+    /// The last node's identity, which outlives the connection.
     pub(super) fn identity(&self) -> &NodeIdentity {
         &self.identity
     }
@@ -95,7 +95,7 @@ impl CurrentConnection {
         }
     }
 
-    /// Discards a connection of at least this age, unless `addr` is the own address of its node.
+    /// Discards a connection of at least this age, unless `addr` is its node's advertised address.
     pub(super) fn discard_if_indirect(&mut self, addr: &str, age: Duration) {
         let is_old = self.identified_at.is_some_and(|at| age <= at.elapsed());
         if is_old && self.identity.own_address() != Some(addr) {

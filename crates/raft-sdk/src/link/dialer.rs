@@ -1,4 +1,4 @@
-//! Opens a connection to an address, and asks for the identity of its node.
+//! Opens a connection and fetches the node's identity.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -28,14 +28,14 @@ pub(super) struct Dialer {
     pub(super) tracer: Option<Tracer>,
     /// The protocol of the last peer at this address.
     greeting: Arc<Greeting>,
-    /// Whether the client refused the certificate of the last peer at this address.
+    /// Whether the client rejected the certificate of the last peer at this address.
     pub(super) is_untrusted: AtomicBool,
     /// When a new connection last completed a round trip.
     last_step: Mutex<Option<Instant>>,
 }
 
-/// Computes by how many milliseconds a node's clock is ahead of this machine's clock. The node read
-/// its clock between `asked_at` and now.
+/// Estimates how many milliseconds a node's clock is ahead of the local one. The node read its
+/// clock between `asked_at` and now.
 fn clock_ahead(clock_ms: u64, asked_at: SystemTime) -> Option<i64> {
     let answered_after = asked_at.elapsed().unwrap_or_default() / 2;
     let ours = (asked_at + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
@@ -100,7 +100,7 @@ impl Dialer {
         if fault.kind.is_answer() { fault } else { self.greeting.fault().unwrap_or(fault) }
     }
 
-    /// Asks for the node's identity. Programs of older versions only name the members.
+    /// Fetches the node's identity. Older versions only report the members.
     pub(super) async fn identify(&self, channel: &Channel) -> Result<NodeIdentity, NodeFault> {
         let span = Span::begin(self.tracer.as_ref(), &self.addr, "identity");
         let mut cluster =
@@ -137,7 +137,7 @@ impl Dialer {
         let state_machine =
             name.and_then(|name| String::from_utf8(name.to_bytes().ok()?.into()).ok());
         let detours = metadata.get_all(DETOURS).iter();
-        self.binding.note_detours(detours.filter_map(|it| it.to_str().ok()?.split_once('=')));
+        self.binding.note_detours(detours.filter_map(|value| value.to_str().ok()?.split_once('=')));
         let has_query_stream = metadata.contains_key(HAS_QUERY_STREAM);
 
         let answer = response.into_inner();

@@ -1,10 +1,9 @@
-//! Changes the members, and follows the change until it is complete, even if the leader changes.
+//! Drives a joint consensus membership change to completion, even across leader changes.
 //!
-//! A change names the whole target configuration, and the configuration that the client read first.
-//! The leader reaches the target in several steps, and a new leader may find the change half done.
-//! So the client reads the configuration again before each request. It repeats the request while
-//! the configuration is a step of this change. Otherwise it gives up, because another client has
-//! changed the members.
+//! A change specifies the full target configuration and the one it is based on. The leader reaches
+//! the target in several steps, and a new leader may find the change half done. The client
+//! therefore rereads the configuration before each request, and retries as long as it is a step of
+//! this change. Otherwise it gives up, because another client has changed the membership.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,11 +20,11 @@ use crate::link::Link;
 use crate::retry::RetryState;
 use crate::{Client, ClientError, FailedKind, Reasons};
 
-/// Time that remains after the last attempt, in which the client reads the configuration that was
-/// reached. That takes a search for the leader and a read, so several round trips.
+/// Time reserved after the last attempt to read the resulting configuration. That takes a leader
+/// search and a read, so several round trips.
 const FINAL_READ_TIME_MAX: Duration = Duration::from_secs(1);
 
-/// A change from the configuration that was read to another configuration.
+/// A change from a previously read configuration to a target configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MembershipChange {
     base: Configuration,
@@ -33,17 +32,17 @@ pub struct MembershipChange {
     safeguards: Safeguards,
 }
 
-/// The leader's checks before new voters count.
+/// The leader's safety checks before new voters count towards the quorum.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Safeguards {
     /// New voters must have caught up, and a majority of the new voters must be alive.
     #[default]
     Kept,
-    /// The leader checks nothing. The cluster may be unable to commit anything afterwards.
+    /// The leader skips the checks. The cluster may be unable to commit anything afterwards.
     Waived,
 }
 
-/// A change that is complete.
+/// A completed change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Changed {
     /// The committed configuration, as the leader reported it afterwards.
@@ -54,23 +53,27 @@ pub struct Changed {
     pub attempts: u32,
 }
 
-/// Why the leader refuses a change.
+/// Why the leader rejected a membership change.
+///
+/// This is the client-side subset of the wire error codes in [`pb::Refusal`]: the membership errors
+/// that the client does not retry. It is unrelated to the `Reason` subcode, which refines other
+/// error codes and is exposed as [`FaultCause`](crate::FaultCause).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refused {
-    /// The target is no valid configuration.
+    /// The target is not a valid configuration.
     Senseless,
-    /// The target has more members than a cluster may have.
+    /// The target exceeds the maximum cluster size.
     TooMany,
-    /// No majority of the new voters is alive.
+    /// A quorum of the new voters cannot be reached.
     Unreachable,
-    /// A new voter does not answer or is too slow. It stays a learner.
+    /// A new voter does not respond or is too slow. It stays a learner.
     Behind,
 }
 
 /// A change that was not made or not completed.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
-    /// The leader refused the change.
+    /// The leader rejected the change.
     #[error("{message}")]
     Refused {
         /// The reason.
@@ -79,22 +82,22 @@ pub enum ChangeError {
         message: String,
     },
     /// The current configuration is not a step of this change.
-    #[error("another client has changed the members at the same time")]
+    #[error("another client changed the membership concurrently")]
     Interfered {
         /// The configuration that was found.
         found: Box<Configuration>,
     },
-    /// The time limit has passed. A change that has begun may still complete without the client.
+    /// The call timed out. A change in progress may still complete without the client.
     #[error("the change did not finish within {:.1}s{obstacles}", after.as_secs_f64())]
     Unfinished {
         /// How long the client tried.
         after: Duration,
         /// The last configuration that the client read.
         found: Box<Configuration>,
-        /// The last answer or error of each node.
+        /// The last response or error from each node.
         obstacles: Reasons,
     },
-    /// The client found no leader to ask, or the leader does not understand the request.
+    /// No leader was found, or the leader does not support the request.
     #[error(transparent)]
     Client(#[from] ClientError),
 }
@@ -135,7 +138,7 @@ impl MembershipChange {
         differences(&self.base.members, &self.target)
     }
 
-    /// Whether the change changes nothing.
+    /// Whether the change is a no-op.
     pub fn is_nothing(&self) -> bool {
         !self.differences().iter().any(Difference::is_change)
     }
@@ -165,7 +168,7 @@ impl MembershipChange {
         }
     }
 
-    /// The request for the target. The leader refuses it if `found` is no longer its configuration.
+    /// The request for the target. The leader rejects it if `found` is no longer its configuration.
     fn request(&self, found: &Configuration) -> pb::SetConfigurationRequest {
         let member = |member: &Member| {
             let before = self.base.member(member.id);
@@ -173,8 +176,8 @@ impl MembershipChange {
                 before.is_none_or(|old| member.completed_from(old).addresses() != old.addresses());
             let mut wire = member_to_wire(member);
             if !moves {
-                // Leave the addresses out if they stay. The leader may have read them from its
-                // cluster file, and the log may not contain them.
+                // Omit unchanged addresses. The leader may have read them from its cluster file,
+                // and the log may not contain them.
                 wire.peer_addr.clear();
                 wire.client_addr.clear();
                 wire.http_addr.clear();
@@ -214,8 +217,8 @@ impl Roles {
 }
 
 impl Client {
-    /// Changes the members, and returns when the new configuration is committed. The caller may
-    /// repeat the same change: if it has been made already, the call succeeds.
+    /// Changes the membership, and returns once the new configuration is committed. The call is
+    /// idempotent: it succeeds if the change has already been made.
     pub async fn change_membership(
         &self,
         change: &MembershipChange,
@@ -238,7 +241,7 @@ impl Client {
     }
 }
 
-/// A change that is being made.
+/// A change in progress.
 struct RunningChange<'a> {
     client: &'a Client,
     change: &'a MembershipChange,
@@ -246,7 +249,7 @@ struct RunningChange<'a> {
     last_attempt_deadline: Instant,
     /// The last configuration that the client read.
     found: Configuration,
-    /// The latest term that the client has seen. Answers of earlier leaders are outdated.
+    /// The highest term seen. Responses from earlier leaders are stale.
     term: u64,
     attempts: u32,
 }
@@ -258,7 +261,7 @@ impl RunningChange<'_> {
             match self.change.progress(&self.found) {
                 ChangeProgress::Diverged => return Err(self.interfered()),
                 ChangeProgress::Joint => self.pause().await?,
-                // Only the leader's answer shows that the target is committed.
+                // Only the leader's response shows that the target is committed.
                 ChangeProgress::Pending | ChangeProgress::Reached => {
                     if self.ask().await? {
                         break;
@@ -292,7 +295,7 @@ impl RunningChange<'_> {
                 self.found = found;
                 return Ok(());
             }
-            self.pause().await?; // This leader does not know its successor yet.
+            self.pause().await?; // This leader does not know that it was deposed.
         }
     }
 
@@ -388,8 +391,7 @@ mod tests {
             (members(&[1, 2, 3], &[4, 5, 6], &[]), false, ChangeProgress::Pending),
             (members(&[1, 4, 5], &[6], &[2, 3]), true, ChangeProgress::Joint),
             (members(&[1, 4, 5], &[3, 6], &[]), false, ChangeProgress::Reached),
-            // Changes of another client: another learner, another voter, another set of leaving
-            // voters.
+            // Changes by another client: different learners, voters or outgoing voters.
             (members(&[1, 2, 3], &[4, 5], &[]), false, ChangeProgress::Diverged),
             (members(&[1, 2, 3], &[4, 5, 6, 7], &[]), false, ChangeProgress::Diverged),
             (members(&[1, 2, 3, 4], &[], &[]), false, ChangeProgress::Diverged),
@@ -412,8 +414,8 @@ mod tests {
         assert_eq!(change.progress(&joint), ChangeProgress::Joint);
     }
 
-    /// The request names all members, expects the configuration that was found, and omits addresses
-    /// that stay.
+    /// The request lists all members, expects the observed configuration, and omits unchanged
+    /// addresses.
     #[test]
     fn change_request_names_the_new_members() {
         let mut change = change();

@@ -1,4 +1,4 @@
-//! Computes the configuration that results from edits of single members.
+//! Computes a target configuration from per-member edits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,31 +22,31 @@ pub enum Edit {
 /// Why edits are invalid.
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PlanError {
-    /// The id is 0. Ids begin at 1.
-    #[error("0 is not a node id")]
+    /// The ID is 0, but IDs start at 1.
+    #[error("0 is not a valid node ID")]
     NoId,
-    /// Two edits name the same member.
-    #[error("n{0} is named twice")]
+    /// Two edits refer to the same member.
+    #[error("n{0} is specified twice")]
     Twice(u64),
     /// The member to remove, promote or demote does not exist.
     #[error("n{0} is not a member")]
     NotAMember(u64),
-    /// The member has the requested role already.
-    #[error("n{id} is a {role} already")]
+    /// The member already has the requested role.
+    #[error("n{id} is already a {role}")]
     AlreadyThat {
         /// The member.
         id: u64,
         /// Its current role, which equals the requested role.
         role: MemberRole,
     },
-    /// The current configuration is joint, so another change is under way.
+    /// The current configuration is joint, so another change is in progress.
     #[error("another change is in progress")]
     UnderWay,
     /// The new configuration would have no voter.
     #[error("the cluster would have no voter")]
     NoVoter,
-    /// The new configuration would have more members than a cluster may have.
-    #[error("{count} members are too many: the maximum is {MEMBERS_MAX}")]
+    /// The new configuration would exceed the maximum cluster size.
+    #[error("too many members: {count}, the maximum is {MEMBERS_MAX}")]
     TooMany {
         /// The number of members.
         count: usize,
@@ -134,7 +134,7 @@ pub(super) fn check(members: &[Member]) -> Result<(), PlanError> {
         return Err(PlanError::TooMany { count: members.len() });
     }
     let mut ids = BTreeSet::new();
-    let mut places: BTreeMap<String, u64> = BTreeMap::new();
+    let mut owners: BTreeMap<String, u64> = BTreeMap::new();
     for member in members {
         if member.id == 0 {
             return Err(PlanError::NoId);
@@ -148,8 +148,8 @@ pub(super) fn check(members: &[Member]) -> Result<(), PlanError> {
         for addr in member.addresses().into_iter().filter(|addr| !addr.is_empty()) {
             let bad = |why| PlanError::BadAddress { id: member.id, why };
             address::check(addr).map_err(bad)?;
-            let place = addr.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
-            if let Some(first) = places.insert(place, member.id) {
+            let normalized = addr.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
+            if let Some(first) = owners.insert(normalized, member.id) {
                 return Err(PlanError::SharedAddress {
                     first,
                     second: member.id,

@@ -17,9 +17,9 @@ use crate::{Client, ClientError, Failed, FailedKind, Fault, FaultKind, Reasons, 
 #[derive(Clone, PartialEq, Eq, thiserror::Error)]
 #[error("not all members have applied the log up to index {goal}{reasons}")]
 pub struct Lagging {
-    /// The index that the members should have reached. 0 if no leader named its commit index.
+    /// The target index. 0 if no leader reported its commit index.
     pub goal: u64,
-    /// The last answer or error of each such member, by its client address.
+    /// The last response or error from each such member, by its client address.
     pub reasons: Reasons,
 }
 
@@ -30,8 +30,7 @@ impl Client {
         self.read_configuration(&mut tries).await
     }
 
-    /// Reads the configuration from the leader, and waits until no change of the members is under
-    /// way.
+    /// Reads the configuration from the leader, waiting for any membership change to complete.
     pub async fn settled_configuration(
         &self,
         within: Duration,
@@ -43,7 +42,7 @@ impl Client {
                 return Ok(found);
             }
             let under_way =
-                Fault::new(FaultKind::Reconfiguration, "a change of the members is in progress");
+                Fault::new(FaultKind::Reconfiguration, "a membership change is in progress");
             let leader = format!("n{}", found.leader);
             tries.reasons.add(&leader.as_str().into(), under_way);
             tries.pause(FailedKind::Unserved).await?;
@@ -139,7 +138,7 @@ impl Client {
         let asked = tokio::time::timeout(left, self.status(&member.client)).await;
         match asked.map(|node| node.status) {
             Ok(Ok(status)) if status.node_id != member.id => {
-                let who = format!("n{} answers there, not n{}", status.node_id, member.id);
+                let who = format!("n{} responds there, not n{}", status.node_id, member.id);
                 Some(Fault::new(FaultKind::Behind, who))
             }
             Ok(Ok(status)) if goal <= status.applied_index => None,

@@ -6,30 +6,30 @@ use std::time::Duration;
 use raft_api::leaderless::VoterCount;
 use raft_api::pb::{Role, StatusResponse};
 
-/// Who leads a cluster, according to the nodes that answer.
+/// Who leads a cluster, according to the nodes that respond.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Leadership {
-    /// A leader answers.
+    /// A leader responds.
     Leader {
         node: u64,
         term: u64,
-        /// Whether all nodes that answer follow this leader.
+        /// Whether all nodes that respond follow this leader.
         is_known_to_all: bool,
     },
-    /// Several nodes call themselves leader, each in its own term. Only the last of them can commit
-    /// entries. Each pair is a node and its term.
+    /// Several nodes claim leadership in different terms, as (node, term) pairs. Only the last can
+    /// commit entries.
     Several(Vec<(u64, u64)>),
-    /// The nodes follow a leader that does not answer this client.
+    /// The nodes follow a leader that is not responding to this client.
     Silent { node: u64, term: u64, voters: VoterCount },
-    /// No node leads.
+    /// There is no leader.
     Nobody(VoterCount),
-    /// No node answers, and the members are unknown.
+    /// No node responds, and the members are unknown.
     Unreachable,
 }
 
 impl Leadership {
-    /// Judges the reports of the nodes that answer. `silent` is the number of the other nodes.
-    /// `voters` contains the nodes that can vote. If it is empty, all nodes count as voters.
+    /// Evaluates the reports of the responding nodes. `silent` counts the other nodes. If `voters`
+    /// is empty, all nodes count as voters.
     pub fn of(reports: &[&StatusResponse], silent: usize, voters: &BTreeSet<u64>) -> Self {
         if reports.is_empty() && voters.is_empty() {
             return Self::Unreachable;
@@ -46,7 +46,7 @@ impl Leadership {
         let all = if voters.is_empty() { reports.len() + silent } else { voters.len() };
         let voters = VoterCount { up, all };
         let latest = reports.iter().map(|report| (report.term, report.leader_id)).max();
-        // A node that knows no leader reports the leader 0.
+        // A leader ID of 0 means unknown.
         let Some((term, node @ 1..)) = latest else { return Self::Nobody(voters) };
         if reports.iter().any(|report| report.node_id == node) {
             let is_known_to_all =
@@ -57,11 +57,11 @@ impl Leadership {
         }
     }
 
-    /// Describes the situation. If no leader answers, `lasts` is the time since one did, if it is
+    /// Describes the situation. If no leader is responding, `elapsed` is the time since one did, if
     /// known.
-    pub fn text(&self, lasts: Option<Duration>) -> String {
-        let time = lasts.map(|lasts| format!("{:.1} s", lasts.as_secs_f64()));
-        let lasts = time.as_ref().map(|time| format!(" for {time}")).unwrap_or_default();
+    pub fn text(&self, elapsed: Option<Duration>) -> String {
+        let time = elapsed.map(|elapsed| format!("{:.1} s", elapsed.as_secs_f64()));
+        let elapsed = time.as_ref().map(|time| format!(" for {time}")).unwrap_or_default();
         match self {
             Self::Leader { node, term, is_known_to_all: true } => {
                 format!("leader n{node} term {term}")
@@ -76,20 +76,21 @@ impl Leadership {
             }
             Self::Silent { node, term, voters: VoterCount { up, all } } => {
                 format!(
-                    "no answer{lasts} from n{node}, leader of term {term}: {up} of {all} nodes up"
+                    "no response{elapsed} from n{node}, leader of term {term}: {up} of {all} \
+                     nodes up"
                 )
             }
-            Self::Unreachable => format!("no node answers{lasts}"),
+            Self::Unreachable => format!("no response from any node{elapsed}"),
             Self::Nobody(voters) => voters.why_leaderless(time.as_deref()),
         }
     }
 
-    /// Whether the text says how many nodes answer.
+    /// Whether the text says how many nodes respond.
     pub fn counts_nodes(&self) -> bool {
         matches!(self, Self::Silent { .. } | Self::Nobody(_))
     }
 
-    /// Whether a leader answers.
+    /// Whether a leader responds.
     pub fn has_leader(&self) -> bool {
         matches!(self, Self::Leader { .. } | Self::Several(_))
     }
@@ -124,7 +125,7 @@ mod tests {
         let orphaned = [report(2, follower, 1, 1), report(3, follower, 1, 1)];
         assert_eq!(
             text(&orphaned),
-            "no answer for 3.1 s from n1, leader of term 1: 2 of 3 nodes up"
+            "no response for 3.1 s from n1, leader of term 1: 2 of 3 nodes up"
         );
         let one = [report(2, candidate, 2, 0)];
         assert_eq!(text(&one), "no leader for 3.1 s: 1 of 3 nodes up, 2 needed");
@@ -142,6 +143,6 @@ mod tests {
         let found = Leadership::of(&[&removed], 3, &BTreeSet::new());
         assert_eq!(found.text(None), "no leader: 0 of 3 nodes up, 2 needed");
         let found = Leadership::of(&[], 3, &BTreeSet::new());
-        assert_eq!(found.text(None), "no node answers");
+        assert_eq!(found.text(None), "no response from any node");
     }
 }
