@@ -55,7 +55,7 @@ use self::shutdown::Stopping;
 use self::trace::TraceRecorder;
 pub(crate) use self::watchdog::STALLED_AFTER;
 use self::watchdog::Watchdog;
-use crate::handle::{DriverChannels, Inquiry, NodeView, Rejection};
+use crate::handle::{DriverChannels, Inquiry, NodeView, RequestError};
 use crate::identity::{ClusterIdentity, used};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
@@ -255,7 +255,7 @@ impl<S: StateMachine> Driver<S> {
         self.requests.stop_all();
         self.inbox.ends.requests.close();
         while let Some(request) = self.inbox.ends.requests.recv().await {
-            request.reply_channel.send_reply(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
     }
 
@@ -464,7 +464,7 @@ impl<S: StateMachine> Driver<S> {
         if !events.is_empty() {
             self.on_events(events);
         }
-        self.view = self.view.among_members(self.replica.node());
+        self.view = self.view.with_membership(self.replica.node());
         if self.view != before {
             self.inbox.ends.view.send_replace(self.view);
             self.inbox.ends.signals.publish_view(self.view);

@@ -12,10 +12,10 @@
 //! * A client stream submits its requests in batches, which stay in order.
 //! * If the driver exits before responding to a write, the outcome is unknown, never failed.
 
-mod answers;
 mod batch;
 mod inspections;
 mod request;
+mod responses;
 
 use std::any::Any;
 use std::pin::Pin;
@@ -30,13 +30,13 @@ use raft_rpc::{Limit, LimitedSemaphore};
 use tokio::sync::mpsc::error::TrySendError;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot, watch};
 
-pub(crate) use self::answers::AnswerCounters;
 pub(crate) use self::batch::{BatchReplies, StreamResults};
 pub(crate) use self::inspections::{SharedInspection, StoreSignals};
 pub(crate) use self::request::{
-    ClientRequest, DELAY_MAX_DEFAULT, Operation, OperationKind, Rejection, ReplyChannel,
-    ReplyMessage, RequestResult, Write,
+    ClientRequest, DELAY_MAX_DEFAULT, Operation, OperationKind, ReplyChannel, ReplyMessage,
+    RequestError, RequestResult, Write,
 };
+pub(crate) use self::responses::ResponseCounters;
 use crate::latency::WriteLatency;
 
 /// Passes requests from the services to the driver. It is cheap to clone.
@@ -49,23 +49,23 @@ pub(crate) struct Handle {
     /// The memory budget for in-flight commands and queries.
     bytes: Arc<LimitedSemaphore>,
     /// The reserve for small requests, used once `bytes` is exhausted.
-    bytes_of_small: Arc<LimitedSemaphore>,
+    small_bytes: Arc<LimitedSemaphore>,
     /// Bounds the batched requests that have not yet reached the replica, just as the channel
     /// bounds other requests.
     batched: Arc<Semaphore>,
     command_bytes_max: usize,
     stages: Arc<WriteLatency>,
-    answers: Arc<AnswerCounters>,
+    responses: Arc<ResponseCounters>,
 }
 
 /// A future that resolves to the result of an in-flight request.
 #[derive(Debug)]
 pub(crate) struct Pending {
-    ended: oneshot::Receiver<ReplyMessage>,
+    receiver: oneshot::Receiver<ReplyMessage>,
     /// The error to return if the driver exits without responding.
-    lost: Rejection,
+    lost: RequestError,
     stages: Arc<WriteLatency>,
-    answers: Arc<AnswerCounters>,
+    responses: Arc<ResponseCounters>,
     kind: OperationKind,
     _permit: OwnedSemaphorePermit,
 }
@@ -122,7 +122,7 @@ const INQUIRIES_MAX: usize = 64;
 const BYTES_MAX: usize = 240 << 20;
 
 /// Additional memory reserved for small requests, so that large ones cannot starve them.
-const BYTES_OF_SMALL_MAX: usize = 16 << 20;
+const SMALL_BYTES_MAX: usize = 16 << 20;
 
 /// The maximum size of a small request.
 pub(crate) const SMALL_MAX: usize = 4 << 10;
@@ -142,11 +142,11 @@ impl NodeView {
             has_lost_data: false,
             members_as_of: Index(0),
         };
-        view.among_members(node)
+        view.with_membership(node)
     }
 
     /// Updates the membership fields.
-    pub(crate) fn among_members(self, node: &Node) -> Self {
+    pub(crate) fn with_membership(self, node: &Node) -> Self {
         let members = node.membership();
         // After a restart, a node no longer knows that its removal was committed.
         let left = !members.is_empty() && !members.contains(node.id());
@@ -165,17 +165,17 @@ impl Future for Pending {
     type Output = RequestResult;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<RequestResult> {
-        let ended = match ready!(Pin::new(&mut self.ended).poll(context)) {
-            Ok(ReplyMessage { ended, applied }) => {
+        let result = match ready!(Pin::new(&mut self.receiver).poll(context)) {
+            Ok(ReplyMessage { result, applied }) => {
                 if let Some(applied) = applied {
                     self.stages.reply.record(applied.elapsed());
                 }
-                ended
+                result
             }
             Err(_gone) => Err(self.lost.clone()),
         };
-        self.answers.count(self.kind, ended.as_ref().err());
-        Poll::Ready(ended)
+        self.responses.count(self.kind, result.as_ref().err());
+        Poll::Ready(result)
     }
 }
 
@@ -195,18 +195,18 @@ impl Handle {
         // A single request must always fit.
         let request_max = command_bytes_max.saturating_add(OVERHEAD);
         let bytes_max = memory.map(move |bytes| bytes.clamp(request_max, BYTES_MAX));
-        let of_small_max = memory.map(|bytes| BYTES_OF_SMALL_MAX.min(bytes / 2));
+        let small_max = memory.map(|bytes| SMALL_BYTES_MAX.min(bytes / 2));
         let handle = Self {
             requests,
             inquiries,
             view,
             signals: Arc::clone(&signals),
             bytes: Arc::new(LimitedSemaphore::new(bytes_max)),
-            bytes_of_small: Arc::new(LimitedSemaphore::new(of_small_max)),
+            small_bytes: Arc::new(LimitedSemaphore::new(small_max)),
             batched: Arc::new(Semaphore::new(REQUESTS_MAX)),
             command_bytes_max,
             stages,
-            answers: Arc::default(),
+            responses: Arc::default(),
         };
         let ends = DriverChannels {
             requests: requests_receiver,
@@ -220,14 +220,14 @@ impl Handle {
     /// Appends a command to the log and waits for its result.
     pub(crate) async fn propose(&self, write: Write) -> RequestResult {
         // If the response is lost, the outcome is unknown.
-        self.send(write.into(), Rejection::Replica(Refused::OutcomeUnknown))?.await
+        self.send(write.into(), RequestError::Replica(Refused::OutcomeUnknown))?.await
     }
 
     /// Submits a batch to the driver, or rejects it. Batches from the same stream stay in order.
     /// Dropping the returned permit releases the batch's memory.
     pub(crate) fn submit(
         &self,
-        batch: Result<Operation, Rejection>,
+        batch: Result<Operation, RequestError>,
         replies: BatchReplies,
         stream: u64,
     ) -> Option<OwnedSemaphorePermit> {
@@ -242,40 +242,40 @@ impl Handle {
                     ..request
                 })
             }
-            Ok(_) => Err((Rejection::Replica(Refused::Overloaded), reply_channel)),
-            Err(rejection) => Err((rejection, reply_channel)),
+            Ok(_) => Err((RequestError::Replica(Refused::Overloaded), reply_channel)),
+            Err(error) => Err((error, reply_channel)),
         };
-        taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
+        taken.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
     }
 
     /// Whether there is currently capacity for a batch of this many requests and bytes.
-    pub(crate) fn has_room_for(&self, count: usize, bytes: usize) -> bool {
+    pub(crate) fn has_capacity_for(&self, count: usize, bytes: usize) -> bool {
         let (cost, is_small) = cost(count, bytes);
         let fits = |bytes: &LimitedSemaphore| cost <= bytes.current().available_permits();
-        let has_bytes = fits(&self.bytes) || (is_small && fits(&self.bytes_of_small));
+        let has_bytes = fits(&self.bytes) || (is_small && fits(&self.small_bytes));
         self.requests.capacity() > 0 && count <= self.batched.available_permits() && has_bytes
     }
 
     /// The memory budget for in-flight requests.
     pub(crate) fn bytes_max(&self) -> Limit {
         let bytes = Arc::clone(&self.bytes);
-        let of_small = Arc::clone(&self.bytes_of_small);
-        Limit::new(move || bytes.max() + of_small.max())
+        let small = Arc::clone(&self.small_bytes);
+        Limit::new(move || bytes.max() + small.max())
     }
 
     /// The share of [`Handle::bytes_max`] reserved for small requests.
-    pub(crate) fn bytes_of_small_max(&self) -> usize {
-        self.bytes_of_small.max()
+    pub(crate) fn small_bytes_max(&self) -> usize {
+        self.small_bytes.max()
     }
 
     /// The memory used by in-flight requests.
-    pub(crate) fn bytes_in_progress(&self) -> usize {
-        self.bytes.held() + self.bytes_of_small.held()
+    pub(crate) fn inflight_bytes(&self) -> usize {
+        self.bytes.held() + self.small_bytes.held()
     }
 
     /// Reads the state machine.
     pub(crate) async fn query(&self, query: Bytes, consistency: Consistency) -> RequestResult {
-        self.send(Operation::query(query, consistency), Rejection::Stopping)?.await
+        self.send(Operation::query(query, consistency), RequestError::Stopping)?.await
     }
 
     /// Runs an inspection on the key-value store.
@@ -286,12 +286,12 @@ impl Handle {
         kind: OperationKind,
     ) -> RequestResult {
         let operation = Operation::Inspect { inspection, consistency, kind };
-        self.send(operation, Rejection::Stopping)?.await
+        self.send(operation, RequestError::Stopping)?.await
     }
 
     /// See [`Operation::LearnCommit`]. The outcome is a read with the applied index.
     pub(crate) async fn learn_commit(&self, index: Index, term: Term) -> RequestResult {
-        self.send(Operation::LearnCommit { index, term }, Rejection::Stopping)?.await
+        self.send(Operation::LearnCommit { index, term }, RequestError::Stopping)?.await
     }
 
     /// The state that the driver publishes to the etcd services.
@@ -301,26 +301,26 @@ impl Handle {
 
     /// Changes the membership.
     pub(crate) async fn change_membership(&self, change: MembershipChange) -> RequestResult {
-        let lost = Rejection::Replica(Refused::OutcomeUnknown);
+        let lost = RequestError::Replica(Refused::OutcomeUnknown);
         self.send(Operation::ChangeMembership(Box::new(change)), lost)?.await
     }
 
     /// Transfers leadership.
     pub(crate) async fn transfer(&self, to: Option<NodeId>) -> RequestResult {
-        let lost = Rejection::Replica(Refused::OutcomeUnknown);
+        let lost = RequestError::Replica(Refused::OutcomeUnknown);
         self.send(Operation::Transfer { to }, lost)?.await
     }
 
     /// Raises the cluster's format version, if all members support the new one.
     pub(crate) async fn upgrade(&self) -> RequestResult {
-        let lost = Rejection::Replica(Refused::OutcomeUnknown);
+        let lost = RequestError::Replica(Refused::OutcomeUnknown);
         self.send(Operation::Upgrade, lost)?.await
     }
 
     /// Requests a snapshot that includes every write acknowledged before this call. This can take a
     /// long time.
-    pub(crate) fn back_up(&self, backup: Backup) -> Result<Pending, Rejection> {
-        self.send(Operation::BackUp(backup), Rejection::Stopping)
+    pub(crate) fn back_up(&self, backup: Backup) -> Result<Pending, RequestError> {
+        self.send(Operation::BackUp(backup), RequestError::Stopping)
     }
 
     /// Returns the node's status, or `None` if the node is stopping.
@@ -330,8 +330,8 @@ impl Handle {
 
     /// Like [`Handle::status`], with the digest of the state machine, if it has one.
     pub(crate) async fn status_and_digest(&self) -> Option<(Status, Option<u64>)> {
-        let (answer, status) = oneshot::channel();
-        self.inquiries.send(Inquiry::Status(answer)).await.ok()?;
+        let (sender, status) = oneshot::channel();
+        self.inquiries.send(Inquiry::Status(sender)).await.ok()?;
         status.await.ok()
     }
 
@@ -344,8 +344,8 @@ impl Handle {
 
     /// See [`Inquiry::TimeOffset`]. `None` if the node is stopping.
     pub(crate) async fn set_time_offset(&self, ms: u64) -> Option<()> {
-        let (answer, done) = oneshot::channel();
-        self.inquiries.send(Inquiry::TimeOffset(ms, answer)).await.ok()?;
+        let (sender, done) = oneshot::channel();
+        self.inquiries.send(Inquiry::TimeOffset(ms, sender)).await.ok()?;
         done.await.ok()
     }
 
@@ -355,19 +355,19 @@ impl Handle {
         &self,
         read: fn(&S) -> T,
     ) -> Option<(Index, T)> {
-        let (answer, result) = oneshot::channel();
+        let (sender, result) = oneshot::channel();
         let reader = move |applied, machine: &dyn Any| {
             let machine =
                 machine.downcast_ref().expect("the caller started the node with this type");
-            drop(answer.send((applied, read(machine))));
+            drop(sender.send((applied, read(machine))));
         };
         self.inquiries.send(Inquiry::Machine(Box::new(reader))).await.ok()?;
         result.await.ok()
     }
 
     /// Counts of client responses since startup.
-    pub(crate) fn answers(&self) -> &AnswerCounters {
-        &self.answers
+    pub(crate) fn responses(&self) -> &ResponseCounters {
+        &self.responses
     }
 
     /// This node's view of the leader and the membership.
@@ -387,17 +387,17 @@ impl Handle {
 
     /// Submits an operation to the driver. It fails with `lost` if the driver exits without
     /// responding.
-    fn send(&self, operation: Operation, lost: Rejection) -> Result<Pending, Rejection> {
+    fn send(&self, operation: Operation, lost: RequestError) -> Result<Pending, RequestError> {
         let kind = operation.kind();
-        let (answer, ended) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let taken = self.check_size(operation.bytes()).and_then(|()| {
-            let request = ClientRequest::new(operation, ReplyChannel::Waits(answer));
-            self.enqueue(request).map_err(|(rejection, _reply_channel)| rejection)
+            let request = ClientRequest::new(operation, ReplyChannel::Task(sender));
+            self.enqueue(request).map_err(|(error, _reply_channel)| error)
         });
-        let permit = taken.inspect_err(|rejection| self.answers.count(kind, Some(rejection)))?;
+        let permit = taken.inspect_err(|error| self.responses.count(kind, Some(error)))?;
         let stages = Arc::clone(&self.stages);
-        let answers = Arc::clone(&self.answers);
-        Ok(Pending { ended, lost, stages, answers, kind, _permit: permit })
+        let responses = Arc::clone(&self.responses);
+        Ok(Pending { receiver, lost, stages, responses, kind, _permit: permit })
     }
 
     /// Submits a call to the driver. The responder receives the result, even if the call is
@@ -408,12 +408,12 @@ impl Handle {
         responder: Responder<ReplyMessage>,
     ) -> Option<OwnedSemaphorePermit> {
         let bytes = operation.bytes();
-        let reply_channel = ReplyChannel::Calls(responder);
+        let reply_channel = ReplyChannel::Call(responder);
         let taken = match self.check_size(bytes) {
             Ok(()) => self.enqueue(ClientRequest::new(operation, reply_channel)),
-            Err(rejection) => Err((rejection, reply_channel)),
+            Err(error) => Err((error, reply_channel)),
         };
-        taken.map_err(|(rejection, reply_channel)| reply_channel.send_reply(Err(rejection))).ok()
+        taken.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
     }
 
     /// Reserves memory for a request and queues it for the driver. On failure, returns the reply
@@ -421,27 +421,27 @@ impl Handle {
     fn enqueue(
         &self,
         request: ClientRequest,
-    ) -> Result<OwnedSemaphorePermit, (Rejection, ReplyChannel)> {
+    ) -> Result<OwnedSemaphorePermit, (RequestError, ReplyChannel)> {
         let (cost, is_small) = cost(request.reply_channel.unanswered(), request.operation.bytes());
-        let of_small = || take(self.bytes_of_small.current(), cost).filter(|_| is_small);
-        let Some(permit) = take(self.bytes.current(), cost).or_else(of_small) else {
-            return Err((Rejection::Replica(Refused::Overloaded), request.reply_channel));
+        let small = || take(self.small_bytes.current(), cost).filter(|_| is_small);
+        let Some(permit) = take(self.bytes.current(), cost).or_else(small) else {
+            return Err((RequestError::Replica(Refused::Overloaded), request.reply_channel));
         };
         match self.requests.try_send(request) {
             Ok(()) => Ok(permit),
             Err(TrySendError::Full(ClientRequest { reply_channel, .. })) => {
-                Err((Rejection::Replica(Refused::Overloaded), reply_channel))
+                Err((RequestError::Replica(Refused::Overloaded), reply_channel))
             }
             Err(TrySendError::Closed(ClientRequest { reply_channel, .. })) => {
-                Err((Rejection::Stopping, reply_channel))
+                Err((RequestError::Stopping, reply_channel))
             }
         }
     }
 
     /// Rejects an oversized command or query.
-    pub(crate) fn check_size(&self, bytes: usize) -> Result<(), Rejection> {
+    pub(crate) fn check_size(&self, bytes: usize) -> Result<(), RequestError> {
         let max = self.command_bytes_max;
-        if max < bytes { Err(Rejection::TooLarge { bytes, max }) } else { Ok(()) }
+        if max < bytes { Err(RequestError::TooLarge { bytes, max }) } else { Ok(()) }
     }
 }
 

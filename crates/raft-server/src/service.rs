@@ -3,7 +3,7 @@
 //! A service converts a request, passes it to the driver through the [`Handle`], and converts the
 //! result. The services also decide:
 //!
-//! * who a client is and what it may do: [`admission`], [`rights`] and [`owners`];
+//! * who a client is and what it may do: [`admission`], [`rbac`] and [`owners`];
 //! * whether to forward a request to the leader or retry it: [`forwarding`];
 //! * which configuration results from an etcd membership change: [`members`];
 //! * whether this node may bootstrap a cluster: [`lifecycle`].
@@ -23,14 +23,14 @@ mod leader_channel;
 pub(crate) mod lifecycle;
 pub(crate) mod management;
 pub(crate) mod members;
-mod own_sessions;
 mod owners;
 pub(crate) mod pages;
 pub(crate) mod peer;
+mod rbac;
 mod relay;
 pub(crate) mod request_stream;
-mod rights;
 pub(crate) mod routes;
+mod session_pool;
 
 use std::any::TypeId;
 use std::path::PathBuf;
@@ -56,7 +56,7 @@ use tonic::Status;
 use self::backup::BackupSender;
 use self::lifecycle::Lifecycle;
 use crate::driver::Counters;
-use crate::handle::{Handle, Rejection, RequestResult};
+use crate::handle::{Handle, RequestError, RequestResult};
 use crate::identity::ClusterIdentity;
 use crate::latency::WriteLatency;
 use crate::memory::budget::MemoryBudget;
@@ -70,12 +70,12 @@ use crate::transport::security::{Remote, Security};
 #[derive(Clone, Debug)]
 pub(crate) struct ServiceContext {
     pub(crate) handle: Handle,
-    pub(crate) node: Arc<NodeFacts>,
+    pub(crate) node: Arc<NodeInfo>,
 }
 
 /// Node properties that are fixed at startup.
 #[derive(Debug)]
-pub(crate) struct NodeFacts {
+pub(crate) struct NodeInfo {
     pub(crate) id: NodeId,
     pub(crate) incarnation: Incarnation,
     pub(crate) identity: Arc<ClusterIdentity>,
@@ -129,10 +129,10 @@ impl ServiceContext {
 
     /// Waits until the remote end's permissions differ from `access`, or its certificate must be
     /// verified against a new CA bundle.
-    pub(crate) async fn access_ends(&self, remote: &Remote, access: &Access) {
+    pub(crate) async fn access_changed(&self, remote: &Remote, access: &Access) {
         let mut files = pin!(self.node.security.changes());
         let mut members = self.node.address_book.watch();
-        while self.access_of(remote) == *access && !self.node.security.is_outdated(remote) {
+        while self.access_of(remote) == *access && !self.node.security.is_stale(remote) {
             // `self` holds the senders of both channels, so neither channel closes.
             tokio::select! {
                 _ = files.next() => (),
@@ -146,9 +146,9 @@ impl ServiceContext {
         let Some(certificate) = &remote.certificate else { return Owner::ANONYMOUS };
         match self.node.security.cluster() {
             Some(cluster) => {
-                owners::of_certificate(&certificate.names, cluster, &self.access_of(remote))
+                owners::from_certificate(&certificate.names, cluster, &self.access_of(remote))
             }
-            None => owners::of_client(certificate.common_name.as_deref()),
+            None => owners::from_client(certificate.common_name.as_deref()),
         }
     }
 
@@ -169,41 +169,41 @@ impl ServiceContext {
     }
 
     /// Builds an error header.
-    pub(crate) fn refused(&self, rejection: Rejection) -> pb::Header {
-        let (header, _reason) = self.refused_with_reason(rejection);
+    pub(crate) fn refused(&self, error: RequestError) -> pb::Header {
+        let (header, _reason) = self.refused_with_reason(error);
         header
     }
 
     /// Converts the result of a write.
-    pub(super) fn proposed(&self, ended: RequestResult) -> Result<ProposeAnswer, Status> {
-        match ended {
+    pub(super) fn proposed(&self, result: RequestResult) -> Result<ProposeAnswer, Status> {
+        match result {
             Ok(Outcome::Applied { id, result, duplicate }) => {
                 Ok(ProposeAnswer::done(self.header(id.index), result, duplicate))
             }
             Ok(other) => Err(mismatch(&other)),
-            Err(rejection) => {
-                let (header, reason) = self.refused_with_reason(rejection);
+            Err(error) => {
+                let (header, reason) = self.refused_with_reason(error);
                 Ok(ProposeAnswer::refused(header, reason))
             }
         }
     }
 
     /// Converts the result of opening a session.
-    pub(super) fn opened(&self, ended: RequestResult) -> Result<pb::OpenSessionResponse, Status> {
-        let (header, session_id) = match ended {
+    pub(super) fn opened(&self, result: RequestResult) -> Result<pb::OpenSessionResponse, Status> {
+        let (header, session_id) = match result {
             Ok(Outcome::SessionOpened { id, session }) => (self.header(id.index), session),
             Ok(other) => return Err(mismatch(&other)),
-            Err(rejection) => (self.refused(rejection), 0),
+            Err(error) => (self.refused(error), 0),
         };
         Ok(pb::OpenSessionResponse { header: Some(header), session_id })
     }
 
     /// Converts the result of a read.
-    pub(super) fn queried(&self, ended: RequestResult) -> Result<pb::QueryResponse, Status> {
-        let (header, result) = match ended {
+    pub(super) fn queried(&self, result: RequestResult) -> Result<pb::QueryResponse, Status> {
+        let (header, result) = match result {
             Ok(Outcome::Read { applied, result }) => (self.header(applied), result),
             Ok(other) => return Err(mismatch(&other)),
-            Err(rejection) => (self.refused(rejection), bytes::Bytes::new()),
+            Err(error) => (self.refused(error), bytes::Bytes::new()),
         };
         Ok(pb::QueryResponse { header: Some(header), result })
     }
@@ -239,16 +239,18 @@ impl ServiceContext {
     }
 
     /// Builds an error header, and returns it with the [`Reason`].
-    pub(crate) fn refused_with_reason(&self, rejection: Rejection) -> (pb::Header, Reason) {
-        let reason = match rejection {
-            Rejection::Denied(reason, _) => reason,
-            Rejection::Replica(Refused::DiskFull) if self.node.stats.space() == Space::Enough => {
+    pub(crate) fn refused_with_reason(&self, error: RequestError) -> (pb::Header, Reason) {
+        let reason = match error {
+            RequestError::Denied(reason, _) => reason,
+            RequestError::Replica(Refused::DiskFull)
+                if self.node.stats.space() == Space::Enough =>
+            {
                 self.node.budget.note_refusal();
                 Reason::OverQuota
             }
             _ => Reason::Other,
         };
-        let (refusal, message, leader) = self.explain(rejection, reason);
+        let (refusal, message, leader) = self.explain(error, reason);
         let header = pb::Header {
             success: false,
             refusal: refusal.into(),
@@ -263,15 +265,15 @@ impl ServiceContext {
     /// Returns an error's wire code and message, and the node to redirect the client to.
     fn explain(
         &self,
-        rejection: Rejection,
+        error: RequestError,
         reason: Reason,
     ) -> (pb::Refusal, String, Option<NodeId>) {
         let me = self.node.id;
         let view = self.handle.view();
         // Without this check, a non-leader could redirect the client to itself in a loop.
         let elsewhere = view.leader.filter(|&leader| leader != me || view.role == RoleName::Leader);
-        match rejection {
-            Rejection::Replica(Refused::NotLeader { leader }) => {
+        match error {
+            RequestError::Replica(Refused::NotLeader { leader }) => {
                 let (refusal, message) = match leader {
                     Some(leader) => {
                         (pb::Refusal::NotLeader, format!("{me} is not the leader, {leader} is"))
@@ -284,49 +286,49 @@ impl ServiceContext {
                 };
                 (refusal, message, leader)
             }
-            Rejection::Replica(Refused::Overloaded) => {
+            RequestError::Replica(Refused::Overloaded) => {
                 (pb::Refusal::Overloaded, "too many pending requests".to_owned(), elsewhere)
             }
-            Rejection::Replica(Refused::DiskFull) => {
+            RequestError::Replica(Refused::DiskFull) => {
                 (pb::Refusal::DiskFull, self.full_message(reason), elsewhere)
             }
-            Rejection::Replica(Refused::OutcomeUnknown) => {
+            RequestError::Replica(Refused::OutcomeUnknown) => {
                 let message = "the leader stepped down or stopped before the outcome was known";
                 (pb::Refusal::OutcomeUnknown, message.to_owned(), elsewhere)
             }
-            Rejection::Replica(Refused::SessionUnknown) => {
+            RequestError::Replica(Refused::SessionUnknown) => {
                 let message =
                     "the session does not exist, has expired, or belongs to another client";
                 (pb::Refusal::SessionUnknown, message.to_owned(), elsewhere)
             }
-            Rejection::Replica(Refused::SessionStale) => {
+            RequestError::Replica(Refused::SessionStale) => {
                 let message = "the result for this sequence number is no longer stored";
                 (pb::Refusal::SessionStale, message.to_owned(), elsewhere)
             }
-            Rejection::Replica(Refused::Transferring { to }) => {
+            RequestError::Replica(Refused::Transferring { to }) => {
                 let message = format!("leadership is being transferred to {to}");
                 (pb::Refusal::Transferring, message, Some(to))
             }
-            Rejection::Replica(Refused::Membership(why)) => {
+            RequestError::Replica(Refused::Membership(why)) => {
                 let (refusal, message) = membership_refusal(why);
                 (refusal, self.why_behind(why).unwrap_or(message), elsewhere)
             }
-            Rejection::Replica(Refused::Transfer(why)) => {
+            RequestError::Replica(Refused::Transfer(why)) => {
                 (pb::Refusal::Transfer, transfer_refusal(why, None), elsewhere)
             }
-            Rejection::Replica(Refused::Invalid(why)) | Rejection::Denied(_, why) => {
+            RequestError::Replica(Refused::Invalid(why)) | RequestError::Denied(_, why) => {
                 (pb::Refusal::Invalid, why, elsewhere)
             }
-            Rejection::TooLarge { bytes, max } => {
+            RequestError::TooLarge { bytes, max } => {
                 let message = format!("{bytes} bytes exceed the limit of {max}");
                 (pb::Refusal::TooLarge, message, elsewhere)
             }
-            Rejection::NoState => {
+            RequestError::NoState => {
                 let message =
                     format!("{me} has applied nothing since startup, and no leader is known");
                 (pb::Refusal::NotLeader, message, None)
             }
-            Rejection::Stopping => {
+            RequestError::Stopping => {
                 let other = view.leader.filter(|&leader| leader != me);
                 (pb::Refusal::Stopping, format!("{me} is shutting down"), other)
             }
@@ -407,8 +409,8 @@ pub(crate) fn mismatch(outcome: &Outcome) -> Status {
 pub(crate) fn command(
     command: bytes::Bytes,
     session: Option<pb::Session>,
-) -> Result<RequestKind, Rejection> {
-    let invalid = |why: &str| Err(Rejection::Replica(Refused::Invalid(why.to_owned())));
+) -> Result<RequestKind, RequestError> {
+    let invalid = |why: &str| Err(RequestError::Replica(Refused::Invalid(why.to_owned())));
     let session = match session {
         None => None,
         Some(pb::Session { sequence: 0, .. }) => {

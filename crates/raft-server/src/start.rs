@@ -99,7 +99,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
         preflight::check_former_data_dir(&options.config, &node)?;
         claims::refuse_claimed(&node.data_dir)?;
         Box::pin(run_once::<S>(&options, &node, &mut disk, &lifecycle, &serving)).await?;
-        if !lifecycle.founds() || stop.is_cancelled() {
+        if !lifecycle.should_bootstrap() || stop.is_cancelled() {
             tracing::info!(node = %node.id, "stopped");
             return Ok(());
         }

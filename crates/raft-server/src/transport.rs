@@ -106,7 +106,7 @@ pub(crate) const INFLIGHT_BYTES_MAX: usize = 32 << 20;
 const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 
 /// The maximum HTTP/2 frame size. A message that fits in one frame avoids reassembly.
-pub(crate) const PIECE_BYTES_MAX: u32 = 1 << 20;
+pub(crate) const H2_FRAME_BYTES_MAX: u32 = 1 << 20;
 
 /// A suspended peer keeps its connections open and sends nothing. Only pings detect this.
 pub(crate) const KEEPALIVE: KeepAlive =
@@ -245,15 +245,13 @@ impl LocalNode {
     /// read the cluster's log. `callee` is the dialled node, and `peer` is the remote one.
     fn check_process(
         &self,
-        answering: NodeId,
+        callee: NodeId,
         peer: NodeId,
         process: &pb::PeerProcess,
     ) -> Result<(), String> {
         if self.has_other_cluster_id(process) {
             let name = &self.cluster_name;
-            return Err(format!(
-                "{answering} belongs to another cluster that is also named {name}"
-            ));
+            return Err(format!("{callee} belongs to another cluster that is also named {name}"));
         }
         if !Supported::announced(process).covers(self.identity.used()) {
             return Err(format!(

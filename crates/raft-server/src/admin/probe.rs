@@ -15,7 +15,7 @@ use raft_replica::DiskError;
 
 pub(crate) use self::disk::{BLOCK_BYTES_MAX, syncs};
 pub(crate) use self::loopback::{
-    MESSAGE_BYTES, Placement, answer_on_stdin, between_processes, between_threads,
+    MESSAGE_BYTES, Placement, between_processes, between_threads, echo_on_stdin,
 };
 
 /// An error that prevents the measurement.
@@ -46,7 +46,7 @@ pub(crate) struct Stop(AtomicBool);
 
 /// Latency and throughput statistics.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Figures {
+pub(crate) struct LatencyStats {
     pub(crate) p50: Duration,
     pub(crate) p99: Duration,
     pub(crate) max: Duration,
@@ -64,15 +64,15 @@ impl Stop {
     }
 }
 
-impl Figures {
+impl LatencyStats {
     /// Summarises `samples`, which must not be empty. `total` is the duration of the whole run.
-    fn from_samples(mut took: Vec<Duration>, whole: Duration) -> Self {
-        took.sort_unstable();
-        let count = took.len();
+    fn from_samples(mut samples: Vec<Duration>, total: Duration) -> Self {
+        samples.sort_unstable();
+        let count = samples.len();
         // Nearest-rank percentile.
-        let at = |percent: usize| took[(count * percent).div_ceil(100).clamp(1, count) - 1];
+        let at = |percent: usize| samples[(count * percent).div_ceil(100).clamp(1, count) - 1];
         #[expect(clippy::cast_precision_loss, reason = "the sample count is small")]
-        let per_s = count as f64 / whole.as_secs_f64();
+        let per_s = count as f64 / total.as_secs_f64();
         Self { p50: at(50), p99: at(99), max: at(100), per_s }
     }
 }
@@ -88,11 +88,14 @@ mod tests {
     #[test]
     fn percentiles_cover_all_samples() {
         let millis = Duration::from_millis;
-        let figures = Figures::from_samples((1..=200).rev().map(millis).collect(), millis(400));
+        let stats = LatencyStats::from_samples((1..=200).rev().map(millis).collect(), millis(400));
         let expected =
-            Figures { p50: millis(100), p99: millis(198), max: millis(200), per_s: 500.0 };
-        assert_eq!(figures, expected);
-        let one = Figures::from_samples(vec![millis(4)], millis(4));
-        assert_eq!(one, Figures { p50: millis(4), p99: millis(4), max: millis(4), per_s: 250.0 });
+            LatencyStats { p50: millis(100), p99: millis(198), max: millis(200), per_s: 500.0 };
+        assert_eq!(stats, expected);
+        let one = LatencyStats::from_samples(vec![millis(4)], millis(4));
+        assert_eq!(
+            one,
+            LatencyStats { p50: millis(4), p99: millis(4), max: millis(4), per_s: 250.0 }
+        );
     }
 }

@@ -56,7 +56,7 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     config: &ClusterSpec,
 ) -> Result<Recovered, RecoveryError> {
     // Canonicalise the path so that sibling directories can be created.
-    let data_dir = data_dir.canonicalize().map_err(|error| during("read", data_dir, error))?;
+    let data_dir = data_dir.canonicalize().map_err(|error| disk_error("read", data_dir, error))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
     let _lock = ReadOnlyDisk::hold(&data_dir)?;
     let Some(node) = owner_node(&data_dir)? else {
@@ -146,7 +146,7 @@ fn owner_node(dir: &Path) -> Result<Option<u64>, RecoveryError> {
 }
 
 /// Wraps an I/O error from the file operation `op`.
-fn during(op: &'static str, path: &Path, error: io::Error) -> RecoveryError {
+fn disk_error(op: &'static str, path: &Path, error: io::Error) -> RecoveryError {
     ForceNewClusterError::from(StorageError::from(DiskError::new(op, path, error))).into()
 }
 

@@ -120,8 +120,8 @@ impl Certs {
             clients: self.clients.iter().map(|client| client.to_ascii_lowercase()).collect(),
         };
         let change = match (self.new_authority, self.remove_old_authority) {
-            (true, _) => Change::AddAuthority,
-            (_, true) => Change::RemoveOldAuthorities,
+            (true, _) => Change::AddCa,
+            (_, true) => Change::RemoveOldCas,
             _ => Change::Renew,
         };
         let done = issue(&wanted, change)
@@ -185,12 +185,12 @@ fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> Str
         "Give each client its .pem file, and each operator admin.pem. Never copy ca.key."
             .to_owned(),
     );
-    if done.waits {
+    if done.has_pending_ca {
         line(program::named(
             "The new authority issues no certificates yet. When all nodes and clients have their new files, run \
              `raft-server certs` again.",
         ));
-    } else if change == Change::Renew && done.authorities > 1 {
+    } else if change == Change::Renew && done.ca_count > 1 {
         line(program::named(
             "The old authority is still trusted. When all nodes and clients have their new files, run \
              `raft-server certs --remove-old-authority`.",

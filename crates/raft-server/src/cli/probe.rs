@@ -14,7 +14,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::{Failure, ProgramExit};
 use crate::admin::probe;
-use crate::admin::probe::{Figures, MESSAGE_BYTES, Placement, ProbeError, Stop};
+use crate::admin::probe::{LatencyStats, MESSAGE_BYTES, Placement, ProbeError, Stop};
 
 /// Measure the disk and the loopback network
 ///
@@ -48,11 +48,11 @@ pub(super) struct Probe {
 /// The results of all measurements.
 struct ProbeReport {
     /// The times of syncs, for each number of writers.
-    syncs: Vec<(usize, Figures)>,
-    threads: Figures,
+    syncs: Vec<(usize, LatencyStats)>,
+    threads: LatencyStats,
     /// The round trips between two processes for each placement, or `None` if this machine has too
     /// few processors for it.
-    processes: Vec<(Placement, Option<Figures>)>,
+    processes: Vec<(Placement, Option<LatencyStats>)>,
 }
 
 const PLACEMENTS: [Placement; 3] = [Placement::Anywhere, Placement::Together, Placement::Apart];
@@ -83,7 +83,7 @@ fn count(text: &str) -> Result<u64, String> {
 impl Probe {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         let Some(dir) = self.dir.clone() else {
-            let answered = probe::answer_on_stdin();
+            let answered = probe::echo_on_stdin();
             let failed = |error| Failure::usage(format!("--answer: {error}"));
             return answered.map(|()| ExitCode::SUCCESS).map_err(failed);
         };
@@ -145,7 +145,7 @@ impl ProbeReport {
         2 * trip.p50 + sync.p50
     }
 
-    fn between(&self, placement: Placement) -> Option<&Figures> {
+    fn between(&self, placement: Placement) -> Option<&LatencyStats> {
         let mut all = self.processes.iter();
         all.find(|(measured, _)| *measured == placement).and_then(|(_, figures)| figures.as_ref())
     }
@@ -208,14 +208,14 @@ fn line(name: &str, columns: &[String; 4]) -> String {
     format!("{name:<40}{p50:>9}{p99:>9}{max:>9}{per_s:>10}\n")
 }
 
-fn columns(figures: &Figures) -> [String; 4] {
-    let Figures { p50, p99, max, per_s } = figures;
+fn columns(figures: &LatencyStats) -> [String; 4] {
+    let LatencyStats { p50, p99, max, per_s } = figures;
     let [p50, p99, max] = [p50, p99, max].map(|time| time.as_micros().to_string());
     [p50, p99, max, format!("{per_s:.0}")]
 }
 
-fn object(figures: &Figures) -> Value {
-    let Figures { p50, p99, max, per_s } = *figures;
+fn object(figures: &LatencyStats) -> Value {
+    let LatencyStats { p50, p99, max, per_s } = *figures;
     json!({
         "p50_us": micros(p50),
         "p99_us": micros(p99),

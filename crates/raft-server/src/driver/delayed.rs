@@ -13,7 +13,7 @@ use raft_core::Instant;
 use raft_replica::Refused;
 
 use self::window::LargeWindow;
-use crate::handle::{ClientRequest, Operation, Rejection, SMALL_MAX};
+use crate::handle::{ClientRequest, Operation, RequestError, SMALL_MAX};
 use crate::memory::budget::MemoryBudget;
 
 /// The leader appends no further large write in a turn when those of the turn have this many bytes.
@@ -162,7 +162,7 @@ impl DelayedWrites {
             self.leave_stream(&delayed.request);
         }
         for DelayedWrite { request, .. } in small.into_iter().chain(large) {
-            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
+            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Overloaded)));
         }
     }
 
@@ -240,7 +240,7 @@ mod tests {
         let (answer, ended) = oneshot::channel();
         let kind = RequestKind::Command { session: None, command: Bytes::from(vec![0; len]) };
         let write = Write { client: Owner::ANONYMOUS, kind, delay_max };
-        (ClientRequest::new(write.into(), ReplyChannel::Waits(answer)), ended)
+        (ClientRequest::new(write.into(), ReplyChannel::Task(answer)), ended)
     }
 
     const FULL: usize = usize::MAX;
@@ -335,8 +335,8 @@ mod tests {
             writes.expire(Instant(0).after(hours(1)));
             assert_eq!(writes.len(), 2);
             writes.expire(Instant(0).after(hours(3)));
-            let refused = Err(Rejection::Replica(Refused::Overloaded));
-            assert_eq!(short_wait.try_recv().unwrap().ended, refused);
+            let refused = Err(RequestError::Replica(Refused::Overloaded));
+            assert_eq!(short_wait.try_recv().unwrap().result, refused);
             assert!(long_wait.try_recv().is_err());
             assert_eq!(take_all(&mut writes, 0), [len]);
             assert!(writes.streams.is_empty());

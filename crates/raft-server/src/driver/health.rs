@@ -111,9 +111,9 @@ impl<S: StateMachine> Driver<S> {
                 let read = Operation::Inspect {
                     inspection: SharedInspection::default(),
                     consistency: Consistency::Linearizable,
-                    kind: OperationKind::Own,
+                    kind: OperationKind::Internal,
                 };
-                self.submit(ClientRequest::new(read, ReplyChannel::Waits(answer)));
+                self.submit(ClientRequest::new(read, ReplyChannel::Task(answer)));
             }
         }
     }

@@ -12,7 +12,7 @@ use tokio::sync::oneshot;
 use super::TurnTimes;
 use super::delayed::large_bytes;
 use crate::handle::{
-    ClientRequest, Operation, Rejection, ReplyChannel, ReplyMessage, SharedInspection,
+    ClientRequest, Operation, ReplyChannel, ReplyMessage, RequestError, SharedInspection,
 };
 use crate::latency::{StdInstant, WriteLatency};
 
@@ -42,7 +42,7 @@ pub(super) struct Requests {
 struct OpenRequest {
     reply_channel: ReplyChannel,
     /// The answer if the process exits before the replica answers.
-    rejection_at_exit: Rejection,
+    rejection_at_exit: RequestError,
     /// For a write: when its current stage began.
     since: Option<StdInstant>,
     /// The number of its writes that were applied.
@@ -75,11 +75,11 @@ impl Requests {
             Operation::Propose(..)
             | Operation::ChangeMembership(_)
             | Operation::Transfer { .. }
-            | Operation::Upgrade => Rejection::Replica(Refused::OutcomeUnknown),
+            | Operation::Upgrade => RequestError::Replica(Refused::OutcomeUnknown),
             Operation::Query { .. }
             | Operation::Inspect { .. }
             | Operation::LearnCommit { .. }
-            | Operation::BackUp(_) => Rejection::Stopping,
+            | Operation::BackUp(_) => RequestError::Stopping,
         };
         let inspection = match &operation {
             Operation::Inspect { inspection, .. } => Some(inspection.clone()),
@@ -135,11 +135,11 @@ impl Requests {
         let (&last, open) = self.open.range_mut(token..).next().expect("a request ends once");
         let is_applied = matches!(outcome, Outcome::Applied { .. } | Outcome::SessionOpened { .. });
         open.applied += u64::from(is_applied);
-        let ended = match outcome {
-            Outcome::Refused(refused) => Err(Rejection::Replica(refused)),
+        let result = match outcome {
+            Outcome::Refused(refused) => Err(RequestError::Replica(refused)),
             outcome => Ok(outcome),
         };
-        let mut reply = Some(ReplyMessage { ended, applied: is_applied.then_some(turn.ended) });
+        let mut reply = Some(ReplyMessage { result, applied: is_applied.then_some(turn.ended) });
 
         // A batch stays open until all its requests have their answers.
         if let ReplyChannel::Batch(batch) = &mut open.reply_channel
@@ -173,7 +173,7 @@ impl Requests {
     pub(super) fn park(&mut self, now: Instant, request: ClientRequest) {
         let bytes = request.memory();
         if self.parked_bytes + bytes > PARKED_BYTES_MAX {
-            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
+            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Overloaded)));
             return;
         }
         self.parked_bytes += bytes;
@@ -202,7 +202,7 @@ impl Requests {
         while self.parked.front().is_some_and(|parked| parked.deadline <= now) {
             if let Some(request) = self.unpark() {
                 let refused = Refused::NotLeader { leader: None };
-                request.reply_channel.send_reply(Err(Rejection::Replica(refused)));
+                request.reply_channel.send_reply(Err(RequestError::Replica(refused)));
             }
         }
     }
@@ -227,7 +227,7 @@ impl Requests {
     /// Refuses all parked requests. They had no effect.
     pub(super) fn stop_parked(&mut self) {
         while let Some(request) = self.unpark() {
-            request.reply_channel.send_reply(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
     }
 
@@ -258,7 +258,7 @@ mod tests {
 
     fn request(operation: Operation) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
         let (answer, ended) = oneshot::channel();
-        (ClientRequest::new(operation, ReplyChannel::Waits(answer)), ended)
+        (ClientRequest::new(operation, ReplyChannel::Task(answer)), ended)
     }
 
     fn query() -> Operation {
@@ -275,8 +275,8 @@ mod tests {
         requests.expire(Instant(deadline.0 - 1));
         assert!(ended.try_recv().is_err());
         requests.expire(deadline);
-        let refused = Rejection::Replica(Refused::NotLeader { leader: None });
-        assert_eq!(ended.try_recv().unwrap().ended, Err(refused));
+        let refused = RequestError::Replica(Refused::NotLeader { leader: None });
+        assert_eq!(ended.try_recv().unwrap().result, Err(refused));
         assert_eq!(requests.next_deadline(), None);
     }
 
@@ -287,8 +287,10 @@ mod tests {
         let mut is_parked = |operation| {
             let (parked, mut ended) = request(operation);
             requests.park(Instant(0), parked);
-            let refusal = ended.try_recv().ok().map(|reply| reply.ended);
-            assert!(refusal.iter().all(|it| *it == Err(Rejection::Replica(Refused::Overloaded))));
+            let refusal = ended.try_recv().ok().map(|reply| reply.result);
+            assert!(
+                refusal.iter().all(|it| *it == Err(RequestError::Replica(Refused::Overloaded)))
+            );
             refusal.is_none()
         };
         assert!((0..5000).all(|_| is_parked(query())));
@@ -339,10 +341,10 @@ mod tests {
         requests.admit(read);
         requests.park(Instant(0), parked);
         requests.stop_all();
-        let unknown = Rejection::Replica(Refused::OutcomeUnknown);
-        assert_eq!(write_ended.try_recv().unwrap().ended, Err(unknown));
-        assert_eq!(read_ended.try_recv().unwrap().ended, Err(Rejection::Stopping));
-        assert_eq!(parked_ended.try_recv().unwrap().ended, Err(Rejection::Stopping));
+        let unknown = RequestError::Replica(Refused::OutcomeUnknown);
+        assert_eq!(write_ended.try_recv().unwrap().result, Err(unknown));
+        assert_eq!(read_ended.try_recv().unwrap().result, Err(RequestError::Stopping));
+        assert_eq!(parked_ended.try_recv().unwrap().result, Err(RequestError::Stopping));
         assert!(requests.is_empty());
     }
 }

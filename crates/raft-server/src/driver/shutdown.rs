@@ -84,7 +84,7 @@ impl<S: StateMachine> Driver<S> {
         };
         if may_transfer && !self.handing_over {
             let (answer, _) = oneshot::channel();
-            let reply_channel = ReplyChannel::Waits(answer);
+            let reply_channel = ReplyChannel::Task(answer);
             self.submit(ClientRequest::new(Operation::Transfer { to: None }, reply_channel));
         }
     }

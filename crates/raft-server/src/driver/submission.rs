@@ -7,17 +7,17 @@ use raft_replica::{Consistency, Refused, Request, StateMachine};
 
 use super::shutdown::Stopping;
 use super::{BACKLOG_MAX, Driver};
-use crate::handle::{ClientRequest, Operation, OperationKind, Rejection, Write};
+use crate::handle::{ClientRequest, Operation, OperationKind, RequestError, Write};
 use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
         if self.stopping.is_some_and(Stopping::is_transfer_over) {
-            request.reply_channel.send_reply(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(RequestError::Stopping));
             return;
         }
         if self.is_disk_behind() && request.operation.kind() == OperationKind::Admin {
-            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Overloaded)));
+            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Overloaded)));
             return;
         }
         if self.must_delay(&request) {
@@ -39,7 +39,7 @@ impl<S: StateMachine> Driver<S> {
             }
             if self.has_no_state() && matches!(request.operation, Operation::Query { .. }) {
                 // Another node may have the state, so the client must not wait here.
-                request.reply_channel.send_reply(Err(Rejection::NoState));
+                request.reply_channel.send_reply(Err(RequestError::NoState));
                 return;
             }
         }
@@ -115,7 +115,7 @@ impl<S: StateMachine> Driver<S> {
         if matches!(request.operation, Operation::Upgrade)
             && let Some(why) = self.obstacle_to_upgrade()
         {
-            request.reply_channel.send_reply(Err(Rejection::Replica(Refused::Invalid(why))));
+            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Invalid(why))));
             return;
         }
         let (token, operation) = self.requests.admit(request);
@@ -185,7 +185,7 @@ impl<S: StateMachine> Driver<S> {
     /// Refuses all requests that the replica has not received. They had no effect.
     pub(super) fn stop_waiting(&mut self) {
         while let Some(request) = self.delayed.take_any() {
-            request.reply_channel.send_reply(Err(Rejection::Stopping));
+            request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
         self.requests.stop_parked();
     }

@@ -117,7 +117,7 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
         let (answer, ended) = oneshot::channel();
         let read = Operation::query(query.clone(), Consistency::Stale);
         let (token, _) =
-            driver.requests.admit(ClientRequest::new(read, ReplyChannel::Waits(answer)));
+            driver.requests.admit(ClientRequest::new(read, ReplyChannel::Task(answer)));
         driver.replica.query(driver.clock.now(), token, query.clone(), Consistency::Stale);
         last_answer = Some(ended);
     }
@@ -155,7 +155,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     let mut send = |driver: &mut Driver<KvStore>, operation| {
         let (answer, ended) = oneshot::channel();
         answers.push(ended);
-        driver.on_request(ClientRequest::new(operation, ReplyChannel::Waits(answer)));
+        driver.on_request(ClientRequest::new(operation, ReplyChannel::Task(answer)));
     };
     let proposed = |driver: &Driver<KvStore>| -> Vec<Bytes> {
         let command = |(_, request): &(Owner, Request)| match &request.kind {
@@ -197,7 +197,7 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
     let send = |operation| {
         let (answer, ended) = oneshot::channel();
-        sender.try_send(ClientRequest::new(operation, ReplyChannel::Waits(answer))).unwrap();
+        sender.try_send(ClientRequest::new(operation, ReplyChannel::Task(answer))).unwrap();
         ended
     };
     let write = send(Write { delay_max: Duration::from_hours(1), ..write }.into());
@@ -205,9 +205,9 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let mut upgrade = send(Operation::Upgrade);
     driver.gather();
     driver.turn();
-    read.try_recv().unwrap().ended.unwrap();
-    let overloaded = Rejection::Replica(raft_replica::Refused::Overloaded);
-    assert_eq!(upgrade.try_recv().unwrap().ended, Err(overloaded));
+    read.try_recv().unwrap().result.unwrap();
+    let overloaded = RequestError::Replica(raft_replica::Refused::Overloaded);
+    assert_eq!(upgrade.try_recv().unwrap().result, Err(overloaded));
     assert!(!driver.submit_delayed() && write.is_empty());
     driver.watchdog.finished(driver.clock.now(), u64::MAX);
     assert!(driver.submit_delayed());
@@ -282,14 +282,14 @@ async fn new_leader_applies_its_log_before_it_refuses_a_write() {
         let write = RequestKind::Command { session: None, command };
         let write = Operation::write(write, Owner::ANONYMOUS);
         let (answer, ended) = oneshot::channel();
-        driver.on_request(ClientRequest::new(write, ReplyChannel::Waits(answer)));
+        driver.on_request(ClientRequest::new(write, ReplyChannel::Task(answer)));
         let was_delayed = !driver.delayed.is_empty();
         while ended.is_empty() {
             driver.submit_delayed();
             driver.turn();
             write_log(&mut driver, &mut wal);
         }
-        let ended = ended.await.unwrap().ended;
+        let ended = ended.await.unwrap().result;
         assert!(matches!(ended, Ok(Outcome::Applied { .. })), "quota {quota}: {ended:?}");
         assert_eq!(was_delayed, is_delayed, "quota {quota}");
     }

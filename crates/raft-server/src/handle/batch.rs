@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use raft_replica::{Outcome, Refused};
 use raft_rpc::{Reservation, ResponseBudget};
 
-use super::{Rejection, ReplyMessage, RequestResult};
+use super::{ReplyMessage, RequestError, RequestResult};
 
 /// The receiving half, owned by the stream. It yields results in request order. Once it is dropped,
 /// the driver skips any requests that it has not started.
@@ -46,7 +46,7 @@ struct Slots {
 
 impl SharedSlots {
     fn lost(&self) -> RequestResult {
-        Err(Rejection::Replica(self.lost.clone()))
+        Err(RequestError::Replica(self.lost.clone()))
     }
 }
 
@@ -85,12 +85,13 @@ impl BatchReplies {
     /// Sends the result of one request. `later_requests` is the number of requests after it in the
     /// batch. A large result that exceeds the budget is reported as lost.
     pub(crate) fn send(&mut self, later_requests: u64, mut reply: ReplyMessage) {
-        if let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = &mut reply.ended
+        if let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) =
+            &mut reply.result
             && Reservation::is_needed(result.len())
         {
             match self.shared.budget.try_take(result.len()) {
                 Some(reservation) => *result = reservation.hold(std::mem::take(result)),
-                None => reply.ended = self.shared.lost(),
+                None => reply.result = self.shared.lost(),
             }
         }
         self.unanswered -= 1;
@@ -101,11 +102,11 @@ impl BatchReplies {
     }
 
     /// Completes all pending requests with this result.
-    pub(super) fn send_rest(&mut self, ended: &RequestResult) {
+    pub(super) fn send_rest(&mut self, result: &RequestResult) {
         if std::mem::take(&mut self.unanswered) != 0 {
             let mut slots = self.shared.slots.lock();
             for position in self.positions.clone() {
-                slots.fill(position, || ReplyMessage { ended: ended.clone(), applied: None });
+                slots.fill(position, || ReplyMessage { result: result.clone(), applied: None });
             }
         }
     }

@@ -36,9 +36,9 @@ pub(crate) struct ClientRequest {
 #[derive(Debug)]
 pub(crate) enum ReplyChannel {
     /// A task awaiting the result.
-    Waits(oneshot::Sender<ReplyMessage>),
+    Task(oneshot::Sender<ReplyMessage>),
     /// The connection that received the call.
-    Calls(Responder<ReplyMessage>),
+    Call(Responder<ReplyMessage>),
     /// The stream that received a batch.
     Batch(BatchReplies),
 }
@@ -46,31 +46,31 @@ pub(crate) enum ReplyChannel {
 /// The result of a request, as it is sent to its receiver.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ReplyMessage {
-    pub(crate) ended: RequestResult,
+    pub(crate) result: RequestResult,
     /// When the write was applied. `None` for reads and rejected writes.
     pub(crate) applied: Option<StdInstant>,
 }
 
 impl ReplyChannel {
     /// Sends the result, or discards it if the receiver is gone.
-    pub(crate) fn send_reply(self, ended: RequestResult) {
-        self.send(ReplyMessage { ended, applied: None });
+    pub(crate) fn send_reply(self, result: RequestResult) {
+        self.send(ReplyMessage { result, applied: None });
     }
 
     /// Like [`ReplyChannel::send_reply`]. For a batch, this completes all pending requests.
     pub(crate) fn send(self, reply: ReplyMessage) {
         match self {
-            Self::Waits(answer) => drop(answer.send(reply)),
-            Self::Calls(responder) => responder.tell(reply),
-            Self::Batch(mut batch) => batch.send_rest(&reply.ended),
+            Self::Task(sender) => drop(sender.send(reply)),
+            Self::Call(responder) => responder.tell(reply),
+            Self::Batch(mut batch) => batch.send_rest(&reply.result),
         }
     }
 
     /// Whether the receiver has stopped waiting.
     pub(crate) fn is_gone(&self) -> bool {
         match self {
-            Self::Waits(answer) => answer.is_closed(),
-            Self::Calls(responder) => responder.is_closed(),
+            Self::Task(sender) => sender.is_closed(),
+            Self::Call(responder) => responder.is_closed(),
             Self::Batch(batch) => batch.is_closed(),
         }
     }
@@ -148,15 +148,31 @@ pub(crate) enum OperationKind {
     /// A backup, membership change, leadership transfer or format upgrade.
     Admin,
     /// An internal read, which is excluded from metrics.
-    Own,
+    Internal,
 }
 
 /// The result of a request. The outcome is never [`Outcome::Refused`].
-pub(crate) type RequestResult = Result<Outcome, Rejection>;
+pub(crate) type RequestResult = Result<Outcome, RequestError>;
 
-/// The reason why a request was not served.
+/// Why a client request was not served.
+///
+/// Each layer has its own error type. From the core to the wire:
+///
+/// | type | what failed | maps to |
+/// |---|---|---|
+/// | [`raft_core::Refusal`] | a request to the Raft core | [`Refused`] |
+/// | [`Refused`] | a request to the replica | [`RequestError::Replica`] |
+/// | `GateError` | authorization of a call, before it becomes a request | a gRPC status |
+/// | `RbacError` | an RBAC check | a gRPC status, or [`RequestError::Denied`] on a stream |
+/// | `RequestError` | a request to this node | a [`raft_api::pb::Refusal`] and a [`Reason`] |
+///
+/// `ServiceContext::refused_with_reason` performs the last step. `pb::Refusal` is the error code in
+/// the response header, and `Reason` distinguishes causes that share a code, such as an exceeded
+/// quota and a full disk. The forwarder wraps both in a `ForwardError`.
+///
+/// The transport's `PeerStreamError` is unrelated: it rejects a peer's Raft stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Rejection {
+pub(crate) enum RequestError {
     /// An error from the replica, or its equivalent from the server, such as overload.
     Replica(Refused),
     /// The client failed authentication or authorization.
@@ -226,7 +242,7 @@ impl Operation {
             Self::Propose(..) => OperationKind::Write,
             Self::Query { .. } => OperationKind::Read,
             Self::Inspect { kind, .. } => *kind,
-            Self::LearnCommit { .. } => OperationKind::Own,
+            Self::LearnCommit { .. } => OperationKind::Internal,
             Self::ChangeMembership(_) | Self::Transfer { .. } | Self::Upgrade | Self::BackUp(_) => {
                 OperationKind::Admin
             }

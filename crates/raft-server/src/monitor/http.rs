@@ -275,7 +275,7 @@ impl HealthService {
     /// still reaches a majority, or receives this node's messages.
     async fn check_read(&self) -> Result<(), String> {
         let read = timeout(self.read_max, self.ask(HealthQuery::Read)).await;
-        match read.map(|reply| reply.map(|reply| reply.ended)) {
+        match read.map(|reply| reply.map(|reply| reply.result)) {
             Ok(Some(Ok(_))) => Ok(()),
             Ok(Some(Err(_))) => Err(NO_LEADER.to_owned()),
             Ok(None) => Err(STOPPING.to_owned()),

@@ -130,7 +130,7 @@ impl Instruments {
         let answers = self
             .context
             .handle
-            .answers()
+            .responses()
             .all()
             .map(|(kind, end, count)| (Labels::new("kind", kind).and("end", end), count));
         text.counters(
@@ -322,7 +322,7 @@ impl Instruments {
             "A checksum of the rights that the node gives to clients, or 0 without TLS.",
             tls.map_or(0, |tls| u64::from(tls.rights_checksum())),
         );
-        let expiry = tls.map(|tls| tls.certificates()).map(|it| [it.own.at, it.authority.at]);
+        let expiry = tls.map(|tls| tls.certificates()).map(|it| [it.own.at, it.ca.at]);
         // 0 means no TLS, so an earlier time must not become 0.
         let expiry =
             expiry.map_or([0; 2], |it| it.map(|at| at.unix_timestamp().max(1).unsigned_abs()));

@@ -138,7 +138,7 @@ pub(crate) fn need_of(path: &str) -> Need {
 }
 
 /// Whether this is an etcd method, whose clients match on etcd's error strings.
-pub(crate) fn is_of_etcd(path: &str) -> bool {
+pub(crate) fn is_etcd(path: &str) -> bool {
     etcd_method(path).is_some()
 }
 
@@ -207,7 +207,7 @@ impl Access {
     }
 
     /// The error status for a call that the file does not allow.
-    pub(crate) fn refusal(&self, need: &Need, is_of_etcd: bool) -> Status {
+    pub(crate) fn refusal(&self, need: &Need, is_etcd: bool) -> Status {
         match (self, need) {
             (Self::None(reason, why), _) => denied(*reason, why.to_string()),
             (Self::Unlisted(client), _) => {
@@ -215,10 +215,8 @@ impl Access {
                     format!("{client} is not listed in the `access` section of the cluster file");
                 denied(Reason::Denied, format!("{DENIED}: {why}"))
             }
-            (Self::Keys(keys), Need::SomeWrite) if !is_of_etcd => {
-                keys.denied("may not write any key")
-            }
-            (Self::Keys(keys), _) if !is_of_etcd => keys.denied("may only read and write keys"),
+            (Self::Keys(keys), Need::SomeWrite) if !is_etcd => keys.denied("may not write any key"),
+            (Self::Keys(keys), _) if !is_etcd => keys.denied("may only read and write keys"),
             _ => raft_etcd::status_of(StoreError::PermissionDenied),
         }
     }
@@ -304,7 +302,7 @@ mod tests {
     fn a_client_writes_only_its_keys() {
         let put = |key: &'static str| Command::Put { key: key.into(), value: "1".into() };
         let cas = |key: &'static str| Command::Cas { key: key.into(), expected: None, value: None };
-        for (command, may) in [
+        for (command, is_allowed) in [
             (put("web/a"), true),
             (put("shared/a"), false),
             (put("we"), false),
@@ -314,12 +312,12 @@ mod tests {
             (Command::Delete { key: "web/".into() }, true),
             (Command::Propose { data: "web/a".into() }, false),
         ] {
-            assert_eq!(web().command(&command.encode()).is_ok(), may, "{command:?}");
+            assert_eq!(web().command(&command.encode()).is_ok(), is_allowed, "{command:?}");
         }
     }
 
     #[test]
-    fn request_with_revisions_needs_rights_for_all_its_keys() {
+    fn mvcc_request_needs_permission_for_all_its_keys() {
         let put = |key: &'static str, prev_kv| PutRequest {
             key: key.into(),
             prev_kv,
@@ -340,7 +338,7 @@ mod tests {
             success: Vec::new(),
             failure: vec![RequestOp { request: Some(otherwise) }],
         };
-        for (request, may) in [
+        for (request, is_allowed) in [
             (Request::Put(put("inbox/a", false)), true),
             (Request::Put(put("inbox/a", true)), false),
             (Request::Put(put("shared/a", false)), false),
@@ -358,7 +356,7 @@ mod tests {
             (Request::Revoke(Revoke::new(1)), true),
             (Request::Revoke(Revoke::expiry(1, 1)), false),
         ] {
-            assert_eq!(web().command(&request.encode()).is_ok(), may, "{request:?}");
+            assert_eq!(web().command(&request.encode()).is_ok(), is_allowed, "{request:?}");
             assert!(client(&[""], &[]).command(&request.encode()).is_err(), "{request:?}");
         }
         let whole = Request::Put(put("web/a", false)).encode();
@@ -369,10 +367,10 @@ mod tests {
     }
 
     #[test]
-    fn etcd_methods_need_rights() {
+    fn etcd_methods_need_permissions() {
         let web = Access::Keys(web().into());
         let reader = Access::Keys(client(&[""], &[]).into());
-        for (access, method, may) in [
+        for (access, method, is_allowed) in [
             (&reader, "KV/Range", true),
             (&reader, "Maintenance/Status", true),
             (&reader, "Lease/LeaseGrant", false),
@@ -383,7 +381,7 @@ mod tests {
             (&web, "Maintenance/HashKV", false),
         ] {
             let need = need_of(&format!("/etcdserverpb.{method}"));
-            assert_eq!(file_allows(access, &need), may, "{access:?} {method}");
+            assert_eq!(file_allows(access, &need), is_allowed, "{access:?} {method}");
         }
     }
 
@@ -406,7 +404,7 @@ mod tests {
             end: end.into(),
             limit: 0,
         };
-        for (query, may) in [
+        for (query, is_allowed) in [
             (Query::Get { key: "shared/a".into() }, true),
             (Query::Get { key: "secret".into() }, false),
             (range("web/", "web0"), true),
@@ -415,12 +413,12 @@ mod tests {
             (range("web/", ""), false),
             (range("", "web/b"), false),
         ] {
-            assert_eq!(web().query(&query.encode()).is_ok(), may, "{query:?}");
+            assert_eq!(web().query(&query.encode()).is_ok(), is_allowed, "{query:?}");
         }
     }
 
     #[test]
-    fn only_different_rights_have_different_checksums() {
+    fn only_different_permissions_have_different_checksums() {
         let checksum = |read: &[&str], write: &[&str]| {
             let owned =
                 |prefixes: &[&str]| prefixes.iter().map(|&prefix| prefix.to_owned()).collect();
@@ -435,12 +433,12 @@ mod tests {
     }
 
     #[test]
-    fn methods_need_rights() {
+    fn methods_need_permissions() {
         let admin = "ManagementRpc/SetConfiguration";
         let status = "ManagementRpc/Status";
         let web = Access::Keys(web().into());
         let reader = Access::Keys(client(&[""], &[]).into());
-        for (access, method, may) in [
+        for (access, method, is_allowed) in [
             (&Access::Full, admin, true),
             (&web, admin, false),
             (&web, "ManagementRpc/NewMethod", false),
@@ -451,7 +449,7 @@ mod tests {
             (&Access::None(Reason::Denied, "unknown client".into()), status, false),
         ] {
             let need = need_of(&format!("/raft.v1.{method}"));
-            assert_eq!(file_allows(access, &need), may, "{access:?} {method}");
+            assert_eq!(file_allows(access, &need), is_allowed, "{access:?} {method}");
         }
     }
 
@@ -459,10 +457,10 @@ mod tests {
     #[test]
     fn other_state_machines_have_a_single_prefix() {
         let command = Bytes::from_static(b"any");
-        for (prefix, may) in [("", true), ("web/", false)] {
+        for (prefix, is_allowed) in [("", true), ("web/", false)] {
             let keys = KeyAccess { has_keys: false, ..client(&[prefix], &[prefix]) };
-            assert_eq!(keys.command(&command).is_ok(), may);
-            assert_eq!(keys.query(&command).is_ok(), may);
+            assert_eq!(keys.command(&command).is_ok(), is_allowed);
+            assert_eq!(keys.query(&command).is_ok(), is_allowed);
         }
     }
 }

@@ -42,8 +42,8 @@ use self::stored::StoredCertificate;
 /// A certificate that expires within this time is renewed.
 const RENEWED_BEFORE: Duration = Duration::days(90);
 
-const AUTHORITY_VALID: Duration = Duration::days(3652);
-const LEAF_VALID: Duration = Duration::days(730);
+const CA_VALIDITY: Duration = Duration::days(3652);
+const LEAF_VALIDITY: Duration = Duration::days(730);
 
 /// The tolerated clock skew between machines.
 const CLOCK_SKEW_MAX: Duration = Duration::hours(1);
@@ -68,9 +68,9 @@ pub(crate) enum Change {
     /// Uses the newest CA to issue every certificate that is missing, expiring or from another CA.
     Renew,
     /// Adds a new trusted CA, which starts issuing certificates on the next call.
-    AddAuthority,
+    AddCa,
     /// Stops trusting CAs that are no longer in use.
-    RemoveOldAuthorities,
+    RemoveOldCas,
 }
 
 /// The result of a change.
@@ -79,9 +79,9 @@ pub(crate) struct IssueReport {
     /// The files that were written.
     pub(crate) written: Vec<PathBuf>,
     /// Whether a new CA was added to existing ones, and has yet to issue certificates.
-    pub(crate) waits: bool,
+    pub(crate) has_pending_ca: bool,
     /// The number of trusted CAs.
-    pub(crate) authorities: usize,
+    pub(crate) ca_count: usize,
     /// Nodes that have a certificate, but are not in the plan.
     pub(crate) unlisted: Vec<NodeId>,
     /// `.pem` files that do not belong to the client of the same name.
@@ -97,7 +97,7 @@ struct Issuer<'a> {
     dir: Directory,
     now: OffsetDateTime,
     /// Ordered newest first.
-    authorities: Vec<StoredCertificate>,
+    ca_certs: Vec<StoredCertificate>,
     /// The clients that need a certificate, and those that have one.
     clients: BTreeSet<String>,
     /// The pre-existing node and client certificates.
@@ -119,59 +119,59 @@ struct IssuedCertificate {
 /// Creates or renews the certificates.
 pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueReport, IssueError> {
     let mut issuer = Issuer::open(wanted)?;
-    let is_first = issuer.authorities.is_empty();
-    let is_new = issuer.complete_authority()?;
-    let old = issuer.authorities.first().filter(|ca| ca.expires < issuer.now + RENEWED_BEFORE);
+    let is_first = issuer.ca_certs.is_empty();
+    let is_new = issuer.complete_ca()?;
+    let old = issuer.ca_certs.first().filter(|ca| ca.expires < issuer.now + RENEWED_BEFORE);
     match change {
         // A new CA would cut the holders of these certificates off from their cluster.
-        _ if is_first && !is_new && !issuer.issued.is_empty() && change != Change::AddAuthority => {
+        _ if is_first && !is_new && !issuer.issued.is_empty() && change != Change::AddCa => {
             return Err(IssueError::NoKey { path: issuer.dir.path(CA_KEY) });
         }
         _ if is_first => {
             if !is_new {
-                issuer.add_authority()?;
+                issuer.add_ca()?;
             }
             issuer.renew()?;
         }
-        _ if is_new => issuer.done.waits = true,
+        _ if is_new => issuer.done.has_pending_ca = true,
         Change::Renew if old.is_none() => issuer.renew()?,
         // Only the operator can decide to rotate an external CA.
         Change::Renew if old.is_some_and(|old| !issuer.own.contains(old)) => {
-            return Err(IssueError::OldAuthority { path: issuer.dir.path(CA) });
+            return Err(IssueError::ExpiringCa { path: issuer.dir.path(CA) });
         }
-        Change::Renew | Change::AddAuthority => {
-            issuer.add_authority()?;
-            issuer.done.waits = true;
+        Change::Renew | Change::AddCa => {
+            issuer.add_ca()?;
+            issuer.done.has_pending_ca = true;
         }
-        Change::RemoveOldAuthorities => issuer.remove_old_authorities()?,
+        Change::RemoveOldCas => issuer.remove_old_cas()?,
     }
     issuer.update_clients()?;
-    let Issuer { dir, own, authorities, done, .. } = issuer;
-    Ok(IssueReport { written: dir.commit(&own)?, authorities: authorities.len(), ..done })
+    let Issuer { dir, own, ca_certs, done, .. } = issuer;
+    Ok(IssueReport { written: dir.commit(&own)?, ca_count: ca_certs.len(), ..done })
 }
 
 impl<'a> Issuer<'a> {
     /// Reads the certificates in the directory.
     fn open(wanted: &'a CertificatePlan) -> Result<Self, IssueError> {
         let dir = Directory::open(&wanted.dir)?;
-        let authorities = dir.certificates(CA)?;
+        let ca_certs = dir.certificates(CA)?;
         let mut clients = wanted.clients.clone();
         clients.insert("admin".to_owned());
         let mut issuer = Self {
             wanted,
             dir,
             now: OffsetDateTime::now_utc(),
-            authorities,
+            ca_certs,
             clients,
             issued: Vec::new(),
             own: Vec::new(),
             done: IssueReport::default(),
         };
         let in_key = issuer.dir.certificates(CA_KEY).unwrap_or_default();
-        let authorities = issuer.authorities.iter().cloned().chain(in_key);
-        issuer.own = authorities.filter(|ca| issuer.is_own_authority(ca)).collect();
+        let ca_certs = issuer.ca_certs.iter().cloned().chain(in_key);
+        issuer.own = ca_certs.filter(|ca| issuer.is_own_ca(ca)).collect();
 
-        for name in issuer.dir.names_before(".crt")? {
+        for name in issuer.dir.stems_with_suffix(".crt")? {
             let id = name.strip_prefix('n').and_then(|id| id.parse().ok()).map(NodeId);
             let Some(id) = id.filter(|id| id.to_string() == name) else { continue };
             issuer.note_issued(&name, Some(id))?;
@@ -180,7 +180,7 @@ impl<'a> Issuer<'a> {
             }
         }
 
-        for name in issuer.dir.names_before(".pem")? {
+        for name in issuer.dir.stems_with_suffix(".pem")? {
             let file = format!("{name}.pem");
             let is_client = |san: &String| {
                 client_and_cluster(san)
@@ -227,14 +227,14 @@ impl<'a> Issuer<'a> {
         format!("{owner} of {}", self.wanted.cluster)
     }
 
-    fn is_own_authority(&self, authority: &StoredCertificate) -> bool {
-        authority.common_name.rsplit_once(' ').is_some_and(|(common_name, number)| {
+    fn is_own_ca(&self, ca: &StoredCertificate) -> bool {
+        ca.common_name.rsplit_once(' ').is_some_and(|(common_name, number)| {
             let is_number = number.len() == 8 && u32::from_str_radix(number, 16).is_ok();
             is_number && common_name.eq_ignore_ascii_case(&self.common_name("authority"))
         })
     }
 
-    fn add_authority(&mut self) -> Result<(), IssueError> {
+    fn add_ca(&mut self) -> Result<(), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         // The random number distinguishes CAs of the same cluster.
         let number: u32 = rand::random();
@@ -244,57 +244,57 @@ impl<'a> Issuer<'a> {
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.not_before = self.now - CLOCK_SKEW_MAX;
-        params.not_after = self.now + AUTHORITY_VALID;
+        params.not_after = self.now + CA_VALIDITY;
         let mut pem = params.self_signed(&key)?.pem();
         // The old CA cross-signs the new one, unless it is external or its key is lost.
-        if self.authorities.first().is_some_and(|old| self.own.contains(old))
-            && let Ok(old) = self.signing_authority()
+        if self.ca_certs.first().is_some_and(|old| self.own.contains(old))
+            && let Ok(old) = self.signing_ca()
         {
             params.use_authority_key_identifier_extension = true;
             pem += &params.signed_by(&key, &old)?.pem();
         }
         self.dir.plan(CA_KEY, format!("{}{pem}", key.serialize_pem()));
-        self.complete_authority().map(drop)
+        self.complete_ca().map(drop)
     }
 
     /// Adds the CA in `ca.key` to `ca.crt`, and returns whether it did. This also recovers from a
     /// crash between writing the two files.
-    fn complete_authority(&mut self) -> Result<bool, IssueError> {
+    fn complete_ca(&mut self) -> Result<bool, IssueError> {
         // A key file created by another tool contains no certificate.
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
         let Some(newest) = in_key.into_iter().next() else { return Ok(false) };
-        if self.authorities.iter().any(|authority| authority.public_key == newest.public_key) {
+        if self.ca_certs.iter().any(|ca| ca.public_key == newest.public_key) {
             return Ok(false);
         }
         // Either file may come from another cluster, whose CA must not become trusted.
-        if !self.authorities.is_empty() {
+        if !self.ca_certs.is_empty() {
             if self.issued.iter().any(|issued| newest.has_issued(&issued.certificate)) {
-                return Err(IssueError::WrongAuthorities { path: self.dir.path(CA) });
+                return Err(IssueError::WrongCaBundle { path: self.dir.path(CA) });
             }
-            if !self.is_own_authority(&newest) {
+            if !self.is_own_ca(&newest) {
                 return Ok(false);
             }
         }
-        self.authorities.insert(0, newest);
+        self.ca_certs.insert(0, newest);
         self.dir.plan(CA, self.roots());
         Ok(true)
     }
 
     /// The CA that issues new certificates. Panics if there is none.
-    fn newest_authority(&self) -> &StoredCertificate {
-        &self.authorities[0]
+    fn newest_ca(&self) -> &StoredCertificate {
+        &self.ca_certs[0]
     }
 
     /// The CA bundle in PEM format.
     fn roots(&self) -> String {
-        self.authorities.iter().map(StoredCertificate::pem).collect()
+        self.ca_certs.iter().map(StoredCertificate::pem).collect()
     }
 
     fn renew(&mut self) -> Result<(), IssueError> {
         let CertificatePlan { cluster, nodes, .. } = self.wanted;
         // Report a corrupt key now, rather than when the certificates expire.
         if self.dir.read(CA_KEY)?.is_some() {
-            self.signing_authority()?;
+            self.signing_ca()?;
         }
         for (id, hosts) in nodes {
             let file = format!("{id}.crt");
@@ -306,7 +306,7 @@ impl<'a> Issuer<'a> {
             }
             // Stagger expiry so that a quorum's certificates never expire on the same day.
             let weeks = i64::try_from(id.0 % 52).expect("the value is below 52");
-            let expires = self.now + LEAF_VALID - Duration::weeks(weeks);
+            let expires = self.now + LEAF_VALIDITY - Duration::weeks(weeks);
             let (certificate, key) = self.leaf(&id.to_string(), Some(*id), names, expires)?;
             self.dir.plan(&key_file, key);
             self.dir.plan(&file, certificate);
@@ -315,7 +315,8 @@ impl<'a> Issuer<'a> {
             let file = format!("{client}.pem");
             let names = BTreeSet::from([of_client(cluster, client)]);
             if !self.is_good(&file, &file, &names)? {
-                let (certificate, key) = self.leaf(client, None, names, self.now + LEAF_VALID)?;
+                let (certificate, key) =
+                    self.leaf(client, None, names, self.now + LEAF_VALIDITY)?;
                 self.dir.plan(&file, format!("{certificate}{key}{}", self.roots()));
             }
         }
@@ -334,7 +335,7 @@ impl<'a> Issuer<'a> {
         let Some(chain) = chain else { return Ok(false) };
         let Some(key) = key else { return Ok(false) };
 
-        let path = certificate.path_to(&self.authorities[..1], rest);
+        let path = certificate.path_to(&self.ca_certs[..1], rest);
         // A node works without host names, so an externally issued certificate may omit them.
         let may_lack_names = node.is_some() && !self.own.contains(certificate);
         Ok(path.is_some_and(|path| self.now + RENEWED_BEFORE < path.chain)
@@ -357,9 +358,9 @@ impl<'a> Issuer<'a> {
     }
 
     /// The newest CA and its key.
-    fn signing_authority(&self) -> Result<rcgen::Issuer<'static, Key>, IssueError> {
+    fn signing_ca(&self) -> Result<rcgen::Issuer<'static, Key>, IssueError> {
         let path = self.dir.path(CA_KEY);
-        let newest = self.newest_authority();
+        let newest = self.newest_ca();
         let Some(pem) = self.dir.read(CA_KEY)? else { return Err(IssueError::NoKey { path }) };
         match Key::read(&pem) {
             Ok(key) if key.belongs_to(newest) => {
@@ -388,19 +389,19 @@ impl<'a> Issuer<'a> {
         params.extended_key_usages.push(ExtendedKeyUsagePurpose::ClientAuth);
         params.use_authority_key_identifier_extension = true;
         params.not_before = self.now - CLOCK_SKEW_MAX;
-        params.not_after = expires.min(self.newest_authority().expires);
+        params.not_after = expires.min(self.newest_ca().expires);
 
-        let certificate = params.signed_by(&key, &self.signing_authority()?)?.pem();
+        let certificate = params.signed_by(&key, &self.signing_ca()?)?.pem();
         let key = key.serialize_pem();
         let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
-        let flaw = if signed.iter().all(|leaf| self.newest_authority().has_issued(leaf)) {
+        let flaw = if signed.iter().all(|leaf| self.newest_ca().has_issued(leaf)) {
             self.flaw(node, certificate.clone().into(), key.clone().into())
         } else {
             Some("this command cannot copy a subject that repeats an attribute, such as DC".into())
         };
         match flaw {
             None => Ok((certificate + &self.cross_certificate(), key)),
-            Some(why) => Err(IssueError::UnusableAuthority { path: self.dir.path(CA), why }),
+            Some(why) => Err(IssueError::UnusableCa { path: self.dir.path(CA), why }),
         }
     }
 
@@ -409,18 +410,18 @@ impl<'a> Issuer<'a> {
     fn cross_certificate(&self) -> String {
         let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
         let is_link = |certificate: &&StoredCertificate| {
-            certificate.public_key == self.newest_authority().public_key
-                && self.authorities[1..].iter().any(|old| old.has_issued(certificate))
+            certificate.public_key == self.newest_ca().public_key
+                && self.ca_certs[1..].iter().any(|old| old.has_issued(certificate))
         };
         in_key.iter().skip(1).filter(is_link).map(StoredCertificate::pem).collect()
     }
 
     /// Stops trusting all but the newest CA, unless a certificate still depends on an old one.
-    fn remove_old_authorities(&mut self) -> Result<(), IssueError> {
-        let old = self.authorities.split_off(1);
+    fn remove_old_cas(&mut self) -> Result<(), IssueError> {
+        let old = self.ca_certs.split_off(1);
         for IssuedCertificate { file, node, certificate, rest } in &self.issued {
-            let leads_to = |authorities| certificate.path_to(authorities, rest).is_some();
-            if leads_to(&old) && !leads_to(&self.authorities) {
+            let leads_to = |ca_certs| certificate.path_to(ca_certs, rest).is_some();
+            if leads_to(&old) && !leads_to(&self.ca_certs) {
                 let unlisted = node.filter(|id| self.done.unlisted.contains(id));
                 return Err(IssueError::InUse { path: self.dir.path(file), unlisted });
             }

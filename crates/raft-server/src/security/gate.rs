@@ -31,7 +31,7 @@ pub(crate) struct Users<'a> {
 pub(crate) enum Recency {
     /// The node has not caught up since startup. Its snapshot may be missing auth changes that it
     /// had applied before the restart.
-    Outdated,
+    Stale,
     /// The node has not caught up since startup, but has every auth change that it had applied
     /// before the restart.
     Restarted,
@@ -46,7 +46,7 @@ pub(crate) enum Decision {
     Admit(Identity),
     /// The node must obtain what is missing, and then decide again.
     CatchUp(Missing),
-    Refuse(Refusal),
+    Deny(GateError),
 }
 
 /// What a node still needs in order to decide.
@@ -62,10 +62,13 @@ pub(crate) enum Missing {
     Changes,
 }
 
+/// Why the gate denied a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Refusal {
-    ByFile,
-    ByUsers(StoreError),
+pub(crate) enum GateError {
+    /// The client's certificate or its entry in the cluster file does not allow the call.
+    ClusterFile,
+    /// The credentials are invalid, or the user's roles do not allow the call.
+    Rbac(StoreError),
 }
 
 pub(crate) fn decide(
@@ -75,7 +78,7 @@ pub(crate) fn decide(
     need: &Need,
 ) -> Decision {
     if matches!(access, Access::None(..)) {
-        return Decision::Refuse(Refusal::ByFile);
+        return Decision::Deny(GateError::ClusterFile);
     }
     // The node postpones authentication while another member has no `access` section. That member
     // admits every certificate, so this node treats an unlisted client as unrestricted too.
@@ -86,7 +89,7 @@ pub(crate) fn decide(
         return decide(&Access::Open(Some(Arc::clone(name))), token, users, need);
     }
     let identity = identify(access, token, users);
-    if users.recency == Recency::Outdated && depends_on_users(access, token, need) {
+    if users.recency == Recency::Stale && depends_on_users(access, token, need) {
         return Decision::CatchUp(Missing::Changes);
     }
     if let Some(missing) = missing(&identity, token, users, need) {
@@ -97,14 +100,14 @@ pub(crate) fn decide(
         return if is_allowed {
             Decision::Admit(identity)
         } else {
-            Decision::Refuse(Refusal::ByFile)
+            Decision::Deny(GateError::ClusterFile)
         };
     }
     match (check_user(&identity, users.auth, need), need) {
         // As in etcd, a client without valid credentials may open a watch stream. The service then
         // rejects each watcher on it.
         (Ok(()), _) | (_, Need::Nothing | Need::KeysOfWatchers) => Decision::Admit(identity),
-        (Err(error), _) => Decision::Refuse(Refusal::ByUsers(error)),
+        (Err(error), _) => Decision::Deny(GateError::Rbac(error)),
     }
 }
 
@@ -169,8 +172,8 @@ fn missing(
     }
     // Some clients never reauthenticate, so a node must not reject a token that it cannot yet
     // verify.
-    let cannot_judge_token = token.may_be_newer(auth) && token.identity(auth).is_none();
-    cannot_judge_token.then_some(Missing::Changes)
+    let cannot_verify_token = token.may_be_newer(auth) && token.identity(auth).is_none();
+    cannot_verify_token.then_some(Missing::Changes)
 }
 
 /// Whether the cluster file allows a client to call a method at all.

@@ -13,9 +13,9 @@ use tonic::Status;
 use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 use super::calls::Calls;
-use super::rights::Denial;
-use crate::security::access::{Need, is_of_etcd, need_of};
-use crate::security::gate::{Decision, Missing, Recency, Refusal, Users, decide};
+use super::rbac::RbacError;
+use crate::security::access::{Need, is_etcd, need_of};
+use crate::security::gate::{Decision, GateError, Missing, Recency, Users, decide};
 
 /// The empty auth state used for custom state machines.
 static NO_USERS: LazyLock<Auth> = LazyLock::new(Auth::default);
@@ -23,7 +23,7 @@ static NO_USERS: LazyLock<Auth> = LazyLock::new(Auth::default);
 /// The admission state of a call.
 struct Call {
     need: Need,
-    is_of_etcd: bool,
+    is_etcd: bool,
     token: TokenState,
     has_caught_up: bool,
     lacks_leader: bool,
@@ -35,7 +35,7 @@ impl Calls {
         let token = token_of(headers);
         let call = Call {
             need: need_of(path),
-            is_of_etcd: is_of_etcd(path),
+            is_etcd: is_etcd(path),
             token: etcd.map_or(TokenState::Absent, |etcd| state_of(etcd, token)),
             has_caught_up: false,
             lacks_leader: false,
@@ -43,7 +43,7 @@ impl Calls {
         match self.decide(&call) {
             Decision::Admit(identity) if identity == self.identity => Admission::Usual,
             Decision::Admit(identity) => Admission::With(self.with(identity, &call)),
-            Decision::Refuse(refusal) => Admission::Refused(self.status_of(refusal, &call)),
+            Decision::Deny(refusal) => Admission::Refused(self.status_of(refusal, &call)),
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate decides immediately").clone();
                 let lacks_leader = etcd.lacks_leader(headers);
@@ -78,7 +78,7 @@ impl Calls {
         loop {
             let missing = match self.decide(&call) {
                 Decision::Admit(identity) => return Ok(self.with(identity, &call)),
-                Decision::Refuse(refusal) => return Err(self.status_of(refusal, &call)),
+                Decision::Deny(refusal) => return Err(self.status_of(refusal, &call)),
                 Decision::CatchUp(missing) => missing,
             };
             match missing {
@@ -111,7 +111,7 @@ impl Calls {
             Some(_) if call.has_caught_up => Recency::Current,
             Some(etcd) if etcd.has_caught_up() => Recency::Running,
             Some(etcd) if etcd.has_kept_users() => Recency::Restarted,
-            Some(_) => Recency::Outdated,
+            Some(_) => Recency::Stale,
             None => Recency::Current,
         };
         let root = etcd.map_or(RootState::Settled, Backend::root);
@@ -132,11 +132,11 @@ impl Calls {
         Self { connection: Arc::clone(&self.connection), identity, token }
     }
 
-    fn status_of(&self, refusal: Refusal, call: &Call) -> Status {
+    fn status_of(&self, refusal: GateError, call: &Call) -> Status {
         match refusal {
-            Refusal::ByFile => self.connection.access.refusal(&call.need, call.is_of_etcd),
-            Refusal::ByUsers(error) if call.is_of_etcd => raft_etcd::status_of(error),
-            Refusal::ByUsers(error) => Denial(error).into(),
+            GateError::ClusterFile => self.connection.access.refusal(&call.need, call.is_etcd),
+            GateError::Rbac(error) if call.is_etcd => raft_etcd::status_of(error),
+            GateError::Rbac(error) => RbacError(error).into(),
         }
     }
 }

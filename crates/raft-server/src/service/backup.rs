@@ -19,13 +19,13 @@ use tonic::Status;
 use tonic::codegen::BoxStream;
 
 use super::ServiceContext;
-use crate::handle::Rejection;
+use crate::handle::RequestError;
 
 /// The chunk size.
-const PART_BYTES: usize = 256 << 10;
+const CHUNK_BYTES: usize = 256 << 10;
 
 /// The maximum number of buffered chunks.
-const PARTS_MAX: usize = 2;
+const CHUNKS_MAX: usize = 2;
 
 /// The interval between empty responses while the snapshot is being prepared.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
@@ -50,7 +50,7 @@ pub(crate) struct BackupSender {
     stop: CancellationToken,
 }
 
-type Parts = mpsc::Sender<Result<pb::BackupResponse, Status>>;
+type Chunks = mpsc::Sender<Result<pb::BackupResponse, Status>>;
 
 /// Why the transfer ended early.
 enum BackupEnd {
@@ -71,21 +71,21 @@ impl BackupSender {
         context: ServiceContext,
         identity: Identity,
     ) -> BoxStream<pb::BackupResponse> {
-        let (parts, mut received) = mpsc::channel(PARTS_MAX);
+        let (chunks, mut received) = mpsc::channel(CHUNKS_MAX);
         let slot = Arc::clone(&self.slot).try_acquire_owned();
         let stop = self.stop.clone();
         let mut task = JoinSet::new();
         task.spawn(async move {
             let sending = async {
                 let Ok(_permit) = slot else { return Err(BackupEnd::Refused(busy(&context))) };
-                send_file(&context, &identity, &parts).await
+                send_file(&context, &identity, &chunks).await
             };
-            let ended = tokio::select! {
+            let result = tokio::select! {
                 biased;
-                () = stop.cancelled() => Err(BackupEnd::Refused(context.refused(Rejection::Stopping))),
-                ended = sending => ended,
+                () = stop.cancelled() => Err(BackupEnd::Refused(context.refused(RequestError::Stopping))),
+                result = sending => result,
             };
-            let last = match ended {
+            let last = match result {
                 Ok(()) | Err(BackupEnd::Unread) => return,
                 Err(BackupEnd::Refused(header)) => {
                     Ok(pb::BackupResponse { header: Some(header), ..Default::default() })
@@ -93,7 +93,7 @@ impl BackupSender {
                 Err(BackupEnd::Failed(status)) => Err(status),
             };
             // If the client does not read this last response, the stream ends without a checksum.
-            drop(parts.send_timeout(last, KEEPALIVE_INTERVAL).await);
+            drop(chunks.send_timeout(last, KEEPALIVE_INTERVAL).await);
         });
         // The stream owns the task, so dropping the stream aborts the task.
         Box::pin(stream::poll_fn(move |context| {
@@ -105,23 +105,23 @@ impl BackupSender {
 
 /// The error header for when another backup is in progress.
 fn busy(context: &ServiceContext) -> pb::Header {
-    let header = context.refused(Rejection::Replica(Refused::Overloaded));
+    let header = context.refused(RequestError::Replica(Refused::Overloaded));
     pb::Header { message: format!("{} is sending another backup", context.node.id), ..header }
 }
 
 async fn send_file(
     context: &ServiceContext,
     identity: &Identity,
-    parts: &Parts,
+    chunks: &Chunks,
 ) -> Result<(), BackupEnd> {
-    let mut file = prepare(context, parts).await?;
+    let mut file = prepare(context, chunks).await?;
     // The node has now applied all auth changes that precede the request. The check runs for every
     // chunk, so later changes take effect too.
-    let check = || context.check_admin(identity).map_err(|denial| BackupEnd::Failed(denial.into()));
+    let check = || context.check_admin(identity).map_err(|error| BackupEnd::Failed(error.into()));
     check()?;
     let header = Some(context.header(file.last()));
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
-    send(parts, first).await?;
+    send(chunks, first).await?;
     loop {
         let (read, returned) = read(file).await;
         file = returned;
@@ -129,39 +129,39 @@ async fn send_file(
         let data = read.map_err(|error| failed(context, &error))?;
         if data.is_empty() {
             let checksum = Some(file.checksum());
-            return send(parts, pb::BackupResponse { checksum, ..Default::default() }).await;
+            return send(chunks, pb::BackupResponse { checksum, ..Default::default() }).await;
         }
-        send(parts, pb::BackupResponse { data, ..Default::default() }).await?;
+        send(chunks, pb::BackupResponse { data, ..Default::default() }).await?;
     }
 }
 
 /// Waits until the snapshot is written.
-async fn prepare(context: &ServiceContext, parts: &Parts) -> Result<BackupFile, BackupEnd> {
+async fn prepare(context: &ServiceContext, chunks: &Chunks) -> Result<BackupFile, BackupEnd> {
     let _waiting = context.node.backups.waiting.token();
     let backup = Backup::default();
-    let began = Instant::now();
-    let refused = |rejection| BackupEnd::Refused(refusal(context, rejection));
+    let started = Instant::now();
+    let refused = |error| BackupEnd::Refused(refusal(context, error));
     let mut pending = context.handle.back_up(backup.clone()).map_err(refused)?;
-    let ended = loop {
-        if let Ok(ended) = timeout(KEEPALIVE_INTERVAL, &mut pending).await {
-            break ended;
+    let result = loop {
+        if let Ok(result) = timeout(KEEPALIVE_INTERVAL, &mut pending).await {
+            break result;
         }
         let max = if backup.is_up_to_date() { SNAPSHOT_MAX } else { CATCH_UP_MAX };
-        if max <= began.elapsed() {
+        if max <= started.elapsed() {
             let why = format!("{} did not catch up in time", context.node.id);
             return Err(BackupEnd::Failed(Status::unavailable(why)));
         }
-        send(parts, pb::BackupResponse::default()).await?;
+        send(chunks, pb::BackupResponse::default()).await?;
     };
-    ended.map_err(refused)?;
+    result.map_err(refused)?;
     let file = backup.into_file().expect("the request has completed");
     file.map_err(|error| failed(context, &error))
 }
 
 /// Builds an error header, replacing the usual disk-full message, which refers to writes.
-fn refusal(context: &ServiceContext, rejection: Rejection) -> pb::Header {
-    let is_full = rejection == Rejection::Replica(Refused::DiskFull);
-    let header = context.refused(rejection);
+fn refusal(context: &ServiceContext, error: RequestError) -> pb::Header {
+    let is_full = error == RequestError::Replica(Refused::DiskFull);
+    let header = context.refused(error);
     if !is_full {
         return header;
     }
@@ -177,10 +177,10 @@ fn failed(context: &ServiceContext, error: &StorageError) -> BackupEnd {
 
 /// Reads the next chunk on a blocking thread, because the disk can be slow.
 async fn read(mut file: BackupFile) -> (Result<bytes::Bytes, StorageError>, BackupFile) {
-    let reading = spawn_blocking(move || (file.read(PART_BYTES), file));
+    let reading = spawn_blocking(move || (file.read(CHUNK_BYTES), file));
     reading.await.expect("a panic aborts the process")
 }
 
-async fn send(parts: &Parts, part: pb::BackupResponse) -> Result<(), BackupEnd> {
-    parts.send_timeout(Ok(part), UNREAD_MAX).await.map_err(|_unread| BackupEnd::Unread)
+async fn send(chunks: &Chunks, chunk: pb::BackupResponse) -> Result<(), BackupEnd> {
+    chunks.send_timeout(Ok(chunk), UNREAD_MAX).await.map_err(|_unread| BackupEnd::Unread)
 }

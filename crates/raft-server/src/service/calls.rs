@@ -26,12 +26,12 @@ use super::owners::{self, ForwardedRequest, NODES};
 use super::pages::{self, PageQueries};
 use super::request_stream::{Read, RequestStream, StreamedRequest};
 use super::{ServiceContext, command, consistency};
-use crate::handle::{Operation, OperationKind, Rejection, ReplyMessage, Write};
+use crate::handle::{Operation, OperationKind, ReplyMessage, RequestError, Write};
 use crate::security::access::Access;
 use crate::transport::security::Remote;
 
 /// Under memory pressure, a response that stays unread for this long is dropped.
-const SLOW_ANSWER: Duration = Duration::from_secs(1);
+const SLOW_RESPONSE: Duration = Duration::from_secs(1);
 
 /// Serves the calls that only involve the replica. A call with a token uses a clone with the
 /// token's identity.
@@ -127,7 +127,7 @@ impl Handler for Calls {
         self.connection.remote.certificate.as_ref()?;
         let connection = Arc::clone(&self.connection);
         Some(Box::pin(async move {
-            connection.context.access_ends(&connection.remote, &connection.access).await;
+            connection.context.access_changed(&connection.remote, &connection.access).await;
         }))
     }
 
@@ -139,9 +139,9 @@ impl Handler for Calls {
     fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
         let budget = Arc::clone(&self.connection.context.node.budget);
         Some(Box::pin(async move {
-            sleep(SLOW_ANSWER).await;
+            sleep(SLOW_RESPONSE).await;
             while budget.gauge.free() > 0 {
-                sleep(SLOW_ANSWER / 4).await;
+                sleep(SLOW_RESPONSE / 4).await;
             }
         }))
     }
@@ -195,9 +195,9 @@ impl Handler for Calls {
     ) -> Result<(), Status> {
         let context = &self.connection.context;
         if let Some(reply) = &reply
-            && let Some(denial) = context.denial_of(&reply.ended)
+            && let Some(error) = context.rbac_error(&reply.result)
         {
-            return Err(denial.into());
+            return Err(error.into());
         }
         answer(context, method, reply, out)
     }
@@ -253,7 +253,7 @@ impl Calls {
     }
 
     fn owner(&self) -> Owner {
-        owners::of_token(&self.identity).unwrap_or_else(|| self.connection.client.clone())
+        owners::from_token(&self.identity).unwrap_or_else(|| self.connection.client.clone())
     }
 }
 
@@ -292,8 +292,8 @@ pub(super) fn take_up(
     };
     Ok(match operation {
         Ok(operation) => context.handle.call(operation, responder),
-        Err(rejection) => {
-            responder.tell(ReplyMessage { ended: Err(rejection), applied: None });
+        Err(error) => {
+            responder.tell(ReplyMessage { result: Err(error), applied: None });
             None
         }
     })
@@ -308,21 +308,21 @@ pub(super) fn answer(
 ) -> Result<(), Status> {
     // If the replica's response is lost, the outcome of a write is unknown.
     let (kind, lost) = match method {
-        Method::Query => (OperationKind::Read, Rejection::Stopping),
-        _ => (OperationKind::Write, Rejection::Replica(Refused::OutcomeUnknown)),
+        Method::Query => (OperationKind::Read, RequestError::Stopping),
+        _ => (OperationKind::Write, RequestError::Replica(Refused::OutcomeUnknown)),
     };
-    let ReplyMessage { ended, applied } =
-        reply.unwrap_or(ReplyMessage { ended: Err(lost), applied: None });
-    context.handle.answers().count(kind, ended.as_ref().err());
+    let ReplyMessage { result, applied } =
+        reply.unwrap_or(ReplyMessage { result: Err(lost), applied: None });
+    context.handle.responses().count(kind, result.as_ref().err());
     match method {
         Method::Propose => {
-            raft_rpc::put(&context.proposed(ended)?, out);
+            raft_rpc::put(&context.proposed(result)?, out);
             if let Some(applied) = applied {
                 context.node.stages.reply.record(applied.elapsed());
             }
         }
-        Method::ForwardedOpening => raft_rpc::put(&context.opened(ended)?, out),
-        Method::Query => raft_rpc::put(&context.queried(ended)?, out),
+        Method::ForwardedOpening => raft_rpc::put(&context.opened(result)?, out),
+        Method::Query => raft_rpc::put(&context.queried(result)?, out),
     }
     Ok(())
 }

@@ -10,7 +10,7 @@ use tonic::metadata::MetadataValue;
 use tonic::{Request, Response, Status};
 
 use super::management::Management;
-use super::rights::identity_of;
+use super::rbac::identity_of;
 use super::{lifecycle, mismatch};
 use crate::memory::available;
 use crate::process::clock::wall_ms;
@@ -20,7 +20,7 @@ impl Management {
     pub(crate) fn memory(&self) -> pb::GetMemoryResponse {
         let budget = &self.context.node.budget;
         let [state_bytes, log_bytes, snapshot_bytes] = budget.parts();
-        let request_bytes = self.context.handle.bytes_in_progress();
+        let request_bytes = self.context.handle.inflight_bytes();
         pb::GetMemoryResponse {
             process_bytes: available::resident(),
             state_bytes,
@@ -166,15 +166,15 @@ impl ClusterRpc for Management {
     ) -> Result<Response<pb::UpgradeResponse>, Status> {
         let identity = &self.context.node.identity;
         let before = identity.used();
-        let ended = match self.context.confirm_admin(identity_of(&request)).await? {
+        let result = match self.context.confirm_admin(identity_of(&request)).await? {
             Ok(()) => self.context.handle.upgrade().await,
-            Err(rejection) => Err(rejection),
+            Err(error) => Err(error),
         };
-        let header = match ended {
+        let header = match result {
             Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(Outcome::Applied { id, .. }) => self.context.header(id.index),
             Ok(other) => return Err(mismatch(&other)),
-            Err(rejection) => self.context.refused(rejection),
+            Err(error) => self.context.refused(error),
         };
         let now = identity.used();
         Ok(Response::new(pb::UpgradeResponse {

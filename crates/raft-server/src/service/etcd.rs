@@ -24,10 +24,10 @@ use tonic::codegen::http::uri::PathAndQuery;
 use super::forwarding::{ForwardError, Forwarder, ServedRequest};
 use super::owners::NODES;
 use super::{ServiceContext, members, peer};
-use crate::handle::{Handle, OperationKind, Rejection, SMALL_MAX, SharedInspection, Write};
+use crate::handle::{Handle, OperationKind, RequestError, SMALL_MAX, SharedInspection, Write};
 
 /// The delay before retrying a rejected read. A leader change cuts it short.
-const PAUSE: Duration = Duration::from_millis(10);
+const RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// The interval at which a follower checks whether a committed entry has arrived.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -65,11 +65,15 @@ pub(super) async fn catch_up(handle: Handle) {
     let mut view = handle.watch();
     let nothing = || SharedInspection::new(Box::new(|_store| ()));
     while view.wait_for(|view| view.leader.is_some()).await.is_ok() {
-        if handle.inspect(nothing(), Consistency::Linearizable, OperationKind::Own).await.is_ok() {
+        if handle
+            .inspect(nothing(), Consistency::Linearizable, OperationKind::Internal)
+            .await
+            .is_ok()
+        {
             handle.signals().has_caught_up.store(true, Ordering::Release);
             return;
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 
@@ -125,7 +129,7 @@ impl Node for EtcdNode {
         let kind = RequestKind::Command { command, session: None };
         match self.context.handle.propose(Write::new(kind, NODES)).await {
             Ok(_) => Ok(()),
-            Err(Rejection::Replica(Refused::Overloaded)) => Err(NodeError::Overloaded),
+            Err(RequestError::Replica(Refused::Overloaded)) => Err(NodeError::Overloaded),
             Err(_may_still_take_effect) => Err(NodeError::TimedOut),
         }
     }
@@ -137,8 +141,8 @@ impl Node for EtcdNode {
         inspection: Inspection,
     ) -> Result<(), NodeError> {
         let inspection = SharedInspection::new(inspection);
-        let result = timeout_at(deadline, self.repeat(freshness, &inspection)).await;
-        let result = result.unwrap_or_else(|_elapsed| Err(self.out_of_time()));
+        let result = timeout_at(deadline, self.inspect_with_retries(freshness, &inspection)).await;
+        let result = result.unwrap_or_else(|_elapsed| Err(self.timeout_error()));
         // Taking the inspection keeps it from running after an error. If the driver has taken it
         // first, the call counts as a success.
         if inspection.take().is_some() { result } else { Ok(()) }
@@ -159,18 +163,18 @@ impl Node for EtcdNode {
                 }
                 let replaced =
                     async { view.wait_for(|view| view.leader != Some(leader)).await.is_ok() };
-                let answer = tokio::select! {
-                    answer = self.ask(leader, query) => answer,
+                let response = tokio::select! {
+                    response = self.ask(leader, query) => response,
                     true = replaced => continue,
                 };
-                match answer {
-                    Ok(answer) => return Ok(Some(answer)),
+                match response {
+                    Ok(response) => return Ok(Some(response)),
                     Err(Code::Unimplemented) => return Ok(None),
-                    Err(_) => sleep(PAUSE).await,
+                    Err(_) => sleep(RETRY_DELAY).await,
                 }
             }
         };
-        timeout_at(deadline, asking).await.unwrap_or_else(|_elapsed| Err(self.out_of_time()))
+        timeout_at(deadline, asking).await.unwrap_or_else(|_elapsed| Err(self.timeout_error()))
     }
 
     fn has_caught_up(&self) -> bool {
@@ -255,8 +259,8 @@ impl Node for EtcdNode {
     }
 
     async fn transfer_leadership(&self, to: u64) -> Result<(), String> {
-        let ended = self.context.handle.transfer(Some(NodeId(to))).await;
-        ended.map(drop).map_err(|rejection| self.context.refused(rejection).message)
+        let result = self.context.handle.transfer(Some(NodeId(to))).await;
+        result.map(drop).map_err(|error| self.context.refused(error).message)
     }
 }
 
@@ -274,7 +278,7 @@ impl EtcdNode {
             match handle.learn_commit(index, term).await {
                 Ok(Outcome::Read { applied, .. }) if index <= applied => break,
                 // The node will not serve any more reads.
-                Err(Rejection::Stopping) => break,
+                Err(RequestError::Stopping) => break,
                 Ok(_) | Err(_) => (),
             }
             let lacks_memory = SMALL_MAX < written.result.len() && self.free_memory() == 0;
@@ -291,14 +295,17 @@ impl EtcdNode {
     }
 
     /// Retries an inspection until it has run, even across elections and overload.
-    async fn repeat(
+    async fn inspect_with_retries(
         &self,
         freshness: Freshness,
         inspection: &SharedInspection,
     ) -> Result<(), NodeError> {
         let handle = &self.context.handle;
-        let kind =
-            if freshness == Freshness::Applied { OperationKind::Own } else { OperationKind::Read };
+        let kind = if freshness == Freshness::Applied {
+            OperationKind::Internal
+        } else {
+            OperationKind::Read
+        };
         let mut view = handle.watch();
         loop {
             let now = *view.borrow_and_update();
@@ -322,8 +329,8 @@ impl EtcdNode {
                     handle.signals().has_caught_up.fetch_or(needs_leader, Ordering::Release);
                     return Ok(());
                 }
-                Err(Rejection::Stopping) => return Err(NodeError::Stopped),
-                Err(_no_leader_or_overloaded) => drop(timeout(PAUSE, view.changed()).await),
+                Err(RequestError::Stopping) => return Err(NodeError::Stopped),
+                Err(_no_leader_or_overloaded) => drop(timeout(RETRY_DELAY, view.changed()).await),
             }
         }
     }
@@ -334,7 +341,7 @@ impl EtcdNode {
         let open = open.or(Err(Code::Unavailable))?;
         let path = PathAndQuery::from_static(peer::ASK_LEADER);
         let status = match open.channel.unary(path, &query, peer::QUERY_BYTES_MAX).await {
-            Ok(answer) => return Ok(answer),
+            Ok(response) => return Ok(response),
             Err(status) => status,
         };
         if status.source().is_some_and(<dyn Error>::is::<Broken>) {
@@ -343,7 +350,7 @@ impl EtcdNode {
         Err(status.code())
     }
 
-    fn out_of_time(&self) -> NodeError {
+    fn timeout_error(&self) -> NodeError {
         let has_leader = self.context.handle.view().leader.is_some();
         if has_leader { NodeError::TimedOut } else { NodeError::NoLeader }
     }

@@ -36,10 +36,10 @@ use tonic::Status;
 
 pub(super) use self::error::ForwardError;
 use super::leader_channel::{LeaderChannel, LeaderConnection};
-use super::own_sessions::OwnSessions;
 use super::owners::{ForwardedRequest, NODES};
+use super::session_pool::SessionPool;
 use super::{ServiceContext, command, mismatch};
-use crate::handle::{NodeView, Rejection, SMALL_MAX, Write};
+use crate::handle::{NodeView, RequestError, SMALL_MAX, Write};
 
 /// The grace period for requests during shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
@@ -49,8 +49,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
 const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The bounds of the exponential backoff between attempts. A leader change cuts the wait short.
-const PAUSE_MIN: Duration = Duration::from_millis(5);
-const PAUSE_MAX: Duration = Duration::from_millis(100);
+const BACKOFF_MIN: Duration = Duration::from_millis(5);
+const BACKOFF_MAX: Duration = Duration::from_millis(100);
 
 /// The memory overhead per request, on top of its payload.
 const OVERHEAD: usize = 1 << 10;
@@ -67,12 +67,12 @@ type Opening = BoxFuture<'static, Result<(), ForwardError>>;
 pub(crate) struct Forwarder {
     pub(super) context: ServiceContext,
     pub(super) leader: LeaderChannel,
-    sessions: OwnSessions,
+    sessions: SessionPool,
     /// Concurrent writes need only one new session. They share this future, so one write's deadline
     /// does not cancel it for the others.
     opening: Mutex<Option<WeakShared<Opening>>>,
     /// The memory budget for in-flight requests.
-    room: LimitedSemaphore,
+    budget: LimitedSemaphore,
     pub(super) message_bytes_max: usize,
     stop: CancellationToken,
     /// When shutdown started.
@@ -108,13 +108,13 @@ impl Forwarder {
         message_bytes_max: usize,
         stop: CancellationToken,
     ) -> Self {
-        let room = LimitedSemaphore::new(context.handle.bytes_max());
+        let budget = LimitedSemaphore::new(context.handle.bytes_max());
         Self {
             context,
             leader: LeaderChannel::default(),
-            sessions: OwnSessions::default(),
+            sessions: SessionPool::default(),
             opening: Mutex::default(),
-            room,
+            budget,
             message_bytes_max,
             stop,
             stopping_since: OnceLock::new(),
@@ -132,9 +132,9 @@ impl Forwarder {
         let bytes = command.len();
         let max = self.context.handle.command_bytes_max();
         if max < bytes {
-            return Err(self.refused(Rejection::TooLarge { bytes, max }));
+            return Err(self.refused(RequestError::TooLarge { bytes, max }));
         }
-        let _room = self.take_room(bytes)?;
+        let _permit = self.reserve_memory(bytes)?;
         if let Some(session) = session {
             return Box::pin(self.execute(&Task::Write { command, session, client }, deadline))
                 .await;
@@ -151,11 +151,11 @@ impl Forwarder {
                 // The session has expired or was evicted. The write had no effect.
                 Err(ForwardError { header, in_doubt: false, .. })
                     if header.refusal() == pb::Refusal::SessionUnknown
-                        && !self.is_over(deadline) =>
+                        && !self.is_expired(deadline) =>
                 {
                     self.sessions.remove(session.id);
                 }
-                ended => return ended,
+                result => return result,
             }
         }
     }
@@ -167,25 +167,25 @@ impl Forwarder {
         query: Bytes,
         consistency: Consistency,
         deadline: Instant,
-        room: Option<ResponseBudget>,
+        budget: Option<ResponseBudget>,
     ) -> Result<(ServedRequest, Option<Reservation>), ForwardError> {
-        let _permit = self.take_room(query.len())?;
+        let _permit = self.reserve_memory(query.len())?;
         let task = Task::Read { query, consistency };
         let mut reservation: Option<Reservation> = None;
         loop {
             let served = self.execute(&task, deadline).await?;
-            let Some(room) = &room else { return Ok((served, None)) };
+            let Some(budget) = &budget else { return Ok((served, None)) };
             let bytes = served.result.len();
             reservation = reservation
                 .filter(|reservation| reservation.fits(bytes))
-                .or_else(|| room.try_take(bytes));
+                .or_else(|| budget.try_take(bytes));
             if reservation.is_some() {
                 return Ok((served, reservation));
             }
             drop(served);
             reservation = tokio::select! {
-                reservation = room.take(bytes) => Some(reservation),
-                () = self.time_is_over(deadline) => return Err(self.unread()),
+                reservation = budget.take(bytes) => Some(reservation),
+                () = self.expired(deadline) => return Err(self.unread()),
             };
         }
     }
@@ -204,7 +204,7 @@ impl Forwarder {
 
     /// The error for a request that the store rejects as invalid.
     pub(super) fn invalid(&self, why: &str) -> ForwardError {
-        self.refused(Rejection::Replica(Refused::Invalid(why.to_owned())))
+        self.refused(RequestError::Replica(Refused::Invalid(why.to_owned())))
     }
 
     /// The error for a client whose unread responses have exhausted its budget.
@@ -214,17 +214,17 @@ impl Forwarder {
     }
 
     /// Reserves memory for a request. Large requests cannot use the reserve for small ones.
-    fn take_room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
-        let room = self.room.current();
-        let left = room.available_permits().saturating_sub(bytes);
-        let fits = bytes <= SMALL_MAX || self.context.handle.bytes_of_small_max() <= left;
+    fn reserve_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
+        let budget = self.budget.current();
+        let left = budget.available_permits().saturating_sub(bytes);
+        let fits = bytes <= SMALL_MAX || self.context.handle.small_bytes_max() <= left;
         if fits
             && let Ok(cost) = u32::try_from(bytes.saturating_add(OVERHEAD))
-            && let Ok(permit) = Arc::clone(room).try_acquire_many_owned(cost)
+            && let Ok(permit) = Arc::clone(budget).try_acquire_many_owned(cost)
         {
             return Ok(permit);
         }
-        Err(self.refused(Rejection::Replica(Refused::Overloaded)))
+        Err(self.refused(RequestError::Replica(Refused::Overloaded)))
     }
 
     /// Waits for a sequence number from one of this node's sessions, for a write of this size.
@@ -239,7 +239,7 @@ impl Forwarder {
             }
             tokio::select! {
                 biased;
-                () = self.time_is_over(deadline) => return Err(self.unsent()),
+                () = self.expired(deadline) => return Err(self.unsent()),
                 opened = self.opening() => opened?,
             }
         }
@@ -261,12 +261,12 @@ impl Forwarder {
     /// Opens a session or, at the session limit, waits for the oldest writes to complete.
     async fn provide_session(self: Arc<Self>) -> Result<(), ForwardError> {
         while self.sessions.ticket(0).is_none() {
-            if self.sessions.has_room() {
+            if self.sessions.has_capacity() {
                 let (_index, session) =
                     self.open_session(NODES, Instant::now() + UNLIMITED).await?;
                 self.sessions.add(session);
             } else {
-                sleep(PAUSE_MAX).await;
+                sleep(BACKOFF_MAX).await;
             }
         }
         Ok(())
@@ -274,22 +274,22 @@ impl Forwarder {
 
     /// Retries the request until the outcome is known or the deadline expires.
     async fn execute(&self, task: &Task, deadline: Instant) -> Result<ServedRequest, ForwardError> {
-        let began = Instant::now();
+        let started = Instant::now();
         // The leader must append or reject a write early enough for its response to arrive.
         // Otherwise the client would see an unknown outcome instead of a definite failure.
         let round_trip = self.context.election_timeout() / 3;
         let append_deadline =
-            deadline - round_trip.min(deadline.saturating_duration_since(began) / 10);
+            deadline - round_trip.min(deadline.saturating_duration_since(started) / 10);
 
         let mut in_doubt = false;
-        let mut pause = PAUSE_MIN;
+        let mut backoff = BACKOFF_MIN;
         loop {
             let view = self.context.handle.view();
             let is_sent = AtomicBool::new(false);
             let tried = tokio::select! {
                 biased;
                 tried = self.attempt(task, append_deadline, &is_sent) => tried,
-                () = self.time_is_over(deadline) => Err(self.out_of_time(&is_sent)),
+                () = self.expired(deadline) => Err(self.timeout_error(&is_sent)),
             };
             let failure = match tried {
                 Ok(served) => return Ok(served),
@@ -303,35 +303,35 @@ impl Forwarder {
                 | pb::Refusal::Stopping
                 | pb::Refusal::OutcomeUnknown => true,
                 // This error says nothing about earlier attempts.
-                pb::Refusal::Overloaded => in_doubt || Instant::now() + pause < append_deadline,
+                pb::Refusal::Overloaded => in_doubt || Instant::now() + backoff < append_deadline,
                 pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => in_doubt,
                 // The leader is transferring its leadership to another node.
-                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(began, deadline),
+                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(started, deadline),
                 _ => false,
             };
             if should_retry {
-                Box::pin(self.pause(pause, view, deadline)).await;
+                Box::pin(self.backoff(backoff, view, deadline)).await;
             }
-            if !should_retry || self.is_over(deadline) {
+            if !should_retry || self.is_expired(deadline) {
                 return Err(ForwardError { in_doubt, ..failure });
             }
-            pause = PAUSE_MAX.min(pause * 2);
+            backoff = BACKOFF_MAX.min(backoff * 2);
         }
     }
 
     /// Sleeps for `length`, or until the view changes or the deadline expires.
-    async fn pause(&self, length: Duration, before: NodeView, deadline: Instant) {
+    async fn backoff(&self, length: Duration, before: NodeView, deadline: Instant) {
         let mut view = self.context.handle.watch();
         tokio::select! {
             Ok(_) = view.wait_for(|now| *now != before) => (),
             () = sleep(length) => (),
-            () = self.time_is_over(deadline) => (),
+            () = self.expired(deadline) => (),
         }
     }
 
-    fn waits_for_space(&self, began: Instant, deadline: Instant) -> bool {
-        began.elapsed() < FULL_DISK_TIMEOUT.max(2 * self.context.election_timeout())
-            && Instant::now() + 2 * PAUSE_MAX < deadline
+    fn waits_for_space(&self, started: Instant, deadline: Instant) -> bool {
+        started.elapsed() < FULL_DISK_TIMEOUT.max(2 * self.context.election_timeout())
+            && Instant::now() + 2 * BACKOFF_MAX < deadline
             && !self.context.node.address_book.other_members().is_empty()
     }
 
@@ -356,7 +356,7 @@ impl Forwarder {
             Task::OpenSession { client } => (RequestKind::OpenSession, client),
             Task::Write { command: data, session, client } => {
                 let kind = command(data.clone(), Some(*session));
-                (kind.map_err(|rejection| self.refused(rejection))?, client)
+                (kind.map_err(|error| self.refused(error))?, client)
             }
         };
         match self.leader().await? {
@@ -381,11 +381,11 @@ impl Forwarder {
         let mut view = self.context.handle.watch();
         let known = Box::pin(view.wait_for(|view| view.leader.is_some() || view.removed)).await;
         let leader = known.map(|view| view.leader);
-        leader.map_err(|_ended| self.refused(Rejection::Stopping))
+        leader.map_err(|_ended| self.refused(RequestError::Stopping))
     }
 
-    fn served(&self, ended: crate::handle::RequestResult) -> Result<ServedRequest, ForwardError> {
-        match ended {
+    fn served(&self, result: crate::handle::RequestResult) -> Result<ServedRequest, ForwardError> {
+        match result {
             Ok(Outcome::Applied { id, result, duplicate }) => {
                 Ok(ServedRequest { index: id.index, result, duplicate, ..ServedRequest::default() })
             }
@@ -399,7 +399,7 @@ impl Forwarder {
                 let status = mismatch(&other);
                 Err(self.failure(pb::Refusal::OutcomeUnknown, status.message().to_owned()))
             }
-            Err(rejection) => Err(self.refused(rejection)),
+            Err(error) => Err(self.refused(error)),
         }
     }
 
@@ -434,13 +434,13 @@ impl Forwarder {
 
         is_sent.store(true, Ordering::Relaxed);
         let delay_max = append_deadline.saturating_duration_since(Instant::now());
-        let answer = tokio::select! {
+        let response = tokio::select! {
             biased;
-            answer = self.ask(&open, task, client, delay_max) => answer,
+            response = self.ask(&open, task, client, delay_max) => response,
             true = leader_changed => return Err(replaced(pb::Refusal::OutcomeUnknown)),
         };
 
-        match answer {
+        match response {
             Ok((header, _, served)) if header.success => Ok(served),
             Ok((header, reason, _)) => {
                 let in_doubt = header.refusal() == pb::Refusal::OutcomeUnknown;
@@ -481,9 +481,9 @@ impl Forwarder {
         };
 
         let request = ForwardedRequest::new(client, command.clone(), Some(*session), delay_max);
-        let answer = match open.stream_for(command.len()) {
+        let response = match open.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
-                Ok(answer) => prost::Message::decode(answer)
+                Ok(response) => prost::Message::decode(response)
                     .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,
                 Err(Loss::Broken(status)) => return Err(status),
                 Err(Loss::NotSent) => {
@@ -494,9 +494,9 @@ impl Forwarder {
             },
             None => Box::pin(open.channel.unary(open.paths.propose.clone(), &request, max)).await?,
         };
-        let reason = answer.reason();
-        let duplicate = answer.response.duplicate;
-        let (header, result) = answer.into_header_and_result();
+        let reason = response.reason();
+        let duplicate = response.response.duplicate;
+        let (header, result) = response.into_header_and_result();
         let leader_term = Some(Term(header.term));
         let served = ServedRequest {
             index: Index(header.index),
@@ -508,9 +508,9 @@ impl Forwarder {
         Ok((header, reason, served))
     }
 
-    fn refused(&self, rejection: Rejection) -> ForwardError {
-        let in_doubt = rejection == Rejection::Replica(Refused::OutcomeUnknown);
-        let (header, reason) = self.context.refused_with_reason(rejection);
+    fn refused(&self, error: RequestError) -> ForwardError {
+        let in_doubt = error == RequestError::Replica(Refused::OutcomeUnknown);
+        let (header, reason) = self.context.refused_with_reason(error);
         ForwardError { header, reason, in_doubt }
     }
 
@@ -526,7 +526,7 @@ impl Forwarder {
 
     /// The error for an attempt that timed out. A write that reached a leader may take effect even
     /// if that node has since lost leadership.
-    fn out_of_time(&self, is_sent: &AtomicBool) -> ForwardError {
+    fn timeout_error(&self, is_sent: &AtomicBool) -> ForwardError {
         if is_sent.load(Ordering::Relaxed) {
             let message = "the leader did not respond in time".to_owned();
             return self.failure(pb::Refusal::OutcomeUnknown, message);
@@ -538,7 +538,7 @@ impl Forwarder {
     fn unsent(&self) -> ForwardError {
         let leader = self.context.handle.view().leader;
         if leader.is_none() {
-            return self.refused(Rejection::Replica(Refused::NotLeader { leader }));
+            return self.refused(RequestError::Replica(Refused::NotLeader { leader }));
         }
         self.failure(pb::Refusal::NotLeader, "the leader did not respond in time".to_owned())
     }
@@ -553,14 +553,14 @@ impl Forwarder {
         self.failure(pb::Refusal::NotLeader, message)
     }
 
-    fn is_over(&self, deadline: Instant) -> bool {
+    fn is_expired(&self, deadline: Instant) -> bool {
         let now = Instant::now();
         deadline <= now
             || self.stopping_since.get().is_some_and(|since| *since + SHUTDOWN_TIMEOUT <= now)
     }
 
-    async fn time_is_over(&self, deadline: Instant) {
-        let ended = async {
+    async fn expired(&self, deadline: Instant) {
+        let grace_period = async {
             self.stop.cancelled().await;
             let since = *self.stopping_since.get_or_init(Instant::now);
             Box::pin(sleep_until(since + SHUTDOWN_TIMEOUT)).await;
@@ -568,7 +568,7 @@ impl Forwarder {
         tokio::select! {
             biased;
             () = sleep_until(deadline) => (),
-            () = ended => (),
+            () = grace_period => (),
         }
     }
 }

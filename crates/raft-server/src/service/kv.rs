@@ -16,7 +16,7 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
 use super::forwarding::Forwarder;
-use super::rights::identity_of;
+use super::rbac::identity_of;
 use super::{consistency, owners};
 
 /// `raft.v1.Kv`. A failed request returns an error status, never a response that could be mistaken
@@ -35,7 +35,7 @@ impl KvCall {
     fn of<T>(request: &Request<T>) -> Self {
         Self {
             identity: identity_of(request),
-            client: owners::of_call(request),
+            client: owners::from_call(request),
             deadline: until_of(request),
         }
     }
@@ -48,7 +48,7 @@ impl Kv for KvService {
         request: Request<pb::OpenSessionRequest>,
     ) -> Result<Response<pb::OpenSessionResponse>, Status> {
         let deadline = until_of(&request);
-        let opened = self.0.open_session(owners::of_call(&request), deadline).await;
+        let opened = self.0.open_session(owners::from_call(&request), deadline).await;
         let (index, session_id) = opened.map_err(|failure| failure.into_status(deadline))?;
         Ok(Response::new(pb::OpenSessionResponse { header: Some(self.header(index)), session_id }))
     }
@@ -69,10 +69,10 @@ impl Kv for KvService {
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
         let call = KvCall::of(&request);
-        let room = response_budget_of(&request);
+        let budget = response_budget_of(&request);
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
-        let (header, answer, reservation) = self.read(&query, consistency, call, room).await?;
+        let (header, answer, reservation) = self.read(&query, consistency, call, budget).await?;
         let Answer::Value(value) = answer else { return Err(reply_mismatch(&answer)) };
         let found = pb::GetResponse { header: Some(header), value };
         Ok(response(fit_message_limit(found, |found| &mut found.header), reservation))
@@ -94,16 +94,16 @@ impl Kv for KvService {
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
         let call = KvCall::of(&request);
-        let room = response_budget_of(&request);
+        let budget = response_budget_of(&request);
         let deadline = call.deadline;
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
         let command = Command::Cas { key, expected, value };
         let (header, reply) = self.write(&command, session, call).await?;
         let Reply::Cas { swapped, actual } = reply else { return Err(reply_mismatch(&reply)) };
-        let reservation = match (&actual, room) {
+        let reservation = match (&actual, budget) {
             // The swap failed, so it is correct to report that the write had no effect.
-            (Some(actual), Some(room)) => {
-                let reservation = room.try_take(actual.len());
+            (Some(actual), Some(budget)) => {
+                let reservation = budget.try_take(actual.len());
                 Some(reservation.ok_or_else(|| self.0.unread().into_status(deadline))?)
             }
             _ => None,
@@ -117,10 +117,10 @@ impl Kv for KvService {
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
         let call = KvCall::of(&request);
-        let room = response_budget_of(&request);
+        let budget = response_budget_of(&request);
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
-        let (header, answer, reservation) = self.read(&query, consistency, call, room).await?;
+        let (header, answer, reservation) = self.read(&query, consistency, call, budget).await?;
         let Answer::Pairs { pairs, more } = answer else { return Err(reply_mismatch(&answer)) };
         let pairs = pairs.into_iter().map(|(key, value)| pb::KeyValue { key, value }).collect();
         Ok(response(pb::RangeResponse { header: Some(header), pairs, more }, reservation))
@@ -149,10 +149,10 @@ impl KvService {
         query: &Query,
         wire: i32,
         KvCall { identity, deadline, .. }: KvCall,
-        room: Option<ResponseBudget>,
+        budget: Option<ResponseBudget>,
     ) -> Result<(pb::Header, Answer, Option<Reservation>), Status> {
         let query = self.0.context.query_for(&identity, query.encode())?;
-        let read = self.0.read(query, consistency(wire), deadline, room).await;
+        let read = self.0.read(query, consistency(wire), deadline, budget).await;
         let (read, reservation) = read.map_err(|failure| failure.into_status(deadline))?;
         self.0.context.check_result(&read.result)?;
         let answer = Answer::decode(&read.result).map_err(|error| unreadable(&error))?;

@@ -20,7 +20,7 @@ use tonic::{Code, Status};
 use super::owners::ForwardedRequest;
 use super::{ServiceContext, peer};
 use crate::handle::SMALL_MAX;
-use crate::transport::{CONNECTION_WINDOW, KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW};
+use crate::transport::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, STREAM_WINDOW};
 
 /// The forwarding methods on one of the leader's ports.
 #[derive(Debug)]
@@ -48,7 +48,7 @@ static AT_CLIENT_PORT: ForwardPaths = ForwardPaths {
 };
 
 /// Since this format version, all members accept forwarded writes on the peer port.
-const LEVEL_OF_PEER_PORT: u32 = 4;
+const PEER_PORT_LEVEL: u32 = 4;
 
 const GET_LEADER: PathAndQuery = PathAndQuery::from_static("/raft.v1.ManagementRpc/GetLeader");
 
@@ -111,7 +111,7 @@ impl LeaderChannel {
         leader: NodeId,
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let is_old = context.node.identity.used().level < LEVEL_OF_PEER_PORT;
+        let is_old = context.node.identity.used().level < PEER_PORT_LEVEL;
         // After an upgrade, the client port may require a password.
         let target = if is_old && !context.node.security.separates_ports() {
             Target::ClientPort(leader)
@@ -208,7 +208,7 @@ async fn connect(
     let options = client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
-        frame_bytes_max: PIECE_BYTES_MAX,
+        frame_bytes_max: H2_FRAME_BYTES_MAX,
         keepalive: KEEPALIVE,
     };
     let channel = Channel::open(socket, authority, options).await;
@@ -226,8 +226,8 @@ async fn check(
     paths: &ForwardPaths,
 ) -> Result<(), String> {
     let request = pb::GetIdentityRequest {};
-    let answer = channel.unary(paths.get_identity.clone(), &request, IDENTITY_BYTES_MAX).await;
-    let (node_id, cluster, cluster_id) = match answer {
+    let response = channel.unary(paths.get_identity.clone(), &request, IDENTITY_BYTES_MAX).await;
+    let (node_id, cluster, cluster_id) = match response {
         Ok(pb::GetIdentityResponse { node_id, cluster, cluster_id, .. }) => {
             (node_id, cluster, cluster_id)
         }
@@ -235,10 +235,10 @@ async fn check(
         // (unknown).
         Err(status) if status.code() == Code::Unimplemented => {
             let request = pb::GetLeaderRequest {};
-            let answer: Result<pb::GetLeaderResponse, Status> =
+            let response: Result<pb::GetLeaderResponse, Status> =
                 channel.unary(GET_LEADER, &request, IDENTITY_BYTES_MAX).await;
-            let answer = answer.map_err(|status| status.message().to_owned())?;
-            (answer.node_id, answer.cluster, 0)
+            let response = response.map_err(|status| status.message().to_owned())?;
+            (response.node_id, response.cluster, 0)
         }
         Err(status) => return Err(status.message().to_owned()),
     };

@@ -10,17 +10,17 @@ use raft_core::Term;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::NodeFacts;
+use super::NodeInfo;
 
 /// The TTL of a stop notice.
-const NOTICE_MAX: Duration = Duration::from_secs(30);
+const NOTICE_TTL: Duration = Duration::from_secs(30);
 
 /// Tracks whether the node should bootstrap a cluster, and whether it has a stop notice.
 #[derive(Debug, Default)]
 pub(crate) struct Lifecycle {
     /// Stops the driver.
     pub(crate) stop: CancellationToken,
-    founds: AtomicBool,
+    should_bootstrap: AtomicBool,
     announced_at: Mutex<Option<Instant>>,
 }
 
@@ -31,8 +31,8 @@ impl Lifecycle {
     }
 
     /// Whether the node should restart as the only member of a new cluster.
-    pub(crate) fn founds(&self) -> bool {
-        self.founds.load(Ordering::Relaxed)
+    pub(crate) fn should_bootstrap(&self) -> bool {
+        self.should_bootstrap.load(Ordering::Relaxed)
     }
 
     pub(super) fn set_stop_notice(&self, is_announced: bool) {
@@ -41,7 +41,7 @@ impl Lifecycle {
 
     pub(super) fn has_stop_notice(&self) -> bool {
         self.stop.is_cancelled()
-            || self.announced_at.lock().is_some_and(|at| at.elapsed() < NOTICE_MAX)
+            || self.announced_at.lock().is_some_and(|at| at.elapsed() < NOTICE_TTL)
     }
 }
 
@@ -52,7 +52,7 @@ impl Lifecycle {
 /// saw before it verified that all other nodes are empty. Concurrent clients therefore cannot cause
 /// a split brain.
 pub(super) fn found(
-    node: &NodeFacts,
+    node: &NodeInfo,
     status: &raft_replica::Status,
     request: &pb::FoundRequest,
 ) -> Result<(), String> {
@@ -71,7 +71,7 @@ pub(super) fn found(
         return Err(format!("{id} already belongs to a cluster"));
     }
     tracing::info!(node = %id, "restarting to bootstrap a cluster at a client's request");
-    node.lifecycle.founds.store(true, Ordering::Relaxed);
+    node.lifecycle.should_bootstrap.store(true, Ordering::Relaxed);
     node.lifecycle.stop.cancel();
     Ok(())
 }

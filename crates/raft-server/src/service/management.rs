@@ -9,11 +9,11 @@ use raft_core::{Index, Membership, MembershipChange, NodeId, RoleName, Token};
 use raft_replica::{Outcome, Refused, RequestKind};
 use tonic::{Request, Response, Status, Streaming};
 
-use super::rights::identity_of;
+use super::rbac::identity_of;
 use super::{
     ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
 };
-use crate::handle::{Rejection, Write};
+use crate::handle::{RequestError, Write};
 use crate::program;
 use crate::storage::writer::Space;
 
@@ -70,14 +70,14 @@ impl ManagementRpc for Management {
         request: Request<pb::SetConfigurationRequest>,
     ) -> Reply<pb::SetConfigurationResponse> {
         let confirmed = self.context.confirm_admin(identity_of(&request)).await?;
-        let ended = match confirmed.and_then(|()| requested_change(request.into_inner())) {
+        let result = match confirmed.and_then(|()| requested_change(request.into_inner())) {
             Ok(change) => self.context.handle.change_membership(change).await,
-            Err(rejection) => Err(rejection),
+            Err(error) => Err(error),
         };
-        let header = match ended {
+        let header = match result {
             Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(other) => return Err(mismatch(&other)),
-            Err(rejection) => self.context.refused(rejection),
+            Err(error) => self.context.refused(error),
         };
         let status = self.status_of_replica().await?;
         Ok(Response::new(pb::SetConfigurationResponse {
@@ -91,19 +91,19 @@ impl ManagementRpc for Management {
         &self,
         request: Request<pb::TransferLeadershipRequest>,
     ) -> Reply<pb::TransferLeadershipResponse> {
-        if let Err(rejection) = self.context.confirm_admin(identity_of(&request)).await? {
-            let header = Some(self.context.refused(rejection));
+        if let Err(error) = self.context.confirm_admin(identity_of(&request)).await? {
+            let header = Some(self.context.refused(error));
             return Ok(Response::new(pb::TransferLeadershipResponse { header }));
         }
         let to = Some(request.into_inner().to).filter(|&to| to != 0).map(NodeId);
         let header = match self.context.handle.transfer(to).await {
             Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(other) => return Err(mismatch(&other)),
-            Err(Rejection::Replica(Refused::Transfer(why))) => {
-                let header = self.context.refused(Rejection::Replica(Refused::Transfer(why)));
+            Err(RequestError::Replica(Refused::Transfer(why))) => {
+                let header = self.context.refused(RequestError::Replica(Refused::Transfer(why)));
                 pb::Header { message: transfer_refusal(why, to), ..header }
             }
-            Err(rejection) => self.context.refused(rejection),
+            Err(error) => self.context.refused(error),
         };
         Ok(Response::new(pb::TransferLeadershipResponse { header: Some(header) }))
     }
@@ -115,9 +115,10 @@ impl ManagementRpc for Management {
         if let Some(forwarder) = relay::forwarder_of(&request) {
             return Ok(Response::new(relay::open_session(&forwarder, request).await));
         }
-        let client = owners::of_call(&request);
-        let ended = self.context.handle.propose(Write::new(RequestKind::OpenSession, client)).await;
-        self.context.opened(ended).map(Response::new)
+        let client = owners::from_call(&request);
+        let result =
+            self.context.handle.propose(Write::new(RequestKind::OpenSession, client)).await;
+        self.context.opened(result).map(Response::new)
     }
 
     async fn propose(
@@ -129,16 +130,16 @@ impl ManagementRpc for Management {
         if let Some(forwarder) = relay::forwarder_of(&request) {
             return Ok(relay::propose(&forwarder, request).await?.into());
         }
-        let client = owners::of_call(&request);
+        let client = owners::from_call(&request);
         let pb::ProposeRequest { data, session } = request.into_inner();
-        let ended = match command(data, session) {
+        let result = match command(data, session) {
             Ok(kind) => self.context.handle.propose(Write::new(kind, client)).await,
-            Err(rejection) => Err(rejection),
+            Err(error) => Err(error),
         };
-        if let Some(denial) = self.context.denial_of(&ended) {
-            return Err(denial.into());
+        if let Some(error) = self.context.rbac_error(&result) {
+            return Err(error.into());
         }
-        self.context.proposed(ended).map(Response::from)
+        self.context.proposed(result).map(Response::from)
     }
 
     type ProposeStreamStream = futures_util::stream::Empty<Result<pb::ProposeResponse, Status>>;
@@ -156,11 +157,11 @@ impl ManagementRpc for Management {
         let identity = identity_of(&request);
         let pb::QueryRequest { data, consistency: wire } = request.into_inner();
         let query = self.context.query_for(&identity, data)?;
-        let ended = self.context.handle.query(query, consistency(wire)).await;
-        if let Some(denial) = self.context.denial_of(&ended) {
-            return Err(denial.into());
+        let result = self.context.handle.query(query, consistency(wire)).await;
+        if let Some(error) = self.context.rbac_error(&result) {
+            return Err(error.into());
         }
-        self.context.queried(ended).map(Response::new)
+        self.context.queried(result).map(Response::new)
     }
 
     async fn status(&self, request: Request<pb::StatusRequest>) -> Reply<pb::StatusResponse> {
@@ -264,7 +265,9 @@ fn role(status: &raft_replica::Status) -> pb::Role {
 }
 
 /// Converts a membership change request. The driver replaces the token.
-fn requested_change(request: pb::SetConfigurationRequest) -> Result<MembershipChange, Rejection> {
+fn requested_change(
+    request: pb::SetConfigurationRequest,
+) -> Result<MembershipChange, RequestError> {
     let pb::SetConfigurationRequest { members, expected, force } = request;
     let target = members_from_wire(members).map_err(invalid)?;
     let from =
@@ -273,6 +276,6 @@ fn requested_change(request: pb::SetConfigurationRequest) -> Result<MembershipCh
 }
 
 /// The error for a read or write that the state machine rejects.
-pub(super) fn invalid(why: impl std::fmt::Display) -> Rejection {
-    Rejection::Replica(Refused::Invalid(why.to_string()))
+pub(super) fn invalid(why: impl std::fmt::Display) -> RequestError {
+    RequestError::Replica(Refused::Invalid(why.to_string()))
 }

@@ -25,20 +25,20 @@ pub(crate) use self::discovery::{ask, describe};
 pub(super) use self::discovery::{find_without_access, serve_list};
 pub(crate) use self::plan::published;
 use super::{ServiceContext, Services, leader_channel, peer};
-use crate::handle::{OperationKind, Rejection, SharedInspection};
+use crate::handle::{OperationKind, RequestError, SharedInspection};
 
 /// The timeout for a background change, after which the node retries.
 pub(crate) const CHANGE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The delay before retrying a rejected change, and the interval for polling the followers.
-const PAUSE: Duration = Duration::from_millis(10);
+const RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// The maximum size of a member list response.
-const ANSWER_BYTES_MAX: usize = 1 << 20;
+const RESPONSE_BYTES_MAX: usize = 1 << 20;
 
 /// The leader's response to a change.
 #[derive(Clone, PartialEq, prost::Message)]
-struct ChangeAnswer {
+struct ChangeResponse {
     #[prost(message, optional, tag = "1")]
     changed: Option<ChangedMembers>,
     /// The reason, if `changed` is missing.
@@ -102,13 +102,13 @@ pub(crate) async fn change(
             }
         };
         match timeout_at(deadline, Box::pin(attempt)).await {
-            Ok(Err(MemberError::NoLeader)) if Instant::now() + PAUSE < deadline => {
-                drop(timeout(PAUSE, view.changed()).await);
+            Ok(Err(MemberError::NoLeader)) if Instant::now() + RETRY_DELAY < deadline => {
+                drop(timeout(RETRY_DELAY, view.changed()).await);
             }
             Ok(Err(MemberError::NoLeader)) if now.leader.is_some() => {
                 return Err(MemberError::TimedOut);
             }
-            Ok(ended) => return ended,
+            Ok(result) => return result,
             Err(_elapsed) => return Err(MemberError::TimedOut),
         }
     }
@@ -123,10 +123,10 @@ async fn forward(
     let channel = leader_channel::at_peer_port(context, leader).await;
     let channel = channel.ok_or(MemberError::NoLeader)?;
     let path = PathAndQuery::from_static(peer::CHANGE_MEMBERS);
-    let answer: ChangeAnswer =
-        channel.unary(path, change, ANSWER_BYTES_MAX).await.or(Err(MemberError::TimedOut))?;
-    let error = answer.error();
-    answer.changed.ok_or(error)
+    let response: ChangeResponse =
+        channel.unary(path, change, RESPONSE_BYTES_MAX).await.or(Err(MemberError::TimedOut))?;
+    let error = response.error();
+    response.changed.ok_or(error)
 }
 
 /// Serves a change forwarded by another member, which cancels the call at its client's deadline.
@@ -138,13 +138,13 @@ pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream
         plan::check(&change)?;
         at_leader(&context, &change).await
     };
-    let ended = tokio::select! {
-        ended = Box::pin(attempt) => ended,
+    let result = tokio::select! {
+        result = Box::pin(attempt) => result,
         () = poll_fn(|task| stream.poll_reset(task)) => return,
     };
-    stream.put(&match ended {
-        Ok(changed) => ChangeAnswer { changed: Some(changed), ..ChangeAnswer::default() },
-        Err(error) => ChangeAnswer { changed: None, error: error.into() },
+    stream.put(&match result {
+        Ok(changed) => ChangeResponse { changed: Some(changed), ..ChangeResponse::default() },
+        Err(error) => ChangeResponse { changed: None, error: error.into() },
     });
     stream.finish(Ok(())).await;
 }
@@ -155,18 +155,18 @@ async fn at_leader(
     change: &MemberChange,
 ) -> Result<ChangedMembers, MemberError> {
     let status = settled(context).await.filter(|status| status.role == RoleName::Leader);
-    let Status { membership: present, commit, .. } = status.ok_or(MemberError::NoLeader)?;
-    let (id, mut target) = plan::target(change, &present, &list(context, &present), commit)?;
-    if target.voters != present.voters {
-        let promoted = target.voters.difference(&present.voters).next().copied();
+    let Status { membership: current, commit, .. } = status.ok_or(MemberError::NoLeader)?;
+    let (id, mut target) = plan::target(change, &current, &list(context, &current), commit)?;
+    if target.voters != current.voters {
+        let promoted = target.voters.difference(&current.voters).next().copied();
         await_voters(context, &target, promoted, commit).await?;
     }
     let changed = ChangedMembers { id: id.0, members: list(context, &target) };
     // The request contains only the seats that change. The other members then keep their records,
     // which may have changed in the meantime.
-    target.seats.retain(|&id, seat| seat.contact != present.contact(id));
+    target.seats.retain(|&id, seat| seat.contact != current.contact(id));
     let request =
-        MembershipChange { token: Token::default(), target, from: Some(present), force: false };
+        MembershipChange { token: Token::default(), target, from: Some(current), force: false };
     context
         .handle
         .change_membership(request)
@@ -183,7 +183,7 @@ pub(super) async fn settled(context: &ServiceContext) -> Option<Status> {
     // a node publishing its addresses, which it retries until they are in the log.
     if context.node.services == Services::WithKv {
         let nothing = SharedInspection::new(Box::new(|_store| ()));
-        handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own).await.ok()?;
+        handle.inspect(nothing, Consistency::Linearizable, OperationKind::Internal).await.ok()?;
     }
     let status = handle.status().await?;
     let is_committed = handle.view().members_as_of <= status.commit;
@@ -198,16 +198,17 @@ async fn await_voters(
     promoted: Option<NodeId>,
     commit: Index,
 ) -> Result<(), MemberError> {
-    let began = Instant::now();
+    let started = Instant::now();
     let limit = context.election_timeout();
     let silence = |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
     loop {
-        let waited = began.elapsed();
+        let waited = started.elapsed();
         let status = context.handle.status().await.filter(|status| status.role == RoleName::Leader);
         let Status { id: me, peers, .. } = status.ok_or(MemberError::NoLeader)?;
-        let answers =
+        let has_responded =
             |peer: &&PeerStatus| target.voters.contains(&peer.id) && silence(peer) < waited;
-        let count = peers.iter().filter(answers).count() + usize::from(target.voters.contains(&me));
+        let count =
+            peers.iter().filter(has_responded).count() + usize::from(target.voters.contains(&me));
         let learner = peers.iter().find(|peer| Some(peer.id) == promoted);
         let error = match learner {
             // Fail fast, because callers retry a promotion with short timeouts until the learner is
@@ -215,20 +216,20 @@ async fn await_voters(
             Some(peer) if peer.matched == Index(0) || limit < silence(peer) => {
                 return Err(MemberError::NotInSync);
             }
-            Some(peer) if peer.matched < commit || !answers(&peer) => MemberError::NotInSync,
+            Some(peer) if peer.matched < commit || !has_responded(&peer) => MemberError::NotInSync,
             _ if 2 * count <= target.voters.len() => MemberError::Unhealthy,
             _ => return Ok(()),
         };
         if limit <= waited {
             return Err(error);
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 
-fn error_of(rejection: &Rejection) -> MemberError {
-    match rejection {
-        Rejection::Replica(Refused::Membership(why)) => match why {
+fn error_of(error: &RequestError) -> MemberError {
+    match error {
+        RequestError::Replica(Refused::Membership(why)) => match why {
             MembershipRefusal::Senseless => MemberError::LastVoter,
             MembershipRefusal::TooMany => MemberError::TooMany,
             MembershipRefusal::Unreachable => MemberError::Unhealthy,
@@ -237,10 +238,10 @@ fn error_of(rejection: &Rejection) -> MemberError {
             | MembershipRefusal::InProgress
             | MembershipRefusal::Changed => MemberError::NoLeader,
         },
-        Rejection::Replica(
+        RequestError::Replica(
             Refused::NotLeader { .. } | Refused::Transferring { .. } | Refused::Overloaded,
         )
-        | Rejection::Stopping => MemberError::NoLeader,
+        | RequestError::Stopping => MemberError::NoLeader,
         _ => MemberError::TimedOut,
     }
 }

@@ -32,7 +32,7 @@ pub(super) struct ForwardedRequest {
     #[prost(bytes = "bytes", optional, tag = "101")]
     client: Option<Bytes>,
     #[prost(uint32, optional, tag = "102")]
-    patience_ms: Option<u32>,
+    delay_max_ms: Option<u32>,
 }
 
 impl ForwardedRequest {
@@ -42,13 +42,13 @@ impl ForwardedRequest {
         session: Option<pb::Session>,
         delay_max: Duration,
     ) -> Self {
-        let patience_ms = Some(delay_max.as_millis().try_into().unwrap_or(u32::MAX));
-        Self { data, session, client: Some(client.name().clone()), patience_ms }
+        let delay_max_ms = Some(delay_max.as_millis().try_into().unwrap_or(u32::MAX));
+        Self { data, session, client: Some(client.name().clone()), delay_max_ms }
     }
 
     /// How long the leader may delay the write.
     pub(super) fn delay_max(&self) -> Duration {
-        self.patience_ms.map_or(DELAY_MAX_DEFAULT, |ms| Duration::from_millis(ms.into()))
+        self.delay_max_ms.map_or(DELAY_MAX_DEFAULT, |ms| Duration::from_millis(ms.into()))
     }
 
     /// The owner of this request when received from `sender`.
@@ -65,7 +65,7 @@ impl ForwardedRequest {
 }
 
 /// The owner for a connection with these certificate names and permissions.
-pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -> Owner {
+pub(crate) fn from_certificate(names: &[String], cluster: &str, access: &Access) -> Owner {
     if matches!(access, Access::Full) && names.contains(&of_any_node(cluster)) {
         return NODES;
     }
@@ -73,17 +73,17 @@ pub(crate) fn of_certificate(names: &[String], cluster: &str, access: &Access) -
     let client = clients.find(|(name, client_cluster)| {
         !name.is_empty() && client_cluster.eq_ignore_ascii_case(cluster)
     });
-    of_client(client.map(|(name, _)| name))
+    from_client(client.map(|(name, _)| name))
 }
 
 /// The owner for a client whose certificate has this name, or none.
-pub(crate) fn of_client(name: Option<&str>) -> Owner {
+pub(crate) fn from_client(name: Option<&str>) -> Owner {
     let name = name.filter(|name| !name.starts_with('.'));
     name.map_or(UNKNOWN, |name| Owner::named(name.to_owned().into()))
 }
 
 /// The owner for a client with a token.
-pub(super) fn of_token(identity: &Identity) -> Option<Owner> {
+pub(super) fn from_token(identity: &Identity) -> Option<Owner> {
     match identity {
         // Only a user with a token has a `serial`. A user with a certificate has none.
         Identity::User { name, serial: Some(_) } => {
@@ -95,7 +95,7 @@ pub(super) fn of_token(identity: &Identity) -> Option<Owner> {
 }
 
 /// The owner of a call that tonic serves.
-pub(super) fn of_call<T>(request: &tonic::Request<T>) -> Owner {
+pub(super) fn from_call<T>(request: &tonic::Request<T>) -> Owner {
     request.extensions().get().cloned().unwrap_or(UNKNOWN)
 }
 
@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn older_programs_read_a_forwarded_request() {
+    fn older_versions_read_a_forwarded_request() {
         let session = Some(pb::Session { id: 1, sequence: 2, first_outstanding: 2 });
         let bytes = ForwardedRequest::new(&NODES, "data".into(), session, Duration::from_secs(30))
             .encode_to_vec();
@@ -149,7 +149,7 @@ mod tests {
 
     #[test]
     fn a_certificate_never_makes_a_client_anonymous() {
-        let owner_of = |name: &str, access| of_certificate(&[name.to_owned()], "prod", &access);
+        let owner_of = |name: &str, access| from_certificate(&[name.to_owned()], "prod", &access);
         assert_eq!(owner_of("web.prod.raft-client.internal", Access::Full).name(), "web");
         assert_eq!(owner_of("any.prod.raft-node.internal", Access::Full), NODES);
         assert_eq!(

@@ -74,7 +74,7 @@ impl Handler for PeerService {
                 let Self { context, remote, stop, .. } = service;
                 // The peer may have been removed since `permit`.
                 if access.check_member().is_ok() {
-                    stop.run_until_cancelled(context.access_ends(&remote, &access)).await;
+                    stop.run_until_cancelled(context.access_changed(&remote, &access)).await;
                 }
             };
             let context = self.context.clone();
@@ -142,7 +142,7 @@ impl Handler for PeerService {
         if let ForwardMethod::Write(method) = method {
             return calls::take_up(&self.context, &self.sender(), None, method, message, responder);
         }
-        responder.tell(ReplyMessage { ended: Ok(Outcome::Done), applied: None });
+        responder.tell(ReplyMessage { result: Ok(Outcome::Done), applied: None });
         Ok(None)
     }
 

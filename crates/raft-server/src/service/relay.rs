@@ -13,7 +13,7 @@ use tonic::Request;
 
 use super::forwarding::{Forwarder, ServedRequest};
 use super::owners;
-use super::rights::Denial;
+use super::rbac::RbacError;
 
 /// Returns the forwarder if the client requested forwarding.
 pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
@@ -27,7 +27,7 @@ pub(super) async fn open_session(
     forwarder: &Forwarder,
     request: Request<pb::OpenSessionRequest>,
 ) -> pb::OpenSessionResponse {
-    let client = owners::of_call(&request);
+    let client = owners::from_call(&request);
     let (header, session_id) = match forwarder.open_session(client, until_of(&request)).await {
         Ok((index, session)) => (forwarder.context.header(index), session),
         Err(failure) => {
@@ -41,8 +41,8 @@ pub(super) async fn open_session(
 pub(super) async fn propose(
     forwarder: &Arc<Forwarder>,
     request: Request<pb::ProposeRequest>,
-) -> Result<ProposeAnswer, Denial> {
-    let client = owners::of_call(&request);
+) -> Result<ProposeAnswer, RbacError> {
+    let client = owners::from_call(&request);
     let deadline = until_of(&request);
     let pb::ProposeRequest { data, session } = request.into_inner();
     Ok(match forwarder.write(data, session, client, deadline).await {

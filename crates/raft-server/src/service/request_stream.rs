@@ -26,7 +26,7 @@ use tonic::{Code, Status};
 
 pub(super) use self::kinds::{Read, StreamedRequest};
 use super::ServiceContext;
-use crate::handle::{Rejection, ReplyMessage, RequestResult, SMALL_MAX, StreamResults};
+use crate::handle::{ReplyMessage, RequestError, RequestResult, SMALL_MAX, StreamResults};
 use crate::latency::StdInstant;
 
 /// The maximum number of in-flight requests per stream, at which the task stops reading. A session
@@ -64,7 +64,7 @@ pub(super) struct RequestStream<R> {
     /// Whether the task has stopped reading requests.
     has_stopped_reading: bool,
     /// Requests that have been received but not yet submitted, or their errors.
-    arrived: VecDeque<Result<R, Rejection>>,
+    arrived: VecDeque<Result<R, RequestError>>,
     /// The number of submitted requests that are awaiting a response.
     in_flight: usize,
     /// The pending request count and memory permit of each in-flight batch.
@@ -114,8 +114,8 @@ impl<R: StreamedRequest> RequestStream<R> {
 
     /// Serves the stream until it ends.
     pub(super) async fn serve(mut self) {
-        if let Ok(ended) = poll_fn(|context| self.poll(context)).await {
-            self.stream.finish(ended).await;
+        if let Ok(result) = poll_fn(|context| self.poll(context)).await {
+            self.stream.finish(result).await;
         }
     }
 
@@ -129,7 +129,7 @@ impl<R: StreamedRequest> RequestStream<R> {
         }
         for _ in 0..ROUNDS_MAX {
             // Respond first, because that frees capacity for more requests.
-            if let Err(status) = self.answer(context) {
+            if let Err(status) = self.respond(context) {
                 return Poll::Ready(Ok(Err(status)));
             }
             let flushed = self.stream.poll_flush(context)?;
@@ -145,8 +145,8 @@ impl<R: StreamedRequest> RequestStream<R> {
                 };
                 return Poll::Ready(Ok(final_status));
             }
-            let has_answers = flushed.is_ready() && !self.unsent.is_empty();
-            if !has_answers && in_flight == self.in_flight {
+            let has_responses = flushed.is_ready() && !self.unsent.is_empty();
+            if !has_responses && in_flight == self.in_flight {
                 return Poll::Pending;
             }
         }
@@ -156,30 +156,30 @@ impl<R: StreamedRequest> RequestStream<R> {
     }
 
     /// Responds to completed requests until the send buffer is full.
-    fn answer(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
+    fn respond(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
         self.take_results(context);
-        let mut last_answer = None;
+        let mut last_response = None;
         while self.stream.unsent() < UNSENT_MAX
-            && let Some(ReplyMessage { mut ended, .. }) = self.unsent.pop_front()
+            && let Some(ReplyMessage { mut result, .. }) = self.unsent.pop_front()
         {
             if self.identity.is_some()
-                && let Some(denial) = self.context.denial_of(&ended)
+                && let Some(error) = self.context.rbac_error(&result)
             {
-                ended = Err(denial.into());
+                result = Err(error.into());
             }
-            self.context.handle.answers().count(R::KIND, ended.as_ref().err());
-            match ended {
+            self.context.handle.responses().count(R::KIND, result.as_ref().err());
+            match result {
                 Ok(Outcome::Applied { id, result, duplicate }) => {
-                    self.put_result(&mut last_answer, id.index, result, duplicate);
+                    self.put_result(&mut last_response, id.index, result, duplicate);
                 }
                 Ok(Outcome::Read { applied, result }) => {
-                    self.put_result(&mut last_answer, applied, result, false);
+                    self.put_result(&mut last_response, applied, result, false);
                 }
-                ended => {
-                    if leads_no_longer(&ended) {
-                        self.read_no_more();
+                result => {
+                    if has_lost_leadership(&result) {
+                        self.stop_reading();
                     }
-                    self.stream.put(&self.context.proposed(ended)?);
+                    self.stream.put(&self.context.proposed(result)?);
                 }
             }
             self.in_flight -= 1;
@@ -224,7 +224,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     /// Reads requests and submits them to the driver. A large request is submitted alone.
     fn accept_requests(&mut self, context: &mut Context<'_>) {
         if self.stop.take_if(|stop| stop.as_mut().poll(context).is_ready()).is_some() {
-            self.read_no_more();
+            self.stop_reading();
         }
         while self.read_requests(context) {
             let is_small = |request: &&Result<R, _>| {
@@ -233,7 +233,7 @@ impl<R: StreamedRequest> RequestStream<R> {
             let count = self.arrived.iter().take_while(is_small).count().max(1);
             let bytes = self.arrived.range(..count).flatten().map(R::bytes).sum();
             // Earlier requests on this stream free capacity and wake this task when they complete.
-            if self.in_flight != 0 && !self.context.handle.has_room_for(count, bytes) {
+            if self.in_flight != 0 && !self.context.handle.has_capacity_for(count, bytes) {
                 return;
             }
             if let Some((etcd, token)) = &self.token {
@@ -266,7 +266,7 @@ impl<R: StreamedRequest> RequestStream<R> {
                 // Reject only this request. An error status would close the stream, and hide the
                 // outcome of earlier writes.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
-                    self.arrived.push_back(Err(Rejection::Denied(
+                    self.arrived.push_back(Err(RequestError::Denied(
                         Reason::Denied,
                         status.message().to_owned(),
                     )));
@@ -281,26 +281,26 @@ impl<R: StreamedRequest> RequestStream<R> {
         !self.arrived.is_empty()
     }
 
-    fn check(&self, message: R::Message) -> Result<R, Rejection> {
+    fn check(&self, message: R::Message) -> Result<R, RequestError> {
         let request = R::of(message, &self.context, &self.client, self.identity.as_ref())?;
         self.context.handle.check_size(request.bytes())?;
         Ok(request)
     }
 
-    fn read_no_more(&mut self) {
+    fn stop_reading(&mut self) {
         self.has_stopped_reading = true;
         self.arrived.clear();
     }
 }
 
 /// Whether this node will also reject all later requests.
-fn leads_no_longer(ended: &RequestResult) -> bool {
-    let Err(rejection) = ended else { return false };
-    match rejection {
-        Rejection::Stopping => true,
-        Rejection::Replica(why) => {
+fn has_lost_leadership(result: &RequestResult) -> bool {
+    let Err(error) = result else { return false };
+    match error {
+        RequestError::Stopping => true,
+        RequestError::Replica(why) => {
             matches!(why, Refused::NotLeader { .. } | Refused::OutcomeUnknown)
         }
-        Rejection::Denied(..) | Rejection::TooLarge { .. } | Rejection::NoState => false,
+        RequestError::Denied(..) | RequestError::TooLarge { .. } | RequestError::NoState => false,
     }
 }

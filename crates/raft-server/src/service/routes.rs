@@ -32,7 +32,7 @@ use crate::transport::accept::{LimitedPort, accepted};
 use crate::transport::inbound::Inbound;
 use crate::transport::security::{PortRole, Security};
 use crate::transport::socket::Socket;
-use crate::transport::{KEEPALIVE, PIECE_BYTES_MAX, STREAM_WINDOW, inflight_bytes_max};
+use crate::transport::{H2_FRAME_BYTES_MAX, KEEPALIVE, STREAM_WINDOW, inflight_bytes_max};
 
 /// The lower bound for the client message size limit. The limit exceeds the largest command, so a
 /// slightly oversized command produces a specific error.
@@ -142,7 +142,7 @@ fn client_options(
         streams_max: CLIENT_STREAMS_MAX,
         resets_max: CLIENT_RESETS_MAX,
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
-        frame_bytes_max: PIECE_BYTES_MAX,
+        frame_bytes_max: H2_FRAME_BYTES_MAX,
         message_bytes_max: message_max,
         unfinished_bytes_max: unfinished_bytes_max.max(2 * command_max),
         keepalive: KeepAlive {
@@ -231,7 +231,7 @@ pub(crate) async fn serve_peers(
         // Peer connections are long-lived, so accumulated stream resets must not close them.
         resets_max: usize::MAX,
         pending_resets_max: CLIENT_PENDING_RESETS_MAX,
-        frame_bytes_max: PIECE_BYTES_MAX,
+        frame_bytes_max: H2_FRAME_BYTES_MAX,
         message_bytes_max: frame_bytes_max,
         unfinished_bytes_max: UNFINISHED_BYTES_MAX.max(8 * frame_bytes_max),
         keepalive: KEEPALIVE,

@@ -32,7 +32,7 @@ use crate::service::backup::BackupSender;
 use crate::service::lifecycle::Lifecycle;
 use crate::service::pages::PageQueries;
 use crate::service::routes::{self, ClientServices};
-use crate::service::{NodeFacts, ServiceContext, Services};
+use crate::service::{NodeInfo, ServiceContext, Services};
 use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::{LocalNode, Network, Peers, frame_bytes_max};
@@ -133,7 +133,7 @@ impl Running {
         let rejoin = rejoin_commands(config, &node);
 
         // The services.
-        let facts = NodeFacts {
+        let facts = NodeInfo {
             counters: Arc::clone(&counters),
             address_book,
             id: node.id,
@@ -214,7 +214,7 @@ impl Running {
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
 
         let mut network = JoinSet::new();
-        network.spawn(security.follow_files());
+        network.spawn(security.watch_files());
         let frame_bytes_max = frame_bytes_max(command_bytes_max);
         network.spawn(routes::serve_peers(
             self.context,

@@ -80,7 +80,7 @@ struct AdmittedConnection {
 }
 
 /// The handshake timeout.
-const HANDSHAKE_MAX: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The first byte of a TLS connection.
 const TLS_HANDSHAKE: u8 = 0x16;
@@ -108,7 +108,7 @@ pub(crate) fn accepted(
 impl Listener {
     async fn next(&mut self) -> io::Result<Socket> {
         /// Avoids a busy loop while file descriptors are exhausted.
-        const PAUSE: Duration = Duration::from_millis(100);
+        const RETRY_DELAY: Duration = Duration::from_millis(100);
         loop {
             let Self { port, limit, handshakes, waiting, .. } = self;
             let is_waiting = waiting.is_some();
@@ -127,7 +127,7 @@ impl Listener {
                     if self.throttle.allows("error") {
                         tracing::warn!(whom = self.whom, %error, "could not accept a connection");
                     }
-                    tokio::time::sleep(PAUSE).await;
+                    tokio::time::sleep(RETRY_DELAY).await;
                 }
             }
         }
@@ -245,7 +245,7 @@ async fn perform(
         let limit = Arc::clone(limit);
         tasks.spawn(async move {
             let address = connection.address;
-            let why = match timeout(HANDSHAKE_MAX, admit(&tls, role, connection)).await {
+            let why = match timeout(HANDSHAKE_TIMEOUT, admit(&tls, role, connection)).await {
                 // If the channel is closed, the node is stopping.
                 Ok(Ok(admitted)) => {
                     drop(done.send(admitted).await);

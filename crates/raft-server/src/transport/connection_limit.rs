@@ -215,21 +215,21 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_distant_handshake_outlasts_a_newer_idle_connection() {
+    async fn a_slow_handshake_outlasts_a_newer_idle_connection() {
         let limit = ConnectionLimit::with_grace(2, Duration::ZERO);
-        let mut distant = limit.take().await.unwrap();
+        let mut slow = limit.take().await.unwrap();
         let idle = limit.take().await.unwrap();
         assert!(limit.take().now_or_never().is_none());
-        assert!(distant.needed().now_or_never().is_some(), "no byte has been read yet");
+        assert!(slow.needed().now_or_never().is_some(), "no byte has been read yet");
 
         let began = Instant::now();
-        distant.note_handshake();
+        slow.note_handshake();
         let (newest, ()) = tokio::join!(limit.take(), async move {
             idle.needed().await;
             drop(idle);
         });
-        assert!(newest.is_some() && distant.needed().now_or_never().is_none());
-        let kept_until = distant.key.kept_until;
+        assert!(newest.is_some() && slow.needed().now_or_never().is_none());
+        let kept_until = slow.key.kept_until;
         assert!(began + 4 * Duration::from_millis(300) < kept_until);
     }
 }

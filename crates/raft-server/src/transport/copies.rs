@@ -24,8 +24,8 @@ use crate::process::fatal;
 use crate::program;
 
 /// The backoff bounds for checks while this node's address differs from the one in the log.
-const PAUSE_MIN: Duration = Duration::from_secs(2);
-const PAUSE_MAX: Duration = Duration::from_secs(10);
+const BACKOFF_MIN: Duration = Duration::from_secs(2);
+const BACKOFF_MAX: Duration = Duration::from_secs(10);
 
 /// Looks for the original node, in case this process is running on a copy of its data directory.
 pub(crate) struct Watch {
@@ -41,7 +41,7 @@ impl Watch {
     /// Checks periodically, and terminates the process if it finds the original node.
     pub(crate) async fn run(mut self) {
         let mut address_book = self.address_book.watch();
-        let mut pause = PAUSE_MIN;
+        let mut backoff = BACKOFF_MIN;
         loop {
             let in_log = self.address_book.own_address_in_log();
             let differs = !in_log.is_empty() && in_log != self.address;
@@ -52,9 +52,9 @@ impl Watch {
                 );
             }
             tokio::select! {
-                () = sleep(pause), if differs => pause = (pause * 2).min(PAUSE_MAX),
+                () = sleep(backoff), if differs => backoff = (backoff * 2).min(BACKOFF_MAX),
                 Ok(()) = self.suspected_duplicate.changed() => {
-                    pause = PAUSE_MIN;
+                    backoff = BACKOFF_MIN;
                     self.find_duplicate().await;
                 }
                 changed = address_book.changed() => if changed.is_err() { return },
@@ -76,13 +76,13 @@ impl Watch {
 /// Probes the address in the log. Returns the original node's address if another process with this
 /// node's identity responds there.
 pub(crate) async fn find_original(me: &LocalNode, in_log: &str) -> Option<SocketAddr> {
-    let answer = ask(me, in_log).await?;
-    let speaker = answer.speaker;
-    let same =
-        (answer.cluster, speaker.node, speaker.incarnation) == (me.cluster, me.id, me.incarnation);
+    let response = ask(me, in_log).await?;
+    let speaker = response.speaker;
+    let same = (response.cluster, speaker.node, speaker.incarnation)
+        == (me.cluster, me.id, me.incarnation);
     // The response may come from this very process, because an address can be written in several
     // ways.
-    (same && speaker.process.0 != me.identity.process).then_some(answer.address)
+    (same && speaker.process.0 != me.identity.process).then_some(response.address)
 }
 
 /// The error message for a duplicate process.

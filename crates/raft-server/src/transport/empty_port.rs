@@ -17,11 +17,11 @@ use super::greeting::{GREETING_BYTES_MAX, STREAM};
 use super::ports::OpenPort;
 use super::security::{PortRole, Remote};
 use super::socket::Socket;
-use super::{CONNECTION_WINDOW, KEEPALIVE, LocalNode, PIECE_BYTES_MAX, STREAM_WINDOW, outbound};
+use super::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, LocalNode, STREAM_WINDOW, outbound};
 
 /// A running node redials an absent peer within this time.
 pub(crate) const DIALLED_WITHIN: Duration =
-    outbound::PAUSE_MAX.saturating_add(Duration::from_millis(100));
+    outbound::BACKOFF_MAX.saturating_add(Duration::from_millis(100));
 
 const CONNECTIONS_MAX: usize = 64;
 
@@ -31,7 +31,7 @@ const OPTIONS: Options = Options {
     streams_max: 4,
     resets_max: 4,
     pending_resets_max: 4,
-    frame_bytes_max: PIECE_BYTES_MAX,
+    frame_bytes_max: H2_FRAME_BYTES_MAX,
     message_bytes_max: GREETING_BYTES_MAX,
     unfinished_bytes_max: CONNECTIONS_MAX * GREETING_BYTES_MAX,
     keepalive: KEEPALIVE,

@@ -48,7 +48,7 @@ mod tests {
     const LIMIT: Duration = Duration::from_secs(1);
 
     #[tokio::test]
-    async fn an_attempt_without_an_answer_does_not_delay_the_next() {
+    async fn a_hanging_attempt_does_not_delay_the_next() {
         // The port refuses only while another attempt is waiting.
         let first = Mutex::new(());
         let connect = || async {

@@ -30,9 +30,9 @@ impl PeerFence {
         &self,
         speaker: Speaker,
         place: Place,
-        answering_process: Option<ProcessId>,
+        responding_process: Option<ProcessId>,
     ) -> Result<FencedStream, Verdict> {
-        let verdict = self.0.lock().settle(speaker, place, answering_process);
+        let verdict = self.0.lock().settle(speaker, place, responding_process);
         if verdict == Verdict::Heard { Ok(self.fenced(speaker)) } else { Err(verdict) }
     }
 

@@ -16,7 +16,7 @@ use tonic::codegen::http::uri::{Authority, PathAndQuery};
 
 use super::socket::Socket;
 use super::with_sender::WithSender;
-use super::{CONNECTION_WINDOW, KEEPALIVE, LocalNode, PIECE_BYTES_MAX, STREAM_WINDOW};
+use super::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, LocalNode, STREAM_WINDOW};
 
 /// The maximum size of a stream's first notice.
 pub(super) const GREETING_BYTES_MAX: usize = 64 << 10;
@@ -25,7 +25,7 @@ pub(super) const STREAM: PathAndQuery = PathAndQuery::from_static("/raft.v1.Peer
 
 /// The process that responded to a probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Answer {
+pub(crate) struct ProbeResponse {
     pub(crate) cluster: ClusterId,
     pub(crate) speaker: Speaker,
     /// The resolved remote address.
@@ -50,7 +50,7 @@ pub(crate) async fn channel(
     let options = client::Options {
         stream_window: STREAM_WINDOW,
         connection_window: CONNECTION_WINDOW,
-        frame_bytes_max: PIECE_BYTES_MAX,
+        frame_bytes_max: H2_FRAME_BYTES_MAX,
         keepalive: KEEPALIVE,
     };
     let authority = Authority::try_from(address)?;
@@ -59,17 +59,17 @@ pub(crate) async fn channel(
 
 /// Identifies the process at `address` without announcing this node. Returns `None` if no node
 /// responds in time.
-pub(crate) async fn ask(me: &LocalNode, address: &str) -> Option<Answer> {
-    let answer = async {
+pub(crate) async fn ask(me: &LocalNode, address: &str) -> Option<ProbeResponse> {
+    let response = async {
         let socket = me.security.connect(address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;
         let mut stream = open(socket, address, GREETING_BYTES_MAX).await.ok()?;
         let WithSender { message, process, .. } = next_notice(&mut stream).await?.ok()?;
         let speaker = speaker(&message, &process);
-        Some(Answer { cluster: ClusterId(message.cluster), speaker, address: remote })
+        Some(ProbeResponse { cluster: ClusterId(message.cluster), speaker, address: remote })
     };
     // TCP, TLS and the notice take up to four round trips.
-    timeout(me.connect_timeout * 3 / 2, answer).await.ok().flatten()
+    timeout(me.connect_timeout * 3 / 2, response).await.ok().flatten()
 }
 
 /// Returns the process that sent this notice.

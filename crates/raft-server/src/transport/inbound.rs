@@ -19,7 +19,7 @@ use tonic::Status;
 
 use super::address_book::{SharedAddressBook, Sighting};
 use super::fence::{FencedStream, PeerFence};
-use super::greeting::{Answer, ask};
+use super::greeting::{ProbeResponse, ask};
 use super::security::{PeerProof, Remote, Security};
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
@@ -43,7 +43,7 @@ pub(crate) struct Inbound {
     driver: mpsc::Sender<Vec<Message>>,
     counters: Arc<InboundCounters>,
     /// Rate-limits logging of rejected streams.
-    refusals: Arc<LogThrottle<(Option<IpAddr>, Option<NodeId>)>>,
+    log_throttle: Arc<LogThrottle<(Option<IpAddr>, Option<NodeId>)>>,
 }
 
 /// The sender of a stream.
@@ -54,7 +54,7 @@ struct Caller {
 
 /// Why a peer's stream was rejected. Sent to the peer in the final notice.
 #[derive(Debug, Default)]
-struct Refusal {
+struct PeerStreamError {
     why: String,
     /// The address of another process that is already running with the caller's node ID. Empty for
     /// other errors.
@@ -84,7 +84,7 @@ impl Inbound {
             fence,
             driver,
             counters: Arc::default(),
-            refusals: Arc::default(),
+            log_throttle: Arc::default(),
         }
     }
 
@@ -102,7 +102,7 @@ impl Inbound {
     pub(crate) fn permit(&self, remote: &Remote) -> Result<(), Status> {
         self.me.security.check_node(remote).map_err(|why| {
             self.counters.refused.fetch_add(1, Ordering::Relaxed);
-            if self.refusals.allows((remote.ip(), None)) {
+            if self.log_throttle.allows((remote.ip(), None)) {
                 let node = self.me.id;
                 let address = remote.ip().map(tracing::field::display);
                 tracing::warn!(%node, address, why, "refused a connection to the peer port");
@@ -152,8 +152,8 @@ impl Inbound {
             let describes_sender = is_announced(&process);
             if let Err(refusal) = self.admit(&frame, process, &machine, &mut caller, remote).await {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
-                self.log_refusal(&frame, remote.ip(), &refusal.why);
-                return Some(self.refusal_notice(refusal));
+                self.log_rejection(&frame, remote.ip(), &refusal.why);
+                return Some(self.rejection_notice(refusal));
             }
             let from = NodeId(frame.from);
             if describes_sender {
@@ -183,7 +183,7 @@ impl Inbound {
         machine: &str,
         caller: &mut Option<Caller>,
         remote: &Remote,
-    ) -> Result<(), Refusal> {
+    ) -> Result<(), PeerStreamError> {
         let from = NodeId(frame.from);
         // A non-member calling with this cluster's name may indicate that this node has lost its
         // data: see `start::claims`. Record its address even if the checks below reject it.
@@ -243,8 +243,8 @@ impl Inbound {
         {
             return Ok(());
         }
-        let answer = Box::pin(ask(&self.me, announced)).await;
-        if answer
+        let probed = Box::pin(ask(&self.me, announced)).await;
+        if probed
             .is_some_and(|probed| probed.cluster == self.me.cluster && probed.speaker == speaker)
         {
             return Ok(());
@@ -258,7 +258,7 @@ impl Inbound {
         &self,
         frame: &pb::PeerFrame,
         process: &pb::PeerProcess,
-    ) -> Result<FencedStream, Refusal> {
+    ) -> Result<FencedStream, PeerStreamError> {
         let from = NodeId(frame.from);
         let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
@@ -266,48 +266,48 @@ impl Inbound {
         if let Some(fenced) = self.fence.begin(speaker, place) {
             return Ok(fenced);
         }
-        let mut answer = self.find_member(speaker).await;
-        if answer.is_none()
+        let mut probed = self.find_member(speaker).await;
+        if probed.is_none()
             && place == Place::Elsewhere
             && self.address_book.adopt_address_from_file(from, announced).await
         {
             place = Place::Expected;
-            answer = self.find_member(speaker).await;
+            probed = self.find_member(speaker).await;
         }
-        let answering_process = answer.as_ref().map(|answer| answer.speaker.process);
-        self.fence.settle(speaker, place, answering_process).map_err(|verdict| {
+        let responding_process = probed.as_ref().map(|probed| probed.speaker.process);
+        self.fence.settle(speaker, place, responding_process).map_err(|verdict| {
             let expected = self.address_book.peer_addresses(from).join(" or ");
             match verdict {
                 Verdict::Misplaced => misplaced(from, &expected, announced),
                 // `Heard` means accepted, so `settle` never returns it as an error.
                 Verdict::InUse | Verdict::Heard => {
-                    in_use(from, answer.map_or(expected, |answer| answer.address.to_string()))
+                    in_use(from, probed.map_or(expected, |probed| probed.address.to_string()))
                 }
             }
         })
     }
 
     /// Finds the process at a member's address that has the incarnation of `speaker`.
-    async fn find_member(&self, speaker: Speaker) -> Option<Answer> {
+    async fn find_member(&self, speaker: Speaker) -> Option<ProbeResponse> {
         for address in self.address_book.peer_addresses(speaker.node) {
-            let answer = ask(&self.me, &address).await.filter(|answer| {
-                answer.cluster == self.me.cluster
-                    && answer.speaker.node == speaker.node
-                    && answer.speaker.incarnation == speaker.incarnation
+            let probed = ask(&self.me, &address).await.filter(|probed| {
+                probed.cluster == self.me.cluster
+                    && probed.speaker.node == speaker.node
+                    && probed.speaker.incarnation == speaker.incarnation
             });
-            if answer.is_some() {
-                return answer;
+            if probed.is_some() {
+                return probed;
             }
         }
         None
     }
 
     /// Logs a rejected stream. This is rate-limited, because a rejected node keeps redialling.
-    fn log_refusal(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, why: &str) {
+    fn log_rejection(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, why: &str) {
         let address = remote.map_or_else(String::new, |remote| remote.to_string());
         // Several nodes may share an address. Ignore the ID that an unknown node claims.
         let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.knows(peer));
-        if self.refusals.allows((remote, peer)) {
+        if self.log_throttle.allows((remote, peer)) {
             let node = self.me.id;
             let from = frame.from;
             tracing::warn!(%node, from, %address, why, "refused a connection from a peer");
@@ -352,7 +352,10 @@ impl Inbound {
         greeting
     }
 
-    fn refusal_notice(&self, Refusal { why, in_use_at }: Refusal) -> WithSender<pb::PeerNotice> {
+    fn rejection_notice(
+        &self,
+        PeerStreamError { why, in_use_at }: PeerStreamError,
+    ) -> WithSender<pb::PeerNotice> {
         let mut notice = self.me.greeting();
         notice.message.refusal = why;
         notice.process.in_use_at = in_use_at;
@@ -360,7 +363,7 @@ impl Inbound {
     }
 }
 
-impl From<String> for Refusal {
+impl From<String> for PeerStreamError {
     fn from(why: String) -> Self {
         Self { why, in_use_at: String::new() }
     }
@@ -381,16 +384,16 @@ fn speaker(frame: &pb::PeerFrame, process: &pb::PeerProcess) -> Speaker {
     }
 }
 
-fn in_use(node: NodeId, address: String) -> Refusal {
+fn in_use(node: NodeId, address: String) -> PeerStreamError {
     let why = format!(
         "another process is running as {node} at {address}, and one of the two has a copy of the \
          data directory. To use a copy, create a new cluster from it with `{} recover`",
         program::name()
     );
-    Refusal { why, in_use_at: address }
+    PeerStreamError { why, in_use_at: address }
 }
 
-fn misplaced(node: NodeId, expected: &str, announced: &str) -> Refusal {
+fn misplaced(node: NodeId, expected: &str, announced: &str) -> PeerStreamError {
     let why = format!(
         "{node} is expected at {expected}, but this process has the address {announced}. If \
          {node} has moved, run `raft-client set-config --file FILE`. If this process has a copy \

@@ -96,11 +96,11 @@ const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 const UNSENT_MAX: usize = 64 << 10;
 
 /// The bounds of the reconnect backoff, which doubles with each attempt.
-const PAUSE_MIN: Duration = Duration::from_millis(50);
-pub(super) const PAUSE_MAX: Duration = Duration::from_millis(500);
+const BACKOFF_MIN: Duration = Duration::from_millis(50);
+pub(super) const BACKOFF_MAX: Duration = Duration::from_millis(500);
 
 /// The backoff after a rejection.
-const PAUSE_REFUSED: Duration = Duration::from_secs(5);
+const BACKOFF_REJECTED: Duration = Duration::from_secs(5);
 
 impl Dialing {
     /// Runs until the process exits.
@@ -141,7 +141,7 @@ impl Dialing {
 impl Dialer {
     /// Keeps the stream open as long as the peer is a member or this node has messages for it.
     async fn run(mut self) {
-        let mut pause = PAUSE_MIN;
+        let mut backoff = BACKOFF_MIN;
         let mut last_wanted_at = Some(Instant::now());
         // The address of the last broken stream, if its port was still open at the time. On a busy
         // machine, a killed process can take a while to close all its sockets.
@@ -162,25 +162,25 @@ impl Dialer {
                 broken_at_address.take().is_some_and(|address| address == self.address);
             let delay = match broken {
                 StreamEnd::Lost(_) => {
-                    pause = PAUSE_MIN;
+                    backoff = BACKOFF_MIN;
                     let has_exited = self.probe_exit().await;
                     if !has_exited {
                         broken_at_address = Some(self.address.clone());
                     }
-                    pause
+                    backoff
                 }
                 StreamEnd::Unreachable(_) => {
                     if may_have_exited {
                         self.probe_exit().await;
                     }
-                    pause = (pause * 2).min(PAUSE_MAX);
-                    pause
+                    backoff = (backoff * 2).min(BACKOFF_MAX);
+                    backoff
                 }
                 StreamEnd::InUse { at, .. } => {
                     self.suspected_duplicate.send_replace(at);
-                    PAUSE_MAX
+                    BACKOFF_MAX
                 }
-                StreamEnd::Refused(_) => PAUSE_REFUSED,
+                StreamEnd::Refused(_) => BACKOFF_REJECTED,
                 StreamEnd::Unwanted => {
                     last_wanted_at = None;
                     continue;
@@ -188,9 +188,9 @@ impl Dialer {
             };
             tokio::select! {
                 () = sleep(delay.mul_f64(rand::random_range(0.5..1.0))) => (),
-                () = self.outbox.wait_for_peer(), if delay <= PAUSE_MAX => {
+                () = self.outbox.wait_for_peer(), if delay <= BACKOFF_MAX => {
                     // The peer is running, so its port will accept connections soon.
-                    pause = PAUSE_MIN;
+                    backoff = BACKOFF_MIN;
                     last_wanted_at = Some(Instant::now());
                 }
                 Ok(()) = self.address_book.changed() => (),
@@ -333,7 +333,7 @@ impl Dialer {
             }
             Err(_late) => {
                 self.outbox.note_port(Reachability::Silent);
-                timeout(self.answer_timeout().saturating_sub(SILENT_AFTER), reading).await
+                timeout(self.response_timeout().saturating_sub(SILENT_AFTER), reading).await
             }
         };
         let (mut stream, greeting) =
@@ -346,11 +346,11 @@ impl Dialer {
             // The process may have lost the peer's data, and must learn that this cluster exists. A
             // running node rejects the frame, but a process that has yet to bootstrap does not.
             stream.put(&self.first_frame());
-            let answer = async {
+            let response = async {
                 stream.flush().await.ok()?;
                 next_notice(&mut stream).await?.ok()
             };
-            if let Ok(None) = timeout(self.answer_timeout(), answer).await {
+            if let Ok(None) = timeout(self.response_timeout(), response).await {
                 return Err(StreamEnd::Unreachable(why));
             }
         }
@@ -359,7 +359,7 @@ impl Dialer {
 
     /// The timeout for the peer's first notice, including handshakes, and for its rejection of a
     /// stream.
-    fn answer_timeout(&self) -> Duration {
+    fn response_timeout(&self) -> Duration {
         2 * self.me.connect_timeout
     }
 
@@ -432,7 +432,7 @@ impl Dialer {
             // The peer only rejects a stream once it has identified the caller. Avoid logging a
             // repeated rejection.
             let broken = poll_fn(|context| sending.poll(context));
-            if let Ok(broken) = timeout(self.answer_timeout(), broken).await {
+            if let Ok(broken) = timeout(self.response_timeout(), broken).await {
                 return broken;
             }
         }

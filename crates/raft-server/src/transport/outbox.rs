@@ -307,7 +307,7 @@ mod tests {
     /// for the connection.
     #[test]
     fn outbox_keeps_the_last_pre_vote() {
-        let question = |term| {
+        let pre_vote = |term| {
             let request = VoteRequest {
                 last: LogId::ZERO,
                 since: LogId::ZERO,
@@ -317,17 +317,17 @@ mod tests {
             Message { term: Term(term), body: Body::PreVote(request), ..heartbeat(0) }
         };
         let outbox = Arc::new(Outbox::default());
-        for message in [question(1), heartbeat(1), question(2)] {
+        for message in [pre_vote(1), heartbeat(1), pre_vote(2)] {
             assert!(!outbox.push(message), "not connected");
         }
         let mut batches = outbox.begin();
         outbox.open();
-        assert_eq!(batches.next().now_or_never().flatten(), Some(vec![question(2)]));
+        assert_eq!(batches.next().now_or_never().flatten(), Some(vec![pre_vote(2)]));
         let mut batches = outbox.begin();
         outbox.open();
         assert_eq!(batches.next().now_or_never(), None, "it is sent only once");
         let mut batches = outbox.begin();
-        outbox.push(question(3));
+        outbox.push(pre_vote(3));
         outbox.withdraw_pre_vote();
         outbox.open();
         assert_eq!(batches.next().now_or_never(), None, "the election is over");

@@ -59,8 +59,8 @@ pub(super) struct NewConnection {
 }
 
 /// How long to wait for a port in use, because the previous process may still be exiting.
-const TIME_LIMIT: Duration = Duration::from_secs(2);
-const PAUSE: Duration = Duration::from_millis(50);
+const BIND_TIMEOUT: Duration = Duration::from_secs(2);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The listen backlog. After a failover, all clients connect simultaneously. The kernel caps it at
 /// `net.core.somaxconn`.
@@ -100,7 +100,7 @@ impl Port {
         address: &str,
         node: NodeId,
     ) -> Result<Sockets, ServerError> {
-        let deadline = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + BIND_TIMEOUT;
         loop {
             let is_last = deadline <= Instant::now();
             let error = match bind(address).await {
@@ -117,7 +117,7 @@ impl Port {
             if error.kind() != io::ErrorKind::AddrInUse || is_last {
                 return Err(ServerError::Listen { whom, address: address.to_owned(), error });
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_DELAY).await;
         }
     }
 
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn unix_socket_replaces_only_that_of_an_ended_process() {
+    async fn only_a_stale_unix_socket_is_replaced() {
         let dir = tempfile::tempdir().unwrap();
         let [path, file] =
             ["socket", "file"].map(|name| dir.path().join(name).display().to_string());

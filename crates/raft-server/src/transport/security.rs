@@ -58,7 +58,7 @@ pub(crate) enum PeerProof {
     Complete,
     /// No address is on record for the sender, but its certificate matches the one that it
     /// announces. It must also respond there, which requires a server certificate.
-    IfItAnswers,
+    NeedsProbe,
 }
 
 impl Security {
@@ -110,9 +110,9 @@ impl Security {
     }
 
     /// Reloads the files periodically until the node stops.
-    pub(crate) async fn follow_files(self) {
+    pub(crate) async fn watch_files(self) {
         if let Some(tls) = self.0 {
-            tls.follow_files().await;
+            tls.watch_files().await;
         }
     }
 
@@ -198,7 +198,7 @@ impl Security {
                 // A lagging node must accept a leader that it does not know yet.
                 let (addresses, proof) = match address_book.named_addresses(from) {
                     named if named.is_empty() => {
-                        (vec![announced.to_owned()], PeerProof::IfItAnswers)
+                        (vec![announced.to_owned()], PeerProof::NeedsProbe)
                     }
                     named => (named, PeerProof::Complete),
                 };
@@ -281,8 +281,8 @@ impl Security {
     }
 
     /// Whether the trusted CAs have changed since the connection's certificate was verified.
-    pub(crate) fn is_outdated(&self, remote: &Remote) -> bool {
-        let since = |tls: &Arc<NodeTls>| tls.authorities_since.load(Ordering::Acquire);
+    pub(crate) fn is_stale(&self, remote: &Remote) -> bool {
+        let since = |tls: &Arc<NodeTls>| tls.ca_generation.load(Ordering::Acquire);
         self.0.as_ref().is_some_and(|tls| remote.generation < since(tls))
     }
 }

@@ -61,7 +61,7 @@ struct Preface {
 const PREFACE: usize = 24;
 
 /// The timeout for the preface.
-const PREFACE_TIME_LIMIT: Duration = Duration::from_secs(10);
+const PREFACE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The TCP keepalive interval and probe count.
 const PROBE_INTERVAL: Duration = Duration::from_secs(30);
@@ -122,7 +122,7 @@ impl Socket {
         slot: ConnectionSlot,
         thread: Option<ConnectionThread>,
     ) -> Self {
-        let give_up = Box::pin(timeout(PREFACE_TIME_LIMIT, slot.needed()));
+        let give_up = Box::pin(timeout(PREFACE_TIMEOUT, slot.needed()));
         let preface = Some(Preface { missing: PREFACE, give_up });
         let counted = self.counted(&slot.limit().traffic);
         Self { remote, preface, slot: Some(slot), thread, ..counted }

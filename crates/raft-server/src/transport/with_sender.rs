@@ -83,7 +83,7 @@ mod tests {
 
     /// Both parts round-trip, and a decoder that only supports the message reads it as before.
     #[test]
-    fn older_programs_skip_the_process() {
+    fn older_versions_skip_the_process() {
         let message = pb::PeerNotice { node_id: 3, incarnation: 7, ..pb::PeerNotice::default() };
         let process = pb::PeerProcess { process: 9, in_use_at: "a:1".into(), ..Default::default() };
         let received = WithSender {

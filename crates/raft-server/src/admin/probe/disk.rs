@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use raft_replica::{Disk as _, DiskError, DiskFile, RealDisk};
 
-use super::{Figures, ProbeError, Stop, cannot_probe};
+use super::{LatencyStats, ProbeError, Stop, cannot_probe};
 
 /// The maximum block size. The WAL never syncs more than this at a time.
 pub(crate) const BLOCK_BYTES_MAX: u64 = 16 << 20;
@@ -17,7 +17,7 @@ pub(crate) const BLOCK_BYTES_MAX: u64 = 16 << 20;
 const FILE_BYTES_MAX: u64 = 64 << 20;
 
 /// The chunk size for zero-filling. Each chunk is synced.
-const PIECE: u64 = 1 << 20;
+const CHUNK_BYTES: u64 = 1 << 20;
 
 /// A scratch directory that is removed on drop.
 struct Scratch(PathBuf);
@@ -38,15 +38,15 @@ pub(crate) fn syncs(
     count: u64,
     writers: usize,
     stop: &Stop,
-) -> Result<Figures, ProbeError> {
+) -> Result<LatencyStats, ProbeError> {
     let scratch = Scratch::new(dir)?;
     let make =
         |number| BlockWriter::new(&scratch.0.join(format!("{number}")), block_bytes, count, stop);
     let writers: Vec<BlockWriter> = (1..=writers).map(make).collect::<Result<_, _>>()?;
     RealDisk.sync_dir(&scratch.0).map_err(|error| DiskError::new("sync", dir, error))?;
     let start = &Barrier::new(writers.len() + 1);
-    let mut took = Vec::new();
-    let whole = std::thread::scope(|scope| {
+    let mut samples = Vec::new();
+    let total = std::thread::scope(|scope| {
         let run = |writer: BlockWriter| {
             scope.spawn(move || {
                 start.wait();
@@ -55,13 +55,13 @@ pub(crate) fn syncs(
         };
         let threads: Vec<_> = writers.into_iter().map(run).collect();
         start.wait();
-        let began = Instant::now();
+        let started = Instant::now();
         for thread in threads {
-            took.extend(thread.join().expect("a panic aborts the process")?);
+            samples.extend(thread.join().expect("a panic aborts the process")?);
         }
-        Ok::<_, ProbeError>(began.elapsed())
+        Ok::<_, ProbeError>(started.elapsed())
     })?;
-    Ok(Figures::from_samples(took, whole))
+    Ok(LatencyStats::from_samples(samples, total))
 }
 
 impl Scratch {
@@ -87,14 +87,14 @@ impl BlockWriter {
         let block_count = count.min(FILE_BYTES_MAX / block_bytes).max(1);
         let len = block_count * block_bytes;
         let mut filled = 0;
-        let zeros = vec![0; usize::try_from(PIECE.min(len)).expect("a chunk fits in memory")];
+        let zeros = vec![0; usize::try_from(CHUNK_BYTES.min(len)).expect("a chunk fits in memory")];
         while filled < len {
             stop.check()?;
-            let piece =
+            let chunk =
                 &zeros[..usize::try_from(len - filled).map_or(zeros.len(), |n| n.min(zeros.len()))];
-            file.write_at(filled, piece).map_err(failed("fill"))?;
+            file.write_at(filled, chunk).map_err(failed("fill"))?;
             file.sync_data().map_err(failed("sync"))?;
-            filled += piece.len() as u64;
+            filled += chunk.len() as u64;
         }
         // Avoid zeros, because some disks skip writing all-zero blocks.
         let block = (1..=u8::MAX)
@@ -106,15 +106,15 @@ impl BlockWriter {
     fn run(mut self, count: u64, stop: &Stop) -> Result<Vec<Duration>, ProbeError> {
         let path = &self.path;
         let failed = |op| move |source| DiskError { op, path: path.clone(), source };
-        let mut took = Vec::new();
+        let mut samples = Vec::new();
         for number in 0..count {
             stop.check()?;
-            let began = Instant::now();
+            let started = Instant::now();
             let at = number % self.block_count * self.block.len() as u64;
             self.file.write_at(at, &self.block).map_err(failed("write"))?;
             self.file.sync_data().map_err(failed("sync"))?;
-            took.push(began.elapsed());
+            samples.push(started.elapsed());
         }
-        Ok(took)
+        Ok(samples)
     }
 }

@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::unistd::Pid;
 
-use super::{Figures, ProbeError, Stop};
+use super::{LatencyStats, ProbeError, Stop};
 
 /// The approximate wire size of a small request.
 pub(crate) const MESSAGE_BYTES: usize = 200;
 
 /// The socket read and write timeout.
-const TIME_LIMIT: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The CPU affinity of the two processes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -30,22 +30,22 @@ pub(crate) enum Placement {
 }
 
 /// The echo process. It exits when the connection closes, and is killed and reaped on drop.
-struct OtherProcess(Child);
+struct EchoProcess(Child);
 
 /// Measures round trips between two threads of this process.
-pub(crate) fn between_threads(count: u64, stop: &Stop) -> Result<Figures, ProbeError> {
+pub(crate) fn between_threads(count: u64, stop: &Stop) -> Result<LatencyStats, ProbeError> {
     let (near, far) = connected().map_err(ProbeError::Loopback)?;
     std::thread::scope(|scope| {
-        let answering = scope.spawn(move || answer(far));
-        let figures = trips(near, count, stop);
-        answering.join().expect("a panic aborts the process").map_err(ProbeError::Loopback)?;
-        figures
+        let echoing = scope.spawn(move || echo(far));
+        let stats = trips(near, count, stop);
+        echoing.join().expect("a panic aborts the process").map_err(ProbeError::Loopback)?;
+        stats
     })
 }
 
 /// Measures round trips to a child process, which runs this binary with `arguments`.
 ///
-/// The arguments must make the child call [`answer_on_stdin`]. It inherits a connected socket, so
+/// The arguments must make the child call [`echo_on_stdin`]. It inherits a connected socket, so
 /// neither process has to wait for a connection. Returns `None` if there are too few CPUs for the
 /// placement.
 pub(crate) fn between_processes(
@@ -53,17 +53,17 @@ pub(crate) fn between_processes(
     placement: Placement,
     count: u64,
     stop: &Stop,
-) -> Result<Option<Figures>, ProbeError> {
+) -> Result<Option<LatencyStats>, ProbeError> {
     let Some((here, there)) = cpu_sets(placement).map_err(ProbeError::Loopback)? else {
         return Ok(None);
     };
     let (near, far) = connected().map_err(ProbeError::Loopback)?;
-    let start = |program| {
-        let mut command = Command::new(program);
+    let start = |binary| {
+        let mut command = Command::new(binary);
         command.args(arguments).stdin(OwnedFd::from(far)).stdout(Stdio::null()).spawn()
     };
     let peer = std::env::current_exe().and_then(start).map_err(ProbeError::Loopback)?;
-    let peer = OtherProcess(peer);
+    let peer = EchoProcess(peer);
     let pid = i32::try_from(peer.0.id()).expect("a PID fits in an i32");
     let pin = |pid, set: &CpuSet| {
         sched_setaffinity(Pid::from_raw(pid), set)
@@ -100,11 +100,11 @@ fn cpu_sets(placement: Placement) -> io::Result<Option<(CpuSet, CpuSet)>> {
 }
 
 /// The child's entry point. Echoes messages on the socket passed as standard input until it closes.
-pub(crate) fn answer_on_stdin() -> io::Result<()> {
-    answer(TcpStream::from(io::stdin().as_fd().try_clone_to_owned()?))
+pub(crate) fn echo_on_stdin() -> io::Result<()> {
+    echo(TcpStream::from(io::stdin().as_fd().try_clone_to_owned()?))
 }
 
-impl Drop for OtherProcess {
+impl Drop for EchoProcess {
     fn drop(&mut self) {
         // Errors are ignored: the process may have exited already.
         drop(self.0.kill());
@@ -118,14 +118,14 @@ fn connected() -> io::Result<(TcpStream, TcpStream)> {
     let (far, _) = listener.accept()?;
     for end in [&near, &far] {
         end.set_nodelay(true)?;
-        end.set_read_timeout(Some(TIME_LIMIT))?;
-        end.set_write_timeout(Some(TIME_LIMIT))?;
+        end.set_read_timeout(Some(TIMEOUT))?;
+        end.set_write_timeout(Some(TIMEOUT))?;
     }
     Ok((near, far))
 }
 
 /// Echoes messages until the peer closes the connection.
-fn answer(mut far: TcpStream) -> io::Result<()> {
+fn echo(mut far: TcpStream) -> io::Result<()> {
     let mut message = [0; MESSAGE_BYTES];
     loop {
         match far.read_exact(&mut message) {
@@ -137,19 +137,19 @@ fn answer(mut far: TcpStream) -> io::Result<()> {
 }
 
 /// Measures `count` round trips and closes the connection.
-fn trips(mut near: TcpStream, count: u64, stop: &Stop) -> Result<Figures, ProbeError> {
+fn trips(mut near: TcpStream, count: u64, stop: &Stop) -> Result<LatencyStats, ProbeError> {
     let mut message = [7; MESSAGE_BYTES];
     // The first round trip is not measured, because the other end may not have started yet.
     round_trip(&mut near, &mut message)?;
-    let mut took = Vec::new();
-    let whole = Instant::now();
+    let mut samples = Vec::new();
+    let total = Instant::now();
     for _ in 0..count {
         stop.check()?;
-        let began = Instant::now();
+        let started = Instant::now();
         round_trip(&mut near, &mut message)?;
-        took.push(began.elapsed());
+        samples.push(started.elapsed());
     }
-    Ok(Figures::from_samples(took, whole.elapsed()))
+    Ok(LatencyStats::from_samples(samples, total.elapsed()))
 }
 
 fn round_trip(near: &mut TcpStream, message: &mut [u8; MESSAGE_BYTES]) -> Result<(), ProbeError> {

@@ -19,7 +19,7 @@ use raft_replica::{Disk, LockError, ReadOnlyDisk};
 const STANDARD_INPUT: &str = "-";
 
 /// The maximum number of bytes copied at a time.
-const PART_BYTES: u64 = 1 << 20;
+const CHUNK_BYTES: u64 = 1 << 20;
 
 /// A read-only disk whose only file is the backup.
 #[derive(Debug)]
@@ -61,7 +61,7 @@ impl BackupSource {
         if self.path.as_os_str() == STANDARD_INPUT { "standard input".as_ref() } else { &self.path }
     }
 
-    fn nameless_file(&self) -> io::Result<File> {
+    fn unlinked_file(&self) -> io::Result<File> {
         let path = self.scratch.join(format!("backup-{:016x}.tmp", rand::random::<u64>()));
         let file = File::options().read(true).append(true).create_new(true).mode(0o600).open(&path);
         file.and_then(|file| fs::remove_file(&path).map(|()| file))
@@ -103,7 +103,7 @@ impl Disk for BackupSource {
         let pipe = Pipe {
             gunzip: is_gzip(&self.path).then(gunzip),
             input,
-            copy: Arc::new(self.nameless_file()?),
+            copy: Arc::new(self.unlinked_file()?),
             scratch: self.scratch.clone(),
             failure: Arc::default(),
         };
@@ -147,20 +147,20 @@ impl Pipe {
                 return Err(copy_error(&self.scratch, error));
             }
             let copied = self.copy.metadata()?.len();
-            let mut part = Vec::new();
-            let missing = end.saturating_sub(copied).min(PART_BYTES);
+            let mut chunk = Vec::new();
+            let missing = end.saturating_sub(copied).min(CHUNK_BYTES);
             let count = match &self.gunzip {
-                Some(gunzip) => match (&mut *gunzip.lock()).take(missing).read_to_end(&mut part) {
+                Some(gunzip) => match (&mut *gunzip.lock()).take(missing).read_to_end(&mut chunk) {
                     // The input is truncated, which the backup parser reports.
-                    Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => part.len(),
+                    Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => chunk.len(),
                     count => count?,
                 },
-                None => (&*self.input).take(missing).read_to_end(&mut part)?,
+                None => (&*self.input).take(missing).read_to_end(&mut chunk)?,
             };
             if count == 0 {
                 return Ok(copied);
             }
-            if let Err(error) = (&*self.copy).write_all(&part) {
+            if let Err(error) = (&*self.copy).write_all(&chunk) {
                 drop(self.failure.set(error));
             }
         }

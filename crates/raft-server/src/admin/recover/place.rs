@@ -15,7 +15,7 @@ use nix::fcntl::{AT_FDCWD, RenameFlags, renameat2};
 use raft_replica::disk::{LOCK_FILE, UNFINISHED_RECOVERY, create_dir_all};
 use raft_replica::{Disk as _, ForceNewClusterError, ReadOnlyDisk, RealDisk, StorageError};
 
-use super::{RecoveryError, during};
+use super::{RecoveryError, disk_error};
 use crate::process::private_files;
 
 /// The file that marks a directory as a node's data directory.
@@ -86,17 +86,18 @@ fn create_in<T, E: From<RecoveryError>>(
 ) -> Result<T, E> {
     // Check before locking: if a node is running here, the error should report its data, not its
     // lock.
-    refuse_complete(dir)?;
+    reject_complete(dir)?;
 
     // Do not sync until the marker exists, because a node would start in an empty directory.
     let is_missing = |dir: &&Path| !dir.exists() && !dir.as_os_str().is_empty();
     let missing: Vec<_> = dir.ancestors().take_while(is_missing).collect();
-    let make = |dir: &Path| RealDisk.create_dir(dir).map_err(|error| during("create", dir, error));
+    let make =
+        |dir: &Path| RealDisk.create_dir(dir).map_err(|error| disk_error("create", dir, error));
     missing.iter().rev().try_for_each(|dir| make(dir))?;
     let _lock = ReadOnlyDisk::hold(dir).map_err(RecoveryError::from)?;
-    refuse_complete(dir)?;
+    reject_complete(dir)?;
     clear(dir)?;
-    refuse_other_files(dir)?;
+    reject_other_files(dir)?;
 
     let unfinished = dir.join(UNFINISHED_RECOVERY);
     // `fill` may read for a long time before it writes. If the process dies meanwhile, this marker
@@ -105,7 +106,7 @@ fn create_in<T, E: From<RecoveryError>>(
     // The directories exist, so this only syncs their directory entries.
     for path in unfinished.ancestors().take(missing.len() + 2) {
         create_dir_all(&RealDisk, path)
-            .map_err(|error| during(error.op, &error.path, error.source))?;
+            .map_err(|error| disk_error(error.op, &error.path, error.source))?;
     }
 
     let done = fill(&unfinished).and_then(|done| {
@@ -123,15 +124,15 @@ pub(super) fn has_identity(dir: &Path) -> bool {
     dir.join(IDENTITY).exists()
 }
 
-fn refuse_complete(dir: &Path) -> Result<(), RecoveryError> {
+fn reject_complete(dir: &Path) -> Result<(), RecoveryError> {
     if has_identity(dir) {
         return Err(ForceNewClusterError::Exists { dir: dir.into() }.into());
     }
     Ok(())
 }
 
-fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
-    let names = RealDisk.list(dir).map_err(|error| during("read", dir, error))?;
+fn reject_other_files(dir: &Path) -> Result<(), RecoveryError> {
+    let names = RealDisk.list(dir).map_err(|error| disk_error("read", dir, error))?;
     let harmless = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
     match names.into_iter().find(|name| !harmless.contains(&name.as_str())) {
         None => Ok(()),
@@ -143,7 +144,7 @@ fn refuse_other_files(dir: &Path) -> Result<(), RecoveryError> {
 
 /// Moves the finished contents of `unfinished` to `dir`.
 fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
-    let sync = || RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error));
+    let sync = || RealDisk.sync_dir(dir).map_err(|error| disk_error("sync", dir, error));
     // A node waiting to join has no snapshots.
     for name in CONTENT.into_iter().filter(|name| unfinished.join(name).exists()) {
         rename(&unfinished.join(name), &dir.join(name))?;
@@ -167,12 +168,14 @@ fn clear(dir: &Path) -> Result<(), RecoveryError> {
     // While `IDENTITY` is still staged, the contents of `dir` can only have come from `publish`.
     if unfinished.join(IDENTITY).exists() {
         CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))?;
-        RealDisk.sync_dir(dir).map_err(|error| during("sync", dir, error))?;
+        RealDisk.sync_dir(dir).map_err(|error| disk_error("sync", dir, error))?;
     }
     if !fs::symlink_metadata(&unfinished).is_ok_and(|metadata| metadata.is_dir()) {
         return remove(&unfinished);
     }
-    for name in RealDisk.list(&unfinished).map_err(|error| during("read", &unfinished, error))? {
+    for name in
+        RealDisk.list(&unfinished).map_err(|error| disk_error("read", &unfinished, error))?
+    {
         let path = unfinished.join(name);
         fs::remove_file(&path).or_else(|_| remove(&path))?;
     }
@@ -185,9 +188,9 @@ pub(super) fn replace<T, E: From<RecoveryError>>(
     dir: &Path,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<(T, PathBuf), E> {
-    refuse_mount_points(dir)?;
+    reject_mount_points(dir)?;
     // This name is reserved for staging, so the directory is safe to remove.
-    let unfinished = beside(dir, &format!(".{UNFINISHED_RECOVERY}"));
+    let unfinished = sibling(dir, &format!(".{UNFINISHED_RECOVERY}"));
     remove(&unfinished)?;
     let done = fill(&unfinished).and_then(|done| {
         let old = metadata(dir)?;
@@ -215,7 +218,7 @@ pub(super) fn replace_unless<T, E: From<RecoveryError>>(
         return Ok(None);
     }
     // Canonicalise the path so that sibling directories can be created.
-    let dir = dir.canonicalize().map_err(|error| during("read", dir, error))?;
+    let dir = dir.canonicalize().map_err(|error| disk_error("read", dir, error))?;
     let _lock = ReadOnlyDisk::hold(&dir).map_err(RecoveryError::from)?;
     if must_stay(&dir)? {
         return Ok(None);
@@ -224,11 +227,11 @@ pub(super) fn replace_unless<T, E: From<RecoveryError>>(
 }
 
 /// A mount point inside `dir` would move with it, but only until the next reboot.
-fn refuse_mount_points(dir: &Path) -> Result<(), RecoveryError> {
+fn reject_mount_points(dir: &Path) -> Result<(), RecoveryError> {
     let device = metadata(dir)?.dev();
     for path in CONTENT.map(|name| dir.join(name)) {
         if fs::symlink_metadata(&path).is_ok_and(|metadata| metadata.dev() != device) {
-            return Err(during("set aside", &path, Errno::EBUSY.into()));
+            return Err(disk_error("set aside", &path, Errno::EBUSY.into()));
         }
     }
     Ok(())
@@ -238,13 +241,13 @@ fn refuse_mount_points(dir: &Path) -> Result<(), RecoveryError> {
 /// directory's new path.
 fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let backup = beside(dir, &format!(".before-recovery-{}", since.as_millis()));
+    let backup = sibling(dir, &format!(".before-recovery-{}", since.as_millis()));
     // The old directory must never have the name `new`, because the next recovery removes it.
     rename(new, &backup)?;
     if let Err(error) = renameat2(AT_FDCWD, &backup, AT_FDCWD, dir, RenameFlags::RENAME_EXCHANGE) {
         rename(&backup, new)?;
         if ![Errno::EINVAL, Errno::ENOSYS].contains(&error) {
-            return Err(during("replace", dir, error.into()));
+            return Err(disk_error("replace", dir, error.into()));
         }
         // A crash between these two renames leaves nothing at the original path.
         rename(dir, &backup)?;
@@ -254,7 +257,7 @@ fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
         }
     }
     if let Some(parent) = dir.parent() {
-        RealDisk.sync_dir(parent).map_err(|error| during("sync", parent, error))?;
+        RealDisk.sync_dir(parent).map_err(|error| disk_error("sync", parent, error))?;
     }
     Ok(backup)
 }
@@ -263,7 +266,7 @@ fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
 /// while the node runs as another user.
 fn set_owner_of_all(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
     if path.is_dir() {
-        for name in RealDisk.list(path).map_err(|error| during("read", path, error))? {
+        for name in RealDisk.list(path).map_err(|error| disk_error("read", path, error))? {
             set_owner_of_all(&path.join(name), like)?;
         }
     }
@@ -281,28 +284,30 @@ fn set_owner(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
         {
             Ok(())
         }
-        changed => changed.map_err(|error| during("change the owner of", path, error)),
+        changed => changed.map_err(|error| disk_error("change the owner of", path, error)),
     }
 }
 
 fn metadata(path: &Path) -> Result<Metadata, RecoveryError> {
-    fs::metadata(path).map_err(|error| during("read", path, error))
+    fs::metadata(path).map_err(|error| disk_error("read", path, error))
 }
 
 fn rename(from: &Path, to: &Path) -> Result<(), RecoveryError> {
-    RealDisk.rename(from, to).map_err(|error| during("rename", from, error))
+    RealDisk.rename(from, to).map_err(|error| disk_error("rename", from, error))
 }
 
 /// Removes a directory with its content, if it exists.
 fn remove(dir: &Path) -> Result<(), RecoveryError> {
     match fs::remove_dir_all(dir) {
-        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(during("remove", dir, error)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => {
+            Err(disk_error("remove", dir, error))
+        }
         _ => Ok(()),
     }
 }
 
 /// Appends a suffix to the name of a directory.
-fn beside(dir: &Path, suffix: &str) -> PathBuf {
+fn sibling(dir: &Path, suffix: &str) -> PathBuf {
     let mut name = OsString::from(dir);
     name.push(suffix);
     name.into()
@@ -319,7 +324,7 @@ mod tests {
         }
         let write = |name, text| {
             let path = dir.join(name);
-            fs::write(&path, text).map_err(|error| during("write", &path, error))
+            fs::write(&path, text).map_err(|error| disk_error("write", &path, error))
         };
         write("wal/log", "new")?;
         write(IDENTITY, "new")
@@ -327,7 +332,7 @@ mod tests {
 
     fn fill_until_full(dir: &Path) -> Result<(), RecoveryError> {
         fill(dir)?;
-        Err(during("fill", dir, io::ErrorKind::StorageFull.into()))
+        Err(disk_error("fill", dir, io::ErrorKind::StorageFull.into()))
     }
 
     fn names(dir: &Path) -> Vec<String> {
@@ -347,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_leaves_only_the_mark_behind() {
+    fn a_full_disk_leaves_only_the_marker_behind() {
         let root = tempfile::tempdir().unwrap();
         let error = create(&root.path().join("data/n1"), None, fill_until_full).unwrap_err();
         let hint = error.hint().unwrap();
@@ -398,7 +403,7 @@ mod tests {
 
     /// The command runs as root, while the node runs as the owner of the parent directory.
     #[test]
-    fn a_new_directory_belongs_to_the_owner_of_the_one_above() {
+    fn a_new_directory_inherits_the_parent_owner() {
         let root = tempfile::tempdir().unwrap();
         if test_support::can_chown() {
             lchown(root.path(), Some(4321), Some(4322)).unwrap();

@@ -42,9 +42,9 @@ pub(crate) fn reset(
         return Ok(FormerContent::Nothing);
     }
     let is_own = |dir: &Path| {
-        let present = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
+        let existing = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
         // An earlier reset may have used the wrong ID.
-        Ok(present.is_some_and(|identity| {
+        Ok(existing.is_some_and(|identity| {
             identity.cluster == waiting.cluster && (identity.node == node.id || has_served(dir))
         }))
     };

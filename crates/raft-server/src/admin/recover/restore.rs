@@ -91,7 +91,7 @@ pub(crate) fn restore<S: StateMachine>(
         let strict = importer(budget.quota().min(budget.bytes()));
         let read = read_etcd_snapshot(&Importer { skips_checksum, drops_auth, ..strict }, &*file);
         let Imported { store, auth } =
-            read.map_err(|error| RestoreError::of_snapshot(source.name(), error))?;
+            read.map_err(|error| RestoreError::from_snapshot_error(source.name(), error))?;
         let summary = EtcdSummary { revision: store.revision(), leases: store.lease_count(), auth };
         let state =
             restore_store(store, &disk, into, id, new, learners).map_err(BackupError::from)?;
@@ -106,8 +106,8 @@ pub(crate) fn restore<S: StateMachine>(
         return Ok(RestoredCluster { state, data_dir, from_etcd, kept: Some(kept) });
     }
 
-    let mark = data_dir.join(UNFINISHED_RECOVERY);
-    let missing = place::missing_dirs(&mark);
+    let marker = data_dir.join(UNFINISHED_RECOVERY);
+    let missing = place::missing_dirs(&marker);
     let (state, from_etcd) = place::create(&data_dir, None, fill).inspect_err(|error| {
         // A snapshot with a missing header is not recognised.
         let is_unknown = matches!(error, RestoreError::Backup(BackupError::NotABackup { .. }));
@@ -120,11 +120,11 @@ pub(crate) fn restore<S: StateMachine>(
 
 /// Prevents the target node of a failed restore from starting without data.
 fn mark_as_failed(config: &ClusterSpec, id: NodeId) {
-    let meant = match config.nodes.as_slice() {
+    let target = match config.nodes.as_slice() {
         [only] => Some(only),
         _ => config.node(id),
     };
-    if let Some(node) = meant {
+    if let Some(node) = target {
         // A directory that contains data is left unchanged.
         drop(place::create(&node.data_dir, None, |_| Err::<(), _>(wrong_nodes(config, id.0))));
     }
@@ -132,7 +132,7 @@ fn mark_as_failed(config: &ClusterSpec, id: NodeId) {
 
 impl RestoreError {
     /// Converts an import error. A failed read is a disk error, not a rejected snapshot.
-    fn of_snapshot(name: &Path, error: SnapshotError) -> Self {
+    fn from_snapshot_error(name: &Path, error: SnapshotError) -> Self {
         match error {
             SnapshotError::Unreadable(error) => {
                 BackupError::Storage(DiskError::new("read", name, error).into()).into()

@@ -29,7 +29,7 @@ impl Directory {
         let lock = fs::create_dir_all(path).and_then(|()| File::open(path)).map_err(at(path))?;
         lock.lock().map_err(at(path))?;
         let mut directory = Self { path: path.to_owned(), _lock: lock, planned: Vec::new() };
-        for owner in directory.names_before(".key")? {
+        for owner in directory.stems_with_suffix(".key")? {
             if let Some(certificate) = directory.prepared_certificate(&owner) {
                 directory.plan(&format!("{owner}.crt"), certificate);
             }
@@ -41,7 +41,7 @@ impl Directory {
     /// replacing the key and the certificate.
     fn prepared_certificate(&self, owner: &str) -> Option<String> {
         let target = target_of(&self.path(&format!("{owner}.crt"))).ok()?;
-        let prepared = read(&Replacement::beside(&target)).ok()??;
+        let prepared = read(&Replacement::temp_path(&target)).ok()??;
         let key = Key::read(&self.read(&format!("{owner}.key")).ok()??).ok()?;
         let fits = key.belongs_to(StoredCertificate::all(&prepared).ok()?.first()?);
         if fits { String::from_utf8(prepared).ok() } else { None }
@@ -52,12 +52,12 @@ impl Directory {
     }
 
     /// The names of existing and staged files with this suffix, which is stripped.
-    pub(super) fn names_before(&self, ending: &str) -> Result<BTreeSet<String>, IssueError> {
+    pub(super) fn stems_with_suffix(&self, suffix: &str) -> Result<BTreeSet<String>, IssueError> {
         let mut names: Vec<String> = self.planned.iter().map(|(name, _)| name.clone()).collect();
         for entry in fs::read_dir(&self.path).map_err(at(&self.path))? {
             names.extend(entry.map_err(at(&self.path))?.file_name().into_string());
         }
-        let owners = names.iter().filter_map(|name| name.strip_suffix(ending));
+        let owners = names.iter().filter_map(|name| name.strip_suffix(suffix));
         Ok(owners.filter(|name| !name.starts_with('.')).map(str::to_owned).collect())
     }
 
@@ -72,9 +72,9 @@ impl Directory {
     /// The certificates in a file. The result is empty only if the file is missing.
     pub(super) fn certificates(&self, name: &str) -> Result<Vec<StoredCertificate>, IssueError> {
         let Some(content) = self.read(name)? else { return Ok(Vec::new()) };
-        let damaged = |why| IssueError::Damaged { path: self.path(name), why };
-        match StoredCertificate::all(&content).map_err(damaged)? {
-            none if none.is_empty() => Err(damaged("the file contains no certificate".to_owned())),
+        let corrupt = |why| IssueError::Corrupt { path: self.path(name), why };
+        match StoredCertificate::all(&content).map_err(corrupt)? {
+            none if none.is_empty() => Err(corrupt("the file contains no certificate".to_owned())),
             found => Ok(found),
         }
     }
@@ -95,11 +95,11 @@ impl Directory {
         }
 
         let mut replacements: Vec<Replacement> = Vec::new();
-        let authority = self.path(CA_KEY).canonicalize().ok();
+        let ca = self.path(CA_KEY).canonicalize().ok();
         for (path, (name, content)) in paths.iter().zip(&self.planned) {
             let target = target_of(path).map_err(at(path))?;
-            let is_authority = name != CA_KEY && authority.as_ref() == Some(&target);
-            if is_authority || replacements.iter().any(|other| other.target == target) {
+            let is_ca_key = name != CA_KEY && ca.as_ref() == Some(&target);
+            if is_ca_key || replacements.iter().any(|other| other.target == target) {
                 return Err(at(path)(io::Error::other("another path resolves to the same file")));
             }
             replacements.push(Replacement::prepare(target, content).map_err(at(path))?);
@@ -157,7 +157,7 @@ struct Replacement {
 
 impl Replacement {
     /// The temporary path for `target`.
-    fn beside(target: &Path) -> PathBuf {
+    fn temp_path(target: &Path) -> PathBuf {
         let name = target.file_name().unwrap_or_default().to_string_lossy();
         target.with_file_name(format!(".{name}.new"))
     }
@@ -165,7 +165,7 @@ impl Replacement {
     /// Writes the temporary file with the target's owner and mode. If the target does not exist, a
     /// private key is readable only by its owner.
     fn prepare(target: PathBuf, content: &str) -> io::Result<Self> {
-        let replacement = Self { new: Self::beside(&target), target, is_kept: false };
+        let replacement = Self { new: Self::temp_path(&target), target, is_kept: false };
         let Self { new, target, .. } = &replacement;
         match fs::remove_file(new) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -174,7 +174,7 @@ impl Replacement {
         let mode = if content.contains("PRIVATE KEY") { 0o600 } else { 0o644 };
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(new)?;
         if target.exists() {
-            copy_rights(target, &file).map_err(|error| {
+            copy_permissions(target, &file).map_err(|error| {
                 io::Error::new(error.kind(), format!("cannot preserve its owner and mode: {error}"))
             })?;
         }
@@ -199,7 +199,7 @@ impl Drop for Replacement {
 }
 
 /// Copies a file's owner, group, mode and ACL.
-fn copy_rights(from: &Path, to: &File) -> io::Result<()> {
+fn copy_permissions(from: &Path, to: &File) -> io::Result<()> {
     const ACL: &str = "system.posix_acl_access";
     let old = from.metadata()?;
     let new = to.metadata()?;

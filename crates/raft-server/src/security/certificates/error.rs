@@ -11,7 +11,7 @@ pub(crate) enum IssueError {
     #[error("{}: {error}", path.display())]
     File { path: PathBuf, error: io::Error },
     #[error("{}: {why}", path.display())]
-    Damaged { path: PathBuf, why: String },
+    Corrupt { path: PathBuf, why: String },
     #[error("{} is missing, but is required to issue certificates", path.display())]
     NoKey { path: PathBuf },
     #[error("{} does not match the first CA in ca.crt", path.display())]
@@ -24,11 +24,11 @@ pub(crate) enum IssueError {
     )]
     ForeignKey { path: PathBuf },
     #[error("the first CA in {} has expired or expires within 90 days", path.display())]
-    OldAuthority { path: PathBuf },
+    ExpiringCa { path: PathBuf },
     #[error("a certificate issued by the first CA in {} would be rejected: {why}", path.display())]
-    UnusableAuthority { path: PathBuf, why: String },
+    UnusableCa { path: PathBuf, why: String },
     #[error("{} does not contain the CA that issued the certificates in its directory", path.display())]
-    WrongAuthorities { path: PathBuf },
+    WrongCaBundle { path: PathBuf },
     #[error("{} is not a certificate for cluster `{cluster}`", path.display())]
     OtherCluster { path: PathBuf, cluster: String },
     /// `unlisted` is the owner of the file, if it is a node that is not in the cluster file.
@@ -43,7 +43,7 @@ impl IssueError {
     /// suggest deleting one.
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {
-            Self::Damaged { .. } | Self::WrongAuthorities { .. } => {
+            Self::Corrupt { .. } | Self::WrongCaBundle { .. } => {
                 "fix this file or move it to another directory, then rerun the command"
             }
             Self::NoKey { .. } | Self::WrongKey { .. } => {
@@ -56,7 +56,7 @@ impl IssueError {
                 "nothing was changed. Renew the certificate with its issuer, or move this file to \
                  another directory and rerun the command"
             }
-            Self::OldAuthority { .. } | Self::UnusableAuthority { .. } => {
+            Self::ExpiringCa { .. } | Self::UnusableCa { .. } => {
                 "renew the CA with its issuer, or rotate it: `raft-server certs --new-authority`"
             }
             Self::OtherCluster { .. } => {

@@ -29,7 +29,7 @@ pub(crate) struct NodeCertificates {
     /// The earliest expiry in the node's chain, after which all new connections fail.
     pub(crate) own: Expiry,
     /// The expiry of the chain's CA, after which some third-party gRPC clients cannot connect.
-    pub(crate) authority: Expiry,
+    pub(crate) ca: Expiry,
 }
 
 /// When a certificate in a file expires.
@@ -98,14 +98,14 @@ impl NodeFiles {
     }
 
     /// Replaces the contents of the CA bundle.
-    pub(crate) fn with_authorities(mut self, content: Vec<u8>) -> Self {
+    pub(crate) fn with_ca_certs(mut self, content: Vec<u8>) -> Self {
         let [_chain, _key, roots] = &mut self.contents;
         *roots = content;
         self
     }
 
     /// The contents of the CA bundle.
-    pub(crate) fn authorities(&self) -> &[u8] {
+    pub(crate) fn ca_certs(&self) -> &[u8] {
         let [_chain, _key, roots] = &self.contents;
         roots
     }
@@ -125,10 +125,10 @@ impl NodeFiles {
         let names = credentials.names();
         for name in [&own_name, &of_any_node(cluster)] {
             if !names.contains(name) {
-                return Err(self.refused(lacks_name(names, name)));
+                return Err(self.rejected(lacks_name(names, name)));
             }
         }
-        credentials.try_handshake(&own_name).map_err(|why| self.refused(why))?;
+        credentials.try_handshake(&own_name).map_err(|why| self.rejected(why))?;
         self.with_expiry(credentials)
     }
 
@@ -142,7 +142,7 @@ impl NodeFiles {
         CertificatesError::Invalid { path: path.clone(), error }
     }
 
-    pub(super) fn refused(&self, why: String) -> CertificatesError {
+    pub(super) fn rejected(&self, why: String) -> CertificatesError {
         let [chain, _key, _roots] = &self.paths;
         CertificatesError::Untrusted { path: chain.clone(), why }
     }
@@ -154,29 +154,29 @@ impl NodeFiles {
     ) -> Result<NodeCertificates, CertificatesError> {
         let [chain, _, roots] = &self.contents;
         let [chain_path, _, roots_path] = &self.paths;
-        let chain = StoredCertificate::all(chain).map_err(|why| self.refused(why))?;
+        let chain = StoredCertificate::all(chain).map_err(|why| self.rejected(why))?;
         let roots = StoredCertificate::all(roots);
         let roots = roots.map_err(|why| self.invalid(CredentialsError::Authorities(why)))?;
-        let (own, between) = chain.split_first().expect("credentials have a certificate");
+        let (own, intermediates) = chain.split_first().expect("credentials have a certificate");
         // Our TLS library does not check this, but those of third-party gRPC clients do.
         if !own.may_sign {
-            return Err(self.refused("its keyUsage does not include digitalSignature".to_owned()));
+            return Err(self.rejected("its keyUsage does not include digitalSignature".to_owned()));
         }
-        let path = own.path_to(&roots, between);
+        let path = own.path_to(&roots, intermediates);
         let expiry = |at: Option<OffsetDateTime>, path: &Path| Expiry {
             at: at.unwrap_or(own.expires),
             file: path.file_name().unwrap_or_default().to_string_lossy().into_owned(),
         };
-        let authority = expiry(path.map(|path| path.authority), roots_path);
+        let ca = expiry(path.map(|path| path.ca), roots_path);
         let own = expiry(path.map(|path| path.chain), chain_path);
-        Ok(NodeCertificates { files: self, credentials, own, authority })
+        Ok(NodeCertificates { files: self, credentials, own, ca })
     }
 }
 
 impl NodeCertificates {
     /// The earliest expiry, if it is near, and the whole days remaining (negative once expired).
     pub(crate) fn expires_soon(&self) -> Option<(&Expiry, i64)> {
-        let first = if self.authority.at < self.own.at { &self.authority } else { &self.own };
+        let first = if self.ca.at < self.own.at { &self.ca } else { &self.own };
         Some((first, few_days_until(first.at.unix_timestamp())?))
     }
 

@@ -55,7 +55,7 @@ impl NodeFiles {
             if roots.is_some() { credentials } else { credentials.trusting_any_server() };
         let checked = self.with_expiry(credentials)?;
         if checked.own.at < OffsetDateTime::now_utc() {
-            return Err(checked.files.refused("it has expired".to_owned()));
+            return Err(checked.files.rejected("it has expired".to_owned()));
         }
         Ok(checked)
     }
@@ -81,18 +81,18 @@ pub(crate) fn check_as_peer(
 ) -> Result<(), CertificatesError> {
     let no_host = || "it has no host name or IP address in subjectAltName".to_owned();
     let host = server.presented()?.hosts().first().map(|host| host.replace('*', "any"));
-    let host = host.ok_or_else(|| server.files.refused(no_host()))?;
+    let host = host.ok_or_else(|| server.files.rejected(no_host()))?;
     if let Some(why) = client.credentials.flaw() {
-        return Err(client.files.refused(why.to_owned()));
+        return Err(client.files.rejected(why.to_owned()));
     }
     let handshake = client.credentials.try_handshake_with(&server.credentials, &host);
-    handshake.map_err(|why| server.files.refused(why))?;
+    handshake.map_err(|why| server.files.rejected(why))?;
     for end in [server, client] {
-        end.presented()?.check_allowed(port).map_err(|why| end.files.refused(why))?;
+        end.presented()?.check_allowed(port).map_err(|why| end.files.rejected(why))?;
     }
     if client.presented()?.may_be_peer(port) {
         Ok(())
     } else {
-        Err(client.files.refused(no_host()))
+        Err(client.files.rejected(no_host()))
     }
 }

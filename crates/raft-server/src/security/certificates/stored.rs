@@ -31,7 +31,7 @@ pub(super) struct StoredCertificate {
 pub(super) struct PathExpiry {
     /// The earliest expiry, excluding the root CA.
     pub(super) chain: OffsetDateTime,
-    pub(super) authority: OffsetDateTime,
+    pub(super) ca: OffsetDateTime,
 }
 
 impl StoredCertificate {
@@ -81,13 +81,13 @@ impl StoredCertificate {
 
     /// Finds the path from this certificate to a CA whose chain expires last. `intermediates` that
     /// are not on that path are ignored.
-    pub(super) fn path_to(&self, authorities: &[Self], between: &[Self]) -> Option<PathExpiry> {
-        let direct = authorities.iter().filter(|authority| authority.has_issued(self));
-        let direct = direct.map(|ca| PathExpiry { chain: self.expires, authority: ca.expires });
-        let issuers = between.iter().filter(|issuer| issuer.has_issued(self));
+    pub(super) fn path_to(&self, ca_certs: &[Self], intermediates: &[Self]) -> Option<PathExpiry> {
+        let direct = ca_certs.iter().filter(|ca| ca.has_issued(self));
+        let direct = direct.map(|ca| PathExpiry { chain: self.expires, ca: ca.expires });
+        let issuers = intermediates.iter().filter(|issuer| issuer.has_issued(self));
         let indirect = issuers.filter_map(|issuer| {
-            let rest = between.iter().filter(|other| other.subject != issuer.subject);
-            let path = issuer.path_to(authorities, &rest.cloned().collect::<Vec<_>>())?;
+            let rest = intermediates.iter().filter(|other| other.subject != issuer.subject);
+            let path = issuer.path_to(ca_certs, &rest.cloned().collect::<Vec<_>>())?;
             Some(PathExpiry { chain: path.chain.min(self.expires), ..path })
         });
         direct.chain(indirect).max()

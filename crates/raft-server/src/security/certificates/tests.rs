@@ -81,17 +81,15 @@ async fn issue_is_idempotent_and_adds_new_nodes() {
 /// Old and new files interoperate at every step of a rotation, so they can be rolled out one
 /// machine at a time.
 #[tokio::test]
-async fn an_authority_is_replaced_in_three_steps() {
+async fn a_ca_is_rotated_in_three_steps() {
     let dir = tempfile::tempdir().unwrap();
     let wanted = wanted(dir.path());
     issue(&wanted, Change::Renew).unwrap();
     let mut old_client = client(dir.path(), "admin");
     let mut old_node = node(dir.path(), 1);
-    for (change, authorities) in
-        [(Change::AddAuthority, 2), (Change::Renew, 2), (Change::RemoveOldAuthorities, 1)]
-    {
+    for (change, ca_count) in [(Change::AddCa, 2), (Change::Renew, 2), (Change::RemoveOldCas, 1)] {
         let done = issue(&wanted, change).unwrap();
-        assert_eq!(done.authorities, authorities, "{change:?}: {:?}", names(&done));
+        assert_eq!(done.ca_count, ca_count, "{change:?}: {:?}", names(&done));
         let new_client = client(dir.path(), "admin");
         let new_node = node(dir.path(), 1);
         for (client, node) in [(&old_client, &new_node), (&new_client, &old_node)] {
@@ -107,7 +105,7 @@ async fn an_authority_is_replaced_in_three_steps() {
 
 /// A machine may skip steps. The original files accept the final certificates, but not vice versa.
 #[tokio::test]
-async fn old_authority_vouches_for_new_certificates_and_gains_nothing() {
+async fn cross_signing_extends_trust_in_one_direction() {
     let dir = tempfile::tempdir().unwrap();
     let wanted = wanted(dir.path());
     let read = |name| fs::read(dir.path().join(name)).unwrap();
@@ -115,12 +113,12 @@ async fn old_authority_vouches_for_new_certificates_and_gains_nothing() {
     let old_roots = read(CA);
     let old_client = client(dir.path(), "admin");
     let old_node = node(dir.path(), 1);
-    for change in [Change::AddAuthority, Change::Renew] {
+    for change in [Change::AddCa, Change::Renew] {
         issue(&wanted, change).unwrap();
         assert!(trust(&old_client, &node(dir.path(), 1)).await, "{change:?}");
         assert!(trust(&client(dir.path(), "admin"), &old_node).await, "{change:?}");
     }
-    issue(&wanted, Change::RemoveOldAuthorities).unwrap();
+    issue(&wanted, Change::RemoveOldCas).unwrap();
     assert!(!trust(&old_client, &node(dir.path(), 1)).await);
     assert!(!trust(&client(dir.path(), "admin"), &old_node).await);
     let with_overlap = Credentials::from_pem(&read("n1.crt"), &read("n1.key"), &old_roots).unwrap();
@@ -128,7 +126,7 @@ async fn old_authority_vouches_for_new_certificates_and_gains_nothing() {
 }
 
 #[test]
-fn mistakes_replace_no_certificate() {
+fn operator_errors_leave_certificates_intact() {
     let dir = tempfile::tempdir().unwrap();
     let mut wanted = wanted(dir.path());
     let path = |name| dir.path().join(name);
@@ -137,8 +135,8 @@ fn mistakes_replace_no_certificate() {
     wanted.cluster = "demo-2".to_owned();
     assert!(matches!(issue(&wanted, Change::Renew), Err(IssueError::OtherCluster { .. })));
     wanted.cluster = "demo".to_owned();
-    issue(&wanted, Change::AddAuthority).unwrap();
-    let early = issue(&wanted, Change::RemoveOldAuthorities);
+    issue(&wanted, Change::AddCa).unwrap();
+    let early = issue(&wanted, Change::RemoveOldCas);
     assert!(matches!(early, Err(IssueError::InUse { .. })));
     fs::copy(path("n1.key"), path(CA_KEY)).unwrap();
     assert!(matches!(issue(&wanted, Change::Renew), Err(IssueError::WrongKey { .. })));
@@ -157,14 +155,14 @@ fn a_node_that_is_not_in_the_cluster_file_is_not_renewed() {
     let mut listed = wanted(dir.path());
     listed.nodes.pop();
     issue(&all, Change::Renew).unwrap();
-    issue(&listed, Change::AddAuthority).unwrap();
+    issue(&listed, Change::AddCa).unwrap();
     let done = issue(&listed, Change::Renew).unwrap();
     assert!(!names(&done).contains(&"n3.crt".to_owned()), "{done:?}");
     assert_eq!(done.unlisted, [NodeId(3)]);
-    let error = issue(&listed, Change::RemoveOldAuthorities).unwrap_err();
+    let error = issue(&listed, Change::RemoveOldCas).unwrap_err();
     assert!(error.hint().unwrap().contains("--node 3"), "{error}");
     assert_eq!(names(&issue(&all, Change::Renew).unwrap()), ["n3.key", "n3.crt"]);
-    issue(&listed, Change::RemoveOldAuthorities).unwrap();
+    issue(&listed, Change::RemoveOldCas).unwrap();
     assert_eq!(node(dir.path(), 3).flaw(), None);
 }
 
@@ -186,21 +184,21 @@ fn a_replaced_file_keeps_its_owner_its_mode_and_its_place() {
             chown(path, Some(65534), Some(65533)).unwrap();
         }
     }
-    let rights = || {
+    let ownership = || {
         let about = paths.each_ref().map(|path| path.metadata().unwrap());
         about.map(|metadata| (metadata.uid(), metadata.gid(), metadata.mode()))
     };
-    let before = rights();
+    let before = ownership();
     let old = contents(dir.path());
-    issue(&wanted, Change::AddAuthority).unwrap();
+    issue(&wanted, Change::AddCa).unwrap();
     issue(&wanted, Change::Renew).unwrap();
     assert!(contents(dir.path()).iter().all(|(name, new)| old[name] != *new));
-    assert_eq!(rights(), before);
+    assert_eq!(ownership(), before);
     assert!(link.is_symlink());
 }
 
 #[test]
-fn a_link_does_not_replace_the_key_of_the_authority() {
+fn a_symlink_cannot_overwrite_the_ca_key() {
     for name in ["n1.key", "web.pem"] {
         let dir = tempfile::tempdir().unwrap();
         issue(&wanted(dir.path()), Change::Renew).unwrap();
@@ -221,7 +219,7 @@ fn a_call_completes_a_pair_whose_replacement_was_interrupted() {
         let path = |name| dir.path().join(name);
         issue(&wanted, Change::Renew).unwrap();
         let old = fs::read(path("n2.crt")).unwrap();
-        issue(&wanted, Change::AddAuthority).unwrap();
+        issue(&wanted, Change::AddCa).unwrap();
         issue(&wanted, Change::Renew).unwrap();
         let complete = contents(dir.path());
         fs::rename(path("n2.crt"), path(".n2.crt.new")).unwrap();
@@ -255,7 +253,7 @@ fn only_the_owner_can_read_a_key() {
 }
 
 #[test]
-fn a_damaged_key_is_noticed_before_a_certificate_is_due() {
+fn a_corrupt_key_is_detected_before_renewal_is_due() {
     let dir = tempfile::tempdir().unwrap();
     issue(&wanted(dir.path()), Change::Renew).unwrap();
     fs::write(dir.path().join(CA_KEY), "damaged").unwrap();
@@ -264,7 +262,7 @@ fn a_damaged_key_is_noticed_before_a_certificate_is_due() {
 }
 
 #[test]
-fn the_authority_of_another_cluster_does_not_become_trusted() {
+fn a_ca_from_another_cluster_is_not_trusted() {
     let other = tempfile::tempdir().unwrap();
     issue(&CertificatePlan { cluster: "demo-2".to_owned(), ..wanted(other.path()) }, Change::Renew)
         .unwrap();

@@ -23,7 +23,7 @@ const METHODS: [&str; 8] = [
 ];
 
 const RECENCIES: [Recency; 4] =
-    [Recency::Outdated, Recency::Restarted, Recency::Running, Recency::Current];
+    [Recency::Stale, Recency::Restarted, Recency::Running, Recency::Current];
 
 fn auth(is_enabled: bool) -> Auth {
     let mut auth = Auth::at_revision(REVISION, is_enabled);
@@ -118,9 +118,9 @@ fn an_older_view_only_makes_calls_wait() {
 }
 
 #[test]
-fn a_node_tries_to_catch_up_before_the_users_refuse_a_call() {
+fn a_node_tries_to_catch_up_before_rbac_denies_a_call() {
     assert_always(|_, _, users, _, decision| {
-        !matches!(decision, Decision::Refuse(Refusal::ByUsers(_)))
+        !matches!(decision, Decision::Deny(GateError::Rbac(_)))
             || users.recency == Recency::Current
             || users.lacks_leader
     });
@@ -129,7 +129,7 @@ fn a_node_tries_to_catch_up_before_the_users_refuse_a_call() {
 /// The node may have applied any auth state before it restarted, so its decision must hold for all
 /// of them.
 #[test]
-fn an_outdated_view_decides_nothing() {
+fn a_stale_view_decides_nothing() {
     let others = [auth(false), auth(true), Auth::at_revision(REVISION + 2, true)];
     assert_always(|access, token, users, need, decision| {
         let is_same = |auth| {
@@ -142,7 +142,7 @@ fn an_outdated_view_decides_nothing() {
             );
             decision == other || are_admitted
         };
-        users.recency != Recency::Outdated
+        users.recency != Recency::Stale
             || matches!(decision, Decision::CatchUp(_))
             || others.iter().all(is_same)
     });
@@ -160,7 +160,7 @@ fn the_gate_asks_for_nothing_that_the_node_has() {
             users.recency != Recency::Current && !users.lacks_leader
         }
         Decision::CatchUp(Missing::Changes) => users.recency != Recency::Current,
-        Decision::Admit(_) | Decision::Refuse(_) => true,
+        Decision::Admit(_) | Decision::Deny(_) => true,
     });
 }
 
@@ -189,7 +189,7 @@ fn a_node_without_a_leader_waits_only_for_a_token_that_it_cannot_judge() {
     let auth = auth(true);
     let users = Users { lacks_leader: true, ..users(&auth, Recency::Running) };
     let decision = |token| decide(&Access::Open(None), &token, &users, &Need::Client);
-    let invalid = Decision::Refuse(Refusal::ByUsers(StoreError::InvalidToken));
+    let invalid = Decision::Deny(GateError::Rbac(StoreError::InvalidToken));
     assert!(matches!(decision(signed("web", REVISION)), Decision::Admit(_)));
     assert_eq!(decision(signed("web", REVISION - 2)), invalid);
     assert_eq!(decision(TokenState::Unsigned { revision: REVISION - 1 }), invalid);

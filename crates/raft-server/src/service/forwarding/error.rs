@@ -35,7 +35,8 @@ impl ForwardError {
         let in_doubt = self.in_doubt;
         let (mut header, reason) = self.into_refusal();
         let code = if in_doubt {
-            header.message = format!("the write may or may not take effect: {}", header.message);
+            header.message =
+                format!("the write may or may not have been applied: {}", header.message);
             if deadline <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
         } else {
             code_of(header.refusal())

@@ -13,7 +13,7 @@ use raft_rpc::BidiStream;
 use tokio::time::timeout;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use super::{ANSWER_BYTES_MAX, settled};
+use super::{RESPONSE_BYTES_MAX, settled};
 use crate::service::{ServiceContext, peer};
 use crate::transport::greeting;
 use crate::transport::security::Security;
@@ -71,21 +71,21 @@ pub(crate) async fn ask(
     let mut calls = FuturesUnordered::new();
     for address in addresses {
         calls.push(async move {
-            let answer = timeout(limit, ask_at(security, address)).await;
-            let answer = answer.unwrap_or_else(|_elapsed| Err("timeout".to_owned()));
-            answer.map_err(|why| format!("{address}: {why}"))
+            let response = timeout(limit, ask_at(security, address)).await;
+            let response = response.unwrap_or_else(|_elapsed| Err("timeout".to_owned()));
+            response.map_err(|why| format!("{address}: {why}"))
         });
     }
-    let mut outdated = None;
+    let mut stale = None;
     let mut errors = Vec::new();
-    while let Some(answer) = calls.next().await {
-        match answer {
+    while let Some(response) = calls.next().await {
+        match response {
             Ok(cluster) if cluster.is_current => return Ok(cluster),
-            Ok(cluster) => outdated = Some(cluster),
+            Ok(cluster) => stale = Some(cluster),
             Err(why) => errors.push(why),
         }
     }
-    outdated.ok_or_else(|| errors.join("; "))
+    stale.ok_or_else(|| errors.join("; "))
 }
 
 /// See [`raft_etcd::Node::members_without_access`].
@@ -101,7 +101,7 @@ pub(in crate::service) async fn find_without_access(
     let if_lacking = async |id: NodeId| {
         let addresses = node.address_book.peer_addresses(id);
         let lacks_access = match ask(&node.config, &node.security, &addresses).await {
-            Ok(answer) => answer.cluster == node.config.name && answer.lacks_access,
+            Ok(response) => response.cluster == node.config.name && response.lacks_access,
             Err(_) => earlier.contains(&id.0),
         };
         lacks_access.then_some(id.0)
@@ -113,8 +113,8 @@ async fn ask_at(security: &Security, address: &str) -> Result<ClusterMembers, St
     let socket = security.connect(address, None).await.map_err(|error| error.to_string())?;
     let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
     let path = PathAndQuery::from_static(peer::LIST_MEMBERS);
-    let answer = channel.unary(path, &(), ANSWER_BYTES_MAX).await;
-    let cluster: ClusterMembers = answer.map_err(|status| status.message().to_owned())?;
+    let response = channel.unary(path, &(), RESPONSE_BYTES_MAX).await;
+    let cluster: ClusterMembers = response.map_err(|status| status.message().to_owned())?;
     if cluster.members.is_empty() {
         return Err("the node has no member list".to_owned());
     }

@@ -37,27 +37,27 @@ pub(super) fn check(change: &MemberChange) -> Result<(), MemberError> {
 /// describes the members of `current`, which is committed at `commit`.
 pub(super) fn target(
     change: &MemberChange,
-    present: &Membership,
+    current: &Membership,
     listed: &[Member],
     commit: Index,
 ) -> Result<(NodeId, Membership), MemberError> {
     let kind = change.kind();
     let given = &change.record;
-    let mut target = present.clone();
+    let mut target = current.clone();
     let mut id = NodeId(change.id);
     if kind == ChangeKind::Add {
         id = NodeId(ID_BASE + commit.0);
-        while present.contains(id) {
+        while current.contains(id) {
             id.0 += 1;
         }
         // Even a requested voter starts as a learner, so that the cluster keeps its quorum.
         target.learners.insert(id);
-    } else if !present.contains(id) {
+    } else if !current.contains(id) {
         return Err(MemberError::NotFound);
     }
 
-    let old = MemberRecord::of(present, id);
-    let is_learner = !present.is_voter(id);
+    let old = MemberRecord::of(current, id);
+    let is_learner = !current.is_voter(id);
     let record = match kind {
         ChangeKind::Add => {
             with_peer_urls(MemberRecord { wants_vote: given.wants_vote, ..old }, given, id, listed)?
@@ -68,7 +68,7 @@ pub(super) fn target(
         }
         // A requested voter is promoted first, and is named when it publishes again. Clients take
         // the name as a sign that the member is voting.
-        ChangeKind::Publish if !is_learner || !old.wants_vote => published(present, id, given),
+        ChangeKind::Publish if !is_learner || !old.wants_vote => published(current, id, given),
         ChangeKind::Promote | ChangeKind::Publish => {
             target.learners.remove(&id);
             target.voters.insert(id);
@@ -91,10 +91,10 @@ pub(super) fn target(
 
 /// Returns a member's record after it has published `own`. Only an operator can change the peer
 /// address, except on the first start after a restore, which may not have known it.
-pub(crate) fn published(present: &Membership, id: NodeId, own: &MemberRecord) -> MemberRecord {
-    let MemberRecord { mut peer, name, mut peer_urls, .. } = MemberRecord::of(present, id);
+pub(crate) fn published(current: &Membership, id: NodeId, own: &MemberRecord) -> MemberRecord {
+    let MemberRecord { mut peer, name, mut peer_urls, .. } = MemberRecord::of(current, id);
     if peer_urls.is_empty() {
-        let is_first_start_alone = present.len() == 1 && name.is_empty();
+        let is_first_start_alone = current.len() == 1 && name.is_empty();
         if peer.is_empty() || is_first_start_alone {
             peer.clone_from(&own.peer);
         }

@@ -35,7 +35,7 @@ fn single() -> Membership {
 }
 
 fn apply(
-    present: &Membership,
+    current: &Membership,
     kind: ChangeKind,
     id: NodeId,
     record: MemberRecord,
@@ -44,12 +44,12 @@ fn apply(
     plan::check(&change)?;
     let member = |id: NodeId| Member {
         id: id.0,
-        peer_ur_ls: vec![format!("http://{}", MemberRecord::of(present, id).peer)],
-        client_ur_ls: MemberRecord::of(present, id).client_urls,
+        peer_ur_ls: vec![format!("http://{}", MemberRecord::of(current, id).peer)],
+        client_ur_ls: MemberRecord::of(current, id).client_urls,
         ..Member::default()
     };
-    let listed: Vec<_> = present.members().into_iter().map(member).collect();
-    plan::target(&change, present, &listed, Index(7)).map(|(_, target)| target)
+    let listed: Vec<_> = current.members().into_iter().map(member).collect();
+    plan::target(&change, current, &listed, Index(7)).map(|(_, target)| target)
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn requested_voter_gets_its_vote_when_it_runs_and_then_its_name() {
 }
 
 #[test]
-fn invalid_and_existing_peer_urls_are_refused() {
+fn invalid_and_existing_peer_urls_are_rejected() {
     let many = vec!["http://b:1"; 1000];
     for (urls, error) in [
         (&[][..], MemberError::InvalidUrls),
@@ -88,7 +88,7 @@ fn invalid_and_existing_peer_urls_are_refused() {
 }
 
 #[test]
-fn peer_url_with_a_client_address_or_another_name_of_a_taken_address_is_refused() {
+fn peer_url_that_aliases_a_used_address_is_rejected() {
     let one = apply(&single(), ChangeKind::Publish, FIRST, own("localhost:1")).unwrap();
     let two = apply(&one, ChangeKind::Add, FIRST, with_urls(&["http://b:1"])).unwrap();
     for url in ["http://c:1", "http://C:2", "http://127.0.0.1:1"] {
@@ -103,7 +103,7 @@ fn peer_url_with_a_client_address_or_another_name_of_a_taken_address_is_refused(
 
 #[test]
 fn member_changes_its_peer_address_only_at_its_first_start_alone() {
-    let peer_after = |present: &Membership| published(present, FIRST, &own("x:1")).peer;
+    let peer_after = |current: &Membership| published(current, FIRST, &own("x:1")).peer;
     assert_eq!(peer_after(&single()), "x:1");
     let started = apply(&single(), ChangeKind::Publish, FIRST, own("a:1")).unwrap();
     let two = apply(&single(), ChangeKind::Add, FIRST, with_urls(&["http://b:1"])).unwrap();
@@ -112,10 +112,10 @@ fn member_changes_its_peer_address_only_at_its_first_start_alone() {
 
 #[test]
 fn change_of_addresses_keeps_the_name_and_the_urls_that_still_hold() {
-    let present = apply(&single(), ChangeKind::Publish, FIRST, own("a:1")).unwrap();
+    let current = apply(&single(), ChangeKind::Publish, FIRST, own("a:1")).unwrap();
     let after = |peer, client| {
         let mut target = with_addresses(single(), FIRST, peer, client);
-        keep_details(&mut target, &present);
+        keep_details(&mut target, &current);
         MemberRecord::of(&target, FIRST)
     };
     assert_eq!([after("a:1", "c:1"), after("a:1", "")], [own("a:1"), own("a:1")]);

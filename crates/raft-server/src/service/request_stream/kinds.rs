@@ -7,7 +7,7 @@ use raft_kv::auth::Identity;
 use raft_replica::{Consistency, Owner, Refused};
 use smallvec::SmallVec;
 
-use crate::handle::{Operation, OperationKind, Rejection, Write};
+use crate::handle::{Operation, OperationKind, RequestError, Write};
 use crate::service::owners::ForwardedRequest;
 use crate::service::{ServiceContext, command};
 
@@ -25,7 +25,7 @@ pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
         context: &ServiceContext,
         sender: &Owner,
         identity: Option<&Identity>,
-    ) -> Result<Self, Rejection>;
+    ) -> Result<Self, RequestError>;
 
     fn bytes(&self) -> usize;
 
@@ -42,7 +42,7 @@ impl StreamedRequest for Write {
         context: &ServiceContext,
         sender: &Owner,
         identity: Option<&Identity>,
-    ) -> Result<Self, Rejection> {
+    ) -> Result<Self, RequestError> {
         let client = message.owner(sender);
         let delay_max = message.delay_max();
         let data = match identity {
@@ -74,7 +74,7 @@ impl StreamedRequest for Read {
         context: &ServiceContext,
         _sender: &Owner,
         identity: Option<&Identity>,
-    ) -> Result<Self, Rejection> {
+    ) -> Result<Self, RequestError> {
         Ok(Self(context.query_for(identity.unwrap_or(&Identity::Anonymous), message.data)?))
     }
 

@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ip_address_is_no_name() {
+    fn an_ip_address_is_not_a_name() {
         assert_eq!(name_and_port("raft-1.raft:7001"), Some(("raft-1.raft", 7001)));
         for address in ["10.0.0.1:7001", "[::1]:7001", ""] {
             assert_eq!(name_and_port(address), None, "{address}");

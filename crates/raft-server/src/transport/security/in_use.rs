@@ -53,7 +53,7 @@ impl Naming {
 
 impl InUse {
     /// Reloads and validates all files. Returns `None` if nothing has changed.
-    pub(super) fn read_again(
+    pub(super) fn reload(
         &self,
         naming: &Naming,
         id: NodeId,
@@ -77,11 +77,11 @@ impl InUse {
             if *last != files {
                 // The new files must be valid without any former CA.
                 files.clone().check(name, id)?;
-                former.keep(last.authorities(), now, *overlap);
+                former.keep(last.ca_certs(), now, *overlap);
             }
         }
-        let trusted = files.clone().with_authorities(former.added_to(files.authorities(), now));
-        if self.all().any(|present| present.files == trusted) {
+        let trusted = files.clone().with_ca_certs(former.added_to(files.ca_certs(), now));
+        if self.all().any(|current| current.files == trusted) {
             return Ok(None);
         }
         let all = Some(Arc::new(trusted.check(name, id)?));
@@ -92,15 +92,15 @@ impl InUse {
     fn read_ports(&self, ports: &TlsPorts) -> Result<Option<Self>, CertificatesError> {
         let mut new = self.clone();
         let mut has_changed = false;
-        for (present, wanted) in [
+        for (current, wanted) in [
             (&mut new.clients, ports.clients.as_ref().map(|port| (&port.server, port))),
             (&mut new.peers, ports.peers.as_ref().map(|port| (&port.server, port))),
             (&mut new.dialing, ports.peers.as_ref().map(|port| (&port.client, port))),
         ] {
             let Some((pair, port)) = wanted else { continue };
             let files = NodeFiles::read_pair(pair, port)?;
-            if present.as_ref().is_none_or(|present| present.files != files) {
-                *present = Some(Arc::new(files.check_pair(port)?));
+            if current.as_ref().is_none_or(|current| current.files != files) {
+                *current = Some(Arc::new(files.check_pair(port)?));
                 has_changed = true;
             }
         }
@@ -120,8 +120,8 @@ impl InUse {
     }
 
     /// The contents of all CA bundles.
-    pub(super) fn authorities(&self) -> Vec<&[u8]> {
-        self.all().map(|certificates| certificates.files.authorities()).collect()
+    pub(super) fn ca_certs(&self) -> Vec<&[u8]> {
+        self.all().map(|certificates| certificates.files.ca_certs()).collect()
     }
 
     /// The certificates for a connection to this port.

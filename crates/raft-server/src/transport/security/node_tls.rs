@@ -30,7 +30,7 @@ pub(crate) struct NodeTls {
     cluster: String,
     pub(super) naming: Naming,
     /// The file to reload permissions from.
-    rights_file: Option<PathBuf>,
+    access_file: Option<PathBuf>,
     /// Whether the node was started with a root password file.
     has_root_password: bool,
     certificates: RwLock<InUse>,
@@ -41,7 +41,7 @@ pub(crate) struct NodeTls {
     /// Incremented whenever certificates or permissions change.
     pub(super) generation: watch::Sender<u64>,
     /// The generation in which the CAs last changed.
-    pub(super) authorities_since: AtomicU64,
+    pub(super) ca_generation: AtomicU64,
     /// Why the last reload failed. Empty if it succeeded.
     reload_error: Mutex<String>,
 }
@@ -53,7 +53,7 @@ const REMINDER: Duration = Duration::from_hours(24);
 const EXPIRING_MAX: usize = 256;
 
 /// How often the files are polled for changes.
-const REREAD: Duration = Duration::from_secs(2);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A reload that takes longer than this is reported as stalled.
 const READ_MAX: Duration = Duration::from_secs(4);
@@ -65,18 +65,18 @@ impl NodeTls {
         naming: Naming,
         id: NodeId,
     ) -> Result<Self, CertificatesError> {
-        let in_use = InUse::default().read_again(&naming, id)?.unwrap_or_default();
+        let in_use = InUse::default().reload(&naming, id)?.unwrap_or_default();
         Ok(Self {
             id,
             cluster: config.name.clone(),
             naming,
-            rights_file: config.file_with_rights().map(Path::to_owned),
+            access_file: config.file_with_rights().map(Path::to_owned),
             has_root_password: config.auth.root_password_file.is_some(),
             certificates: RwLock::new(in_use),
             expiring: Mutex::default(),
             rules: RwLock::new(config.access.clone()),
             generation: watch::Sender::new(0),
-            authorities_since: AtomicU64::new(0),
+            ca_generation: AtomicU64::new(0),
             reload_error: Mutex::default(),
         })
     }
@@ -106,7 +106,7 @@ impl NodeTls {
     }
 
     /// Reloads the files periodically until the node stops.
-    pub(super) async fn follow_files(self: Arc<Self>) {
+    pub(super) async fn watch_files(self: Arc<Self>) {
         let mut warned = None;
         let mut reminded = Instant::now();
         loop {
@@ -115,15 +115,15 @@ impl NodeTls {
                 self.expiring.lock().clear();
             }
             warned = self.warn_of_expiry(warned.as_ref());
-            sleep(REREAD).await;
+            sleep(RELOAD_INTERVAL).await;
             let reader = Arc::clone(&self);
             // Use a blocking thread, because the files may be on an unresponsive network disk.
-            let mut reading = spawn_blocking(move || reader.reread());
+            let mut reading = spawn_blocking(move || reader.reload());
             let read = match timeout(READ_MAX, &mut reading).await {
                 Ok(read) => read,
                 Err(_late) => {
                     let file =
-                        self.rights_file.as_ref().map(|path| format!("{} or ", path.display()));
+                        self.access_file.as_ref().map(|path| format!("{} or ", path.display()));
                     let place = match &self.naming {
                         Naming::Cluster(files) => format!("a file in {}", files.dir.display()),
                         Naming::Hosts(_) => "a certificate file".to_owned(),
@@ -148,7 +148,7 @@ impl NodeTls {
     /// The active certificates that expire first.
     pub(crate) fn certificates(&self) -> Arc<NodeCertificates> {
         let in_use = self.in_use();
-        let first = in_use.all().min_by_key(|set| (set.own.at.min(set.authority.at), set.own.at));
+        let first = in_use.all().min_by_key(|set| (set.own.at.min(set.ca.at), set.own.at));
         Arc::clone(first.expect("at least one port uses TLS"))
     }
 
@@ -200,16 +200,16 @@ impl NodeTls {
     ///
     /// A corrupt certificate does not prevent revoking a client, and a corrupt cluster file does
     /// not prevent loading a renewed certificate.
-    fn reread(&self) -> (bool, String) {
+    fn reload(&self) -> (bool, String) {
         let before = self.in_use();
-        let results = [self.reread_certificates(), self.reread_rights()];
+        let results = [self.reload_certificates(), self.reload_permissions()];
         let has_changed = results.contains(&Ok(true));
         if has_changed {
-            let has_other_authorities = before.authorities() != self.in_use().authorities();
+            let have_cas_changed = before.ca_certs() != self.in_use().ca_certs();
             self.generation.send_modify(|generation| {
                 *generation += 1;
-                if has_other_authorities {
-                    self.authorities_since.store(*generation, Ordering::Release);
+                if have_cas_changed {
+                    self.ca_generation.store(*generation, Ordering::Release);
                 }
             });
         }
@@ -218,16 +218,16 @@ impl NodeTls {
     }
 
     /// Activates the certificates on disk if they have changed and are valid as a set.
-    fn reread_certificates(&self) -> Result<bool, String> {
-        let read = self.in_use().read_again(&self.naming, self.id);
+    fn reload_certificates(&self) -> Result<bool, String> {
+        let read = self.in_use().reload(&self.naming, self.id);
         let Some(new) = read.map_err(|error| error.to_string())? else { return Ok(false) };
         *self.certificates.write() = new;
         Ok(true)
     }
 
     /// Activates the permissions in the cluster file if they have changed and are valid.
-    fn reread_rights(&self) -> Result<bool, String> {
-        let Some(cluster_file) = &self.rights_file else { return Ok(false) };
+    fn reload_permissions(&self) -> Result<bool, String> {
+        let Some(cluster_file) = &self.access_file else { return Ok(false) };
         // Reading a pipe would block forever, and prevent all later reloads.
         if cluster_file.metadata().is_ok_and(|metadata| !metadata.is_file()) {
             return Err(format!("{} is no longer a regular file", cluster_file.display()));

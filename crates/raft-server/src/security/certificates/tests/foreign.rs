@@ -32,7 +32,7 @@ impl Pair {
         Self { certificate: certificate.unwrap().pem(), key: key.serialize_pem() }
     }
 
-    fn authority(common_name: &str, issuer: Option<&Self>, days: i64) -> Self {
+    fn ca(common_name: &str, issuer: Option<&Self>, days: i64) -> Self {
         Self::new(common_name, issuer, |params| {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             params.not_after = in_days(days);
@@ -75,17 +75,17 @@ fn check(chain: &str, key: &str, roots: &str) -> Result<NodeCertificates, String
 }
 
 #[track_caller]
-fn assert_refused(checked: Result<NodeCertificates, String>, file: &str, words: &str) {
-    let error = checked.map(drop).expect_err(words);
-    assert!(error.starts_with(file) && error.contains(words), "{words}: {error}");
+fn assert_rejected(checked: Result<NodeCertificates, String>, file: &str, expected: &str) {
+    let error = checked.map(drop).expect_err(expected);
+    assert!(error.starts_with(file) && error.contains(expected), "{expected}: {error}");
 }
 
 #[test]
 fn a_node_takes_only_a_certificate_that_works_in_every_role() {
     use ExtendedKeyUsagePurpose::{ClientAuth, ServerAuth};
-    type Mistake = fn(&mut CertificateParams);
-    let root = Pair::authority("root", None, 3650);
-    let mistakes: [(Mistake, &str); 9] = [
+    type Defect = fn(&mut CertificateParams);
+    let root = Pair::ca("root", None, 3650);
+    let defects: [(Defect, &str); 9] = [
         (|params| params.extended_key_usages = vec![ClientAuth], "is missing serverAuth"),
         (|params| params.extended_key_usages = vec![ServerAuth], "is missing clientAuth"),
         (
@@ -99,27 +99,27 @@ fn a_node_takes_only_a_certificate_that_works_in_every_role() {
         (|params| params.not_after = in_days(-2), "has expired"),
         (|params| params.not_before = in_days(2), "not valid yet"),
     ];
-    for (mistake, words) in mistakes {
-        let node = root.node(mistake);
-        assert_refused(check(&node.certificate, &node.key, &root.certificate), "n1.crt", words);
+    for (defect, expected) in defects {
+        let node = root.node(defect);
+        assert_rejected(check(&node.certificate, &node.key, &root.certificate), "n1.crt", expected);
     }
-    let between = Pair::authority("between", Some(&root), 3650);
-    let Pair { certificate, key } = between.node(|_| ());
+    let intermediate = Pair::ca("between", Some(&root), 3650);
+    let Pair { certificate, key } = intermediate.node(|_| ());
     let with_chain = |chain: String| check(&chain, &key, &root.certificate);
-    with_chain(certificate.clone() + &between.certificate).unwrap();
-    for (chain, words) in [
+    with_chain(certificate.clone() + &intermediate.certificate).unwrap();
+    for (chain, expected) in [
         (certificate.clone(), "intermediate certificate is missing"),
-        (between.certificate.clone() + &certificate, "certificate 2 matches the private key"),
-        (certificate.clone() + &between.certificate.repeat(300), "64 KiB"),
+        (intermediate.certificate.clone() + &certificate, "certificate 2 matches the private key"),
+        (certificate.clone() + &intermediate.certificate.repeat(300), "64 KiB"),
     ] {
-        assert_refused(with_chain(chain), "n1.crt", words);
+        assert_rejected(with_chain(chain), "n1.crt", expected);
     }
 }
 
 #[test]
-fn every_block_of_a_file_is_used_or_the_file_is_refused() {
-    let root = Pair::authority("root", None, 3650);
-    let other = Pair::authority("other", None, 3650);
+fn a_file_with_an_unusable_block_is_rejected() {
+    let root = Pair::ca("root", None, 3650);
+    let other = Pair::ca("other", None, 3650);
     let node = root.node(|_| ());
     let with_roots = |roots: &str| check(&node.certificate, &node.key, roots);
     let needed = &root.certificate;
@@ -133,7 +133,7 @@ fn every_block_of_a_file_is_used_or_the_file_is_refused() {
     ] {
         with_roots(&roots).unwrap();
     }
-    for (addition, words) in [
+    for (addition, expected) in [
         (
             other_pem.replace("CERTIFICATE", "TRUSTED CERTIFICATE"),
             "TRUSTED CERTIFICATE block on line 1",
@@ -147,12 +147,12 @@ fn every_block_of_a_file_is_used_or_the_file_is_refused() {
         ("0\u{1}\u{2}".to_owned(), "binary"),
         (other.key.clone(), "an unused private key"),
     ] {
-        assert_refused(with_roots(&(addition + needed)), CA, words);
+        assert_rejected(with_roots(&(addition + needed)), CA, expected);
     }
     let with_key = |key: &str| check(&node.certificate, key, needed);
     with_key(&node.key_in_sec1()).unwrap();
     with_key(&format!("{}{}{needed}", node.key, node.certificate)).unwrap();
-    for (key, words) in [
+    for (key, expected) in [
         (block("ENCRYPTED PRIVATE KEY", b"secret"), "passphrase"),
         (node.key.replacen('\n', "\nProc-Type: 4,ENCRYPTED\n\n", 1), "passphrase"),
         (block("PRIVATE KEY", b"another type"), "P-256"),
@@ -160,10 +160,10 @@ fn every_block_of_a_file_is_used_or_the_file_is_refused() {
         (node.key.clone() + other_pem, "an unused certificate"),
         (other.key.clone(), "does not match"),
     ] {
-        assert_refused(with_key(&key), "n1.key", words);
+        assert_rejected(with_key(&key), "n1.key", expected);
     }
     let alone = node.certificate.clone() + &node.key;
-    assert_refused(check(&alone, &alone, &alone), CA, "no CA certificate");
+    assert_rejected(check(&alone, &alone, &alone), CA, "no CA certificate");
 }
 
 #[test]
@@ -173,15 +173,15 @@ fn only_certificates_in_use_expire() {
         checked.expires_soon().map(|(expiry, days)| (expiry.file.clone(), days))
     };
     // The expired CA has the same name as the valid one.
-    let valid = Pair::authority("root", None, 3650);
-    let expired = Pair::authority("root", None, -1);
+    let valid = Pair::ca("root", None, 3650);
+    let expired = Pair::ca("root", None, -1);
     let both = expired.certificate.clone() + &valid.certificate;
     assert_eq!(expiry(&expired.certificate, &valid.node(|_| ()), &both), None);
     assert_eq!(expiry("", &expired.node(|_| ()), &both), Some((CA.to_owned(), -1)));
-    let between = Pair::authority("between", Some(&valid), 3);
-    let node = between.node(|_| ());
-    assert_eq!(expiry(&between.certificate, &node, &both), Some(("n1.crt".to_owned(), 3)));
-    let checked = check(&(node.certificate + &between.certificate), &node.key, &both).unwrap();
+    let intermediate = Pair::ca("between", Some(&valid), 3);
+    let node = intermediate.node(|_| ());
+    assert_eq!(expiry(&intermediate.certificate, &node, &both), Some(("n1.crt".to_owned(), 3)));
+    let checked = check(&(node.certificate + &intermediate.certificate), &node.key, &both).unwrap();
     assert_eq!(checked.check_valid(in_days(2)), Ok(()));
     assert_eq!(
         checked.check_valid(in_days(4)).unwrap_err(),
@@ -191,12 +191,12 @@ fn only_certificates_in_use_expire() {
 
 /// For any secret in any file, each change either preserves it or fails without side effects.
 #[test]
-fn no_change_replaces_the_key_of_another_program() {
-    let root = Pair::authority("root", None, 3650);
+fn external_keys_are_never_overwritten() {
+    let root = Pair::ca("root", None, 3650);
     let node = root.node(|_| ());
     let client =
         Pair::new("web", Some(&root), |params| set_names(params, &[&of_client("demo", "web")]));
-    let namesake = Pair::authority("authority of demo-2 0123abcd", None, 3650);
+    let namesake = Pair::ca("authority of demo-2 0123abcd", None, 3650);
     let secrets = [
         root.key_in_sec1(),
         root.key.clone() + &root.certificate,
@@ -213,9 +213,7 @@ fn no_change_replaces_the_key_of_another_program() {
             wanted.nodes.truncate(1);
             issue(&wanted, Change::Renew).unwrap();
             fs::write(dir.path().join(file), secret).unwrap();
-            for change in
-                [Change::Renew, Change::AddAuthority, Change::Renew, Change::RemoveOldAuthorities]
-            {
+            for change in [Change::Renew, Change::AddCa, Change::Renew, Change::RemoveOldCas] {
                 let before = contents(dir.path());
                 if let Err(error) = issue(&wanted, change) {
                     assert_eq!(contents(dir.path()), before, "{file}: {error}");
@@ -229,10 +227,10 @@ fn no_change_replaces_the_key_of_another_program() {
 }
 
 #[test]
-fn the_authority_of_another_program_issues_certificates() {
+fn an_external_ca_issues_certificates() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name, content: &str| fs::write(dir.path().join(name), content).unwrap();
-    let root = Pair::authority("root", None, 3650);
+    let root = Pair::ca("root", None, 3650);
     let first = root.node(|_| ());
     write(CA, &root.certificate);
     write(CA_KEY, &root.key_in_sec1());
@@ -244,11 +242,11 @@ fn the_authority_of_another_program_issues_certificates() {
     assert_eq!(done.ignored, ["ca-key.pem"]);
     assert_eq!(node(dir.path(), 2).flaw(), None);
 
-    let old = Pair::authority("root", None, 10);
+    let old = Pair::ca("root", None, 10);
     write(CA, &old.certificate);
     write(CA_KEY, &old.key);
     let error = issue(&wanted(dir.path()), Change::Renew).unwrap_err();
-    assert!(matches!(error, IssueError::OldAuthority { .. }), "{error}");
+    assert!(matches!(error, IssueError::ExpiringCa { .. }), "{error}");
 }
 
 /// Existing directories use these subjects, which mark the keys as safe to replace.
@@ -256,7 +254,7 @@ fn the_authority_of_another_program_issues_certificates() {
 fn old_certificates_of_this_command_are_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name, content: String| fs::write(dir.path().join(name), content).unwrap();
-    let root = Pair::authority("authority of demo 0123abcd", None, 10);
+    let root = Pair::ca("authority of demo 0123abcd", None, 10);
     let node = root.node(|params| params.distinguished_name = named("n1 of demo"));
     let web = Pair::new("web of demo", Some(&root), |params| {
         set_names(params, &[&of_client("demo", "web")])
@@ -269,5 +267,5 @@ fn old_certificates_of_this_command_are_replaced() {
     let wanted = wanted(dir.path());
     assert_eq!(names(&issue(&wanted, Change::Renew).unwrap()), [CA_KEY, CA, "web.pem"]);
     assert_eq!(issue(&wanted, Change::Renew).unwrap().written.len(), 3 * 2 + 2);
-    assert_eq!(issue(&wanted, Change::RemoveOldAuthorities).unwrap().authorities, 1);
+    assert_eq!(issue(&wanted, Change::RemoveOldCas).unwrap().ca_count, 1);
 }

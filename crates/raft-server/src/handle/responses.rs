@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use raft_replica::Refused;
 
-use super::{OperationKind, Rejection};
+use super::{OperationKind, RequestError};
 
 /// Response counts since startup, by request type and outcome.
 #[derive(Debug, Default)]
-pub(crate) struct AnswerCounters([[AtomicU64; OUTCOMES.len()]; KINDS.len()]);
+pub(crate) struct ResponseCounters([[AtomicU64; OUTCOMES.len()]; KINDS.len()]);
 
 /// The request types, in counter order.
 const KINDS: [(OperationKind, &str); 3] = [
@@ -28,16 +28,16 @@ enum CountedOutcome {
     Unknown,
 }
 
-impl AnswerCounters {
+impl ResponseCounters {
     /// Counts a response. `error` is `None` if the request succeeded.
-    pub(crate) fn count(&self, kind: OperationKind, rejection: Option<&Rejection>) {
-        let outcome = match rejection {
+    pub(crate) fn count(&self, kind: OperationKind, error: Option<&RequestError>) {
+        let outcome = match error {
             None => CountedOutcome::Done,
-            Some(Rejection::Replica(Refused::Overloaded)) => CountedOutcome::Overloaded,
-            Some(Rejection::Replica(Refused::OutcomeUnknown)) => CountedOutcome::Unknown,
+            Some(RequestError::Replica(Refused::Overloaded)) => CountedOutcome::Overloaded,
+            Some(RequestError::Replica(Refused::OutcomeUnknown)) => CountedOutcome::Unknown,
             Some(_) => CountedOutcome::Refused,
         };
-        // `OperationKind::Own` has no counters.
+        // `OperationKind::Internal` has no counters.
         if let Some(counters) = self.0.get(kind as usize) {
             counters[outcome as usize].fetch_add(1, Ordering::Relaxed);
         }

@@ -11,11 +11,11 @@ use raft_replica::{Consistency, Outcome};
 use tonic::Status;
 
 use super::{ServiceContext, Services};
-use crate::handle::{OperationKind, Rejection, RequestResult, SharedInspection};
+use crate::handle::{OperationKind, RequestError, RequestResult, SharedInspection};
 
 /// An RBAC check failed: permission denied, or invalid credentials. The request had no effect.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Denial(pub(super) StoreError);
+pub(super) struct RbacError(pub(super) StoreError);
 
 /// The caller's identity for a call served by tonic. An unknown client has no permissions.
 pub(super) fn identity_of<T>(request: &tonic::Request<T>) -> Identity {
@@ -28,39 +28,43 @@ impl ServiceContext {
     }
 
     /// The command to append to the log on behalf of this client.
-    pub(super) fn command_for(&self, identity: &Identity, command: Bytes) -> Result<Bytes, Denial> {
+    pub(super) fn command_for(
+        &self,
+        identity: &Identity,
+        command: Bytes,
+    ) -> Result<Bytes, RbacError> {
         if !self.has_users() {
             return Ok(command);
         }
-        self.handle.signals().auth.borrow().command_for(identity, command).map_err(Denial)
+        self.handle.signals().auth.borrow().command_for(identity, command).map_err(RbacError)
     }
 
     /// The query to run on behalf of this client.
-    pub(super) fn query_for(&self, identity: &Identity, query: Bytes) -> Result<Bytes, Denial> {
-        if self.has_users() { identity.query(query).map_err(Denial) } else { Ok(query) }
+    pub(super) fn query_for(&self, identity: &Identity, query: Bytes) -> Result<Bytes, RbacError> {
+        if self.has_users() { identity.query(query).map_err(RbacError) } else { Ok(query) }
     }
 
     /// Fails if the store denied the request, so that the client does not mistake the result for a
     /// success.
-    pub(super) fn check_result(&self, result: &[u8]) -> Result<(), Denial> {
+    pub(super) fn check_result(&self, result: &[u8]) -> Result<(), RbacError> {
         match StoreError::denial_in(result) {
-            Some(error) if self.has_users() => Err(Denial(error)),
+            Some(error) if self.has_users() => Err(RbacError(error)),
             _ => Ok(()),
         }
     }
 
     /// Like [`ServiceContext::check_result`], but for a [`RequestResult`].
-    pub(super) fn denial_of(&self, ended: &RequestResult) -> Option<Denial> {
-        let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = ended else {
+    pub(super) fn rbac_error(&self, result: &RequestResult) -> Option<RbacError> {
+        let Ok(Outcome::Applied { result, .. } | Outcome::Read { result, .. }) = result else {
             return None;
         };
         self.check_result(result).err()
     }
 
     /// Fails unless the client has full access according to this node's applied state.
-    pub(super) fn check_admin(&self, identity: &Identity) -> Result<(), Denial> {
+    pub(super) fn check_admin(&self, identity: &Identity) -> Result<(), RbacError> {
         let rights = self.handle.signals().auth.borrow().rights(identity);
-        rights.and_then(|rights| rights.check_all()).map_err(Denial)
+        rights.and_then(|rights| rights.check_all()).map_err(RbacError)
     }
 
     /// Like [`ServiceContext::check_admin`], but first catches up with all acknowledged changes.
@@ -68,19 +72,20 @@ impl ServiceContext {
     pub(super) async fn confirm_admin(
         &self,
         identity: Identity,
-    ) -> Result<Result<(), Rejection>, Denial> {
+    ) -> Result<Result<(), RequestError>, RbacError> {
         if self.has_users() && identity != Identity::Node {
             let nothing = SharedInspection::new(Box::new(|_store| ()));
-            let read = self.handle.inspect(nothing, Consistency::Linearizable, OperationKind::Own);
-            if let Err(rejection) = read.await {
-                return Ok(Err(rejection));
+            let read =
+                self.handle.inspect(nothing, Consistency::Linearizable, OperationKind::Internal);
+            if let Err(error) = read.await {
+                return Ok(Err(error));
             }
         }
         self.check_admin(&identity).map(Ok)
     }
 }
 
-impl Denial {
+impl RbacError {
     /// Counts the denial, and returns its reason and its message.
     fn report(self) -> (Reason, String) {
         count_denial();
@@ -93,16 +98,16 @@ impl Denial {
     }
 }
 
-impl From<Denial> for Rejection {
-    fn from(denial: Denial) -> Self {
-        let (reason, message) = denial.report();
+impl From<RbacError> for RequestError {
+    fn from(error: RbacError) -> Self {
+        let (reason, message) = error.report();
         Self::Denied(reason, message)
     }
 }
 
-impl From<Denial> for Status {
-    fn from(denial: Denial) -> Self {
-        match denial.report() {
+impl From<RbacError> for Status {
+    fn from(error: RbacError) -> Self {
+        match error.report() {
             (Reason::Denied, message) => Reason::Denied.attach(Self::permission_denied(message)),
             (reason, message) => reason.attach(Self::unauthenticated(message)),
         }

@@ -16,11 +16,11 @@ const WINDOW: usize = 1024;
 
 /// The sessions of this node.
 #[derive(Debug, Default)]
-pub(super) struct OwnSessions {
+pub(super) struct SessionPool {
     open: Mutex<Vec<Arc<Session>>>,
 }
 
-impl OwnSessions {
+impl SessionPool {
     /// Returns a sequence number for a write of this size, or `None` if another session must be
     /// opened first.
     ///
@@ -36,7 +36,7 @@ impl OwnSessions {
     }
 
     /// Whether the node may open another session.
-    pub(super) fn has_room(&self) -> bool {
+    pub(super) fn has_capacity(&self) -> bool {
         self.open.lock().len() < SESSIONS_MAX
     }
 
@@ -65,7 +65,7 @@ mod tests {
     /// The cluster keeps the result of a write as long as this or an older write is in flight.
     #[test]
     fn oldest_write_in_flight_keeps_the_results() {
-        let sessions = OwnSessions::default();
+        let sessions = SessionPool::default();
         assert!(sessions.ticket(1).is_none(), "no session is open");
         sessions.add(7);
         let [first, second, third] = [(); 3].map(|()| sessions.ticket(1).unwrap());
@@ -81,10 +81,10 @@ mod tests {
     /// A slow write does not make the cluster cache an unbounded number of results.
     #[test]
     fn sessions_and_their_windows_are_bounded() {
-        let sessions = OwnSessions::default();
+        let sessions = SessionPool::default();
         let mut tickets = Vec::new();
         for id in 1..=SESSIONS_MAX as u64 {
-            assert!(sessions.has_room());
+            assert!(sessions.has_capacity());
             sessions.add(id);
             while let Some(ticket) = sessions.ticket(1) {
                 assert_eq!(ticket.header().id, id);
@@ -96,7 +96,7 @@ mod tests {
                 }
             }
         }
-        assert!(!sessions.has_room());
+        assert!(!sessions.has_capacity());
         tickets.remove(0);
         assert_eq!(sessions.ticket(1).unwrap().header().id, 1);
     }
@@ -104,7 +104,7 @@ mod tests {
     /// Many small writes overtake each large write.
     #[test]
     fn delayed_large_writes_do_not_use_up_the_sessions() {
-        let sessions = OwnSessions::default();
+        let sessions = SessionPool::default();
         sessions.add(1);
         sessions.add(2);
         let mut delayed = Vec::new();
@@ -116,7 +116,7 @@ mod tests {
 
     #[test]
     fn an_expired_session_is_not_used_again() {
-        let sessions = OwnSessions::default();
+        let sessions = SessionPool::default();
         sessions.add(7);
         let ticket = sessions.ticket(1).unwrap();
         sessions.remove(7);
