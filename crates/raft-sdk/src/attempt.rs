@@ -23,10 +23,10 @@ use crate::cause::NodeFault;
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::NodeIdentity;
 use crate::kv::etcd::{EtcdReply, EtcdRequest};
-use crate::late::PendingAnswer;
+use crate::late::PendingResponse;
 use crate::link::{Connection, Link};
 use crate::session::Ticket;
-use crate::trace::TracedAnswer;
+use crate::trace::TracedResponse;
 use crate::{Consistency, Fault, FaultKind, Receipt, Upgraded};
 
 /// A request to the leader.
@@ -81,7 +81,7 @@ impl Reply {
         }
     }
 
-    fn of_etcd(reply: EtcdReply) -> Self {
+    fn from_etcd(reply: EtcdReply) -> Self {
         let receipt = Receipt {
             term: 0,
             index: 0,
@@ -123,7 +123,7 @@ impl<F: Into<NodeFault>> From<F> for AttemptError {
 
 impl<'a> LeaderRequest<'a> {
     /// Like [`LeaderRequest::send`], but the future can outlive its attempt.
-    pub(crate) fn send_boxed(self, link: Arc<Link>, target: Option<Target>) -> PendingAnswer<'a> {
+    pub(crate) fn send_boxed(self, link: Arc<Link>, target: Option<Target>) -> PendingResponse<'a> {
         Box::pin(async move { self.send(&link, target).await })
     }
 
@@ -152,27 +152,27 @@ impl<'a> LeaderRequest<'a> {
         target: Option<Target>,
     ) -> Result<Reply, AttemptError> {
         let span = link.span(self.name());
-        let mut is_repeat = false;
-        let answer = loop {
+        let mut is_retry = false;
+        let response = loop {
             let logins = link.logins();
-            let answer = self.send_on(link, target).await;
-            let Err(error) = &answer else { break answer };
+            let response = self.send_on(link, target).await;
+            let Err(error) = &response else { break response };
             // There is no token to renew: the client has no user, or its first login has failed.
             if link.logins() == 0 {
-                break answer;
+                break response;
             }
             // The session may have cached the denial, in which case a retry would only replay it.
-            if is_repeat && matches!(self, Self::Propose { .. }) {
-                break answer;
+            if is_retry && matches!(self, Self::Propose { .. }) {
+                break response;
             }
             match Box::pin(link.renew_token(&error.fault, logins)).await {
-                Ok(true) => is_repeat = true,
-                Ok(false) => break answer,
+                Ok(true) => is_retry = true,
+                Ok(false) => break response,
                 Err(fault) => break Err(before_request(fault).into()),
             }
         };
 
-        let outcome = answer.as_ref().map_err(|error| &error.fault);
+        let outcome = response.as_ref().map_err(|error| &error.fault);
         span.end(outcome, |reply| {
             let Receipt { index, term, node, .. } = reply.receipt;
             match reply.etcd {
@@ -180,7 +180,7 @@ impl<'a> LeaderRequest<'a> {
                 None => format!("n{node} at index {index}, term {term}"),
             }
         });
-        answer
+        response
     }
 
     fn name(self) -> &'static str {
@@ -212,7 +212,7 @@ impl<'a> LeaderRequest<'a> {
         let is_relayed = relay_target.is_some();
         let forward_deadline = relay_target.map(|target| target.relay_deadline);
 
-        let answer = match self {
+        let response = match self {
             // Rare calls are boxed, or the future of every write would be several times larger.
             Self::OpenSession => Box::pin(open_session(connection.api(), forward_deadline)).await,
             Self::Propose { command, ticket } => {
@@ -220,18 +220,18 @@ impl<'a> LeaderRequest<'a> {
                 if is_relayed {
                     Box::pin(propose_forwarded(connection.api(), request, forward_deadline)).await
                 } else if link.shares_stream(command.len()) {
-                    let answer = connection.streams.writes.call(request).await;
-                    return streamed_reply(link, &connection, answer);
+                    let response = connection.streams.writes.call(request).await;
+                    return streamed_reply(link, &connection, response);
                 } else {
                     propose(&connection.channel, request).await
                 }
             }
             Self::Query { query, consistency } => {
-                let answer = read(&connection.channel, query, consistency).await;
-                if let Ok(Ok(reply)) = &answer {
+                let response = read(&connection.channel, query, consistency).await;
+                if let Ok(Ok(reply)) = &response {
                     link.choice.note_read(reply.result.len());
                 }
-                answer
+                response
             }
             Self::SetConfiguration(request) => {
                 Box::pin(set_configuration(connection.api(), request)).await
@@ -239,19 +239,19 @@ impl<'a> LeaderRequest<'a> {
             Self::TransferLeadership(to) => Box::pin(transfer(connection.api(), to)).await,
             Self::Upgrade => Box::pin(upgrade(&connection.channel)).await,
             Self::Etcd(request) => {
-                let answer = Box::pin(request.send(link, &connection.channel)).await;
-                answer.map(|answer| answer.map(Reply::of_etcd))
+                let response = Box::pin(request.send(link, &connection.channel)).await;
+                response.map(|response| response.map(Reply::from_etcd))
             }
         };
 
-        let mut answer = answer.unwrap_or_else(|status| {
+        let mut response = response.unwrap_or_else(|status| {
             // Do not blame the service at this address for a lost write: another connection may
             // have carried the write to a node.
             let fault = if self.is_write() { of_status(&status) } else { link.fault(&status) };
             Err(failed_on(link, &connection, fault))
         });
         if is_relayed
-            && let Err(error) = &mut answer
+            && let Err(error) = &mut response
             && error.refusal == Refusal::NotLeader
         {
             // The node cannot reach the leader either, or is too old to forward requests.
@@ -260,7 +260,7 @@ impl<'a> LeaderRequest<'a> {
                 error.fault = NodeFault::of_failed_leader(hint.node, &error.fault.detail);
             }
         }
-        answer
+        response
     }
 }
 
@@ -293,32 +293,32 @@ async fn open_session(
     forward_deadline: Option<Instant>,
 ) -> Result<Result<Reply, AttemptError>, Status> {
     let request = request(pb::OpenSessionRequest {}, forward_deadline);
-    let answer = api.open_session(request).await?.into_inner();
-    let header = answer.header.unwrap_or_default();
+    let response = api.open_session(request).await?.into_inner();
+    let header = response.header.unwrap_or_default();
     Ok(receipt_of(header, Reason::Other)
-        .map(|receipt| Reply { session: answer.session_id, ..Reply::bare(receipt) }))
+        .map(|receipt| Reply { session: response.session_id, ..Reply::bare(receipt) }))
 }
 
 async fn set_configuration(
     mut api: Api,
     request: &pb::SetConfigurationRequest,
 ) -> Result<Result<Reply, AttemptError>, Status> {
-    let answer = api.set_configuration(request.clone()).await?.into_inner();
-    let header = answer.header.unwrap_or_default();
+    let response = api.set_configuration(request.clone()).await?.into_inner();
+    let header = response.header.unwrap_or_default();
     Ok(receipt_of(header, Reason::Other).map(Reply::bare))
 }
 
 async fn transfer(mut api: Api, to: u64) -> Result<Result<Reply, AttemptError>, Status> {
-    let answer = api.transfer_leadership(pb::TransferLeadershipRequest { to }).await?;
-    let header = answer.into_inner().header.unwrap_or_default();
+    let response = api.transfer_leadership(pb::TransferLeadershipRequest { to }).await?;
+    let header = response.into_inner().header.unwrap_or_default();
     Ok(receipt_of(header, Reason::Other).map(Reply::bare))
 }
 
 async fn upgrade(channel: &Channel) -> Result<Result<Reply, AttemptError>, Status> {
     const PATH: PathAndQuery = PathAndQuery::from_static("/raft.v1.ClusterRpc/Upgrade");
-    let answer: pb::UpgradeResponse =
+    let response: pb::UpgradeResponse =
         channel.unary(PATH, &pb::UpgradeRequest {}, MESSAGE_BYTES_MAX).await?;
-    let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = answer;
+    let pb::UpgradeResponse { header, level, level_before, rules, rules_before } = response;
     let upgraded = Upgraded { level, level_before, rules, rules_before };
     Ok(receipt_of(header.unwrap_or_default(), Reason::Other)
         .map(|receipt| Reply { upgraded, ..Reply::bare(receipt) }))
@@ -349,10 +349,10 @@ pub(crate) fn propose_request(command: &Bytes, ticket: &Ticket) -> pb::ProposeRe
 pub(crate) fn streamed_reply(
     link: &Link,
     connection: &Connection,
-    answer: Result<Bytes, Loss>,
+    response: Result<Bytes, Loss>,
 ) -> Result<Reply, AttemptError> {
-    let status = match answer.map(ProposeAnswer::decode) {
-        Ok(Ok(answer)) => return reply_of(answer),
+    let status = match response.map(ProposeAnswer::decode) {
+        Ok(Ok(response)) => return reply_of(response),
         Ok(Err(error)) => Status::internal(format!("invalid response: {error}")),
         Err(Loss::NotSent) => return Err(Fault::new(FaultKind::NotTakenUp, "").into()),
         Err(Loss::Broken(status)) => status,
@@ -361,8 +361,8 @@ pub(crate) fn streamed_reply(
 }
 
 /// Returns the response to a streamed read, if it succeeded.
-pub(crate) fn streamed_read(link: &Link, answer: Result<Bytes, Loss>) -> Option<Reply> {
-    let reply = reply_of(ProposeAnswer::decode(answer.ok()?).ok()?).ok()?;
+pub(crate) fn streamed_read(link: &Link, response: Result<Bytes, Loss>) -> Option<Reply> {
+    let reply = reply_of(ProposeAnswer::decode(response.ok()?).ok()?).ok()?;
     link.choice.note_read(reply.result.len());
     Some(reply)
 }
@@ -375,10 +375,10 @@ fn failed_on(link: &Link, connection: &Connection, fault: NodeFault) -> AttemptE
     fault.into()
 }
 
-fn reply_of(answer: ProposeAnswer) -> Result<Reply, AttemptError> {
-    let reason = answer.reason();
-    let duplicate = answer.response.duplicate;
-    let (header, result) = answer.into_header_and_result();
+fn reply_of(response: ProposeAnswer) -> Result<Reply, AttemptError> {
+    let reason = response.reason();
+    let duplicate = response.response.duplicate;
+    let (header, result) = response.into_header_and_result();
     receipt_of(header, reason)
         .map(|receipt| Reply { result, ..Reply::bare(Receipt { duplicate, ..receipt }) })
 }
@@ -394,10 +394,10 @@ async fn read(
         Consistency::Stale => pb::Consistency::Stale,
     };
     let request = pb::QueryRequest { data: query.clone(), consistency: consistency.into() };
-    let answer: pb::QueryResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
-    let header = answer.header.unwrap_or_default();
+    let response: pb::QueryResponse = channel.unary(PATH, &request, MESSAGE_BYTES_MAX).await?;
+    let header = response.header.unwrap_or_default();
     Ok(receipt_of(header, Reason::Other)
-        .map(|receipt| Reply { result: answer.result, ..Reply::bare(receipt) }))
+        .map(|receipt| Reply { result: response.result, ..Reply::bare(receipt) }))
 }
 
 /// Converts a response header into a receipt or a rejection.
@@ -420,7 +420,7 @@ pub(crate) fn receipt_of(header: pb::Header, reason: Reason) -> Result<Receipt, 
     } else {
         Some(LeaderHint { node: header.leader_id, addr: header.leader_addr })
     };
-    let fault = Fault::new(FaultKind::of_refusal(refusal, reason), header.message);
+    let fault = Fault::new(FaultKind::from_refusal(refusal, reason), header.message);
     let fault = NodeFault::with_reason(fault, reason);
     let members_as_of = header.members_as_of;
     Err(AttemptError { fault, hint, term: header.term, refusal, members_as_of })
@@ -440,20 +440,20 @@ pub(crate) async fn knock(link: &Link, within: Duration) -> Result<Duration, Nod
         }
         Ok(began.elapsed())
     };
-    link.answer_within(within, knocking).await
+    link.response_within(within, knocking).await
 }
 
 /// Queries a node about itself, even if it belongs to another cluster.
-pub(crate) async fn ask_node<T: TracedAnswer>(
+pub(crate) async fn ask_node<T: TracedResponse>(
     link: &Link,
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
 ) -> Result<T, NodeFault> {
-    ask_with_identity(link, within, call).await.map(|(answer, _)| answer)
+    ask_with_identity(link, within, call).await.map(|(response, _)| response)
 }
 
 /// Like [`ask_node`], but also returns the identity of the responding node.
-pub(crate) async fn ask_with_identity<T: TracedAnswer>(
+pub(crate) async fn ask_with_identity<T: TracedResponse>(
     link: &Link,
     within: Duration,
     call: impl AsyncFnOnce(Api) -> Result<Response<T>, Status>,
@@ -462,14 +462,14 @@ pub(crate) async fn ask_with_identity<T: TracedAnswer>(
 }
 
 /// Reports a request and its response to the tracer.
-pub(crate) async fn traced<T: TracedAnswer>(
+pub(crate) async fn traced<T: TracedResponse>(
     link: &Link,
     asking: impl Future<Output = Result<(T, Arc<NodeIdentity>), NodeFault>>,
 ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
     let span = link.span(T::WHAT);
-    let answer = asking.await;
-    span.end(answer.as_ref().map(|(answer, _)| answer), T::summary);
-    answer
+    let response = asking.await;
+    span.end(response.as_ref().map(|(response, _)| response), T::summary);
+    response
 }
 
 /// Like [`ask_with_identity`], for a task that can outlast its operation.
@@ -481,20 +481,20 @@ pub(crate) async fn ask_untraced<T>(
     let began = Instant::now();
     let asking = async {
         let connection = link.any_connection().await?;
-        let answer = call(connection.api()).await.map(Response::into_inner);
-        let answer = answer.map_err(|status| {
+        let response = call(connection.api()).await.map(Response::into_inner);
+        let response = response.map_err(|status| {
             link.discard(&connection);
             link.fault(&status)
         });
-        Ok::<_, NodeFault>((answer?, connection))
+        Ok::<_, NodeFault>((response?, connection))
     };
-    let (answer, connection) = link.answer_within(within, asking).await?;
+    let (response, connection) = link.response_within(within, asking).await?;
     if connection.identity.has_cluster_id() {
-        return Ok((answer, connection.identity));
+        return Ok((response, connection.identity));
     }
     // The cluster may have gained its random ID or changed members since the connection opened.
-    let identity = link.answer_within(within, link.identity_since(began, &connection)).await?;
-    Ok((answer, identity))
+    let identity = link.response_within(within, link.identity_since(began, &connection)).await?;
+    Ok((response, identity))
 }
 
 pub(crate) fn of_status(status: &Status) -> NodeFault {
@@ -514,7 +514,7 @@ pub fn fault_of(status: &Status) -> Fault {
         Code::Unimplemented => FaultKind::OtherService,
         Code::OutOfRange => FaultKind::TooLarge, // From tonic: a message beyond the size limit.
         _ if was_not_sent(status) => return Fault::new(FaultKind::ConnectionClosed, ""),
-        _ if kept_silent(status) => return Fault::new(FaultKind::TimedOut, ""),
+        _ if is_keepalive_timeout(status) => return Fault::new(FaultKind::TimedOut, ""),
         // In all other cases the outcome is unknown: a broken connection and a failed server have
         // the same status.
         _ => FaultKind::ConnectionLost,
@@ -523,7 +523,7 @@ pub fn fault_of(status: &Status) -> Fault {
 }
 
 /// Whether the client closed the connection after a keepalive timeout.
-fn kept_silent(status: &Status) -> bool {
+fn is_keepalive_timeout(status: &Status) -> bool {
     matches!(broken(status), Some(Broken::Silent))
 }
 

@@ -9,27 +9,27 @@ pub(crate) struct Backoff {
     next: Duration,
     max: Duration,
     /// The number of short delays so far.
-    short_pauses: u32,
+    short_delays: u32,
 }
 
 /// The number of short delays before exponential backoff starts. After the leader's process exits,
 /// an election takes only a few milliseconds, and doubling would lengthen the outage by half.
-const SHORT_PAUSES: u32 = 16;
+const SHORT_DELAYS: u32 = 16;
 
 /// The ratio of a normal delay to a short one.
 const SHORT_DIVISOR: u32 = 5;
 
 impl Backoff {
     pub(crate) fn new(options: &Options) -> Self {
-        Self { next: options.backoff_min, max: options.backoff_max, short_pauses: 0 }
+        Self { next: options.backoff_min, max: options.backoff_max, short_delays: 0 }
     }
 
     /// The next delay after losing the leader.
     pub(crate) fn pause_for_election(&mut self) -> Duration {
-        if self.short_pauses >= SHORT_PAUSES {
+        if self.short_delays >= SHORT_DELAYS {
             return self.pause();
         }
-        self.short_pauses += 1;
+        self.short_delays += 1;
         with_jitter(self.next.min(self.max) / SHORT_DIVISOR)
     }
 

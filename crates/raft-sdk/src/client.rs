@@ -187,7 +187,7 @@ impl Client {
     }
 
     /// The timeout of a read or a write that starts now.
-    pub(crate) fn time_limit(&self) -> Duration {
+    pub(crate) fn call_timeout(&self) -> Duration {
         match self.deadline {
             Some(deadline) => deadline.saturating_duration_since(Instant::now()),
             None => self.shared.options.operation_timeout,
@@ -257,7 +257,7 @@ impl Client {
 
     /// Proposes a command with exactly-once semantics, and waits until it is applied.
     pub async fn propose(&self, command: Bytes) -> Result<Applied, ClientError> {
-        self.propose_within(command, self.time_limit()).await
+        self.propose_within(command, self.call_timeout()).await
     }
 
     /// Like [`Client::propose`], with an explicit timeout.
@@ -325,7 +325,7 @@ impl Client {
                     (ticket, None)
                 }
             };
-            tries.may_have_happened |= ticket.may_be_a_repeat();
+            tries.may_have_happened |= ticket.may_be_a_retry();
             let request = LeaderRequest::Propose { command, ticket: &ticket };
             match self.ask_leader_after(attempt, request, tries).await {
                 Ok(Reply { result, receipt, .. }) => return Ok(Applied { result, receipt }),
@@ -355,7 +355,7 @@ impl Client {
             Consistency::Linearizable => ReadFrom::Leader,
             Consistency::Stale => ReadFrom::Any,
         };
-        self.query_from(query, consistency, from, self.time_limit()).await
+        self.query_from(query, consistency, from, self.call_timeout()).await
     }
 
     /// Reads the state machine from the selected nodes, with an explicit timeout.

@@ -17,7 +17,7 @@ use tonic::codegen::http::uri::{Authority, PathAndQuery, Scheme};
 use crate::{Fault, FaultKind};
 
 /// The delay before also trying the other address family (IPv4 or IPv6).
-const OTHER_FAMILY: Duration = Duration::from_millis(50);
+const HAPPY_EYEBALLS_DELAY: Duration = Duration::from_millis(50);
 
 /// Connects to any address of the host. The addresses of each family share the timeout.
 pub(crate) async fn dial(authority: &Authority, within: Duration) -> Result<TcpStream, Fault> {
@@ -36,7 +36,7 @@ where
         return Err(Fault::new(FaultKind::Unreachable, "the address has no port"));
     }
     connector.set_connect_timeout(Some(within));
-    connector.set_happy_eyeballs_timeout(Some(OTHER_FAMILY.min(within / 2)));
+    connector.set_happy_eyeballs_timeout(Some(HAPPY_EYEBALLS_DELAY.min(within / 2)));
     connector.set_nodelay(true);
     let uri = Uri::builder()
         .scheme(Scheme::HTTP)

@@ -256,8 +256,9 @@ impl Directory {
                 // Store the reasons first: the caller may drop this future during the next request.
                 *last = Some(FailedSearch { ended: Instant::now(), reasons: reasons.clone() });
                 // Former members may know the current members.
-                let answered = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
-                if answered && self.refresh.try_claim(REFRESH_INTERVAL_LEADERLESS, Instant::now()) {
+                let responded = reasons.iter().any(|(_, fault)| fault.kind.is_answer());
+                if responded && self.refresh.try_claim(REFRESH_INTERVAL_LEADERLESS, Instant::now())
+                {
                     // Wait only briefly: this request delays the next search, and the old leader
                     // may never respond.
                     let within = since.elapsed().clamp(STRAGGLER_WAIT, MEMBERS_TIMEOUT);
@@ -348,25 +349,25 @@ impl Directory {
         leader: &Leader,
         within: Duration,
     ) -> Result<pb::GetConfigurationResponse, NodeFault> {
-        let (_link, answer) = self.ask_members(Arc::clone(&leader.link), within).await;
-        let (configuration, _identity) = answer?;
+        let (_link, response) = self.ask_members(Arc::clone(&leader.link), within).await;
+        let (configuration, _identity) = response?;
         self.note_members(&configuration);
         Ok(configuration)
     }
 
     /// The endpoints that do not lead to any member. Empty until a leader has reported the members.
     pub(crate) fn non_member_endpoints(&self) -> Vec<String> {
-        let stand_ins = self.stand_ins();
-        let stands_in = |addr: &str| stand_ins.iter().any(|(link, _)| **link.addr() == *addr);
+        let proxies = self.proxies();
+        let is_proxy = |addr: &str| proxies.iter().any(|(link, _)| **link.addr() == *addr);
         let members = &self.known.borrow().members;
-        let is_non_member = |addr: &&String| !members.may_include(addr) && !stands_in(addr);
+        let is_non_member = |addr: &&String| !members.may_include(addr) && !is_proxy(addr);
         self.options.endpoints.iter().filter(is_non_member).cloned().collect()
     }
 
     /// Caches the members' addresses. If they come from a leader whose configuration is not joint,
     /// the client forgets all other nodes except its endpoints and the current leader.
-    fn note_members(&self, answer: &pb::GetConfigurationResponse) {
-        let addrs = answer.members.iter().map(|member| &member.client_addr);
+    fn note_members(&self, response: &pb::GetConfigurationResponse) {
+        let addrs = response.members.iter().map(|member| &member.client_addr);
         let addrs: Vec<String> = addrs.filter(|addr| !addr.is_empty()).cloned().collect();
         if addrs.is_empty() {
             return;
@@ -375,17 +376,17 @@ impl Directory {
             self.link(addr);
         }
 
-        let is_leader_itself = answer.leader_id == answer.node_id;
+        let is_leader_itself = response.leader_id == response.node_id;
         let mut leader_link: Option<Arc<Link>> = None;
         let mut may_forget_others = false;
         self.known.send_if_modified(|known| {
-            known.has_read_members |= !answer.removed;
-            if is_leader_itself && known.members.update(&addrs, answer.term) {
-                let members = answer.members.iter();
+            known.has_read_members |= !response.removed;
+            if is_leader_itself && known.members.update(&addrs, response.term) {
+                let members = response.members.iter();
                 let members = members.map(|member| (member.id, member.client_addr.clone()));
                 self.binding.chosen.note_members(members.collect());
                 leader_link = known.route.leader().map(|leader| Arc::clone(&leader.link));
-                may_forget_others = !answer.joint;
+                may_forget_others = !response.joint;
             }
             false
         });

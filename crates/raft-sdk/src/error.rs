@@ -296,7 +296,7 @@ impl fmt::Display for Fault {
 }
 
 macro_rules! fault_kinds {
-    ($($(#[doc = $doc:expr])+ $kind:ident = $name:literal, $words:literal;)+) => {
+    ($($(#[doc = $doc:expr])+ $kind:ident = $name:literal, $description:literal;)+) => {
         /// Kinds of failed attempts.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum FaultKind { $($(#[doc = $doc])+ $kind,)+ }
@@ -310,8 +310,8 @@ macro_rules! fault_kinds {
                 match self { $(Self::$kind => $name,)+ }
             }
 
-            fn words(self) -> &'static str {
-                match self { $(Self::$kind => $words,)+ }
+            fn description(self) -> &'static str {
+                match self { $(Self::$kind => $description,)+ }
             }
         }
     };
@@ -391,7 +391,7 @@ impl FaultKind {
         self as usize
     }
 
-    pub(crate) fn of_refusal(refusal: Refusal, reason: Reason) -> Self {
+    pub(crate) fn from_refusal(refusal: Refusal, reason: Reason) -> Self {
         match refusal {
             Refusal::NotLeader => Self::NotLeader,
             Refusal::Removed => Self::Removed,
@@ -425,7 +425,7 @@ impl FaultKind {
 
 impl fmt::Display for FaultKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.words())
+        f.write_str(self.description())
     }
 }
 

@@ -229,21 +229,21 @@ pub fn leader<'a>(reports: &[&'a StatusResponse]) -> Option<&'a StatusResponse> 
 /// Explains why a cluster has no leader, as far as its nodes show it. `None` if it has a leader, or
 /// if the nodes that do not respond may be the reason.
 ///
-/// `nodes` holds each responding node's report and, if known, its identity. `all_answer` indicates
+/// `nodes` holds each responding node's report and, if known, its identity. `all_respond` indicates
 /// whether these are all of the cluster's nodes.
 pub fn why_no_leader(
     nodes: &[(&StatusResponse, Option<&NodeIdentity>)],
-    all_answer: bool,
+    all_respond: bool,
 ) -> Option<Problem> {
     if nodes.iter().any(|(report, _)| report.role() == Role::Leader) {
         return None;
     }
-    lost_majority(nodes).or_else(|| all_answer.then_some(Problem::NoLeader))
+    lost_quorum(nodes).or_else(|| all_respond.then_some(Problem::NoLeader))
 }
 
 /// Detects quorum loss caused by too many members losing their data directories. The others reject
 /// the new directories, so there is no split brain.
-fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Problem> {
+fn lost_quorum(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<Problem> {
     let known = nodes.iter().filter(|(report, _)| !report.removed);
     let known = known.filter_map(|(report, identity)| Some((*report, (*identity)?)));
     let (old, empty): (Vec<_>, Vec<_>) = known.partition(|(report, _)| 0 < report.last_index);
@@ -254,8 +254,8 @@ fn lost_majority(nodes: &[(&StatusResponse, Option<&NodeIdentity>)]) -> Option<P
     let last_index = old.iter().map(|(report, _)| report.last_index).max()?;
     let mut old: Vec<u64> = old.iter().map(|(report, _)| report.node_id).collect();
     old.sort_unstable();
-    let is_majority_lost = members <= 2 * new.len();
-    is_majority_lost.then_some(Problem::NewDirectories { new, old, last_index })
+    let is_quorum_lost = members <= 2 * new.len();
+    is_quorum_lost.then_some(Problem::NewDirectories { new, old, last_index })
 }
 
 /// Whether polling again could reveal more: a node is lagging or waiting for its disk, or the

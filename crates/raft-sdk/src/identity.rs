@@ -111,25 +111,25 @@ impl NodeIdentity {
 }
 
 impl From<pb::GetIdentityResponse> for NodeIdentity {
-    fn from(answer: pb::GetIdentityResponse) -> Self {
+    fn from(response: pb::GetIdentityResponse) -> Self {
         Self {
-            cluster: answer.cluster,
-            cluster_id: answer.cluster_id,
-            node: answer.node_id,
-            incarnation: answer.incarnation,
-            process: answer.process,
-            members: Self::client_addresses(answer.members),
+            cluster: response.cluster,
+            cluster_id: response.cluster_id,
+            node: response.node_id,
+            incarnation: response.incarnation,
+            process: response.process,
+            members: Self::client_addresses(response.members),
             clock_ahead_ms: None,
-            unmet_members: answer.unmet_members.into_iter().collect(),
-            runs_on_copy: answer.runs_on_copy,
-            is_open: answer.is_open,
-            rights_checksum: answer.rights_checksum,
-            reload_error: Some(answer.reload_error).filter(|error| !error.is_empty()),
-            certificate_days_left: answer.certificate_days_left,
-            level: answer.level,
-            level_max: answer.level_max,
-            rules: answer.rules,
-            rules_max: answer.rules_max,
+            unmet_members: response.unmet_members.into_iter().collect(),
+            runs_on_copy: response.runs_on_copy,
+            is_open: response.is_open,
+            rights_checksum: response.rights_checksum,
+            reload_error: Some(response.reload_error).filter(|error| !error.is_empty()),
+            certificate_days_left: response.certificate_days_left,
+            level: response.level,
+            level_max: response.level_max,
+            rules: response.rules,
+            rules_max: response.rules_max,
             expiring_file: None,
             state_machine: None,
             has_query_stream: false,
@@ -139,9 +139,9 @@ impl From<pb::GetIdentityResponse> for NodeIdentity {
 
 /// Converts the response from an older version, which does not report an identity.
 impl From<pb::GetConfigurationResponse> for NodeIdentity {
-    fn from(answer: pb::GetConfigurationResponse) -> Self {
-        let members = Self::client_addresses(answer.members);
-        Self { cluster: answer.cluster, node: answer.node_id, members, ..Self::default() }
+    fn from(response: pb::GetConfigurationResponse) -> Self {
+        let members = Self::client_addresses(response.members);
+        Self { cluster: response.cluster, node: response.node_id, members, ..Self::default() }
     }
 }
 

@@ -19,7 +19,7 @@ use raft_kv::messages::ResponseHeader;
 use tokio::time::{Instant, timeout};
 
 pub use self::commands::{CasOutcome, Page};
-pub(crate) use self::commands::{undecodable_answer, undecodable_result};
+pub(crate) use self::commands::{undecodable_response, undecodable_result};
 pub use self::error::StoreError;
 pub use self::keys::{KeyValue, Keys};
 pub use self::lease::{KeepAlive, Lease, LeaseId, LeaseStatus};

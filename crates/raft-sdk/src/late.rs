@@ -15,23 +15,23 @@ use crate::attempt::{AttemptError, Reply};
 use crate::cause::NodeFault;
 
 /// The response to an in-flight attempt.
-pub(crate) type PendingAnswer<'a> = BoxFuture<'a, Result<Reply, AttemptError>>;
+pub(crate) type PendingResponse<'a> = BoxFuture<'a, Result<Reply, AttemptError>>;
 
 /// The maximum number of overdue attempts per operation. The oldest complete first, so newer ones
 /// are cancelled.
 const OVERDUE_MAX: usize = 8;
 
 /// An operation's timed-out attempts, each tagged with its target `T`.
-pub(crate) struct OverdueAttempts<'a, T>(Vec<(T, PendingAnswer<'a>)>);
+pub(crate) struct OverdueAttempts<'a, T>(Vec<(T, PendingResponse<'a>)>);
 
 impl<'a, T> OverdueAttempts<'a, T> {
     pub(crate) fn new() -> Self {
         Self(Vec::new())
     }
 
-    pub(crate) fn push(&mut self, target: T, answer: PendingAnswer<'a>) {
+    pub(crate) fn push(&mut self, target: T, response: PendingResponse<'a>) {
         if self.0.len() < OVERDUE_MAX {
-            self.0.push((target, answer));
+            self.0.push((target, response));
         }
     }
 
@@ -39,15 +39,15 @@ impl<'a, T> OverdueAttempts<'a, T> {
     /// already counted the attempt as one with an unknown outcome.
     pub(crate) async fn success(&mut self) -> (T, Reply) {
         poll_fn(|context| {
-            let mut place = 0;
-            while let Some((_, answer)) = self.0.get_mut(place) {
-                match answer.as_mut().poll(context) {
+            let mut position = 0;
+            while let Some((_, response)) = self.0.get_mut(position) {
+                match response.as_mut().poll(context) {
                     Poll::Ready(Ok(reply)) => {
-                        let (target, _) = self.0.remove(place);
+                        let (target, _) = self.0.remove(position);
                         return Poll::Ready((target, reply));
                     }
-                    Poll::Ready(Err(_)) => drop(self.0.remove(place)),
-                    Poll::Pending => place += 1,
+                    Poll::Ready(Err(_)) => drop(self.0.remove(position)),
+                    Poll::Pending => position += 1,
                 }
             }
             Poll::Pending
@@ -59,17 +59,17 @@ impl<'a, T> OverdueAttempts<'a, T> {
 /// A recurring request to one node. If a caller stops waiting, the next caller can reuse the
 /// response.
 #[derive(Debug)]
-pub(crate) struct Question<T>(Mutex<JoinSet<TimedAnswer<T>>>);
+pub(crate) struct RecurringRequest<T>(Mutex<JoinSet<TimedResponse<T>>>);
 
 #[derive(Debug)]
-struct TimedAnswer<T> {
+struct TimedResponse<T> {
     /// A response stays valid for as long as it took to arrive, so callers never see a stale one
     /// from a nearby node.
     valid_until: Instant,
     result: Result<T, NodeFault>,
 }
 
-impl<T: Send + 'static> Question<T> {
+impl<T: Send + 'static> RecurringRequest<T> {
     pub(crate) fn new() -> Self {
         Self(Mutex::new(JoinSet::new()))
     }
@@ -80,17 +80,17 @@ impl<T: Send + 'static> Question<T> {
         F: Future<Output = Result<T, NodeFault>> + Send + 'static,
     {
         let Ok(mut task) = self.0.try_lock() else { return asking().await };
-        if let Some(Ok(TimedAnswer { valid_until, result: Ok(answer) })) = task.try_join_next()
+        if let Some(Ok(TimedResponse { valid_until, result: Ok(response) })) = task.try_join_next()
             && Instant::now() < valid_until
         {
-            return Ok(answer);
+            return Ok(response);
         }
 
         if task.is_empty() {
             // Spawn a task, so that the request survives if this caller stops waiting.
             task.spawn(timed(asking()));
             return match task.join_next().await {
-                Some(Ok(answer)) => answer.result,
+                Some(Ok(response)) => response.result,
                 Some(Err(_)) | None => asking().await,
             };
         }
@@ -98,7 +98,7 @@ impl<T: Send + 'static> Question<T> {
         // The request of an earlier caller is still in flight.
         let result = tokio::select! {
             biased;
-            Some(Ok(TimedAnswer { result: Ok(answer), .. })) = task.join_next() => Ok(answer),
+            Some(Ok(TimedResponse { result: Ok(response), .. })) = task.join_next() => Ok(response),
             result = asking() => result,
         };
         *task = JoinSet::new();
@@ -106,8 +106,8 @@ impl<T: Send + 'static> Question<T> {
     }
 }
 
-async fn timed<T>(asking: impl Future<Output = Result<T, NodeFault>>) -> TimedAnswer<T> {
+async fn timed<T>(asking: impl Future<Output = Result<T, NodeFault>>) -> TimedResponse<T> {
     let began = Instant::now();
     let result = asking.await;
-    TimedAnswer { valid_until: Instant::now() + began.elapsed(), result }
+    TimedResponse { valid_until: Instant::now() + began.elapsed(), result }
 }

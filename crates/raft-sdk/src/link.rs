@@ -26,7 +26,7 @@ use crate::cause::NodeFault;
 use crate::choice::{ConnectionChoice, SMALL_REQUESTS_SLOT};
 use crate::connect::{Api, MESSAGE_BYTES_MAX};
 use crate::identity::{ClusterBinding, NodeIdentity};
-use crate::late::Question;
+use crate::late::RecurringRequest;
 use crate::login::Authenticator;
 use crate::trace::Span;
 use crate::{Fault, FaultCause, FaultKind, Options};
@@ -69,7 +69,7 @@ pub(crate) struct Link {
     leader_term: AtomicU64,
     slots: Vec<Slot>,
     pub(crate) choice: ConnectionChoice,
-    pub(crate) who_leads: Question<(pb::GetLeaderResponse, Arc<NodeIdentity>)>,
+    pub(crate) who_leads: RecurringRequest<(pb::GetLeaderResponse, Arc<NodeIdentity>)>,
 }
 
 #[derive(Debug, Default)]
@@ -138,7 +138,7 @@ impl Link {
             leader_term: AtomicU64::default(),
             slots: (0..options.connections.max(1)).map(|_| Slot::default()).collect(),
             choice: ConnectionChoice::default(),
-            who_leads: Question::new(),
+            who_leads: RecurringRequest::new(),
         }
     }
 
@@ -192,7 +192,7 @@ impl Link {
     }
 
     /// The advertised address of the last node that responded here, if it differs from this one.
-    pub(crate) fn stands_in_for(&self) -> Option<String> {
+    pub(crate) fn proxy_target(&self) -> Option<String> {
         self.lock(SMALL_REQUESTS_SLOT)
             .identity()
             .own_address()
@@ -304,7 +304,7 @@ impl Link {
                 return Err(fault.clone());
             }
             if connecting.task.is_empty() {
-                self.begin_to_connect(&mut connecting.task);
+                self.spawn_connect(&mut connecting.task);
             }
             match connecting.task.join_next().await {
                 Some(Ok((at, Ok((channel, identity))))) => {
@@ -318,7 +318,7 @@ impl Link {
         }
     }
 
-    fn begin_to_connect(&self, task: &mut JoinSet<ConnectOutcome>) {
+    fn spawn_connect(&self, task: &mut JoinSet<ConnectOutcome>) {
         let dialer = Arc::clone(&self.dialer);
         task.spawn(async move {
             let result = dialer.connect().await;
@@ -342,7 +342,7 @@ impl Link {
 
     /// Awaits a request with an inactivity timeout of `limit`. Each round trip during connection
     /// setup resets it, so the first request to a cross-region node does not need a longer timeout.
-    pub(crate) fn answer_within<T, E: From<Fault>>(
+    pub(crate) fn response_within<T, E: From<Fault>>(
         &self,
         limit: Duration,
         request: impl Future<Output = Result<T, E>>,
@@ -353,8 +353,8 @@ impl Link {
             let mut since = Instant::now();
             for _ in 0..=CONNECT_STEPS {
                 let left = limit.saturating_sub(since.elapsed());
-                if let Ok(answer) = timeout(left, &mut request).await {
-                    return answer;
+                if let Ok(response) = timeout(left, &mut request).await {
+                    return response;
                 }
                 let step = self.dialer.last_step().filter(|&step| since < step);
                 let Some(step) = step else { break };

@@ -116,15 +116,15 @@ impl Configuration {
 }
 
 impl From<pb::GetConfigurationResponse> for Configuration {
-    fn from(answer: pb::GetConfigurationResponse) -> Self {
-        let mut members: Vec<Member> = answer.members.into_iter().map(member_of_wire).collect();
+    fn from(response: pb::GetConfigurationResponse) -> Self {
+        let mut members: Vec<Member> = response.members.into_iter().map(member_from_wire).collect();
         members.sort_by_key(|member| member.id);
         Self {
-            cluster: answer.cluster,
+            cluster: response.cluster,
             members,
-            is_joint: answer.joint,
-            leader: answer.leader_id,
-            term: answer.term,
+            is_joint: response.joint,
+            leader: response.leader_id,
+            term: response.term,
         }
     }
 }
@@ -132,9 +132,9 @@ impl From<pb::GetConfigurationResponse> for Configuration {
 /// The difference between `base` and `target` for each member.
 pub fn differences(base: &[Member], target: &[Member]) -> Vec<Difference> {
     let mut pairs: BTreeMap<u64, [Option<&Member>; 2]> = BTreeMap::new();
-    for (place, list) in [base, target].into_iter().enumerate() {
+    for (position, list) in [base, target].into_iter().enumerate() {
         for member in list {
-            pairs.entry(member.id).or_default()[place] = Some(member);
+            pairs.entry(member.id).or_default()[position] = Some(member);
         }
     }
     let difference = |pair: [Option<&Member>; 2]| match pair {
@@ -153,7 +153,7 @@ pub fn differences(base: &[Member], target: &[Member]) -> Vec<Difference> {
     pairs.into_values().filter_map(difference).collect()
 }
 
-fn member_of_wire(member: pb::Member) -> Member {
+fn member_from_wire(member: pb::Member) -> Member {
     let role = match member.role() {
         pb::MemberRole::Voter => MemberRole::Voter,
         pb::MemberRole::Learner => MemberRole::Learner,

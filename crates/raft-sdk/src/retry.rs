@@ -140,8 +140,8 @@ impl RetryState {
 
         let mut faults = reasons.by_addr.values().map(|fault| fault.kind);
         let is_unavailable = matches!(kind, FailedKind::NoLeader | FailedKind::Unserved);
-        let no_node_answered = !reasons.by_addr.is_empty() && !faults.any(FaultKind::is_answer);
-        let kind = if is_unavailable && no_node_answered {
+        let no_node_responded = !reasons.by_addr.is_empty() && !faults.any(FaultKind::is_answer);
+        let kind = if is_unavailable && no_node_responded {
             // A timed-out request to a leader shows that the cluster exists.
             let had_leader = self.timeouts > 0 && reasons.have(FaultKind::TimedOut);
             if had_leader { FailedKind::Unserved } else { FailedKind::NoCluster }

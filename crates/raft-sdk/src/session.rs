@@ -110,7 +110,7 @@ impl Ticket {
     }
 
     /// Whether a previous process may have made this write.
-    pub(crate) fn may_be_a_repeat(&self) -> bool {
+    pub(crate) fn may_be_a_retry(&self) -> bool {
         self.sequence == self.session.resumed_at
     }
 
@@ -140,8 +140,8 @@ impl Window {
     /// Marks a number as completed. Returns whether a full window advanced.
     fn finish(&mut self, sequence: u64) -> bool {
         let was_full = self.done.len() == self.size;
-        let place = usize::try_from(sequence - self.first).expect("it is within the window");
-        self.done[place] = true;
+        let position = usize::try_from(sequence - self.first).expect("it is within the window");
+        self.done[position] = true;
         while self.done.front() == Some(&true) {
             self.done.pop_front();
             self.first += 1;

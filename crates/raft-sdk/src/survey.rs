@@ -70,8 +70,8 @@ pub fn reports(nodes: &[NodeStatus]) -> Vec<&StatusResponse> {
 
 /// The identities of the responding nodes, by address. Their connections already cache them.
 pub async fn identities(client: &Client, nodes: &[NodeStatus]) -> BTreeMap<String, NodeIdentity> {
-    let answered = nodes.iter().filter(|node| node.status.is_ok());
-    let identities = answered
+    let responded = nodes.iter().filter(|node| node.status.is_ok());
+    let identities = responded
         .map(async |node| Some((node.addr.clone(), client.identity(&node.addr).await.ok()?)));
     join_all(identities).await.into_iter().flatten().collect()
 }
@@ -81,9 +81,9 @@ pub fn why_no_leader(
     nodes: &[NodeStatus],
     identities: &BTreeMap<String, NodeIdentity>,
 ) -> Option<Problem> {
-    let answers = nodes
+    let responses = nodes
         .iter()
         .filter_map(|node| Some((node.status.as_ref().ok()?, identities.get(&node.addr))));
-    let answers: Vec<_> = answers.collect();
-    health::why_no_leader(&answers, answers.len() == nodes.len())
+    let responses: Vec<_> = responses.collect();
+    health::why_no_leader(&responses, responses.len() == nodes.len())
 }

@@ -83,12 +83,12 @@ impl<'a> Span<'a> {
 
     pub(crate) fn end<T>(
         mut self,
-        answer: Result<&T, &NodeFault>,
+        response: Result<&T, &NodeFault>,
         summary: impl FnOnce(&T) -> String,
     ) {
         if let Some((tracer, began)) = self.tracing.take() {
-            let outcome = match answer {
-                Ok(answer) => Outcome::Answered(summary(answer)),
+            let outcome = match response {
+                Ok(response) => Outcome::Answered(summary(response)),
                 Err(fault) => Outcome::Failed(fault),
             };
             self.notify(tracer, began, outcome);
@@ -110,7 +110,7 @@ impl Drop for Span<'_> {
 }
 
 /// Responses in which a node describes itself or its cluster.
-pub(crate) trait TracedAnswer {
+pub(crate) trait TracedResponse {
     /// A short name of the request.
     const WHAT: &'static str;
 
@@ -118,7 +118,7 @@ pub(crate) trait TracedAnswer {
     fn summary(&self) -> String;
 }
 
-impl TracedAnswer for pb::GetLeaderResponse {
+impl TracedResponse for pb::GetLeaderResponse {
     const WHAT: &'static str = "leader";
 
     fn summary(&self) -> String {
@@ -132,7 +132,7 @@ impl TracedAnswer for pb::GetLeaderResponse {
     }
 }
 
-impl TracedAnswer for pb::GetConfigurationResponse {
+impl TracedResponse for pb::GetConfigurationResponse {
     const WHAT: &'static str = "members";
 
     fn summary(&self) -> String {
@@ -140,7 +140,7 @@ impl TracedAnswer for pb::GetConfigurationResponse {
     }
 }
 
-impl TracedAnswer for pb::StatusResponse {
+impl TracedResponse for pb::StatusResponse {
     const WHAT: &'static str = "status";
 
     fn summary(&self) -> String {

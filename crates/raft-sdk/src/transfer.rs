@@ -173,7 +173,7 @@ impl RunningTransfer<'_> {
     async fn leads(&mut self, leader: &Leader) -> Result<bool, ClientError> {
         let within = self.tries.attempt_deadline().saturating_duration_since(Instant::now());
         match self.client.directory().members_from(leader, within).await {
-            Ok(answer) if answer.leader_id == answer.node_id => return Ok(true),
+            Ok(response) if response.leader_id == response.node_id => return Ok(true),
             Ok(_) => (),
             Err(fault) => self.tries.note_reason(leader.link.addr(), fault),
         }

@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use bytes::Bytes;
 use raft_typed::{Typed, message};
 
-use crate::kv::{undecodable_answer, undecodable_result};
+use crate::kv::{undecodable_response, undecodable_result};
 use crate::{Call, Client, ClientError, ReadCall};
 
 /// The client of the state machine `T`. Clones share their connections.
@@ -54,8 +54,8 @@ impl<T: Typed> TypedClient<T> {
     pub fn query(&self, query: T::Query) -> ReadCall<'static, T::Answer, ClientError> {
         let query = encoded("query", message::encode(&query));
         ReadCall::new(&self.0, |client, consistency| async move {
-            let answer = client.query(query?, consistency).await?.value;
-            message::decode(&answer).map_err(|why| undecodable_answer(&why))
+            let response = client.query(query?, consistency).await?.value;
+            message::decode(&response).map_err(|why| undecodable_response(&why))
         })
     }
 }

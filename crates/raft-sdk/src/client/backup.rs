@@ -20,12 +20,12 @@ use crate::{ClientError, FailedKind, Fault, FaultKind};
 
 /// The timeout for each chunk. While a node is preparing its snapshot, it sends an empty chunk
 /// every second.
-const PART_TIMEOUT: Duration = Duration::from_secs(20);
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// An incoming backup. [`BackupStream::next`] returns the file in chunks.
 #[derive(Debug)]
 pub struct BackupStream {
-    parts: Streaming<pb::BackupResponse>,
+    chunks: Streaming<pb::BackupResponse>,
     link: Arc<Link>,
     cluster: String,
     cluster_id: u64,
@@ -71,7 +71,7 @@ impl Client {
             if tries.reasons.are_final() {
                 return Err(RequestError::Final(tries.end(FailedKind::Rejected)));
             }
-            self.shared.directory.redial_stand_ins(tries.started);
+            self.shared.directory.redial_proxies(tries.started);
             tries.pause(FailedKind::Unserved).await.map_err(RequestError::Final)?;
         }
     }
@@ -81,15 +81,15 @@ impl Client {
 async fn begin(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let span = link.span("backup");
     let logins = link.logins();
-    let mut answer = begin_at(link).await;
-    if let Err(error) = &answer
+    let mut response = begin_at(link).await;
+    if let Err(error) = &response
         && link.renew_token(&error.fault, logins).await?
     {
-        answer = begin_at(link).await;
+        response = begin_at(link).await;
     }
-    let fault = answer.as_ref().map_err(|error| &error.fault);
+    let fault = response.as_ref().map_err(|error| &error.fault);
     span.end(fault, |stream| format!("n{} at index {}", stream.node, stream.index));
-    answer
+    response
 }
 
 async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
@@ -97,12 +97,12 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
     let mut api = ClusterRpcClient::new((*connection.channel).clone())
         .max_decoding_message_size(MESSAGE_BYTES_MAX);
     let silent = |_elapsed| Fault::new(FaultKind::TimedOut, "");
-    let asked = timeout(PART_TIMEOUT, api.backup(pb::BackupRequest {})).await.map_err(silent)?;
-    let parts = asked.map_err(|status| link.fault(&status))?.into_inner();
+    let asked = timeout(CHUNK_TIMEOUT, api.backup(pb::BackupRequest {})).await.map_err(silent)?;
+    let chunks = asked.map_err(|status| link.fault(&status))?.into_inner();
     let cluster = connection.identity.cluster.clone();
     let cluster_id = connection.identity.cluster_id;
     let mut stream = BackupStream {
-        parts,
+        chunks,
         link: Arc::clone(link),
         cluster,
         cluster_id,
@@ -114,12 +114,12 @@ async fn begin_at(link: &Arc<Link>) -> Result<BackupStream, AttemptError> {
         is_complete: false,
     };
     loop {
-        let part = stream.part().await?;
-        if let Some(header) = part.header {
+        let chunk = stream.chunk().await?;
+        if let Some(header) = chunk.header {
             let receipt = receipt_of(header, Reason::Other)?;
             stream.node = receipt.node;
             stream.index = receipt.index;
-            stream.bytes = part.size;
+            stream.bytes = chunk.size;
             return Ok(stream);
         }
     }
@@ -158,7 +158,7 @@ impl BackupStream {
         if self.is_complete {
             return Ok(None);
         }
-        let pb::BackupResponse { data, checksum, .. } = self.part().await?;
+        let pb::BackupResponse { data, checksum, .. } = self.chunk().await?;
         self.received += data.len() as u64;
         self.checksum = crc32c::crc32c_append(self.checksum, &data);
         let Some(checksum) = checksum else { return Ok(Some(data)) };
@@ -173,9 +173,9 @@ impl BackupStream {
         Ok(None)
     }
 
-    async fn part(&mut self) -> Result<pb::BackupResponse, NodeFault> {
-        match timeout(PART_TIMEOUT, self.parts.message()).await {
-            Ok(Ok(Some(part))) => Ok(part),
+    async fn chunk(&mut self) -> Result<pb::BackupResponse, NodeFault> {
+        match timeout(CHUNK_TIMEOUT, self.chunks.message()).await {
+            Ok(Ok(Some(chunk))) => Ok(chunk),
             Ok(Ok(None)) => {
                 Err(Fault::new(FaultKind::ConnectionLost, "the backup is incomplete").into())
             }

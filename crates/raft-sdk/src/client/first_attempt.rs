@@ -26,7 +26,7 @@ use crate::session::Ticket;
 /// A failed or slow first attempt, to be continued by the retry loop.
 pub(crate) struct UnfinishedAttempt {
     pub(super) leader: Leader,
-    pub(super) answer: BoxFuture<'static, Result<Reply, AttemptError>>,
+    pub(super) response: BoxFuture<'static, Result<Reply, AttemptError>>,
 }
 
 /// The write that the retry loop takes over. `None` if the fast path has sent nothing.
@@ -44,20 +44,20 @@ impl Client {
         let leader = self.fast_path_leader(began).ok_or(None)?;
         let connection = leader.link.ready_for(command.len(), leader.node).ok_or(None)?;
         let ticket = self.shared.session.try_ticket().ok_or(None)?;
-        tries.may_have_happened |= ticket.may_be_a_repeat();
+        tries.may_have_happened |= ticket.may_be_a_retry();
         tries.is_write_in_flight = true;
 
         let message = propose_request(command, &ticket);
         let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
-        let answer: BoxFuture<'static, _> =
+        let response: BoxFuture<'static, _> =
             match connection.streams.writes.call_until(message, deadline).await {
-                Ok(answer) => {
-                    let answer = streamed_reply(&leader.link, &connection, answer);
-                    if answer.is_ok() {
+                Ok(response) => {
+                    let response = streamed_reply(&leader.link, &connection, response);
+                    if response.is_ok() {
                         let request = LeaderRequest::Propose { command, ticket: &ticket };
-                        self.notify(&leader.link, request, began, &answer);
+                        self.notify(&leader.link, request, began, &response);
                     }
-                    match answer {
+                    match response {
                         Ok(reply) => {
                             tries.attempts = 1;
                             let Reply { result, receipt, .. } = self.receive(reply, &leader, tries);
@@ -72,7 +72,7 @@ impl Client {
                     Box::pin(async move { streamed_reply(&link, &connection, call.await) })
                 }
             };
-        Err(Some(Box::new((ticket, UnfinishedAttempt { leader, answer }))))
+        Err(Some(Box::new((ticket, UnfinishedAttempt { leader, response }))))
     }
 
     /// Sends a linearizable read on the shared stream, and returns the result if it succeeds
@@ -92,17 +92,17 @@ impl Client {
 
         let message = pb::QueryRequest { data: query.clone(), ..pb::QueryRequest::default() };
         let deadline = tries.attempt_deadline_from(began).min(began + SILENCE_BEFORE_SEARCH);
-        let answer = match connection.streams.reads.call_until(message, deadline).await {
-            Ok(answer) => answer,
+        let response = match connection.streams.reads.call_until(message, deadline).await {
+            Ok(response) => response,
             Err(call) => {
-                let answer = Box::pin(finish_read(leader.link.clone(), query.clone(), call));
-                return Err(Some(Box::new(UnfinishedAttempt { leader, answer })));
+                let response = Box::pin(finish_read(leader.link.clone(), query.clone(), call));
+                return Err(Some(Box::new(UnfinishedAttempt { leader, response })));
             }
         };
-        let answer = Ok(streamed_read(&leader.link, answer).ok_or(None)?);
-        self.notify(&leader.link, request, began, &answer);
+        let response = Ok(streamed_read(&leader.link, response).ok_or(None)?);
+        self.notify(&leader.link, request, began, &response);
         tries.attempts = 1;
-        answer.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
+        response.map(|reply| self.receive(reply, &leader, tries)).or(Err(None))
     }
 
     /// The cached leader. `None` if a membership refresh is due, which only the retry loop

@@ -25,15 +25,15 @@ impl Client {
                 links.push(leader.link); // Its address is not in the configuration.
             }
         }
-        let stand_ins = self.shared.directory.stand_ins();
-        links.retain(|link| stand_ins.iter().all(|(other, _)| other.addr() != link.addr()));
+        let proxies = self.shared.directory.proxies();
+        links.retain(|link| proxies.iter().all(|(other, _)| other.addr() != link.addr()));
         if !links.is_empty() {
             let first = crate::random::below(links.len());
             links.rotate_left(first);
         }
         // Behind a load balancer, the members' addresses fail every time, perhaps slowly.
-        let has_other_way = !stand_ins.is_empty() || self.shared.directory.uses_relay();
-        links.extend(stand_ins.into_iter().map(|(link, _)| link));
+        let has_other_way = !proxies.is_empty() || self.shared.directory.uses_relay();
+        links.extend(proxies.into_iter().map(|(link, _)| link));
         links.sort_by_key(|link| (has_other_way && link.is_out_of_reach(), link.is_avoided()));
         links
     }
@@ -74,7 +74,7 @@ impl Client {
         loop {
             let links = self.readers(from);
             let count = links.len();
-            for (place, link) in links.into_iter().enumerate() {
+            for (position, link) in links.into_iter().enumerate() {
                 tries.attempts += 1;
                 if tries.attempts > 1 {
                     self.shared.tally.retry();
@@ -83,24 +83,24 @@ impl Client {
                 let began = Instant::now();
                 let usual_deadline = tries.attempt_deadline();
                 // Leave time to ask the other members before the deadline.
-                let deadline = if place + 1 < count {
+                let deadline = if position + 1 < count {
                     usual_deadline.min(began + tries.left() / 2)
                 } else {
                     usual_deadline
                 };
                 let mut pending = request.send_boxed(Arc::clone(&link), None);
-                let (link, began, answer) = tokio::select! {
+                let (link, began, response) = tokio::select! {
                     biased;
                     ((link, began), reply) = overdue.success() => (link, began, Ok(reply)),
-                    answer = &mut pending => (link, began, answer),
+                    response = &mut pending => (link, began, response),
                     () = sleep_until(deadline) => {
                         overdue.push((Arc::clone(&link), began), pending);
                         (link, began, Err(Fault::new(FaultKind::TimedOut, "").into()))
                     }
                 };
 
-                self.notify(&link, request, began, &answer);
-                match answer {
+                self.notify(&link, request, began, &response);
+                match response {
                     Ok(mut reply) => {
                         reply.receipt.attempts = tries.attempts;
                         return Ok(reply);
@@ -121,7 +121,7 @@ impl Client {
             if tries.reasons.are_final() {
                 return Err(RequestError::Final(tries.end(FailedKind::Rejected)));
             }
-            self.shared.directory.redial_stand_ins(tries.started);
+            self.shared.directory.redial_proxies(tries.started);
             tries.pause(FailedKind::Unserved).await.map_err(RequestError::Final)?;
         }
     }

@@ -16,7 +16,7 @@ use super::Client;
 use super::first_attempt::UnfinishedAttempt;
 use crate::attempt::{AttemptError, LeaderRequest, Reply, Target};
 use crate::discover::{Directory, Leader};
-use crate::late::{OverdueAttempts, PendingAnswer};
+use crate::late::{OverdueAttempts, PendingResponse};
 use crate::link::Link;
 use crate::retry::{RequestError, RetryState};
 use crate::{Attempt, ClientError, FailedKind, Fault, FaultKind, Step};
@@ -33,9 +33,9 @@ struct EndedAttempt<'a> {
     leader: Leader,
     began: Instant,
     deadline: Instant,
-    answer: Result<Reply, AttemptError>,
+    response: Result<Reply, AttemptError>,
     /// The response that may still arrive.
-    overdue: Option<PendingAnswer<'a>>,
+    overdue: Option<PendingResponse<'a>>,
 }
 
 impl Client {
@@ -84,7 +84,7 @@ impl Client {
                 return Ok(leader);
             }
 
-            directory.redial_stand_ins(tries.started);
+            directory.redial_proxies(tries.started);
             let mut watch = directory.watch();
             let had_leader = tries.attempts > 0;
             let pause =
@@ -129,15 +129,15 @@ impl Client {
             let attempt = tokio::select! {
                 biased;
                 ((leader, began, deadline), reply) = overdue.success() => {
-                    EndedAttempt { leader, began, deadline, answer: Ok(reply), overdue: None }
+                    EndedAttempt { leader, began, deadline, response: Ok(reply), overdue: None }
                 }
                 attempt = next => attempt.map_err(RequestError::Final)?,
             };
 
-            let EndedAttempt { leader, began, deadline, answer, overdue: pending } = attempt;
+            let EndedAttempt { leader, began, deadline, response, overdue: pending } = attempt;
             tries.is_write_in_flight = false;
-            self.notify(&leader.link, request, began, &answer);
-            let must_pause = match answer {
+            self.notify(&leader.link, request, began, &response);
+            let must_pause = match response {
                 Ok(reply) => return Ok(self.receive(reply, &leader, tries)),
                 Err(error) => {
                     self.on_failed_attempt(request, &leader, began..deadline, error, tries)?
@@ -163,7 +163,7 @@ impl Client {
         let known =
             if request.needs_leader_itself() { Directory::leader } else { Directory::route };
         let (leader, began, sent) = match first {
-            Some(UnfinishedAttempt { leader, answer }) => (leader, tries.started, Some(answer)),
+            Some(UnfinishedAttempt { leader, response }) => (leader, tries.started, Some(response)),
             None => (self.find(known, tries).await?, Instant::now(), None),
         };
         tries.attempts += 1;
@@ -180,18 +180,18 @@ impl Client {
             tries.timeouts > 0 && (tries.may_have_happened || !request.is_write());
         let relay_deadline = if may_use_all_time { tries.deadline } else { deadline };
         let target = Target { leader: leader.node, relay_deadline };
-        let mut pending: PendingAnswer<'a> = match sent {
-            Some(answer) => answer,
+        let mut pending: PendingResponse<'a> = match sent {
+            Some(response) => response,
             None => request.send_boxed(Arc::clone(&leader.link), Some(target)),
         };
 
         let waited = {
-            let waiting = pin!(self.await_answer(pending.as_mut(), &leader, began, deadline));
+            let waiting = pin!(self.await_response(pending.as_mut(), &leader, began, deadline));
             self.shared.directory.refresh_members_during(&leader, waiting).await
         };
         let overdue = matches!(waited, Err(FaultKind::TimedOut)).then_some(pending);
-        let answer = waited.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
-        Ok(EndedAttempt { leader, began, deadline, answer, overdue })
+        let response = waited.unwrap_or_else(|kind| Err(Fault::new(kind, "").into()));
+        Ok(EndedAttempt { leader, began, deadline, response, overdue })
     }
 
     /// Records a failed attempt. `time` runs from the attempt's start to its deadline. Returns
@@ -254,10 +254,10 @@ impl Client {
         link: &Link,
         request: LeaderRequest<'_>,
         began: Instant,
-        answer: &Result<Reply, AttemptError>,
+        response: &Result<Reply, AttemptError>,
     ) {
         let Some(observer) = &self.shared.options.observer else { return };
-        let (fault, term, leader) = match answer {
+        let (fault, term, leader) = match response {
             Ok(reply) => (None, reply.receipt.term, reply.receipt.leader),
             Err(error) => {
                 let leader = error.hint.as_ref().map_or(0, |hint| hint.node);
@@ -361,13 +361,13 @@ impl Client {
     ) -> Result<Reply, AttemptError> {
         let target = Target { leader: leader.node, relay_deadline: deadline };
         let pending = pin!(request.send(&leader.link, Some(target)));
-        self.await_answer(pending, leader, began, deadline)
+        self.await_response(pending, leader, began, deadline)
             .await
             .unwrap_or_else(|kind| Err(Fault::new(kind, "").into()))
     }
 
     /// Returns the response, or why the client has stopped waiting for it.
-    async fn await_answer(
+    async fn await_response(
         &self,
         mut pending: Pin<&mut (impl Future<Output = Result<Reply, AttemptError>> + ?Sized)>,
         leader: &Leader,
@@ -376,8 +376,8 @@ impl Client {
     ) -> Result<Result<Reply, AttemptError>, FaultKind> {
         let directory = &self.shared.directory;
         let first_search = began + SILENCE_BEFORE_SEARCH;
-        if let Ok(answer) = timeout_at(first_search.min(deadline), &mut pending).await {
-            return Ok(answer);
+        if let Ok(response) = timeout_at(first_search.min(deadline), &mut pending).await {
+            return Ok(response);
         }
 
         let mut watch = directory.watch();
@@ -395,7 +395,7 @@ impl Client {
         };
         tokio::select! {
             biased;
-            answer = &mut pending => Ok(answer),
+            response = &mut pending => Ok(response),
             () = sleep_until(deadline) => Err(FaultKind::TimedOut),
             kind = watching => Err(kind),
         }

@@ -34,8 +34,8 @@ impl Client {
     #[doc(hidden)]
     pub async fn has_stop_notice(&self, addr: &str) -> Result<bool, Fault> {
         let request = pb::GetStopNoticeRequest {};
-        let answer = self.call_node(addr, async |mut node| node.get_stop_notice(request).await);
-        Ok(answer.await?.is_announced)
+        let response = self.call_node(addr, async |mut node| node.get_stop_notice(request).await);
+        Ok(response.await?.is_announced)
     }
 
     /// Calls the node at this address, regardless of its cluster. Logs in if required.
@@ -47,16 +47,16 @@ impl Client {
         let link = self.shared.directory.link(addr);
         let attempt = async || {
             let connection = link.any_connection().await?;
-            let answer = call(ClusterRpcClient::new((*connection.channel).clone())).await;
-            answer.map(Response::into_inner).map_err(|status| of_status(&status))
+            let response = call(ClusterRpcClient::new((*connection.channel).clone())).await;
+            response.map(Response::into_inner).map_err(|status| of_status(&status))
         };
         let asking = async {
             let logins = link.logins();
             match attempt().await {
                 Err(fault) if link.renew_token(&fault, logins).await? => attempt().await,
-                answer => answer,
+                response => response,
             }
         };
-        Ok(link.answer_within(self.shared.options.attempt_timeout, asking).await?)
+        Ok(link.response_within(self.shared.options.attempt_timeout, asking).await?)
     }
 }

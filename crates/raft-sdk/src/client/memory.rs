@@ -40,29 +40,29 @@ impl Client {
         let asking = async {
             let connection = link.any_connection().await?;
             let mut cluster = ClusterRpcClient::new((*connection.channel).clone());
-            let answer = cluster.get_memory(pb::GetMemoryRequest {}).await;
-            let answer = answer.map_err(|status| Fault::from(link.fault(&status)))?;
-            let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
+            let response = cluster.get_memory(pb::GetMemoryRequest {}).await;
+            let response = response.map_err(|status| Fault::from(link.fault(&status)))?;
+            let history = response.metadata().get(raft_api::status_warnings::HISTORY_BYTES);
             let history = history.and_then(|value| value.to_str().ok()?.parse().ok()).unwrap_or(0);
-            Ok(NodeMemory { history, ..answer.into_inner().into() })
+            Ok(NodeMemory { history, ..response.into_inner().into() })
         };
-        link.answer_within(self.shared.options.attempt_timeout, asking).await
+        link.response_within(self.shared.options.attempt_timeout, asking).await
     }
 }
 
 impl From<pb::GetMemoryResponse> for NodeMemory {
-    fn from(answer: pb::GetMemoryResponse) -> Self {
+    fn from(response: pb::GetMemoryResponse) -> Self {
         Self {
-            process: answer.process_bytes,
-            state: answer.state_bytes,
+            process: response.process_bytes,
+            state: response.state_bytes,
             history: 0,
-            log: answer.log_bytes,
-            snapshot: answer.snapshot_bytes,
-            requests: answer.request_bytes,
-            budget: answer.budget_bytes,
-            data: answer.data_bytes,
-            quota: answer.quota_bytes,
-            snapshot_needs_space: answer.snapshot_needs_space,
+            log: response.log_bytes,
+            snapshot: response.snapshot_bytes,
+            requests: response.request_bytes,
+            budget: response.budget_bytes,
+            data: response.data_bytes,
+            quota: response.quota_bytes,
+            snapshot_needs_space: response.snapshot_needs_space,
         }
     }
 }

@@ -49,7 +49,7 @@ impl Client {
         loop {
             let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
             match self.shared.directory.configuration(within, deadline).await {
-                Ok(answer) => return Ok(answer),
+                Ok(response) => return Ok(response),
                 Err(reasons) => tries.reasons.renew(reasons),
             }
             if tries.reasons.are_final() {
@@ -98,7 +98,7 @@ impl Client {
 
     /// The error for a rejected request to the key-value store, if the cluster has another state
     /// machine.
-    pub(crate) fn lack_of_store(&self) -> Option<ClientError> {
+    pub(crate) fn missing_store_error(&self) -> Option<ClientError> {
         let fault = NodeFault::of_other_state_machine(self.shared.directory.other_machine()?);
         Some(ClientError::refusal(FailedKind::Rejected, fault))
     }
@@ -112,7 +112,7 @@ impl Client {
             let identity = link.identity_since(since, &connection).await?;
             Ok(NodeIdentity::clone(&identity))
         };
-        link.answer_within(self.shared.options.attempt_timeout, asking).await
+        link.response_within(self.shared.options.attempt_timeout, asking).await
     }
 
     /// Measures the round-trip time of a request to the node at this address. The request is an
@@ -142,22 +142,22 @@ impl Client {
         let within = self.shared.options.attempt_timeout.max(DISCOVERY_TIMEOUT_MIN);
         let status = |link| status_of(link, within, pb::StatusRequest::default());
         let mut members = self.shared.directory.members();
-        let mut stand_ins = self.shared.directory.stand_ins();
-        stand_ins.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
-        members.retain(|member| stand_ins.iter().all(|(link, _)| link.addr() != member.addr()));
+        let mut proxies = self.shared.directory.proxies();
+        proxies.retain(|(_, own)| members.iter().any(|member| **member.addr() == **own));
+        members.retain(|member| proxies.iter().all(|(link, _)| link.addr() != member.addr()));
         let (mut nodes, others) = join(
             join_all(members.iter().map(|link| status(link))),
-            join_all(stand_ins.iter().map(|(link, _)| status(link))),
+            join_all(proxies.iter().map(|(link, _)| status(link))),
         )
         .await;
 
         // A response through a proxy replaces the error from the member's own address.
-        for (other, (link, _)) in others.into_iter().zip(&stand_ins) {
+        for (other, (link, _)) in others.into_iter().zip(&proxies) {
             if other.status.is_err() {
                 continue;
             }
             // A new connection may have reached a different node.
-            let own = link.stands_in_for();
+            let own = link.proxy_target();
             let is_missed =
                 |node: &&mut NodeStatus| node.status.is_err() && Some(&node.addr) == own.as_ref();
             if let Some(node) = nodes.iter_mut().find(is_missed) {

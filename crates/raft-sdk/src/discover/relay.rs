@@ -46,19 +46,19 @@ impl Directory {
             known.route.update_relay(Leader::behind(&relay, &hint), link.addr());
             false
         });
-        if let (link, Ok((answer, _))) = self.who_leads(link, within).await
-            && answer.leader_id == answer.node_id
+        if let (link, Ok((response, _))) = self.who_leads(link, within).await
+            && response.leader_id == response.node_id
         {
-            self.adopt(Leader::at(link, answer.node_id, answer.term));
+            self.adopt(Leader::at(link, response.node_id, response.term));
         }
     }
 
     /// The proxies that have reached a member, each with the member's own address.
-    pub(crate) fn stand_ins(&self) -> Vec<(Arc<Link>, String)> {
+    pub(crate) fn proxies(&self) -> Vec<(Arc<Link>, String)> {
         let links = self.links();
         let members = &self.known.borrow().members;
         let of_member = |link: Arc<Link>| {
-            let own = link.stands_in_for()?;
+            let own = link.proxy_target()?;
             members.may_include(&own).then_some((link, own))
         };
         links.into_iter().filter_map(of_member).collect()
@@ -66,7 +66,7 @@ impl Directory {
 
     /// Makes the next search reconnect to the proxies, for an operation that has found no leader
     /// since the given time. A load balancer may then pick the leader or a better-informed node.
-    pub(crate) fn redial_stand_ins(&self, began: Instant) {
+    pub(crate) fn redial_proxies(&self, began: Instant) {
         if began.elapsed() >= REDIAL_DELAY {
             self.links().iter().for_each(|link| link.redial(REDIAL_DELAY));
         }

@@ -104,7 +104,7 @@ mod tests {
 
     /// After a restart, a node's name can resolve to its old address until the DNS cache expires.
     #[test]
-    fn relay_is_due_at_once_if_leader_was_reached_only_in_earlier_term() {
+    fn relay_is_due_immediately_if_leader_was_reached_only_in_earlier_term() {
         for (term, wait) in [(1, RELAY_DELAY), (3, Duration::ZERO)] {
             let directory = Directory::new(Options::new(["n1:7101"]), None);
             let leader = Leader::at(directory.link("n1:7101"), 1, term);

@@ -22,7 +22,7 @@ use crate::link::Link;
 use crate::{Fault, FaultKind, Reasons};
 
 /// A node's response and identity.
-type NodeAnswer<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), NodeFault>);
+type NodeResponse<T> = (Arc<Link>, Result<(T, Arc<NodeIdentity>), NodeFault>);
 
 /// A leader, and the identity of the node that reported it.
 type LeaderCandidate = (Leader, Arc<NodeIdentity>);
@@ -70,41 +70,43 @@ impl Directory {
         };
 
         let is_cut_short = deadline < Instant::now() + self.options.attempt_timeout;
-        let mut first_answer: Option<Instant> = None;
+        let mut first_response: Option<Instant> = None;
         loop {
-            let wait_until = match first_answer {
-                Some(first) if !search.needs_all_answers() => deadline.min(first + STRAGGLER_WAIT),
+            let wait_until = match first_response {
+                Some(first) if !search.needs_all_responses() => {
+                    deadline.min(first + STRAGGLER_WAIT)
+                }
                 _ => deadline,
             };
-            let Ok(Some((link, answer))) = timeout_at(wait_until, pending.next()).await else {
+            let Ok(Some((link, response))) = timeout_at(wait_until, pending.next()).await else {
                 break;
             };
-            let (answer, identity) = match answer {
-                Ok(answer) => answer,
+            let (response, identity) = match response {
+                Ok(response) => response,
                 Err(fault) => {
                     search.reasons.add(link.addr(), fault);
                     continue;
                 }
             };
-            self.note_removed(&link, answer.removed);
-            if answer.removed {
+            self.note_removed(&link, response.removed);
+            if response.removed {
                 // The current members know more: the leader that a removed node names may have been
                 // removed too.
-                let others = answer.member_addrs.iter().chain([&answer.leader_addr]);
+                let others = response.member_addrs.iter().chain([&response.leader_addr]);
                 let others = others.filter(|addr| !addr.is_empty()).map(|addr| self.link(addr));
                 for other in others.filter(|other| asked_addrs.insert(Arc::clone(other.addr()))) {
                     pending.push(self.who_leads(other, within));
-                    first_answer = None;
+                    first_response = None;
                 }
-                search.on_removed_answer(link, &answer);
+                search.on_removed_response(link, &response);
                 continue;
             }
             search.responders.add(link.addr(), &identity);
-            search.on_answer(&link, &answer, identity, suspect.as_ref());
+            search.on_response(&link, &response, identity, suspect.as_ref());
             if let Some(leader) = search.certain_leader() {
                 return Ok(leader);
             }
-            first_answer.get_or_insert_with(Instant::now);
+            first_response.get_or_insert_with(Instant::now);
         }
 
         // A search that the operation's deadline cuts short does not show that the other nodes are
@@ -140,7 +142,7 @@ impl Directory {
         let mut silent = BTreeSet::new();
         let mut reasons = Reasons::default();
         let mut responders = Responders::new(self.addresses_of_cluster());
-        let mut answers: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
+        let mut responses: Vec<(pb::GetConfigurationResponse, Arc<NodeIdentity>)> = Vec::new();
         let mut wait_until = deadline;
         loop {
             // Ask the members in the responses too, because all nodes known before may have been
@@ -150,37 +152,37 @@ impl Directory {
                 silent.insert(Arc::clone(link.addr()));
                 pending.push(self.ask_members(link, within));
             }
-            let Ok(Some((link, answer))) = timeout_at(wait_until, pending.next()).await else {
+            let Ok(Some((link, response))) = timeout_at(wait_until, pending.next()).await else {
                 break;
             };
             // The request may time out before this loop does.
-            if !answer.as_ref().is_err_and(|fault| fault.kind == FaultKind::TimedOut) {
+            if !response.as_ref().is_err_and(|fault| fault.kind == FaultKind::TimedOut) {
                 silent.remove(link.addr());
             }
-            let (answer, identity) = match answer {
-                Ok(answer) => answer,
+            let (response, identity) = match response {
+                Ok(response) => response,
                 Err(fault) => {
                     reasons.add(link.addr(), fault);
                     continue;
                 }
             };
-            self.note_removed(&link, answer.removed);
-            if !answer.removed {
+            self.note_removed(&link, response.removed);
+            if !response.removed {
                 responders.add(link.addr(), &identity);
                 // A leaderless node may be left over from before the cluster was bootstrapped
                 // again.
-                let knows_leader = answer.leader_id != 0;
+                let knows_leader = response.leader_id != 0;
                 let is_certain = knows_leader && responders.is_backed(&identity);
                 if is_certain {
                     wait_until = wait_until.min(Instant::now() + STRAGGLER_WAIT);
                 }
             }
-            for member in &answer.members {
+            for member in &response.members {
                 if !member.client_addr.is_empty() {
                     self.link(&member.client_addr);
                 }
             }
-            answers.push((answer, identity));
+            responses.push((response, identity));
         }
 
         for addr in &silent {
@@ -190,21 +192,22 @@ impl Directory {
         if choice == ClusterChoice::Ambiguous {
             return Err(responders.conflict(reasons));
         }
-        answers.retain(|(answer, node)| answer.removed || is_chosen(&responders, &choice, node));
+        responses
+            .retain(|(response, node)| response.removed || is_chosen(&responders, &choice, node));
 
         // Until the client knows the cluster's random ID, a silent node could still show that a
         // response came from another cluster.
         let has_heard_enough = silent.is_empty() || self.binding.chosen.has_cluster_id();
-        for (answer, _) in
-            answers.iter().filter(|(_, node)| has_heard_enough || responders.is_backed(node))
+        for (response, _) in
+            responses.iter().filter(|(_, node)| has_heard_enough || responders.is_backed(node))
         {
-            self.note_members(answer);
+            self.note_members(response);
         }
-        let rank = |answer: &pb::GetConfigurationResponse| {
-            (!answer.removed, answer.term, answer.node_id == answer.leader_id)
+        let rank = |response: &pb::GetConfigurationResponse| {
+            (!response.removed, response.term, response.node_id == response.leader_id)
         };
         // Ties go to the first response.
-        let best = answers.into_iter().map(|(answer, _)| answer).rev();
+        let best = responses.into_iter().map(|(response, _)| response).rev();
         best.max_by_key(rank).ok_or(reasons)
     }
 
@@ -214,11 +217,11 @@ impl Directory {
         &self,
         link: Arc<Link>,
         within: Duration,
-    ) -> NodeAnswer<pb::GetLeaderResponse> {
+    ) -> NodeResponse<pb::GetLeaderResponse> {
         let asking = link.who_leads.ask(|| ask_who_leads(Arc::clone(&link), within));
-        let answer = traced(&link, asking).await;
-        let checked = answer.and_then(|(answer, identity)| {
-            self.check_cluster(answer, identity, |reply| &reply.cluster)
+        let response = traced(&link, asking).await;
+        let checked = response.and_then(|(response, identity)| {
+            self.check_cluster(response, identity, |reply| &reply.cluster)
         });
         (link, checked)
     }
@@ -227,11 +230,11 @@ impl Directory {
         &self,
         link: Arc<Link>,
         within: Duration,
-    ) -> NodeAnswer<pb::GetConfigurationResponse> {
+    ) -> NodeResponse<pb::GetConfigurationResponse> {
         let call = async |mut api: Api| api.get_configuration(pb::GetConfigurationRequest {}).await;
-        let answer = ask_with_identity(&link, within, call).await;
-        let checked = answer.and_then(|(answer, identity)| {
-            self.check_cluster(answer, identity, |reply| &reply.cluster)
+        let response = ask_with_identity(&link, within, call).await;
+        let checked = response.and_then(|(response, identity)| {
+            self.check_cluster(response, identity, |reply| &reply.cluster)
         });
         (link, checked)
     }
@@ -239,11 +242,11 @@ impl Directory {
     /// Rejects a response from a node known to be outside the client's cluster.
     fn check_cluster<T>(
         &self,
-        answer: T,
+        response: T,
         identity: Arc<NodeIdentity>,
         cluster: impl Fn(&T) -> &str,
     ) -> Result<(T, Arc<NodeIdentity>), NodeFault> {
-        let found = cluster(&answer);
+        let found = cluster(&response);
         if let Some(expected_name) =
             self.expected_name().filter(|expected_name| !found.is_empty() && expected_name != found)
         {
@@ -253,7 +256,7 @@ impl Directory {
         if self.binding.chosen.is_known() {
             self.binding.check(&identity)?;
         }
-        Ok((answer, identity))
+        Ok((response, identity))
     }
 
     /// The name of the client's cluster: from the options, or that of the first leader found.
@@ -276,44 +279,44 @@ impl Directory {
 
 impl Search<'_> {
     /// Stores the response from a member.
-    fn on_answer(
+    fn on_response(
         &mut self,
         link: &Arc<Link>,
-        answer: &pb::GetLeaderResponse,
+        response: &pb::GetLeaderResponse,
         identity: Arc<NodeIdentity>,
         suspect: Option<&Suspect>,
     ) {
-        let is_leader_itself = answer.leader_id == answer.node_id;
-        let knows_leader = answer.leader_id != 0;
-        let has_leader_addr = is_leader_itself || !answer.leader_addr.is_empty();
+        let is_leader_itself = response.leader_id == response.node_id;
+        let knows_leader = response.leader_id != 0;
+        let has_leader_addr = is_leader_itself || !response.leader_addr.is_empty();
         if !knows_leader || !has_leader_addr {
             self.reasons.add(link.addr(), Fault::new(FaultKind::NotLeader, "no known leader"));
             return;
         }
         let has_failed = suspect.is_some_and(|suspect| {
-            *suspect.addr == *answer.leader_addr && answer.term <= suspect.term
+            *suspect.addr == *response.leader_addr && response.term <= suspect.term
         });
         if !is_leader_itself && has_failed {
-            self.reasons.add(link.addr(), NodeFault::of_failed_leader(answer.leader_id, ""));
-            self.relays.push((Leader::behind(link, answer), identity));
+            self.reasons.add(link.addr(), NodeFault::of_failed_leader(response.leader_id, ""));
+            self.relays.push((Leader::behind(link, response), identity));
             return;
         }
         let leader_link = if is_leader_itself {
-            link.note_leader(answer.term);
+            link.note_leader(response.term);
             Arc::clone(link)
         } else {
-            self.directory.link(&answer.leader_addr)
+            self.directory.link(&response.leader_addr)
         };
-        let leader = Leader::at(leader_link, answer.leader_id, answer.term);
+        let leader = Leader::at(leader_link, response.leader_id, response.term);
         self.candidates.push((leader, identity));
     }
 
-    fn on_removed_answer(&mut self, link: Arc<Link>, answer: &pb::GetLeaderResponse) {
-        if answer.leader_id == answer.node_id {
-            self.removed_leader.get_or_insert(Leader::at(link, answer.node_id, answer.term));
+    fn on_removed_response(&mut self, link: Arc<Link>, response: &pb::GetLeaderResponse) {
+        if response.leader_id == response.node_id {
+            self.removed_leader.get_or_insert(Leader::at(link, response.node_id, response.term));
             return;
         }
-        let why = format!("last known members: {}", answer.member_addrs.join(", "));
+        let why = format!("last known members: {}", response.member_addrs.join(", "));
         self.reasons.add(link.addr(), Fault::new(FaultKind::Removed, why));
     }
 
@@ -325,7 +328,7 @@ impl Search<'_> {
     /// Whether an outstanding response could show that the ones so far come from a different
     /// cluster. If so, the client waits for all nodes, because a slow node must not cause writes to
     /// go to the wrong cluster.
-    fn needs_all_answers(&self) -> bool {
+    fn needs_all_responses(&self) -> bool {
         let is_suspicious = self.candidates.iter().any(|(_, identity)| !self.is_ours(identity));
         // Before the client has chosen a cluster, the first node may be left over from one that the
         // others have bootstrapped again. Such a node has no leader.

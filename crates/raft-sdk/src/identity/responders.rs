@@ -47,7 +47,7 @@ impl Responders {
     /// have as many, so the client need not wait for further responses.
     pub(crate) fn is_backed(&self, node: &NodeIdentity) -> bool {
         let is_ours = |other: &NodeIdentity| node.shares_cluster_with(other);
-        self.has_most(is_ours, |addr| node.members.values().any(|member| member == addr))
+        self.has_majority(is_ours, |addr| node.members.values().any(|member| member == addr))
     }
 
     pub(crate) fn choice(&self) -> ClusterChoice {
@@ -55,14 +55,14 @@ impl Responders {
         if clusters.len() < 2 {
             return ClusterChoice::Only;
         }
-        let has_most = |cluster: &&Vec<usize>| {
+        let has_majority = |cluster: &&Vec<usize>| {
             let nodes = || cluster.iter().map(|&position| &**self.identity_at(position));
             let is_ours = |node: &NodeIdentity| nodes().any(|ours| std::ptr::eq(ours, node));
             let lists =
                 |addr: &str| nodes().any(|ours| ours.members.values().any(|member| member == addr));
-            self.has_most(is_ours, lists)
+            self.has_majority(is_ours, lists)
         };
-        let mut found = clusters.iter().filter(has_most);
+        let mut found = clusters.iter().filter(has_majority);
         match (found.next(), found.next()) {
             (Some(cluster), None) => ClusterChoice::Most(cluster.clone()),
             _ => ClusterChoice::Ambiguous,
@@ -72,15 +72,15 @@ impl Responders {
     /// Whether a cluster has more than half of the addresses. An address belongs to the cluster if
     /// one of its nodes responded there. If no node responded, the address belongs to the cluster
     /// if a member has it.
-    fn has_most(
+    fn has_majority(
         &self,
         is_ours: impl Fn(&NodeIdentity) -> bool,
         lists: impl Fn(&str) -> bool,
     ) -> bool {
         let belongs = |addr: &&String| {
-            let mut answered = self.nodes.iter().filter(|(at, _)| **at == ***addr).peekable();
-            if answered.peek().is_some() {
-                answered.any(|(_, node)| is_ours(node))
+            let mut responded = self.nodes.iter().filter(|(at, _)| **at == ***addr).peekable();
+            if responded.peek().is_some() {
+                responded.any(|(_, node)| is_ours(node))
             } else {
                 lists(addr)
             }

@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn other_state_machine_is_recorded_but_refused_only_for_the_store() {
+    fn other_state_machine_is_recorded_but_rejected_only_for_the_store() {
         let store = StoreCheck::default();
         store.check(&running("counter")).unwrap();
         assert_eq!(store.other_machine(), Some("counter"));

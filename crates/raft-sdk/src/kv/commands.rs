@@ -88,7 +88,7 @@ impl Client {
         // A read accepts the same keys as a write.
         raft_kv::validate(&Command::Delete { key: key.clone() }.encode())
             .map_err(ClientError::out_of_bounds)?;
-        self.look_up(Query::Get { key }, consistency, |answer| match answer {
+        self.look_up(Query::Get { key }, consistency, |response| match response {
             Answer::Value(value) => Some(value),
             Answer::Pairs { .. } => None,
         })
@@ -105,7 +105,7 @@ impl Client {
         consistency: Consistency,
     ) -> Result<Found<Page>, ClientError> {
         let query = Query::Range { start, end, limit };
-        self.look_up(query, consistency, |answer| match answer {
+        self.look_up(query, consistency, |response| match response {
             Answer::Pairs { pairs, more } => Some(Page { pairs, more }),
             Answer::Value(_) => None,
         })
@@ -137,7 +137,7 @@ impl Client {
     pub(super) fn with_cause(&self, error: ClientError) -> ClientError {
         let is_invalid =
             matches!(&error, ClientError::Failed(failed) if failed.kind == FailedKind::Invalid);
-        if is_invalid { self.lack_of_store().unwrap_or(error) } else { error }
+        if is_invalid { self.missing_store_error().unwrap_or(error) } else { error }
     }
 
     async fn look_up<T>(
@@ -148,15 +148,15 @@ impl Client {
     ) -> Result<Found<T>, ClientError> {
         let found = self.query(query.encode(), consistency).await;
         let Found { value, receipt } = found.map_err(|error| self.with_cause(error))?;
-        let answer = Answer::decode(&value).map_err(|error| undecodable_answer(&error))?;
+        let response = Answer::decode(&value).map_err(|error| undecodable_response(&error))?;
         let value =
-            expect(answer).ok_or_else(|| undecodable_answer(&"unexpected response type"))?;
+            expect(response).ok_or_else(|| undecodable_response(&"unexpected response type"))?;
         Ok(Found { value, receipt })
     }
 }
 
 /// The client cannot decode the response, so the server has a different state machine.
-pub(crate) fn undecodable_answer(why: &dyn std::fmt::Display) -> ClientError {
+pub(crate) fn undecodable_response(why: &dyn std::fmt::Display) -> ClientError {
     let fault = Fault::new(FaultKind::Rejected, format!("invalid response: {why}"));
     ClientError::refusal(FailedKind::Rejected, fault)
 }

@@ -22,7 +22,7 @@ pub enum StoreError {
     )]
     NotUpgraded,
     /// The revision has been compacted. Read the current keys again.
-    #[error("the revision has been compacted{}", oldest_in_words(*oldest))]
+    #[error("the revision has been compacted{}", describe_oldest(*oldest))]
     #[non_exhaustive]
     Compacted {
         /// The oldest available revision, if the node reported it.
@@ -45,7 +45,7 @@ pub enum StoreError {
     Invalid(String),
 }
 
-fn oldest_in_words(oldest: Option<i64>) -> String {
+fn describe_oldest(oldest: Option<i64>) -> String {
     oldest.map(|oldest| format!(": the history starts at revision {oldest}")).unwrap_or_default()
 }
 
@@ -68,7 +68,7 @@ impl StoreError {
         }
     }
 
-    pub(super) fn of_refusal(refusal: Refusal) -> Self {
+    pub(super) fn from_refusal(refusal: Refusal) -> Self {
         match refusal {
             Refusal::NotUpgraded => Self::NotUpgraded,
             Refusal::Compacted => Self::Compacted { oldest: None },

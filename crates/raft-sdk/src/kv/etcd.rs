@@ -17,7 +17,7 @@ use tonic::codegen::http::uri::PathAndQuery;
 use tonic::{Code, Status};
 
 use super::watch::WatchStream;
-use super::{StoreError, undecodable_answer};
+use super::{StoreError, undecodable_response};
 use crate::attempt::{AttemptError, LeaderRequest};
 use crate::cause::NodeFault;
 use crate::connect::MESSAGE_BYTES_MAX;
@@ -78,7 +78,7 @@ impl EtcdRequest {
         channel: &Channel,
     ) -> Result<Result<EtcdReply, AttemptError>, Status> {
         let sent = Instant::now();
-        let answer = match self {
+        let response = match self {
             Self::Range(range) => {
                 unary(channel, "/etcdserverpb.KV/Range", range).await.map(EtcdReply::Range)
             }
@@ -115,7 +115,7 @@ impl EtcdRequest {
                     .map(EtcdReply::Leases)
             }
         };
-        answer.map(Ok).or_else(classify)
+        response.map(Ok).or_else(classify)
     }
 }
 
@@ -159,8 +159,8 @@ impl EtcdReply {
     /// Converts an unexpected reply into an error.
     pub(super) fn into_error(self) -> StoreError {
         match self {
-            Self::Refused(refusal) => StoreError::of_refusal(refusal),
-            _ => undecodable_answer(&"unexpected response type").into(),
+            Self::Refused(refusal) => StoreError::from_refusal(refusal),
+            _ => undecodable_response(&"unexpected response type").into(),
         }
     }
 }
@@ -172,7 +172,7 @@ impl Client {
     }
 
     pub(super) fn tries(&self) -> RetryState {
-        RetryState::new(self.options(), self.time_limit())
+        RetryState::new(self.options(), self.call_timeout())
     }
 
     /// Sends watches and stale reads to any member, and other requests to the leader.
@@ -191,9 +191,9 @@ impl Client {
         };
         match reply {
             Ok(reply) => match *reply.etcd.expect("each `EtcdRequest` gets an `EtcdReply`") {
-                EtcdReply::Refused(Refusal::NotUpgraded) => {
-                    Err(self.lack_of_store().map_or(StoreError::NotUpgraded, StoreError::from))
-                }
+                EtcdReply::Refused(Refusal::NotUpgraded) => Err(self
+                    .missing_store_error()
+                    .map_or(StoreError::NotUpgraded, StoreError::from)),
                 reply => Ok(reply),
             },
             Err(RequestError::Final(error)) => Err(error.into()),

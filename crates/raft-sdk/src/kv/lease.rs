@@ -100,7 +100,7 @@ impl Client {
     pub async fn grant_lease(&self, ttl: Duration) -> Result<Lease, StoreError> {
         let ttl = i64::try_from(ttl.as_nanos().div_ceil(1_000_000_000)).unwrap_or(i64::MAX);
         if ttl > TTL_MAX {
-            return Err(StoreError::of_refusal(Refusal::TtlTooLong));
+            return Err(StoreError::from_refusal(Refusal::TtlTooLong));
         }
         // The client chooses the ID, so that a retry does not create a second lease.
         let id = (crate::random::number() >> 1).max(1).cast_signed();
@@ -246,7 +246,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lease_id_survives_its_text() {
+    fn lease_id_round_trips_through_text() {
         for id in [1, -1, i64::MAX, i64::MIN].map(|id| LeaseId::of(id).unwrap()) {
             assert_eq!(id.to_string().parse(), Ok(id));
         }

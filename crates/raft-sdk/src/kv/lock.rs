@@ -12,7 +12,7 @@ use tokio::time::sleep;
 use super::etcd::{EtcdReply, EtcdRequest};
 use super::lease::NO_LEASE;
 use super::{
-    Condition, Event, KeepAlive, KeyValue, Keys, Read, Relation, StoreError, undecodable_answer,
+    Condition, Event, KeepAlive, KeyValue, Keys, Read, Relation, StoreError, undecodable_response,
     undecodable_result,
 };
 use crate::Client;
@@ -198,7 +198,7 @@ impl Client {
                 }
                 Err(error) => return Err(error),
             };
-            match state.ok_or_else(|| undecodable_answer(&"unexpected response type"))? {
+            match state.ok_or_else(|| undecodable_response(&"unexpected response type"))? {
                 LockState::Holds => return Ok(()),
                 LockState::Behind { key, revision } => {
                     self.wait_for_deletion(key, revision).await?;

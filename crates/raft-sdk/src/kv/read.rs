@@ -103,7 +103,7 @@ impl Pages {
     /// it is empty.
     pub async fn next(&mut self) -> Result<Option<Listing>, StoreError> {
         let Some(Read { range, limit }) = &mut self.rest else { return Ok(None) };
-        check_range(range).map_err(StoreError::of_refusal)?;
+        check_range(range).map_err(StoreError::from_refusal)?;
         let found = loop {
             let keys = self.page_keys.min(*limit);
             range.limit = keys.cast_signed();

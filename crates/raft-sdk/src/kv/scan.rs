@@ -67,7 +67,8 @@ impl Scan {
     /// ```no_run
     /// # async fn example(kv: raft_sdk::Kv) -> Result<(), raft_sdk::StoreError> {
     /// let mut jobs = kv.scan("jobs/");
-    /// let changes = kv.watch_from(raft_sdk::Keys::prefix("jobs/"), jobs.revision().await? + 1).await?;
+    /// let next = jobs.revision().await? + 1;
+    /// let changes = kv.watch_from(raft_sdk::Keys::prefix("jobs/"), next).await?;
     /// # Ok(())
     /// # }
     /// ```

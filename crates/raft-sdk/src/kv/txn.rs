@@ -219,10 +219,10 @@ impl Client {
 
     pub(super) async fn run_txn(&self, txn: TxnRequest) -> Result<Found<TxnResponse>, StoreError> {
         let request = Request::Txn(txn);
-        request.check(OPERATIONS_MAX).map_err(StoreError::of_refusal)?;
+        request.check(OPERATIONS_MAX).map_err(StoreError::from_refusal)?;
         let command = request.encode();
         // The decoder limits the total number of operations.
-        Request::decode(&command).map_err(StoreError::of_refusal)?;
+        Request::decode(&command).map_err(StoreError::from_refusal)?;
         let Applied { result, receipt } =
             self.propose(command).await.map_err(|error| match self.with_cause(error) {
                 // The request passed validation, so the leader must be too old to support it.
@@ -233,7 +233,7 @@ impl Client {
             })?;
         match Response::decode(&result) {
             Some(Ok(Response::Txn(value))) => Ok(Found { value, receipt }),
-            Some(Err(refusal)) => Err(StoreError::of_refusal(refusal)),
+            Some(Err(refusal)) => Err(StoreError::from_refusal(refusal)),
             Some(Ok(_)) | None => Err(undecodable_result(&"unexpected response type").into()),
         }
     }

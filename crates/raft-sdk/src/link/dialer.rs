@@ -37,8 +37,8 @@ pub(super) struct Dialer {
 /// Estimates how many milliseconds a node's clock is ahead of the local one. The node read its
 /// clock between `asked_at` and now.
 fn clock_ahead(clock_ms: u64, asked_at: SystemTime) -> Option<i64> {
-    let answered_after = asked_at.elapsed().unwrap_or_default() / 2;
-    let ours = (asked_at + answered_after).duration_since(UNIX_EPOCH).ok()?.as_millis();
+    let half_round_trip = asked_at.elapsed().unwrap_or_default() / 2;
+    let ours = (asked_at + half_round_trip).duration_since(UNIX_EPOCH).ok()?.as_millis();
     let theirs = i64::try_from(clock_ms).ok().filter(|clock_ms| *clock_ms != 0)?;
     theirs.checked_sub(i64::try_from(ours).ok()?)
 }
@@ -106,22 +106,22 @@ impl Dialer {
         let mut cluster =
             ClusterRpcClient::new(channel.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX);
         let asked_at = SystemTime::now();
-        let mut answer = cluster
+        let mut response = cluster
             .get_identity(pb::GetIdentityRequest {})
             .await
             .map(|response| self.identity_of(response, asked_at));
-        if answer.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
+        if response.as_ref().is_err_and(|status| status.code() == Code::Unimplemented) {
             let request = pb::GetConfigurationRequest {};
-            answer = match api(channel).get_configuration(request).await {
-                Ok(answer) => Ok(NodeIdentity::from(answer.into_inner())),
+            response = match api(channel).get_configuration(request).await {
+                Ok(response) => Ok(NodeIdentity::from(response.into_inner())),
                 // This is another service. The next request will report that.
                 Err(status) if status.code() == Code::Unimplemented => Ok(NodeIdentity::default()),
                 Err(status) => Err(status),
             };
         }
-        let answer = answer.map_err(|status| self.fault(&status));
-        span.end(answer.as_ref(), NodeIdentity::summary);
-        answer
+        let response = response.map_err(|status| self.fault(&status));
+        span.end(response.as_ref(), NodeIdentity::summary);
+        response
     }
 
     /// Reads the identity from a response and its metadata, and records the detours that they show.
@@ -140,9 +140,9 @@ impl Dialer {
         self.binding.note_detours(detours.filter_map(|value| value.to_str().ok()?.split_once('=')));
         let has_query_stream = metadata.contains_key(HAS_QUERY_STREAM);
 
-        let answer = response.into_inner();
-        let clock_ahead_ms = clock_ahead(answer.clock_ms, asked_at);
-        let identity = NodeIdentity::from(answer);
+        let response = response.into_inner();
+        let clock_ahead_ms = clock_ahead(response.clock_ms, asked_at);
+        let identity = NodeIdentity::from(response);
         let own = identity.own_address().map(|own| (own, &*self.addr));
         self.binding.note_detours(own.into_iter());
         NodeIdentity { clock_ahead_ms, expiring_file, state_machine, has_query_stream, ..identity }

@@ -157,7 +157,7 @@ impl MembershipChange {
             };
             return if now == joint { ChangeProgress::Joint } else { ChangeProgress::Diverged };
         }
-        let newcomers = target.everybody().difference(&base.everybody()).copied().collect();
+        let newcomers = target.all_members().difference(&base.all_members()).copied().collect();
         let staged = Roles { learners: &base.learners | &newcomers, ..base.clone() };
         if now == target {
             ChangeProgress::Reached
@@ -211,7 +211,7 @@ impl Roles {
         }
     }
 
-    fn everybody(&self) -> BTreeSet<u64> {
+    fn all_members(&self) -> BTreeSet<u64> {
         &(&self.voters | &self.learners) | &self.outgoing
     }
 }

@@ -41,10 +41,10 @@ impl Client {
             if !found.is_joint {
                 return Ok(found);
             }
-            let under_way =
+            let in_progress =
                 Fault::new(FaultKind::Reconfiguration, "a membership change is in progress");
             let leader = format!("n{}", found.leader);
-            tries.reasons.add(&leader.as_str().into(), under_way);
+            tries.reasons.add(&leader.as_str().into(), in_progress);
             tries.pause(FailedKind::Unserved).await?;
         }
     }
@@ -58,8 +58,8 @@ impl Client {
             let leader = self.leader(tries).await?;
             let within = tries.attempt_deadline().saturating_duration_since(Instant::now());
             let fault = match directory.members_from(&leader, within).await {
-                Ok(answer) if answer.leader_id == answer.node_id => {
-                    return Ok(answer.into());
+                Ok(response) if response.leader_id == response.node_id => {
+                    return Ok(response.into());
                 }
                 Ok(_) => Fault::new(FaultKind::NotLeader, "").into(),
                 Err(fault) => fault,
