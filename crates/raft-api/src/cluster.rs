@@ -190,7 +190,7 @@ impl ClusterSpec {
     /// workspace.
     #[doc(hidden)]
     pub fn of_text(path: &Path, text: &str) -> Result<Self, ConfigError> {
-        validate::of_source(Source::of_bytes(path, text.as_bytes())?, path, true)
+        validate::from_source(Source::of_bytes(path, text.as_bytes())?, path, true)
     }
 
     /// Describes a cluster without a file. `nodes` lists IDs and peer addresses. All other settings
@@ -210,8 +210,8 @@ impl ClusterSpec {
     /// them, because a file must not override those. Internal to this workspace.
     #[doc(hidden)]
     pub fn file_with_rights(&self) -> Option<&Path> {
-        let has_rights_of_file = self.access == self.origin.access;
-        if has_rights_of_file { self.file_with_addresses() } else { None }
+        let is_from_file = self.access == self.origin.access;
+        if is_from_file { self.file_with_addresses() } else { None }
     }
 
     /// The file contents at load time. Internal to this workspace.

@@ -62,10 +62,10 @@ impl Reason {
 
     fn in_metadata(metadata: &MetadataMap) -> Option<Self> {
         let number = metadata.get(METADATA_KEY)?.to_str().ok().and_then(|text| text.parse().ok());
-        Some(number.map_or(Self::Other, Self::of_number))
+        Some(number.map_or(Self::Other, Self::from_number))
     }
 
-    fn of_number(number: i32) -> Self {
+    fn from_number(number: i32) -> Self {
         Self::try_from(number).unwrap_or(Self::Other)
     }
 }
@@ -167,7 +167,7 @@ impl Message for ProposeAnswer {
         }
         let mut number = 0;
         int32::merge(wire_type, &mut number, buffer, context)?;
-        self.reason = Some(Reason::of_number(number));
+        self.reason = Some(Reason::from_number(number));
         Ok(())
     }
 
@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn answer_wording_counts_only_without_a_reason() {
+    fn response_wording_counts_only_without_a_reason() {
         let refusal = pb::Refusal::Invalid.into();
         let message = format!("{DENIED} to the vault");
         let header = pb::Header { refusal, message, ..pb::Header::default() };

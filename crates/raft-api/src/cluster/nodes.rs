@@ -28,11 +28,11 @@ impl ClusterSection {
     pub(super) fn check(source: &Source, cluster: raw::Cluster) -> Result<Self, ConfigError> {
         let name = cluster.name.unwrap_or_else(|| settings::NAME.to_owned());
         let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
-        let begins_well = |name: &str| !name.starts_with(['.', '-']);
+        let has_valid_start = |name: &str| !name.starts_with(['.', '-']);
         if name.is_empty()
             || name.len() > NAME_LEN_MAX
             || !name.bytes().all(plain)
-            || !begins_well(&name)
+            || !has_valid_start(&name)
         {
             let what = format!("invalid cluster name `{name}`");
             let error = source.error(&[Key("cluster"), Key("name")], what);
@@ -96,7 +96,7 @@ impl ClusterSection {
             Some(peer) => peer,
             None => derived("peer", &self.host, self.base_port.saturating_add(id))?,
         };
-        let or_beside_peer = |role, text: Option<String>, offset, absent| {
+        let or_derived = |role, text: Option<String>, offset, absent| {
             if text.as_deref() == Some(absent) {
                 return Ok(String::new());
             }
@@ -106,8 +106,8 @@ impl ClusterSection {
             };
             Ok::<_, ConfigError>(address.to_string())
         };
-        let client = or_beside_peer("client", node.client, CLIENT_PORT_OFFSET, "announced")?;
-        let http = or_beside_peer("http", node.http, HTTP_PORT_OFFSET, "off")?;
+        let client = or_derived("client", node.client, CLIENT_PORT_OFFSET, "announced")?;
+        let http = or_derived("http", node.http, HTTP_PORT_OFFSET, "off")?;
         let env = node.env.unwrap_or_default();
         if let Some(name) = env.keys().find(|name| name.is_empty() || name.contains(['=', '\0'])) {
             return Err(source.error(&at("env"), format!("invalid variable name `{name}`")));
@@ -130,7 +130,7 @@ pub(super) fn roles(node: &NodeConfig) -> impl Iterator<Item = (&'static str, &S
 }
 
 /// Checks that all IDs and addresses are unique. `nodes` is in file order.
-pub(super) fn refuse_duplicates(source: &Source, nodes: &[NodeConfig]) -> Result<(), ConfigError> {
+pub(super) fn reject_duplicates(source: &Source, nodes: &[NodeConfig]) -> Result<(), ConfigError> {
     let mut ids = BTreeMap::new();
     let mut addresses = BTreeMap::new();
     for (position, node) in nodes.iter().enumerate() {

@@ -61,7 +61,7 @@ pub(super) fn directory(
     let path = template.replace("{name}", name);
     check_path(source, at, &path)?;
     if path.contains("${") {
-        refuse_shell_words(source, at, template)?;
+        reject_shell_expansion(source, at, template)?;
     }
     if path.contains(['{', '}']) {
         let error = source.error(at, format!("unknown placeholder in `{template}`"));
@@ -89,7 +89,7 @@ pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
         return Ok(());
     }
     let at = [Key("storage"), Key("dir")];
-    refuse_shell_words(config.source(), &at, &config.origin.data_dir)
+    reject_shell_expansion(config.source(), &at, &config.origin.data_dir)
 }
 
 /// Fails if the node would start empty even though an older version stored its data in the working
@@ -125,12 +125,12 @@ pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
         return Ok(());
     }
     let at = [Key("runner"), Key("logs"), Key("dir")];
-    refuse_shell_words(config.source(), &at, &config.origin.logs_dir)
+    reject_shell_expansion(config.source(), &at, &config.origin.logs_dir)
 }
 
 /// Fails if the path relies on shell expansion. That is unsupported, because the file must resolve
 /// to the same directories for every user.
-fn refuse_shell_words(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
+fn reject_shell_expansion(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
     let Some(word) = shell_word(path) else { return Ok(()) };
     let error = source.error(at, format!("`{word}` is not expanded in this file"));
     let home = std::env::var("HOME").ok().filter(|home| home.starts_with('/'));

@@ -89,8 +89,8 @@ impl ClusterSpec {
                         `optional: true`";
             warnings.push(what.to_owned());
         }
-        for (client, rights) in rules {
-            let ClientRights::Limited { read, write } = rights else { continue };
+        for (client, permissions) in rules {
+            let ClientRights::Limited { read, write } = permissions else { continue };
             let starred = read.iter().chain(write).filter(|prefix| prefix.ends_with('*'));
             warnings.extend(starred.collect::<BTreeSet<_>>().into_iter().map(|prefix| {
                 format!(
@@ -204,14 +204,14 @@ fn access_rules(
     // A common name is an arbitrary, case-sensitive string.
     let has_common_names = matches!(mode, TlsMode::Ports(_));
     let mut rules = AccessRules::new();
-    for (client, rights) in access {
+    for (client, permissions) in access {
         let at = [Part::Key("access"), Part::Key(&client)];
         if !has_common_names && !is_usable_client(&client) {
             let what = format!("`{client}` is not a valid client name for a certificate");
             let hint = "use 1 to 63 letters, digits, `_` or `-`";
             return Err(source.error_at(&at, what).with_hint(hint));
         }
-        let rights = match rights {
+        let permissions = match permissions {
             Rights::All => ClientRights::All,
             Rights::Limited(KeyRights { read, write }) => ClientRights::Limited {
                 read: prefixes(source, &client, "read", read)?,
@@ -219,7 +219,7 @@ fn access_rules(
             },
         };
         let name = if has_common_names { client.clone() } else { client.to_ascii_lowercase() };
-        if rules.insert(name, rights).is_some() {
+        if rules.insert(name, permissions).is_some() {
             let what = format!("duplicate client `{client}`: names are case-insensitive");
             return Err(source.error_at(&at, what).with_hint("keep one of them"));
         }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use raft_core::{MEMBERS_MAX, NodeId};
 
 use super::base::base_directory;
-use super::nodes::{ClusterSection, refuse_duplicates, roles};
+use super::nodes::{ClusterSection, reject_duplicates, roles};
 use super::paths::{absolute, check_path, directory, normalized, set_data_dirs, shell_word};
 use super::settings::{self, Setting};
 use super::{AccessRules, HistoryLimits, auth, etcd, listen, node_options, raw, security};
@@ -39,10 +39,10 @@ pub(super) struct Origin {
 
 /// Reads and validates a file.
 pub(super) fn load(path: &Path) -> Result<ClusterSpec, ConfigError> {
-    of_source(Source::read(path)?, path, path.is_file())
+    from_source(Source::read(path)?, path, path.is_file())
 }
 
-pub(super) fn of_source(
+pub(super) fn from_source(
     source: Source,
     path: &Path,
     is_file: bool,
@@ -81,7 +81,7 @@ pub(super) fn newcomer(
     let Origin { source, base, cluster, data_dir, .. } = &*config.origin;
     let mut nodes: Vec<_> = config.nodes.iter().filter(|node| node.id != id).cloned().collect();
     nodes.push(cluster.node(source, nodes.len(), node_at(id, addr))?);
-    refuse_duplicates(source, &nodes)?;
+    reject_duplicates(source, &nodes)?;
     set_data_dirs(source, &mut nodes, base, &cluster.name, data_dir)?;
     Ok(nodes.pop().expect("it was just pushed"))
 }
@@ -117,7 +117,7 @@ fn check(
         let error = source.error(&[Key("nodes")], "a cluster needs at least one node");
         return Err(error.with_hint("write `nodes: [{id: 1}, {id: 2}, {id: 3}]`"));
     }
-    refuse_duplicates(&source, &nodes)?;
+    reject_duplicates(&source, &nodes)?;
 
     let data_dir = storage.dir.as_deref().unwrap_or(settings::DATA_DIR).to_owned();
     set_data_dirs(&source, &mut nodes, &base, &cluster.name, &data_dir)?;

@@ -68,7 +68,7 @@ impl OutgoingFrame {
                 begin_field(APPEND, append.len(), out);
                 append.head.encode_raw(out);
                 begin_field(ENTRIES, append.entries_len, out);
-                each_part(&append.entries, |part| out.put_slice(part));
+                each_chunk(&append.entries, |part| out.put_slice(part));
             }
         }
     }
@@ -80,7 +80,7 @@ impl OutgoingMessage {
             return Self { head: message, append: None };
         };
         let mut entries_len = 0;
-        each_part(&entries, |part| entries_len += part.len());
+        each_chunk(&entries, |part| entries_len += part.len());
         let append = Some(OutgoingAppend { head, entries, entries_len });
         Self { head: pb::PeerMessage { term, body: None }, append }
     }
@@ -98,7 +98,7 @@ impl OutgoingAppend {
 }
 
 /// Passes the encoded entries to `take`, in chunks.
-fn each_part(entries: &Entries, mut take: impl FnMut(&[u8])) {
+fn each_chunk(entries: &Entries, mut take: impl FnMut(&[u8])) {
     let mut head = Vec::with_capacity(32);
     for entry in entries {
         head.clear();

@@ -34,18 +34,18 @@ fn an_item_without_a_value_is_an_error() {
 
 #[test]
 fn only_a_quoted_empty_prefix_means_all_keys() {
-    let rights = |read: &[&str], write: &[&str]| {
+    let permissions = |read: &[&str], write: &[&str]| {
         let [read, write] =
             [read, write].map(|list| list.iter().map(|&prefix| prefix.to_owned()).collect());
         Some(AccessRules::from([("web".to_owned(), ClientRights::Limited { read, write })]))
     };
     for (item, prefix) in [("\"\"", ""), ("''", ""), ("'#a'", "#a"), ("007", "007"), ("1.0", "1.0")]
     {
-        assert_eq!(access(&with_item("read", item)), rights(&["web/", prefix], &[]), "{item}");
+        assert_eq!(access(&with_item("read", item)), permissions(&["web/", prefix], &[]), "{item}");
     }
     let shared = format!("{WITH_TLS}access: {{Web: {{read: &keys [é, ''], write: *keys}}}}");
-    assert_eq!(access(&shared), rights(&["é", ""], &["é", ""]));
-    assert_eq!(access(&format!("{WITH_TLS}access:\n  web:\n    read:\n")), rights(&[], &[]));
+    assert_eq!(access(&shared), permissions(&["é", ""], &["é", ""]));
+    assert_eq!(access(&format!("{WITH_TLS}access:\n  web:\n    read:\n")), permissions(&[], &[]));
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn an_empty_section_is_an_error() {
 }
 
 #[test]
-fn rights_need_tls_and_a_known_word() {
+fn permissions_need_tls_and_a_known_word() {
     for tls in ["", "tls: off\n"] {
         let (_, _, what, _) =
             load_err(&format!("nodes: [{{id: 1}}]\n{tls}access: {{admin: all}}\n"));
@@ -85,7 +85,7 @@ fn rights_need_tls_and_a_known_word() {
 }
 
 #[test]
-fn rights_that_do_not_work_as_they_look_get_a_warning() {
+fn permissions_that_do_not_work_as_they_look_get_a_warning() {
     let warnings = |text: &str| {
         let (_dir, config) = load(text);
         config.unwrap().warnings()
@@ -98,7 +98,7 @@ fn rights_that_do_not_work_as_they_look_get_a_warning() {
 }
 
 #[test]
-fn rights_that_a_program_has_set_follow_no_file() {
+fn permissions_that_an_application_has_set_follow_no_file() {
     let (dir, config) = load(&with_item("read", "shared/"));
     let mut config = config.unwrap();
     assert_eq!(config.file_with_rights(), Some(&*config.path));
@@ -153,7 +153,7 @@ fn setting_of_a_port_takes_effect_or_is_an_error() {
 }
 
 #[test]
-fn rights_need_certificates_at_every_address_of_both_ports() {
+fn permissions_need_certificates_at_every_address_of_both_ports() {
     let file = |tls: &str| {
         let tls = tls.replace("FILES", FILES);
         format!("nodes: [{{id: 1}}]\ntls: {tls}\naccess: {{'system:Web': all}}\n")

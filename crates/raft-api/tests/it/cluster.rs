@@ -139,9 +139,9 @@ fn paths_are_absolute_and_the_id_comes_from_the_name() {
 }
 
 /// A file, the line and the column of its error, and parts of the message and the hint.
-type Mistake = (&'static str, (usize, usize), &'static str, &'static str);
+type ErrorCase = (&'static str, (usize, usize), &'static str, &'static str);
 
-fn explained(rows: &[Mistake]) {
+fn explained(rows: &[ErrorCase]) {
     let mut wrong = Vec::new();
     for (text, (line, column), what, hint) in rows {
         let found = load_err(text);
@@ -156,7 +156,7 @@ fn explained(rows: &[Mistake]) {
 
 /// Parsing such a file would take minutes.
 #[test]
-fn deep_nesting_is_refused_at_once() {
+fn deep_nesting_is_rejected_immediately() {
     let deep = "lists and maps are nested more than 200 levels deep";
     let notations =
         ["[", "{a: ", "- ", "? ", "-   ", "? - ", "[\"]\",", "['}',", "[ #]\n  ", "[a: "];
@@ -175,7 +175,7 @@ fn deep_nesting_is_refused_at_once() {
 
 /// Invalid YAML, unknown keys, and values of the wrong type.
 #[test]
-fn mistakes_in_shape_are_explained_where_they_are() {
+fn errors_in_shape_are_reported_with_their_position() {
     explained(&[
         // File-level errors.
         ("", (0, 0), "the file is empty", ""),
@@ -208,7 +208,7 @@ fn mistakes_in_shape_are_explained_where_they_are() {
 
 /// Errors in IDs and addresses.
 #[test]
-fn mistakes_about_nodes_are_explained_where_they_are() {
+fn errors_about_nodes_are_reported_with_their_position() {
     explained(&[
         ("version: 1", (1, 1), "at least one node", "nodes: ["),
         ("nodes: []", (1, 8), "at least one node", ""),
@@ -256,7 +256,7 @@ fn node_count_has_a_limit() {
 
 /// Values of the right type that are invalid.
 #[test]
-fn mistakes_in_settings_are_explained_where_they_are() {
+fn errors_in_settings_are_reported_with_their_position() {
     explained(&[
         ("cluster: {name: ''}\nnodes: [id: 1]", (1, 17), "invalid cluster name", "1 to 64"),
         ("cluster: {name: ../up}\nnodes: [id: 1]", (1, 17), "invalid cluster name `../up`", ""),
@@ -330,7 +330,7 @@ fn files_that_cannot_be_read_are_named() {
 
 /// A device such as `/dev/zero` never reaches EOF, so the file size does not bound the read.
 #[test]
-fn a_file_that_is_too_large_is_refused() {
+fn a_file_that_is_too_large_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("cluster.yaml");
     let file = std::fs::File::create(&path).unwrap();
@@ -357,8 +357,8 @@ fn a_broken_link_is_named_with_its_target() {
     link("left.yaml", "right.yaml");
     link("right.yaml", "left.yaml");
     let missing = format!("{}, which does not exist", at("gone/three.yaml").display());
-    let circle = format!("{}, and the links form a loop", at("right.yaml").display());
-    for (name, what) in [("one.yaml", missing), ("left.yaml", circle)] {
+    let cycle = format!("{}, and the links form a loop", at("right.yaml").display());
+    for (name, what) in [("one.yaml", missing), ("left.yaml", cycle)] {
         let expected = format!("{}: is a symbolic link to {what}", at(name).display());
         assert_eq!(ClusterSpec::load(&at(name)).unwrap_err().to_string(), expected);
         let error = ClusterSpec::locate(Some(&at(name))).unwrap_err();
@@ -398,7 +398,7 @@ fn a_file_may_be_saved_in_any_usual_way() {
 
 /// Text that looks right but means something else in YAML is reported on the offending line.
 #[test]
-fn common_yaml_mistakes_are_explained_where_they_are() {
+fn common_yaml_errors_are_reported_with_their_position() {
     explained(&[
         (
             "cluster:\n\tname: a\nnodes: [id: 1]",
@@ -495,7 +495,7 @@ fn nodes_on_different_hosts_may_have_the_same_directory() {
 /// Only a shell expands `~` and `$HOME`. A directory with such a name is never created, but remains
 /// in use if an older version created it.
 #[test]
-fn shell_words_in_directories_are_refused() {
+fn shell_words_in_directories_are_rejected() {
     for (written, word) in [
         ("~/raft/n{id}", "~"),
         ("~raft/n{id}", "~raft"),
@@ -541,7 +541,7 @@ fn unusual_settings_get_a_warning() {
 
 /// YAML features that this file does not support.
 #[test]
-fn yaml_tricks_are_refused() {
+fn yaml_tricks_are_rejected() {
     let tagged = load_err("nodes: !all [id: 1]");
     assert!(tagged.2.contains("without tags"), "{tagged:?}");
     let merged = load_err("raft: &r {heartbeat: 1s}\nstorage: {<<: *r}");
@@ -565,7 +565,7 @@ proptest! {
 
     /// A corrupt file yields a valid cluster or an error, never a panic.
     #[test]
-    fn damaged_file_is_explained(
+    fn corrupt_file_is_explained(
         edits in prop::collection::vec((any::<prop::sample::Index>(), 0..30_usize, ".{0,3}"), 1..5),
     ) {
         let mut text = include_str!("../../../../configs/cluster.yaml").to_owned();

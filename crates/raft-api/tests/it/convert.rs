@@ -68,7 +68,7 @@ fn met() -> impl Strategy<Value = BTreeMap<MemberId, Incarnation>> {
     proptest::collection::vec(pair, 0..4).prop_map(|pairs| pairs.into_iter().collect())
 }
 
-fn pleas() -> impl Strategy<Value = VoteRequest> {
+fn vote_requests() -> impl Strategy<Value = VoteRequest> {
     (log_ids(), log_ids(), log_ids(), any::<bool>()).prop_map(
         |(last, since, yours, handed_over)| VoteRequest { last, since, yours, handed_over },
     )
@@ -78,11 +78,12 @@ fn pleas() -> impl Strategy<Value = VoteRequest> {
 /// missing.
 fn bodies() -> impl Strategy<Value = Body> {
     let appends = (log_ids(), proptest::collection::vec(entries(), 0..4), any::<u64>(), met());
-    let pieces = (metas(), any::<u64>(), data());
+    let chunks = (metas(), any::<u64>(), data());
     prop_oneof![
-        pleas().prop_map(|plea| Body::PreVote(VoteRequest { handed_over: false, ..plea })),
+        vote_requests()
+            .prop_map(|request| Body::PreVote(VoteRequest { handed_over: false, ..request })),
         vote_replies().prop_map(Body::PreVoteReply),
-        pleas().prop_map(Body::Vote),
+        vote_requests().prop_map(Body::Vote),
         vote_replies().prop_map(Body::VoteReply),
         appends.prop_map(|(prev, entries, commit, met)| Body::Append(Append {
             prev,
@@ -105,7 +106,7 @@ fn bodies() -> impl Strategy<Value = Body> {
                 Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder })
             }
         ),
-        (pieces, any::<u32>(), met()).prop_map(|((meta, offset, data), checksum, met)| {
+        (chunks, any::<u32>(), met()).prop_map(|((meta, offset, data), checksum, met)| {
             Body::SnapshotChunk(Box::new(SnapshotChunk { meta, offset, data, checksum, met }))
         }),
         (log_ids(), any::<(u64, bool)>()).prop_map(|(last, (next_offset, installed))| {
@@ -166,9 +167,9 @@ proptest! {
     #[test]
     fn messages_survive_the_wire(
         (cluster, from, to, incarnation) in any::<(u64, u64, u64, u64)>(),
-        said in proptest::collection::vec((any::<u64>(), bodies()), 0..5),
+        sent in proptest::collection::vec((any::<u64>(), bodies()), 0..5),
     ) {
-        let messages: Vec<Message> = said.into_iter().map(|(term, body)| Message {
+        let messages: Vec<Message> = sent.into_iter().map(|(term, body)| Message {
             cluster: ClusterId(cluster),
             from: NodeId(from),
             incarnation: Incarnation(incarnation),
@@ -187,7 +188,7 @@ proptest! {
 
     /// A corrupt frame yields messages or an error, never a panic.
     #[test]
-    fn damaged_frames_never_panic(
+    fn corrupt_frames_never_panic(
         body in bodies(),
         (position, byte) in any::<(prop::sample::Index, u8)>(),
     ) {
@@ -209,7 +210,7 @@ proptest! {
 
     /// Either all entries are decoded or none, whatever the bytes are.
     #[test]
-    fn invalid_entries_are_refused(garbage in data(), entries in proptest::collection::vec(entries(), 0..3)) {
+    fn invalid_entries_are_rejected(garbage in data(), entries in proptest::collection::vec(entries(), 0..3)) {
         let from = NodeId(1);
         let to = NodeId(2);
         let body = Body::Append(Append { prev: LogId::ZERO, entries: entries.into(), commit: Index(0), met: BTreeMap::new() });

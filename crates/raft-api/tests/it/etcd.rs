@@ -26,7 +26,7 @@ fn history_and_etcd_settings_have_defaults() {
 }
 
 #[test]
-fn invalid_history_and_etcd_settings_are_refused_at_their_line() {
+fn invalid_history_and_etcd_settings_are_rejected_at_their_line() {
     for (line, error) in [
         ("storage: {history: 1k}", "is less than the minimum of 1MiB"),
         ("storage: {history_saved: 65MiB}", "exceeds the maximum of 64MiB"),

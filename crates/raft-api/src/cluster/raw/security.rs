@@ -156,7 +156,7 @@ impl<'de> Deserialize<'de> for Tls {
 
 impl<'de> Deserialize<'de> for Rights {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let value = |rights: Option<KeyRights>| rights.map_or(Self::All, Self::Limited);
+        let value = |permissions: Option<KeyRights>| permissions.map_or(Self::All, Self::Limited);
         deserializer.deserialize_any(WordOr { word: "all", mapping: "{read: [web/]}", value })
     }
 }
