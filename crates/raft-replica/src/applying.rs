@@ -1,4 +1,4 @@
-//! Remembers which entry a thread is applying, so that the report of a panic can name it.
+//! Tracks which entry a thread is applying, so that a panic report can identify it.
 
 use std::cell::Cell;
 
@@ -17,8 +17,7 @@ pub(crate) fn entry<T>(index: Index, apply: impl FnOnce() -> T) -> T {
     outcome
 }
 
-/// After a panic, returns the entry that this thread was applying, and forgets it. This function is
-/// internal to the programs of this workspace.
+/// After a panic, takes the index of the entry that this thread was applying. Internal.
 #[doc(hidden)]
 pub fn take_unfinished_entry() -> Option<Index> {
     APPLYING.take()

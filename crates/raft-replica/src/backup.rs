@@ -1,7 +1,7 @@
-//! The file of a snapshot, as a backup.
+//! Online backups, served from a snapshot file.
 //!
-//! A [`Backup`] asks a replica for a snapshot of its state. As long as it or its [`BackupFile`]
-//! exists, the node keeps the file of that snapshot.
+//! A [`Backup`] requests a snapshot from a replica. The snapshot file stays pinned for as long as
+//! the request or its [`BackupFile`] exists.
 
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -13,11 +13,11 @@ use crate::disk::DiskFile;
 use crate::error::{During as _, StorageError};
 use crate::snapshot::SnapshotStore;
 
-/// A request for a backup, which [`crate::Replica::back_up`] fulfils. Clones are the same request.
+/// A backup request, served by [`crate::Replica::back_up`]. Clones refer to the same request.
 #[derive(Clone, Debug, Default)]
 pub struct Backup(Arc<Mutex<BackupState>>);
 
-/// The replica's reference to a request. The requester can give up at any time.
+/// The replica's weak reference to a request. The requester may cancel at any time.
 #[derive(Clone, Debug)]
 pub(crate) struct BackupRequest(Weak<Mutex<BackupState>>);
 
@@ -36,7 +36,7 @@ pub(crate) struct OpenedSnapshot {
     pub(crate) meta: SnapshotMeta,
 }
 
-/// Reads the whole file of a snapshot from its beginning to its end.
+/// A sequential reader for a whole snapshot file.
 #[derive(Debug)]
 pub struct BackupFile {
     opened: OpenedSnapshot,
@@ -46,7 +46,7 @@ pub struct BackupFile {
     payload_checksum: u32,
     /// The checksum of all bytes read so far.
     checksum: u32,
-    /// Makes the node keep the file.
+    /// Pins the file.
     _backup: Backup,
 }
 
@@ -57,7 +57,7 @@ impl Backup {
         lock(&self.0).is_up_to_date
     }
 
-    /// The file. `None` if the replica has not answered the request with [`crate::Outcome::Done`].
+    /// Returns the file, or `None` if the replica has not responded with [`crate::Outcome::Done`].
     pub fn into_file(self) -> Option<Result<BackupFile, StorageError>> {
         let opened = lock(&self.0).opened.take()?;
         let read = |opened| BackupFile {
@@ -76,7 +76,7 @@ impl Backup {
 }
 
 impl BackupRequest {
-    /// Whether the requester has given up or has finished its copy.
+    /// Whether the requester has cancelled or finished copying.
     pub(crate) fn is_over(&self) -> bool {
         self.0.strong_count() == 0
     }
@@ -87,7 +87,7 @@ impl BackupRequest {
         }
     }
 
-    /// Opens a snapshot for the requester. An error concerns only the requester.
+    /// Opens a snapshot for the requester. An error affects only the requester.
     pub(crate) fn open(&self, store: &SnapshotStore, meta: &SnapshotMeta) {
         if let Some(state) = self.0.upgrade() {
             lock(&state).opened = Some(store.open_whole(meta));
@@ -105,24 +105,24 @@ impl BackupFile {
         self.opened.head.len() as u64 + self.opened.meta.size
     }
 
-    /// The last entry whose effect the backup contains.
+    /// The last index included in the backup.
     pub fn last(&self) -> Index {
         self.opened.meta.last.index
     }
 
-    /// The checksum (CRC32C) of all bytes that were read so far.
+    /// The CRC32C of all bytes read so far.
     pub fn checksum(&self) -> u32 {
         self.checksum
     }
 
-    /// Reads up to `len` further bytes. The result is empty at the end of the file. The end is an
-    /// error if the payload does not have the checksum with which it was written.
+    /// Reads up to `len` more bytes. At the end of the file, returns an empty buffer, or an error
+    /// if the payload checksum does not match.
     pub fn read(&mut self, len: usize) -> Result<Bytes, StorageError> {
         let OpenedSnapshot { path, file, head, meta } = &self.opened;
         let rest = usize::try_from(self.bytes() - self.position).unwrap_or(usize::MAX);
         if rest == 0 && self.payload_checksum != meta.checksum {
             let start = head.len() as u64;
-            let what = "the checksum of what begins here is wrong";
+            let what = "checksum mismatch in the payload";
             return Err(StorageError::damaged(path, Some(start), what));
         }
         let is_head = self.position == 0;
@@ -133,7 +133,7 @@ impl BackupFile {
             let count = file.read_at(self.position, &mut data).during("read", path)?;
             if count < data.len() {
                 let end = self.position + count as u64;
-                return Err(StorageError::damaged(path, Some(end), "it is cut short"));
+                return Err(StorageError::damaged(path, Some(end), "unexpected end of file"));
             }
             data.into()
         };

@@ -1,13 +1,12 @@
-//! Encoding of numbers and byte strings in a snapshot. Numbers are little-endian, and the length of
-//! a string stands before it.
+//! Snapshot encoding primitives: little-endian integers and length-prefixed byte strings.
 
 use std::io::{self, Read, Write};
 
 use bytes::Bytes;
 use raft_core::{Index, LogId, Term};
 
-/// Size of the pieces in which a string is read. So a damaged length cannot allocate too much
-/// memory.
+/// Strings are read in chunks of this size, so that a corrupt length cannot cause a huge
+/// allocation.
 const PIECE: u64 = 1 << 20;
 
 pub(crate) fn put_u64(sink: &mut dyn Write, number: u64) -> io::Result<()> {

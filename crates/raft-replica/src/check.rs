@@ -1,14 +1,13 @@
-//! Compares the states of the replicas.
+//! Divergence detection: replicas periodically compare state hashes.
 //!
-//! At regular intervals the leader appends a hash of its state at a certain entry to the log. Each
-//! replica that applies this check compares the hash with the hash of its own state at the same
-//! entry. Different hashes mean that one of the two replicas has a wrong state: a bit flipped in
-//! memory, the state machine is not deterministic, or a data directory was edited by hand. A single
-//! difference does not tell which replica is wrong. But the replicas must not continue with
-//! different states, so the replica that notices the difference stops.
+//! The leader periodically appends its state hash at a given index to the log. Each replica that
+//! applies this check compares it with the local hash at the same index. A mismatch means that one
+//! of the two states is wrong: a bit flipped in memory, the state machine is non-deterministic, or
+//! a data directory was edited by hand. A single mismatch does not show which one. Diverged
+//! replicas must not keep running, so the one that detects the mismatch stops.
 //!
-//! A replica skips a check if it does not know its own hash at that entry, because it has loaded a
-//! later snapshot. So restarts, snapshots and changes of the leader cannot cause false alarms.
+//! A replica skips a check if it has no hash for that index because it loaded a later snapshot.
+//! Restarts, snapshots and leader changes therefore cannot cause false alarms.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -17,12 +16,12 @@ use raft_core::{Index, LogId, NodeId};
 /// The content of a check entry: the hash of the leader's state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Check {
-    /// The hash belongs to the state after this entry.
+    /// The applied index at which the hash was taken.
     pub(crate) index: Index,
     pub(crate) hash: u64,
     /// The leader that appended the check.
     pub(crate) by: NodeId,
-    /// The digest of the leader's state machine, if it has one and the cluster's level allows it.
+    /// The digest of the leader's state machine, if it has one and the format version allows it.
     pub(crate) digest: Option<u64>,
 }
 
@@ -35,18 +34,18 @@ pub(crate) struct StateFingerprint {
     pub(crate) digest: Option<u64>,
 }
 
-/// This replica's state differs from the state of a current or former leader.
+/// This replica's state has diverged from that of a current or former leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "the replicated state has diverged: after entry {index}, its hash is {own:016x} here, and {theirs:016x} \
-     at node {by}, the leader at that time"
+    "the replicated state has diverged: after entry {index}, its hash is {own:016x} here, but \
+     {theirs:016x} on node {by}, the leader at that time"
 )]
 pub struct Divergence {
     /// The entry after which the hashes differ.
     pub index: Index,
-    /// Hash of the state of this replica.
+    /// This replica's state hash.
     pub own: u64,
-    /// Hash of the state of the leader.
+    /// The leader's state hash.
     pub theirs: u64,
     /// The leader that appended the check.
     pub by: NodeId,
@@ -58,20 +57,21 @@ impl Divergence {
         let me = me.0;
         let by = self.by.0;
         format!(
-            "if the other nodes continue, the state of this node is wrong: remove it (`raft-client set-config \
-             --remove {me}`), move its data directory away, start it with --join, and add it again. If most \
-             nodes stop like this one, the state of node {by} is wrong: replace node {by} in the same way, and \
-             start the other nodes with --distrust {by}"
+            "if the other nodes keep running, the state of this node is wrong: remove it \
+             (`raft-client set-config --remove {me}`), move its data directory aside, start it \
+             with --join, and add it again. If most nodes exit with this error, the state of node \
+             {by} is wrong: replace node {by} in the same way, and start the other nodes with \
+             --distrust {by}"
         )
     }
 }
 
-/// Determines which checks are made.
+/// Determines which checks run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CheckPolicy {
-    /// The leader appends a check after this many entries. 0 turns the checks off.
+    /// The number of entries between checks. 0 disables them.
     pub(crate) entries: u64,
-    /// Checks of these nodes are ignored.
+    /// Checks from these nodes are ignored.
     pub(crate) distrust: BTreeSet<NodeId>,
 }
 
@@ -79,18 +79,17 @@ pub(crate) struct CheckPolicy {
 #[derive(Debug, Default)]
 pub(crate) struct Checks {
     policy: CheckPolicy,
-    /// Hashes at the most recent check points, oldest first.
+    /// Hashes at the most recent checkpoints, oldest first.
     own: VecDeque<(Index, StateFingerprint)>,
-    /// The latest check point for which this replica would have to append a check, if it is the
-    /// leader.
+    /// The latest checkpoint for which this replica must append a check if it is the leader.
     due: Option<(Index, StateFingerprint)>,
-    /// The last entry after which the state was equal to the leader's state.
+    /// The last index at which the state matched the leader's.
     agreed: Index,
     divergence: Option<Divergence>,
 }
 
-/// Number of remembered hashes. A leader appends a check right after it has reached a check point,
-/// so only the entries in flight lie between the point and the check.
+/// The number of hashes retained. A leader appends a check as soon as it reaches a checkpoint, so
+/// only in-flight entries separate the two.
 const OWN_MAX: usize = 16;
 
 impl Checks {
@@ -108,8 +107,8 @@ impl Checks {
         }
     }
 
-    /// Records that an entry was applied. `state` returns the fingerprint of the state after it. An
-    /// entry that is a check never causes another check, so an idle cluster stays idle.
+    /// Records that an entry was applied. `state` returns the resulting fingerprint. A check entry
+    /// never triggers another check, so an idle cluster stays idle.
     pub(crate) fn note(
         &mut self,
         index: Index,
@@ -141,7 +140,7 @@ impl Checks {
             self.divergence = Some(Divergence { index, own: own.hash, theirs: hash, by });
             return;
         }
-        // Older programs may have no digest.
+        // Older versions may not have a digest.
         if let Some(own) = own.digest
             && let Some(theirs) = digest
             && own != theirs
@@ -187,9 +186,9 @@ mod tests {
             let mut checks = Checks::new(CheckPolicy { entries: 4, ..CheckPolicy::default() });
             let check = Check { index: Index(4), hash: 7, by: NodeId(1), digest: theirs };
             checks.note(Index(4), || StateFingerprint { hash: 7, digest: own }, None);
-            checks.note(Index(5), || unreachable!("no check point"), Some(check));
+            checks.note(Index(5), || unreachable!("not a checkpoint"), Some(check));
             assert_eq!(checks.agreed() == Index(4), checks.divergence().is_none());
-            checks.divergence().map(|it| (it.own, it.theirs))
+            checks.divergence().map(|divergence| (divergence.own, divergence.theirs))
         };
         assert_eq!(differs(Some(1), Some(2)), Some((1, 2)));
         for (own, theirs) in [(Some(1), Some(1)), (None, Some(1)), (Some(1), None), (None, None)] {

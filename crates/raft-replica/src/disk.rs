@@ -1,7 +1,8 @@
-//! The file system interface of this crate. It is small, so that a simulated disk can model exactly
-//! which data survives a crash. Data becomes durable only by a sync: [`DiskFile::sync_data`] makes
-//! the bytes of a file durable, and [`Disk::sync_dir`] makes the created, renamed and removed names
-//! in a directory durable. Only [`RealDisk`] uses `std::fs`.
+//! The file system abstraction.
+//!
+//! It is small, so that a simulated disk can model exactly which data survives a crash. Only an
+//! fsync guarantees durability: [`DiskFile::sync_data`] for file contents, and [`Disk::sync_dir`]
+//! for created, renamed and removed directory entries. Only [`RealDisk`] uses `std::fs`.
 
 mod blocks;
 mod real_file;
@@ -26,22 +27,23 @@ pub use self::volatile::FaultInjector as Trouble;
 pub use self::volatile::{FaultInjector, SyncFate, Unsynced, VolatileDisk};
 use crate::error::{DiskError, During as _, LockError, is_full};
 
-/// Name of the file in a data directory that contains the pid of the process holding the lock.
+/// The file in a data directory that contains the lock holder's PID.
 pub const LOCK_FILE: &str = "LOCK";
 
-/// Name of the directory in which `raft-server recover` writes a new data directory. If a data
-/// directory contains it but no `IDENTITY`, the recovery is incomplete, and no node starts there.
+/// The directory in which `raft-server recover` stages a new data directory. If it exists but
+/// `IDENTITY` does not, the recovery is incomplete and the node will not start.
 pub const UNFINISHED_RECOVERY: &str = "recovery-unfinished";
 
-/// The modes of new directories and files. Only their owner can read the data, whatever the umask is.
+/// The modes of new directories and files. Only the owner can read the data, regardless of the
+/// umask.
 const DIR_MODE: u32 = 0o700;
 const FILE_MODE: u32 = 0o600;
 
-/// The maximum number of files that [`Disk::sync_files`] syncs at the same time.
+/// The maximum number of files that [`Disk::sync_files`] syncs concurrently.
 const SYNCS_AT_ONCE: usize = 16;
 
-/// Operations on directories and names. A change of names certainly survives a crash only after
-/// [`Disk::sync_dir`] of the parent directory.
+/// Directory operations. A change is only guaranteed to survive a crash after [`Disk::sync_dir`] on
+/// the parent directory.
 pub trait Disk: Send + Sync {
     /// Creates a directory in an existing directory. Succeeds if the new directory already exists.
     fn create_dir(&self, dir: &Path) -> io::Result<()>;
@@ -62,20 +64,19 @@ pub trait Disk: Send + Sync {
     /// Removes a file.
     fn remove(&self, path: &Path) -> io::Result<()>;
 
-    /// Makes the current names in a directory durable.
+    /// Makes a directory's current entries durable.
     fn sync_dir(&self, dir: &Path) -> io::Result<()>;
 
-    /// Makes the names in several directories durable, and does `work`, which does not depend on
-    /// them. If each sync takes long, the implementation should do everything at the same time.
+    /// Syncs several directories and runs `work`, which does not depend on them. Implementations
+    /// with slow syncs should do all of this concurrently.
     fn sync_dirs_beside(&self, dirs: &[PathBuf], work: &mut dyn FnMut()) -> io::Result<()> {
         dirs.iter().try_for_each(|dir| self.sync_dir(dir))?;
         work();
         Ok(())
     }
 
-    /// Makes the content of several files durable. If each sync takes long, the implementation
-    /// should do all of them at the same time. Returns the position of a file that failed, with its
-    /// error.
+    /// Syncs several files. Implementations with slow syncs should do so concurrently. On failure,
+    /// returns the file's position and its error.
     fn sync_files(&self, files: &mut [&mut dyn DiskFile]) -> Result<(), (usize, io::Error)> {
         for (position, file) in files.iter_mut().enumerate() {
             file.sync_data().map_err(|error| (position, error))?;
@@ -95,8 +96,8 @@ pub trait DiskFile: Send {
     /// Writes all of `data` at `offset`, and extends the file if necessary.
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()>;
 
-    /// Like [`DiskFile::write_at`], for a log in a file that has its final length. The bytes after the
-    /// data may become zeros. Internal.
+    /// Like [`DiskFile::write_at`], for a log in a preallocated file. The bytes after the data may
+    /// be zeroed. Internal.
     #[doc(hidden)]
     fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
         self.write_at(offset, data)
@@ -113,8 +114,8 @@ pub trait DiskFile: Send {
         Ok(self.len()? == 0)
     }
 
-    /// Whether the file has several hard links. Somebody then keeps its content under another name, so
-    /// a node must neither reuse nor shorten the file when it no longer needs it.
+    /// Whether the file has other hard links. If so, the node must not recycle or truncate it, even
+    /// once it no longer needs the file.
     fn has_other_names(&self) -> io::Result<bool> {
         Ok(false)
     }
@@ -122,34 +123,33 @@ pub trait DiskFile: Send {
     /// Truncates the file, or extends it with zeros.
     fn set_len(&mut self, len: u64) -> io::Result<()>;
 
-    /// Extends an empty file with zeros, and reserves the space for them, without writing them. The
-    /// first sync after a write into this space can take longer than in a file that has been written
-    /// before. Returns [`io::ErrorKind::Unsupported`] if the file system cannot do this.
+    /// Preallocates an empty file without writing the zeros. The first sync after a write to this
+    /// space can be slower than in a previously written file. Returns
+    /// [`io::ErrorKind::Unsupported`] if the file system does not support this.
     fn reserve(&mut self, _len: u64) -> io::Result<()> {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    /// Tells the system that it can drop the synced content from its page cache, because the node
-    /// does not expect to read it. This changes no data, and may block.
+    /// Advises the kernel to evict the synced content from the page cache, because the node does
+    /// not expect to read it. Does not change any data, but may block.
     fn drop_cache(&self) {}
 }
 
 /// The lock on a directory. Dropping it releases the directory.
 pub trait DirLock: Send {}
 
-/// The file system of this machine.
+/// The local file system.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RealDisk;
 
-/// The file system of this machine, for reading only. It refuses every change. `sync_dir` does
-/// nothing, because there are no changes to make durable.
+/// A read-only view of the local file system. All changes are rejected, so `sync_dir` is a no-op.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ReadOnlyDisk;
 
-/// The process that uses a directory.
+/// The process that is using a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DirUser {
-    /// The pid, if the process has written it to the lock file.
+    /// The PID, if the process has written it to the lock file.
     pub pid: Option<u32>,
 }
 
@@ -206,18 +206,17 @@ impl Disk for RealDisk {
         sync_files_in_threads(files)
     }
 
-    /// Takes an advisory lock, which the kernel releases when the process exits for any reason. The
-    /// lock is on the directory itself, because a lock file could be deleted and created again
-    /// while the process runs. The file `LOCK` only tells people the pid. It stays after the
-    /// process has exited, so it may name an earlier process.
+    /// Takes an advisory lock, which the kernel releases however the process exits. The lock is on
+    /// the directory itself, because a lock file could be deleted and recreated while the process
+    /// is running. The PID in `LOCK` is only informational. The file outlives the process, so it
+    /// may be stale.
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let lock = ReadOnlyDisk::hold(dir)?;
         let path = dir.join(LOCK_FILE);
         let file = private_file().create(true).truncate(true).open(&path);
         let pid = std::process::id();
         match file.and_then(|mut file| file.write_all(format!("{pid}\n").as_bytes())) {
-            // The pid is only information for people, so a full disk does not keep the node from
-            // starting.
+            // The PID is only informational, so a full disk need not prevent startup.
             Err(error) if is_full(&error) => (),
             written => written.during("write", &path)?,
         }
@@ -226,8 +225,8 @@ impl Disk for RealDisk {
 }
 
 impl ReadOnlyDisk {
-    /// Locks a directory like [`RealDisk`], but changes nothing in it: the file `LOCK` does not name
-    /// this process.
+    /// Locks a directory like [`RealDisk`], but without modifying it: the PID is not written to
+    /// `LOCK`.
     pub fn hold(dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let locked = File::open(dir).during("open", dir)?;
         match locked.try_lock() {
@@ -239,9 +238,9 @@ impl ReadOnlyDisk {
         }
     }
 
-    /// The process that uses a directory, if there is such a process.
+    /// The process that is using a directory, if any.
     pub fn user(dir: &Path) -> Result<Option<DirUser>, DiskError> {
-        // This shared lock is released at once, and two readers do not block each other.
+        // This shared lock is released immediately, and readers do not block each other.
         match File::open(dir).during("open", dir)?.try_lock_shared() {
             Ok(()) => Ok(None),
             Err(TryLockError::WouldBlock) => {
@@ -286,8 +285,8 @@ impl Disk for ReadOnlyDisk {
     }
 }
 
-/// Switches copy-on-write off for an empty file. Otherwise btrfs needs free space for a write into a
-/// prepared segment. Other file systems refuse the flag, which is no error.
+/// Disables copy-on-write for an empty file. Otherwise btrfs needs free space to write to a
+/// preallocated segment. Other file systems reject the flag, which is harmless.
 fn overwrite_in_place(file: &File) {
     ioctl_getflags(file)
         .and_then(|flags| ioctl_setflags(file, flags | IFlags::NOCOW))
@@ -301,17 +300,16 @@ fn private_file() -> OpenOptions {
     options
 }
 
-/// Explains the error if the path is a symbolic link to a missing target. The system would only
-/// report that the path exists.
+/// Returns a clearer error for a dangling symlink. The OS would only report that the path exists.
 fn dangling(path: &Path) -> Option<io::Error> {
     let target = fs::read_link(path).ok()?;
     let target = target.display();
-    let what = format!("it is a link to {target}, which is not there: is that disk mounted?");
+    let what = format!("it is a link to {target}, which does not exist: is that disk mounted?");
     Some(io::Error::new(io::ErrorKind::NotFound, what))
 }
 
-/// The pid in the lock file, if it has a valid content. The process that holds the lock may not have
-/// written it, so the pid of a process that has exited does not count.
+/// The PID in the lock file, if valid. The current lock holder may not have written the file, so
+/// the PID of an exited process is ignored.
 fn holder(path: &Path) -> Option<u32> {
     let mut text = String::new();
     File::open(path).ok()?.take(32).read_to_string(&mut text).ok()?;
@@ -323,25 +321,27 @@ fn holder(path: &Path) -> Option<u32> {
 
 impl DirLock for RealLock {}
 
-/// Lists a directory without `lost+found`, which every new file system contains: the directory may be
-/// the mount point of a disk.
+/// Lists a directory without `lost+found`, which every new file system contains: the directory may
+/// be the mount point of a disk.
 pub(crate) fn list_ours(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
     let mut names = disk.list(dir)?;
     names.retain(|name| name != "lost+found");
     Ok(names)
 }
 
-/// Creates a directory and its missing parents, and makes all of them durable. Also syncs the name
-/// of the deepest directory that already existed: an earlier process may have been killed after
-/// creating it and before syncing it. A power loss would then remove the directory with everything
-/// in it.
+/// Durably creates a directory and its missing parents.
+///
+/// Also syncs the entry of the deepest existing directory: an earlier process may have been killed
+/// between creating and syncing it. A power loss would then remove the directory and everything in
+/// it.
 pub fn create_dir_all(disk: &dyn Disk, dir: &Path) -> Result<(), DiskError> {
     let mut missing: Vec<PathBuf> = Vec::new();
     let mut next = Some(dir);
     while let Some(candidate) = next.filter(|candidate| !candidate.as_os_str().is_empty()) {
         match disk.list(candidate) {
             Ok(_) => match sync_parent(disk, candidate) {
-                // This program cannot have created a directory in a parent that it may not open.
+                // The node cannot have created a directory in a parent that it is not allowed to
+                // open.
                 Err(error) if error.source.kind() == io::ErrorKind::PermissionDenied => break,
                 synced => {
                     synced?;
@@ -368,7 +368,9 @@ fn sync_in_threads(disk: &dyn Disk, dirs: &[PathBuf], work: &mut dyn FnMut()) ->
         let syncs: Vec<_> =
             dirs.iter().map(|dir| scope.spawn(move || disk.sync_dir(dir))).collect();
         work();
-        syncs.into_iter().try_for_each(|sync| sync.join().unwrap_or_else(|it| resume_unwind(it)))
+        syncs
+            .into_iter()
+            .try_for_each(|sync| sync.join().unwrap_or_else(|panic| resume_unwind(panic)))
     })
 }
 
@@ -378,7 +380,10 @@ fn sync_files_in_threads(files: &mut [&mut dyn DiskFile]) -> Result<(), (usize, 
         let results: Vec<_> = thread::scope(|scope| {
             let syncs: Vec<_> =
                 files.iter_mut().map(|file| scope.spawn(move || file.sync_data())).collect();
-            syncs.into_iter().map(|it| it.join().unwrap_or_else(|it| resume_unwind(it))).collect()
+            syncs
+                .into_iter()
+                .map(|sync| sync.join().unwrap_or_else(|panic| resume_unwind(panic)))
+                .collect()
         });
         for (position, result) in results.into_iter().enumerate() {
             result.map_err(|error| (group * SYNCS_AT_ONCE + position, error))?;
@@ -387,7 +392,7 @@ fn sync_files_in_threads(files: &mut [&mut dyn DiskFile]) -> Result<(), (usize, 
     Ok(())
 }
 
-/// Makes the name of `path` durable in its directory.
+/// Makes the directory entry for `path` durable.
 pub(crate) fn sync_parent(disk: &dyn Disk, path: &Path) -> Result<(), DiskError> {
     let parent = match path.parent() {
         Some(parent) if !parent.as_os_str().is_empty() => parent,
@@ -414,7 +419,7 @@ pub(crate) fn temporary(path: &Path) -> PathBuf {
     name.into()
 }
 
-/// Whether this is a temporary name, of a file that was never completed.
+/// Whether this is the temporary name of an unfinished file.
 pub(crate) fn is_temporary(name: &str) -> bool {
     Path::new(name).extension().is_some_and(|extension| extension == "tmp")
 }
@@ -431,7 +436,7 @@ pub(crate) fn remove_if_there(disk: &dyn Disk, path: &Path) -> Result<(), DiskEr
 mod tests {
     use super::*;
 
-    /// The file `LOCK` names the previous process, because `hold` does not change it.
+    /// `LOCK` still contains the previous PID, because `hold` does not update it.
     #[test]
     fn a_process_that_has_exited_holds_no_lock() {
         let dir = tempfile::tempdir().unwrap();
@@ -458,7 +463,7 @@ mod tests {
             assert_eq!(error.path, link);
             let message = error.source.to_string();
             assert!(
-                message.starts_with("it is a link to /mnt/not-mounted, which is not"),
+                message.starts_with("it is a link to /mnt/not-mounted, which does not"),
                 "{message}"
             );
         }

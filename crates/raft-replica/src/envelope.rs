@@ -1,22 +1,21 @@
-//! The data of a log entry: a command with its session, or an entry that the leader appends by
-//! itself.
+//! The log entry payload: a command with its session, or an internal entry from the leader.
 //!
 //! ```text
-//! kind u8 · the log's time u64 (ms) · rest, all little-endian
+//! kind u8 · log time u64 (ms) · rest, all little-endian
 //! 0 command            rest: the command
 //! 1 session command    rest: session u64 · sequence u64 · first outstanding u64 · the command
-//! 2 open session       rest: time to live u64 (ms) · from level 2 on: id u64 · from level 4 on: the
-//!                      name of the client, which may be empty
-//! 3 check              rest: index u64 · state hash u64 · node u64 · from level 3 on, if the state
+//! 2 open session       rest: TTL u64 (ms) · since format 2: ID u64 · since format 4: the
+//!                      client name, which may be empty
+//! 3 check              rest: index u64 · state hash u64 · node u64 · since format 3, if the state
 //!                      machine has a digest: digest u64; its time is 0 (none)
-//! 4 upgrade            rest: level u64 · cluster id u64 · for level 3 or above: version of the state
-//!                      machine's rules u64 · for level 4 or above: the name of the state machine; its
+//! 4 upgrade            rest: format version u64 · cluster ID u64 · since format 3: state machine
+//!                      version u64 · since format 4: the state machine name; its
 //!                      time is 0 (none)
-//! 5 client's command   from level 4 on; rest: session u64 · sequence u64 · first outstanding u64 ·
-//!                      length of the name u64 · the name of the client · the command
+//! 5 client command     since format 4; rest: session u64 · sequence u64 · first outstanding u64 ·
+//!                      name length u64 · the client name · the command
 //! ```
 //!
-//! Programs panic when they apply an entry of a level that they do not understand.
+//! A node panics if it applies an entry with an unsupported format version.
 
 use std::mem;
 
@@ -28,12 +27,12 @@ use crate::check::Check;
 use crate::request::SessionHeader;
 use crate::sessions::Owner;
 
-/// The content of an entry, and the log's time when the leader proposed it.
+/// An entry's content, and the log time at which the leader proposed it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Envelope {
-    /// The log's time in milliseconds, see [`crate::log_time`]. Sessions expire by this time, so
-    /// that they expire at the same entry on every replica. 0 in checks and upgrades, which have no
-    /// time.
+    /// The log time in milliseconds; see [`crate::log_time`]. It drives session expiry, so a
+    /// session expires at the same entry on every replica. 0 in checks and upgrades, which are not
+    /// timestamped.
     pub(crate) clock_ms: u64,
     pub(crate) content: Content,
 }
@@ -42,33 +41,33 @@ pub(crate) struct Envelope {
 pub(crate) enum Content {
     Command {
         session: Option<SessionHeader>,
-        /// The client that sent the command. Only an entry with a session contains it.
+        /// The client that sent the command. Only encoded if there is a session.
         client: Owner,
         command: Bytes,
     },
-    /// The entry contains the time to live, because every replica must use the same value.
+    /// The entry carries the TTL, because every replica must use the same value.
     OpenSession {
         ttl_ms: u64,
-        /// A random session id. Without it, the index of the entry is the session id.
+        /// A random session ID. If absent, the entry's index is the session ID.
         id: Option<u64>,
-        /// Only an entry with an id contains the client.
+        /// Only encoded if there is an ID.
         client: Owner,
     },
     /// A hash of the leader's state.
     Check(Check),
-    /// From this entry on, the cluster uses the formats of a new level.
+    /// Switches the cluster to a new format version, starting at this entry.
     Upgrade(Upgrade),
 }
 
-/// Raises the level of the formats that a cluster uses and the version of the state machine's rules,
-/// and gives the cluster its random id if it has none.
+/// Raises the format version and the state machine version, and assigns the random cluster ID if
+/// there is none yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Upgrade {
     pub(crate) level: u64,
     pub(crate) cluster_id: u64,
-    /// `None` if the version stays.
+    /// The new state machine version, or `None` if it is unchanged.
     pub(crate) rules: Option<u64>,
-    /// The name of the state machine. Empty below level 4. Only an entry with `rules` contains it.
+    /// The state machine's name. Empty before format version 4. Only encoded along with `rules`.
     pub(crate) machine: Bytes,
 }
 
@@ -83,7 +82,7 @@ const UPGRADE: u8 = 4;
 const CLIENT_COMMAND: u8 = 5;
 
 impl Envelope {
-    /// Decodes an entry. `None` if the entry has no data that this program can read.
+    /// Decodes an entry. Returns `None` if it has no data that this version can read.
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
         match &entry.payload {
             Payload::Data(data) => Self::decode(data.clone()),
@@ -91,16 +90,23 @@ impl Envelope {
         }
     }
 
-    /// Encodes the envelope into memory that it shares with other small entries.
+    /// Encodes the envelope into an arena shared with other small entries.
     pub(crate) fn encode(&self, packer: &mut BytesArena) -> Bytes {
         let (kind, numbers, name, command): (_, &[u64], &[u8], &[u8]) = match &self.content {
             Content::Command { session: None, command, .. } => (COMMAND, &[], &[], command),
-            Content::Command { session: Some(it), client, command } if client.is_anonymous() => {
-                (SESSION_COMMAND, &[it.id, it.sequence, it.first_outstanding], &[], command)
+            Content::Command { session: Some(header), client, command }
+                if client.is_anonymous() =>
+            {
+                (
+                    SESSION_COMMAND,
+                    &[header.id, header.sequence, header.first_outstanding],
+                    &[],
+                    command,
+                )
             }
-            Content::Command { session: Some(it), client: Owner(name), command } => (
+            Content::Command { session: Some(header), client: Owner(name), command } => (
                 CLIENT_COMMAND,
-                &[it.id, it.sequence, it.first_outstanding, name.len() as u64],
+                &[header.id, header.sequence, header.first_outstanding, name.len() as u64],
                 name,
                 command,
             ),
@@ -133,9 +139,9 @@ impl Envelope {
         packer.pack(&[&head[..head_len], name, command])
     }
 
-    /// Decodes an envelope. Returns `None` for bytes that [`Envelope::encode`] cannot have written:
-    /// another version wrote them, or they are damaged although their checksum is correct. The
-    /// replica must not apply a guess.
+    /// Decodes an envelope. Returns `None` for bytes that [`Envelope::encode`] cannot have
+    /// produced: they come from another version, or are corrupt despite a valid checksum. The
+    /// replica must not guess.
     pub(crate) fn decode(mut data: Bytes) -> Option<Self> {
         let kind = data.try_get_u8().ok()?;
         let clock_ms = data.try_get_u64_le().ok()?;
@@ -183,19 +189,19 @@ impl Envelope {
 }
 
 impl Content {
-    /// Decodes the content of an entry. `None` if the entry has no data that this program can read.
+    /// Decodes an entry's content. Returns `None` if it has no data that this version can read.
     pub(crate) fn of(entry: &Entry) -> Option<Self> {
         Some(Envelope::of(entry)?.content)
     }
 }
 
-/// Decodes the name of a client after its length.
+/// Decodes a length-prefixed client name.
 fn client(data: &mut Bytes) -> Option<Owner> {
     let length = usize::try_from(data.try_get_u64_le().ok()?).ok()?;
     (1..=data.len()).contains(&length).then(|| Owner(data.split_to(length)))
 }
 
-/// Decodes the last number of an entry, if there is one.
+/// Decodes an optional trailing number.
 fn last_number(data: &mut Bytes) -> Result<Option<u64>, TryGetError> {
     if data.is_empty() { Ok(None) } else { data.try_get_u64_le().map(Some) }
 }

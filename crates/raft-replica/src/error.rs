@@ -1,4 +1,4 @@
-//! Errors of files and directories. Each message is a single line that names the file.
+//! Storage errors. Each message is a single line that includes the path.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,9 +9,10 @@ use raft_core::LogId;
 use crate::disk::UNFINISHED_RECOVERY;
 use crate::machine_name;
 
-/// The disk refused an operation. The error is final for the writer: after a failed write or sync,
-/// the content of the file is unknown, and a second sync may report success although the data is
-/// lost.
+/// A disk operation failed.
+///
+/// This is fatal for the writer: after a failed write or fsync, the file's content is unknown, and
+/// a second fsync may succeed even though the data is lost.
 #[derive(Debug, thiserror::Error)]
 #[error("could not {op} {}: {source}", path.display())]
 pub struct DiskError {
@@ -19,19 +20,19 @@ pub struct DiskError {
     pub op: &'static str,
     /// The file or directory.
     pub path: PathBuf,
-    /// The error of the operating system.
+    /// The OS error.
     pub source: io::Error,
 }
 
-/// The reason why a directory could not be locked.
+/// Why a directory could not be locked.
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
-    /// Another process uses the directory.
+    /// Another process is using the directory.
     #[error("{} is in use by {}", dir.display(), holder(*.pid))]
     Held {
         /// The directory.
         dir: PathBuf,
-        /// The pid of this process, if the lock file contains it.
+        /// The holder's PID, if the lock file contains it.
         pid: Option<u32>,
     },
     /// The lock file could not be used.
@@ -39,23 +40,23 @@ pub enum LockError {
     Disk(#[from] DiskError),
 }
 
-/// The reason why the data on the disk cannot be used.
+/// Why the data on disk cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
-    /// The disk refused an operation.
+    /// A disk operation failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// Data that was durable has changed or is missing.
+    /// Durable data is corrupt or missing.
     #[error(transparent)]
     Damaged(Box<Damage>),
-    /// A file has a format version that this program cannot read. The file itself may be intact.
+    /// A file has a format version that this binary cannot read. The file itself may be intact.
     #[error("{} at byte {offset}: {what}", path.display())]
     Version {
         /// The file.
         path: PathBuf,
         /// Offset of the version in the file.
         offset: u64,
-        /// The version in the file, and the version that this program reads.
+        /// The file's version, and the version that this binary supports.
         what: String,
     },
     /// A file belongs to another cluster, node or incarnation.
@@ -78,22 +79,22 @@ pub enum StorageError {
     },
 }
 
-/// Data that was durable has changed or is missing.
+/// Durable data is corrupt or missing.
 #[derive(Debug, thiserror::Error)]
-#[error("{} is damaged{}: {what}{}", path.display(), at(*.offset), intact_up_to(*.last_good))]
+#[error("{} is corrupt{}: {what}{}", path.display(), at(*.offset), intact_up_to(*.last_good))]
 pub struct Damage {
     /// The file.
     pub path: PathBuf,
-    /// Offset of the damage in the file.
+    /// The file offset of the corruption.
     pub offset: Option<u64>,
-    /// Description of the damage.
+    /// A description of the corruption.
     pub what: String,
-    /// The last entry before the damage. All entries up to it are intact.
+    /// The last entry before the corruption. All entries up to it are intact.
     pub last_good: Option<LogId>,
 }
 
 impl DiskError {
-    /// Creates an error of the operation `op` on `path`.
+    /// Creates an error for the operation `op` on `path`.
     pub fn new(op: &'static str, path: impl Into<PathBuf>, source: io::Error) -> Self {
         let path = path.into();
         let source = name_owner(&path, source);
@@ -107,33 +108,31 @@ impl DiskError {
 
     /// Whether the device failed.
     pub fn is_failure(&self) -> bool {
-        /// Input or output error. Every Unix system uses this number.
+        /// I/O error. The number is the same on every Unix.
         const EIO: i32 = 5;
         self.source.raw_os_error() == Some(EIO)
     }
 
-    /// Whether the disk works, and the data belongs to another state machine. This method is internal to
-    /// the programs of this workspace.
+    /// Whether the disk works, but the data belongs to another state machine. Internal.
     #[doc(hidden)]
     pub fn is_of_other_machine(&self) -> bool {
         machine_name::is_mismatch(&self.source)
     }
 
-    /// Advice for the operator, if the error reveals its cause. This method is internal to the
-    /// binaries of this workspace.
+    /// Advice for the operator, if the cause is evident. Internal.
     #[doc(hidden)]
     pub fn hint(&self) -> Option<&'static str> {
         let is_os_error = self.source.raw_os_error().is_some();
         let hint = match self.source.kind() {
             _ if self.is_full() => {
-                "free some space and start the node again: nothing acknowledged is lost"
+                "free some space and restart the node: no acknowledged write is lost"
             }
             _ if self.is_failure() => {
-                "the disk failed, and the files may be intact: check the system log, and start the \
-                 node again when the disk works"
+                "the disk failed, but the files may be intact: check the system log, and restart \
+                 the node once the disk is working"
             }
             _ if self.is_of_other_machine() => {
-                "the data is unchanged: use the program of its state machine"
+                "the data is unchanged: use the binary built for its state machine"
             }
             // `fsync` fails with `EINVAL` if the file system does not support it.
             io::ErrorKind::InvalidInput | io::ErrorKind::Unsupported if is_os_error => {
@@ -149,7 +148,7 @@ impl DiskError {
         Some(hint)
     }
 
-    /// Copies the error, so that later callers get it, too.
+    /// Clones the error, so that it can also be returned to later callers.
     #[must_use]
     pub fn again(&self) -> Self {
         let source = match self.source.raw_os_error() {
@@ -170,13 +169,13 @@ impl StorageError {
                  an older copy or an empty directory: the cluster could lose acknowledged writes",
             ),
             Self::Version { .. } => Some(
-                "start the node with the version of the program that wrote the file. If no program writes this \
-                 format, the file is damaged: restore it as it was when the node stopped",
+                "start the node with the version that wrote the file. If no version writes this \
+                 format, the file is corrupt: restore it as it was when the node stopped",
             ),
             Self::Foreign { .. } => Some("move the file back to the directory that it came from"),
             Self::NotOurs { found, .. } if found == UNFINISHED_RECOVERY => Some(
-                "`raft-server recover` or `restore` did not finish there: repeat that command. To start \
-                 without its data, remove `recovery-unfinished`",
+                "`raft-server recover` or `restore` did not finish there: rerun that command. To \
+                 start without its data, remove `recovery-unfinished`",
             ),
             Self::NotOurs { .. } => Some(
                 "restore IDENTITY if this was a data directory. Otherwise set storage.dir to an empty or new \
@@ -185,7 +184,7 @@ impl StorageError {
         }
     }
 
-    /// Adds the last intact entry to a damage report that does not name an entry yet.
+    /// Adds the last intact entry to a corruption error, unless it already has one.
     #[must_use]
     pub(crate) fn with_last_good(self, last_good: LogId) -> Self {
         match self {
@@ -202,25 +201,24 @@ impl StorageError {
     }
 }
 
-/// Offset of the format version in all files, in every version. The magic number stands before it.
+/// The offset of the format version in every file, in every version. It follows the magic number.
 pub(crate) const VERSION_AT: usize = 8;
 
-/// The reason why the content of a file could not be decoded.
+/// Why a file could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unreadable {
-    /// The content has a format version that this program does not know.
+    /// The format version is unsupported.
     Version { found: u32, reads: u32 },
-    /// The content is damaged.
+    /// The content is corrupt.
     Wrong(&'static str),
 }
 
 impl Unreadable {
-    /// Verifies the format version at [`VERSION_AT`] and the checksum. `check` is the checksum from
-    /// the file. If the checksum fits only with the version `reads`, then the version field itself
-    /// is damaged. So a flipped bit in this field is reported as damage, and not as an unknown
-    /// version.
+    /// Verifies the format version at [`VERSION_AT`] and the stored checksum `check`. If the
+    /// checksum only matches with version `reads`, the version field itself is corrupt. A bit flip
+    /// there is therefore reported as corruption, not as an unknown version.
     pub(crate) fn verify(bytes: &[u8], check: u32, reads: u32) -> Result<(), Self> {
-        const SHORT: Unreadable = Unreadable::Wrong("it is cut short");
+        const SHORT: Unreadable = Unreadable::Wrong("unexpected end of file");
         let (before, from_version) = bytes.split_at_checked(VERSION_AT).ok_or(SHORT)?;
         let (version, rest) = from_version.split_first_chunk().ok_or(SHORT)?;
         let found = u32::from_le_bytes(*version);
@@ -228,18 +226,19 @@ impl Unreadable {
         let fits = crc32c::crc32c_append(as_ours, rest) == check;
         match (found == reads, fits) {
             (true, true) => Ok(()),
-            (true, false) => Err(Self::Wrong("its checksum is wrong")),
-            (false, true) => Err(Self::Wrong("its format version is not the one written")),
+            (true, false) => Err(Self::Wrong("checksum mismatch")),
+            (false, true) => Err(Self::Wrong("the format version does not match the checksum")),
             (false, false) => Err(Self::Version { found, reads }),
         }
     }
 
-    /// Converts this into an error that names the file and the offset.
+    /// Converts this into an error with the path and offset.
     pub(crate) fn in_file(self, path: &Path, offset: u64) -> StorageError {
         match self {
             Self::Version { found, reads } => {
-                let what =
-                    format!("it is in format version {found}, and this program reads {reads}");
+                let what = format!(
+                    "unsupported format version {found}: this binary reads version {reads}"
+                );
                 StorageError::Version { path: path.into(), offset, what }
             }
             Self::Wrong(what) => StorageError::damaged(path, Some(offset), what),

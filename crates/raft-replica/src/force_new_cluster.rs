@@ -1,10 +1,10 @@
-//! Creates a new cluster with a single node from the data of a node of an old cluster.
+//! Disaster recovery: creates a new single-node cluster from a surviving node's data.
 //!
-//! When a majority of a cluster is lost for good, no node can tell which entries were committed.
-//! The log of a surviving node is then the best available copy. This module applies the whole log
-//! to the snapshot of that node, and writes the result as the first snapshot of a new cluster. The
-//! new cluster has another name, and the node is its only member. The nodes of the old cluster
-//! cannot communicate with it, even if they start again later.
+//! After a permanent loss of quorum, no node can tell which entries were committed. A survivor's
+//! log is then the best available copy. This module replays that entire log on top of the node's
+//! snapshot, and writes the result as the first snapshot of a new cluster. The new cluster has a
+//! different name, and the node is its only member. The old nodes cannot communicate with it, even
+//! if they come back.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -32,17 +32,17 @@ use crate::wal::Wal;
 pub struct NewCluster {
     /// The hash of the cluster's name. It must differ from that of the old cluster.
     pub cluster: ClusterId,
-    /// The cluster's name, for people.
+    /// The human-readable cluster name.
     pub name: String,
     /// The new addresses of the node, encoded as in the cluster's membership.
     pub contact: Bytes,
     /// A random number: the new data directory is a new incarnation of the node.
     pub incarnation: Incarnation,
-    /// Length of a segment of the log, in bytes.
+    /// The WAL segment size in bytes.
     pub segment_bytes: u64,
 }
 
-/// Describes the data that the new cluster took over.
+/// A summary of the data carried over to the new cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForcedNewCluster {
     /// The node.
@@ -59,11 +59,11 @@ pub struct ForcedNewCluster {
     pub membership: Membership,
 }
 
-/// The reason why no new cluster was created. The old directory is unchanged, but the new directory
-/// may be incomplete.
+/// Why the new cluster could not be created. The old directory is unchanged, but the new one may be
+/// incomplete.
 #[derive(Debug, thiserror::Error)]
 pub enum ForceNewClusterError {
-    /// The old directory is damaged, or the disk failed.
+    /// The old directory is corrupt, or the disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The old directory contains no entries.
@@ -80,7 +80,7 @@ pub enum ForceNewClusterError {
         /// The name of the old cluster.
         name: String,
     },
-    /// The new directory exists already.
+    /// The new directory already exists.
     #[error("{} already exists", dir.display())]
     Exists {
         /// The new directory.
@@ -122,8 +122,9 @@ pub fn force_new_cluster<S: StateMachine>(
     create_cluster(state, disk, into, identity.node, new, BTreeMap::new(), term)
 }
 
-/// Creates the data directory `into` of a new cluster with this state, whose only voter is `node`.
-/// `learners` has the contacts of its other members. The terms of the new cluster are later than `term`.
+/// Creates the data directory `into` for a new cluster with this state and `node` as its only
+/// voter. `learners` holds the addresses of the other members. The new cluster's terms start after
+/// `term`.
 pub(crate) fn create_cluster<S: StateMachine>(
     mut state: State<S>,
     disk: &Arc<dyn Disk>,
@@ -133,21 +134,21 @@ pub(crate) fn create_cluster<S: StateMachine>(
     learners: BTreeMap<NodeId, Bytes>,
     term: Term,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
-    // Clear the old cluster's random id, so that `set_level` sets a new one. With the old id, old
-    // clients and nodes would accept the new cluster as their own.
+    // Clear the old cluster ID, so that `set_level` assigns a new one. Otherwise, old clients and
+    // nodes would mistake the new cluster for theirs.
     state.cluster_id = 0;
     state.set_level(LEVEL_MAX, mix(new.incarnation.0).max(1));
     state.machine.on_new_cluster(state.cluster_id);
 
     let member = Member { contact: new.contact.clone(), ..Member::default() };
     // The recorded incarnation binds the member to this data directory. Older directories with the
-    // same id do not count.
+    // same ID do not count.
     let peers = [(MemberId { node, since: member.since }, new.incarnation)].into();
     let mut membership =
         Membership { seats: [(node, member)].into(), ..Membership::of_voters([node]) };
     for (id, contact) in learners {
         membership.learners.insert(id);
-        // An empty directory can join only as a member that an entry has added.
+        // A node with an empty directory can only join as a member that was added by a log entry.
         membership.seats.insert(id, Member { since: state.applied, contact });
     }
 
@@ -168,7 +169,7 @@ pub(crate) fn create_cluster<S: StateMachine>(
     })
 }
 
-/// Reads the old directory. Any damage in it is an error.
+/// Reads the old directory. Any corruption is an error.
 fn read_old(disk: &Arc<dyn Disk>, from: &Path) -> Result<Inspection, ForceNewClusterError> {
     let mut old = inspect(disk, from)?;
     if !old.problems.is_empty() {
@@ -210,7 +211,7 @@ fn write_new(
     Ok(fill(&mut store, &mut wal)?)
 }
 
-/// Makes the log begin after the snapshot.
+/// Starts the log after the snapshot.
 fn begin_log_after(
     wal: &mut Wal,
     meta: SnapshotMeta,

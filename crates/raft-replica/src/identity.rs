@@ -1,20 +1,20 @@
-//! The identity of a data directory. It is written before the node votes or acknowledges anything, and
-//! never changes afterwards.
+//! The identity of a data directory. It is written before the node votes or acknowledges anything,
+//! and never changes afterwards.
 //!
 //! ```text
 //! IDENTITY    magic 8 bytes · version u32 · cluster u64 · node u64 · incarnation u64
 //!             · name len u32 · cluster name · bootstrap membership · in version 3: level u32
-//!             · crc32c u32 of all before
+//!             · crc32c u32 of all preceding bytes
 //! ```
 //!
-//! A node that founds a cluster at level 2 or above writes version 3. A node that joins a cluster
-//! writes version 2, because that cluster may be at level 1.
+//! A node that bootstraps a cluster at format version 2 or later writes file version 3. A joining
+//! node writes file version 2, because its cluster may be at format version 1.
 //!
-//! A crash during the creation of the directory leaves `IDENTITY.tmp`, perhaps an empty log, and no
-//! `IDENTITY`. The node has not voted or acknowledged anything yet, so the next start creates the
-//! directory again. If the directory contains a snapshot or a log with entries, this was not an
-//! interrupted creation: its `IDENTITY` was lost or renamed, and the node refuses to start. A
-//! directory with an `IDENTITY` but without a log is damaged.
+//! A crash while creating the directory leaves `IDENTITY.tmp`, possibly an empty WAL, and no
+//! `IDENTITY`. The node has not voted or acknowledged anything yet, so it recreates the directory
+//! on the next start. A snapshot or a non-empty WAL rules out an interrupted creation: `IDENTITY`
+//! was lost or renamed, and the node will not start. A directory with an `IDENTITY` but no WAL is
+//! corrupt.
 
 use std::io;
 use std::path::Path;
@@ -36,13 +36,13 @@ const VERSION_WITH_LEVEL: u32 = 3;
 /// The content of the file `IDENTITY` in a data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Identity {
-    /// The cluster's name, for people.
+    /// The human-readable cluster name.
     pub cluster_name: String,
     /// The hash of the cluster's name.
     pub cluster: ClusterId,
-    /// The node's id.
+    /// The node ID.
     pub node: NodeId,
-    /// A random number, drawn when the directory was created.
+    /// A random number, generated when the directory was created.
     pub incarnation: Incarnation,
     /// The initial members of the cluster.
     pub bootstrap: Membership,
@@ -50,13 +50,13 @@ pub struct Identity {
 
 impl Identity {
     /// Reads the identity of a data directory. Returns `None` if the directory is new: missing,
-    /// empty, or left by an interrupted creation. Refuses a directory with any other content.
+    /// empty, or left by an interrupted creation. Rejects a directory with any other content.
     pub fn load(disk: &dyn Disk, dir: &Path) -> Result<Option<Self>, StorageError> {
         Ok(Self::load_with_level(disk, dir)?.map(|(identity, _)| identity))
     }
 
-    /// Like [`Identity::load`], but also returns the level at which the node founded its cluster.
-    /// The level is 1 if the node joined its cluster, or if an older program created the directory.
+    /// Like [`Identity::load`], but also returns the format version at which the node bootstrapped
+    /// its cluster. This is 1 if the node joined, or if an older binary created the directory.
     pub(crate) fn load_with_level(
         disk: &dyn Disk,
         dir: &Path,
@@ -68,9 +68,9 @@ impl Identity {
         Ok(found)
     }
 
-    /// Like [`Identity::load_with_level`], but the caller must sync the directory before it changes
-    /// anything. The process that renamed the file to `IDENTITY` may have ended before it synced
-    /// the new name. If the name were lost later, the next start would treat the log as the rest of
+    /// Like [`Identity::load_with_level`], but the caller must sync the directory before changing
+    /// anything. The process that renamed the file to `IDENTITY` may have exited before syncing the
+    /// rename. If the rename were later lost, the next start would treat the WAL as left over from
     /// an interrupted creation.
     pub(crate) fn find(disk: &dyn Disk, dir: &Path) -> Result<Option<(Self, u32)>, StorageError> {
         let names = match disk::list_ours(disk, dir) {
@@ -107,7 +107,7 @@ impl Identity {
         }
     }
 
-    /// Creates a data directory: first an empty log, then the identity. Call it only after
+    /// Creates a data directory: first an empty WAL, then the identity. Only call this after
     /// [`Identity::load`] has returned `None`.
     pub fn create(
         &self,
@@ -118,7 +118,7 @@ impl Identity {
         self.create_at_level(disk, dir, segment_bytes, 1)
     }
 
-    /// Like [`Identity::create`], for a node that founds a cluster at this level.
+    /// Like [`Identity::create`], for a node that bootstraps a cluster at this format version.
     pub(crate) fn create_at_level(
         &self,
         disk: &dyn Disk,
@@ -130,8 +130,8 @@ impl Identity {
         let path = dir.join(FILE);
         let temporary = disk::temporary(&path);
         let write = || -> Result<(), DiskError> {
-            // An existing temporary file is overwritten and never removed, because it marks the log
-            // beside it as the leftover of an interrupted creation.
+            // Overwrite an existing temporary file rather than removing it: it marks the WAL as
+            // left over from an interrupted creation.
             let mut file = match disk.create_new(&temporary) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => disk.open(&temporary),
                 created => created,
@@ -140,7 +140,7 @@ impl Identity {
             file.set_len(0).during("write", &temporary)?;
             file.write_at(0, &self.encode(level)).during("write", &temporary)?;
             file.sync_data().during("sync", &temporary)?;
-            // The temporary file must be durable before the directory may contain a log without an
+            // The temporary file must be durable before the directory may contain a WAL without an
             // identity.
             disk.sync_dir(dir).during("sync", dir)?;
             Wal::create(disk, dir, &self.wal_options(segment_bytes))?;
@@ -150,11 +150,11 @@ impl Identity {
         write()?;
         match Self::load_with_level(disk, dir)? {
             Some((stored, stored_level)) if stored == *self && stored_level == level => Ok(()),
-            _ => Err(StorageError::damaged(&path, Some(0), "it does not read as it was written")),
+            _ => Err(StorageError::damaged(&path, Some(0), "read-back verification failed")),
         }
     }
 
-    /// Replaces the identity of a directory in one atomic step.
+    /// Atomically replaces a directory's identity.
     pub(crate) fn replace(&self, disk: &dyn Disk, dir: &Path, level: u32) -> Result<(), DiskError> {
         let path = dir.join(FILE);
         let temporary = disk::temporary(&path);
@@ -166,7 +166,7 @@ impl Identity {
         disk.sync_dir(dir).during("sync", dir)
     }
 
-    /// The options to open this node's log.
+    /// The options for opening this node's WAL.
     pub fn wal_options(&self, segment_bytes: u64) -> WalOptions {
         let Self { cluster, node, incarnation, .. } = *self;
         WalOptions { cluster, node, incarnation, segment_bytes }
@@ -193,12 +193,12 @@ impl Identity {
     }
 
     fn decode(bytes: &Bytes) -> Result<(Self, u32), Unreadable> {
-        const SHORT: Unreadable = Unreadable::Wrong("it is cut short");
+        const SHORT: Unreadable = Unreadable::Wrong("unexpected end of file");
         let checksum_at = bytes.len().checked_sub(4).ok_or(SHORT)?;
         let checksum = bytes.slice(checksum_at..).get_u32_le();
         let mut input = bytes.slice(..checksum_at);
         if !input.starts_with(&MAGIC) {
-            return Err(Unreadable::Wrong("it does not begin like an identity"));
+            return Err(Unreadable::Wrong("invalid magic number for an identity file"));
         }
         let version = verify(&input, checksum)?;
 
@@ -219,7 +219,7 @@ impl Identity {
     }
 }
 
-/// Verifies the checksum of an identity, and returns its version if this program knows it.
+/// Verifies an identity's checksum, and returns its version if it is supported.
 fn verify(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
     match Unreadable::verify(bytes, check, VERSION_WITH_LEVEL) {
         Ok(()) => Ok(VERSION_WITH_LEVEL),

@@ -1,4 +1,4 @@
-//! Inspects a data directory without changing it: lists its content and all damage.
+//! Read-only inspection of a data directory: lists its contents and any corruption.
 
 use std::hash::Hasher as _;
 use std::io::{self, Read as _};
@@ -26,7 +26,7 @@ use crate::wal::inspection::{self as log, LogInspection};
 pub struct Inspection {
     /// The owner of the directory. `None` if the directory is new or its `IDENTITY` is unreadable.
     pub identity: Option<Identity>,
-    /// The log up to the first damage.
+    /// The log up to the first corruption.
     pub log: LogInspection,
     /// The snapshots, oldest first.
     pub snapshots: Vec<SnapshotInspection>,
@@ -34,9 +34,9 @@ pub struct Inspection {
     pub arriving: Option<(SnapshotMeta, u64)>,
     /// Unfinished temporary files. The next start removes them.
     pub leftovers: Vec<PathBuf>,
-    /// Damage that prevents the node from starting.
+    /// Corruption that prevents the node from starting.
     pub problems: Vec<StorageError>,
-    /// Damage in files that the node does not need to start.
+    /// Corruption in files that are not needed at startup.
     pub flaws: Vec<StorageError>,
 }
 
@@ -45,19 +45,19 @@ pub struct Inspection {
 pub struct SnapshotInspection {
     /// The file.
     pub path: PathBuf,
-    /// The metadata in the header of the file.
+    /// The metadata from the file header.
     pub meta: SnapshotMeta,
     /// Length of the file in bytes.
     pub bytes: u64,
-    /// Whether the log refers to this snapshot. `None` if the log is damaged.
+    /// Whether the WAL refers to this snapshot. `None` if the WAL is corrupt.
     pub named: Option<bool>,
-    /// Hash of the replicated state. `None` if the payload is damaged.
+    /// The state hash. `None` if the payload is corrupt.
     pub state_hash: Option<u64>,
 }
 
 impl Inspection {
-    /// The current membership of the node. It comes from the last configuration entry in the log,
-    /// else from the snapshot, else from the initial members.
+    /// The node's current membership: the last configuration entry in the log, falling back to the
+    /// snapshot and then to the initial members.
     pub fn membership(&self) -> Option<&Membership> {
         let in_log = self.log.entries.iter().rev().find_map(|entry| match &entry.payload {
             Payload::Config(membership) => Some(&**membership),
@@ -68,28 +68,28 @@ impl Inspection {
         in_log.or(in_snapshot).or(at_first)
     }
 
-    /// The last entry that is certainly committed and whose effect on the state is intact on this
-    /// disk. This is the last entry of the newest intact snapshot.
+    /// The last entry that is known to be committed and whose effect is intact on this disk: the
+    /// last entry of the newest intact snapshot.
     pub fn safe_up_to(&self) -> Option<LogId> {
         let intact = self.snapshots.iter().filter(|snapshot| snapshot.state_hash.is_some());
         intact.map(|snapshot| snapshot.meta.last).max()
     }
 
-    /// The random id of the node's cluster, as [`Replica::cluster_id`] returns it. `disk` and
-    /// `root` must be those of the inspection. `None` if the directory does not contain the id,
-    /// because the node has not received it yet, or because older programs created the cluster.
+    /// The random cluster ID, as returned by [`Replica::cluster_id`]. `disk` and `root` must match
+    /// the inspection. `None` if the node has not received the ID yet, or if an older version
+    /// created the cluster.
     ///
     /// [`Replica::cluster_id`]: crate::Replica::cluster_id
     pub fn cluster_id(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<u64> {
         let heads = self.heads(disk, root)?;
         let in_snapshot = heads.iter().filter_map(|head| state::cluster_id_in(head));
-        // The first id stays, so a later entry with another id has no effect. 0 stands for no id.
+        // The first ID wins, and later ones are ignored. 0 means none.
         let in_log = self.log.entries.iter().filter_map(EntryInspection::upgrade);
         in_snapshot.chain(in_log.map(|(_level, id)| id)).find(|&id| id != 0)
     }
 
-    /// The version of the state machine's rules after the last entry of the log. `disk` and `root` must
-    /// be those of the inspection. Internal.
+    /// The state machine version after the last log entry. `disk` and `root` must match the
+    /// inspection. Internal.
     #[doc(hidden)]
     pub fn rules(&self, disk: &Arc<dyn Disk>, root: &Path) -> u64 {
         let heads = self.heads(disk, root).unwrap_or_default();
@@ -98,7 +98,7 @@ impl Inspection {
         in_snapshot.chain(in_log).fold(1, u64::max)
     }
 
-    /// The beginnings of the payloads of the intact snapshots, newest first.
+    /// The payload prefixes of the intact snapshots, newest first.
     fn heads(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<Vec<Vec<u8>>> {
         let store =
             SnapshotStore::read_only(Arc::clone(disk), root, self.identity.as_ref()?.cluster);
@@ -112,9 +112,8 @@ impl Inspection {
         Some(heads.collect())
     }
 
-    /// Reads the state as a node with the state machine `S` does when it starts, and adds a problem if
-    /// that fails. `disk` and `root` must be those of the inspection. This method is internal to the
-    /// programs of this workspace.
+    /// Loads the state as a node with state machine `S` would at startup, and records a problem if
+    /// that fails. `disk` and `root` must match the inspection. Internal.
     #[doc(hidden)]
     pub fn check_state<S: StateMachine>(&mut self, disk: &Arc<dyn Disk>, root: &Path) {
         let Some(identity) = &self.identity else { return };
@@ -140,12 +139,12 @@ impl Inspection {
 /// A log entry with its decoded data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EntryInspection {
-    /// The id of the entry.
+    /// The entry's ID.
     pub id: LogId,
     /// Hash of the whole entry. Entries with equal hashes are equal.
     pub hash: u64,
-    /// The log's time when the entry was proposed, in milliseconds, if the entry contains it. This
-    /// time begins with the wall clock of the first leader.
+    /// The log time at which the entry was proposed, in milliseconds, if recorded. Log time starts
+    /// from the first leader's wall clock.
     pub clock_ms: Option<u64>,
     /// The decoded data.
     pub content: EntryContent,
@@ -160,28 +159,27 @@ pub enum EntryContent {
     Config(Membership),
     /// A command for the state machine.
     Command {
-        /// Identifies the write, so that a retry is recognised. `None` for a write without a
-        /// session.
+        /// Identifies the write for deduplication. `None` for a write without a session.
         session: Option<SessionHeader>,
         /// The command. Only the state machine can decode it.
         command: Bytes,
     },
-    /// Opens a session. [`EntryInspection::session`] returns its id.
+    /// Opens a session. [`EntryInspection::session`] returns its ID.
     OpenSession {
-        /// Time after which the idle session expires.
+        /// How long the session may be idle before it expires.
         ttl_ms: u64,
     },
     /// A hash of the leader's state.
     Check {
-        /// The hash belongs to the state after this entry.
+        /// The applied index at which the hash was taken.
         index: Index,
         /// The hash of the state.
         hash: u64,
         /// The leader that appended the hash.
         by: NodeId,
     },
-    /// Any other entry. It raises the cluster's level, see [`EntryInspection::upgrade`], or this
-    /// program does not understand it.
+    /// Any other entry: a format upgrade (see [`EntryInspection::upgrade`]), or one that this
+    /// binary cannot decode.
     Unknown,
 }
 
@@ -220,7 +218,7 @@ impl EntryInspection {
         matches!(Content::of(entry), Some(Content::Command { .. }))
     }
 
-    /// The id of the session that an entry opens. `None` for other entries.
+    /// The ID of the session that an entry opens. `None` for other entries.
     pub fn session(entry: &Entry) -> Option<u64> {
         match Content::of(entry)? {
             Content::OpenSession { id, .. } => Some(id.unwrap_or(entry.id.index.0)),
@@ -228,8 +226,8 @@ impl EntryInspection {
         }
     }
 
-    /// The new level of the cluster, and the random id that it gets if it has none. `None` for
-    /// entries that do not raise the level.
+    /// The new format version, and the random cluster ID to assign if there is none yet. `None`
+    /// unless the entry is an upgrade.
     pub fn upgrade(entry: &Entry) -> Option<(u64, u64)> {
         match Content::of(entry)? {
             Content::Upgrade(Upgrade { level, cluster_id, .. }) => Some((level, cluster_id)),
@@ -237,7 +235,7 @@ impl EntryInspection {
         }
     }
 
-    /// The version of the state machine's rules that an entry introduces. Internal.
+    /// The state machine version that an entry activates. Internal.
     #[doc(hidden)]
     pub fn rules(entry: &Entry) -> Option<u64> {
         let Content::Upgrade(upgrade) = Content::of(entry)? else { return None };
@@ -245,9 +243,10 @@ impl EntryInspection {
     }
 }
 
-/// Inspects the data directory `root`. Returns an error only if the directory itself cannot be
-/// read. Damage in its files is part of the result. Pass a [`crate::ReadOnlyDisk`] to guarantee
-/// that nothing is written.
+/// Inspects the data directory `root`.
+///
+/// Fails only if the directory itself cannot be read. Corrupt files are reported in the result.
+/// Pass a [`crate::ReadOnlyDisk`] to guarantee that nothing is written.
 pub fn inspect(disk: &Arc<dyn Disk>, root: &Path) -> Result<Inspection, StorageError> {
     let names = disk.list(root).during("read", root)?;
     let mut inspection = Inspection::default();
@@ -260,9 +259,9 @@ pub fn inspect(disk: &Arc<dyn Disk>, root: &Path) -> Result<Inspection, StorageE
     if inspection.is_empty() {
         return Ok(inspection);
     }
-    // Only a writer needs the length of segments, so 0 will do.
+    // Only a writer needs the segment size, so 0 will do.
     let options = inspection.identity.as_ref().map(|identity| identity.wal_options(0));
-    // Without an identity, the header of the log still names the owner.
+    // Even without an identity, the WAL header identifies the owner.
     if let Some(options) = options.or_else(|| log::owner(&**disk, root)) {
         let (found, problem) = log::inspect(&**disk, root, &options);
         inspection.log = found;
@@ -303,14 +302,13 @@ fn inspect_snapshots(
     Ok(())
 }
 
-/// The snapshot that the node needs to start. Returns `None` if the log is damaged, because a later
-/// entry may have named a newer snapshot.
+/// The snapshot needed at startup. Returns `None` if the WAL is corrupt, because a later record may
+/// have referred to a newer one.
 fn named_snapshot(inspection: &Inspection) -> Option<SnapshotMeta> {
     if inspection.log.broken { None } else { inspection.log.snapshot.clone() }
 }
 
-/// Adds a snapshot to the result. Damage in the snapshot that the log names is reported by the
-/// caller.
+/// Adds a snapshot to the result. The caller reports corruption in the one that the WAL refers to.
 fn inspect_snapshot(store: &SnapshotStore, last: LogId, inspection: &mut Inspection) {
     let (meta, bytes) = match store.header(last) {
         Ok(header) => header,

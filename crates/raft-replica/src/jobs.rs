@@ -1,5 +1,4 @@
-//! Jobs on snapshot files. They run in the order in which they were requested, in parallel to the
-//! log.
+//! Background snapshot jobs. They run in FIFO order, concurrently with WAL writes.
 
 use std::io;
 use std::path::Path;
@@ -20,7 +19,7 @@ pub struct SnapshotJob<S: StateMachine>(pub(crate) Job<S>);
 pub struct SnapshotDone<S: StateMachine>(pub(crate) Done<S>);
 
 impl<S: StateMachine> SnapshotJob<S> {
-    /// Whether a peer waits for the result.
+    /// Whether a peer is waiting for the result.
     pub fn is_for_a_peer(&self) -> bool {
         matches!(self.0, Job::Core(_))
     }
@@ -80,12 +79,12 @@ pub(crate) enum Done<S: StateMachine> {
     Input(Input),
     Built(SnapshotMeta),
     Loaded(SnapshotMeta, Box<State<S>>),
-    /// The request for this backup has its result.
+    /// This backup request has completed.
     Opened(Token),
-    /// The replica needs no information about the result.
+    /// The replica does not need the result.
     Nothing,
-    /// The disk was full, and the job changed nothing. If a peer waits for the result, `answer` is
-    /// the input for the node.
+    /// The disk was full, and the job changed nothing. If a peer is waiting for the result,
+    /// `response` is the input for the node.
     Full {
         error: DiskError,
         answer: Option<Input>,
@@ -93,8 +92,8 @@ pub(crate) enum Done<S: StateMachine> {
 }
 
 impl SnapshotStore {
-    /// Runs a job. After an error, the node must stop. A full disk is not an error here: the job is
-    /// then not done, see [`SnapshotDone::full`].
+    /// Runs a job. An error is fatal to the node. A full disk is not an error here: the job is
+    /// skipped; see [`SnapshotDone::full`].
     pub fn run<S: StateMachine>(
         &mut self,
         job: SnapshotJob<S>,
@@ -102,9 +101,9 @@ impl SnapshotStore {
         self.run_and_keep(job, &mut None)
     }
 
-    /// Like [`SnapshotStore::run`], but moves an image that the job has written to `kept`. So the
-    /// caller can report the result before it frees the image: freeing the old data of a large
-    /// state takes a second, and writes may be waiting for the result. Internal.
+    /// Like [`SnapshotStore::run`], but moves the written image to `kept`, so that the caller can
+    /// report the result before dropping it. Freeing a large state's old data takes a second, and
+    /// writes may be waiting for the result. Internal.
     #[doc(hidden)]
     pub fn run_and_keep<S: StateMachine>(
         &mut self,
@@ -171,8 +170,8 @@ impl SnapshotStore {
                         let checksum = crc32c::crc32c(&data);
                         Input::SnapshotRead { to, meta, offset, data, checksum }
                     }
-                    // The snapshot was removed meanwhile. The transfer starts again with the newest
-                    // snapshot.
+                    // The snapshot has since been removed. The transfer restarts with the newest
+                    // one.
                     Err(StorageError::Disk(error))
                         if error.source.kind() == io::ErrorKind::NotFound =>
                     {
@@ -184,11 +183,10 @@ impl SnapshotStore {
             SnapshotCommand::Stage { meta, offset, data, checksum } => {
                 let (next_offset, complete) = match self.stage(&meta, offset, &data, checksum) {
                     Ok(staged) => (staged.next_offset, staged.complete),
-                    // All bytes have arrived, but their checksum is wrong. The transfer starts
-                    // again from the beginning.
+                    // All bytes have arrived, but the checksum does not match. The transfer
+                    // restarts from scratch.
                     Err(StorageError::Damaged(_)) => (0, false),
-                    // The chunks that arrived before are still there. The leader must send this
-                    // chunk again.
+                    // The earlier chunks are still there. The leader must resend this one.
                     Err(StorageError::Disk(error)) if error.is_full() => {
                         let partial = self.staged()?.filter(|(staged, _)| *staged == meta);
                         let next_offset = partial.map_or(0, |(_, end)| end);
@@ -211,15 +209,15 @@ pub(crate) fn read_state<S: StateMachine>(
     last: LogId,
 ) -> Result<State<S>, StorageError> {
     let offset = payload.position();
-    // The checksum is correct, so the file is intact. Another program, or another version of it,
-    // wrote the state.
+    // The checksum matches, so the file is intact. A different application or version wrote the
+    // state.
     let of_other_program = |what| StorageError::Version { path: path.into(), offset, what };
     let state = State::restore(payload).map_err(|error| match error.kind() {
         _ if error.raw_os_error().is_some() => DiskError::new("read", path, error).into(),
         _ if machine_name::is_mismatch(&error) => DiskError::new("use", path, error).into(),
         io::ErrorKind::Unsupported => of_other_program(error.to_string()),
         _ => of_other_program(format!(
-            "the file is intact, but this program cannot read its state: {error}"
+            "the file is intact, but this binary cannot read its state: {error}"
         )),
     })?;
     if state.applied != last {
@@ -242,9 +240,9 @@ impl<S: StateMachine> SnapshotDone<S> {
         }
     }
 
-    /// The error of the operating system, if the disk was full. The replica waits before it builds
-    /// another snapshot, but peers repeat their requests at once. So the driver should wait a while
-    /// before it passes this result to the replica.
+    /// The OS error, if the disk was full. The replica backs off before building another snapshot,
+    /// but peers retry immediately. The driver should therefore delay passing this result to the
+    /// replica.
     pub fn full(&self) -> Option<&DiskError> {
         match &self.0 {
             Done::Full { error, .. } => Some(error),

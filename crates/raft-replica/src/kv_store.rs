@@ -17,21 +17,21 @@ pub struct KvStore {
     long_commands: LongCommands,
     /// The size of the history in an image, if it is larger than the window that all nodes share.
     history_saved: u64,
-    /// While memory is short, a long command runs in one step. A command that runs in parts keeps
-    /// the old tree in memory until its last part.
+    /// Under memory pressure, a long command runs in one step, because running it incrementally
+    /// keeps the old tree in memory until it completes.
     is_short_of_memory: bool,
 }
 
-/// The memory that a key needs besides its data. Its place in a leaf takes 96 bytes, its share of spare places and
-/// of branches up to 32, and a shared value has a counter of 32 bytes. A lease with its timer, and the link from a
-/// lease to a key, need no more.
+/// The memory overhead per key: 96 bytes for its leaf slot, up to 32 for its share of free slots
+/// and branches, and 32 for a shared value's reference count. This also bounds a lease with its
+/// timer, and the link from a lease to a key.
 const KEY_OVERHEAD: u64 = 160;
 
-/// A deletion runs in parts of this many keys.
+/// Keys are deleted in batches of this size.
 const DELETED_AT_ONCE: usize = 256;
 
-/// A restored or recovered store skips this many revisions. Clients may have seen later revisions than
-/// its data has, and must not see them again with other changes.
+/// The revision bump after a restore or recovery. Clients may have seen revisions newer than the
+/// restored data, and those must not be reused for different changes.
 const SKIPPED_REVISIONS: i64 = 1_000_000_000;
 
 /// A frozen copy of the store's state.

@@ -1,24 +1,24 @@
 //! One replica: consensus, write-ahead log, snapshots, client sessions and a state machine.
 //!
-//! This crate decides which data must be durable before a message leaves. [`open()`] opens a data
-//! directory and returns a [`Replica`], its [`Wal`] and its [`SnapshotStore`]. A driver calls
-//! these three, passes results between them, and supplies the time and the messages of peers:
+//! This crate decides which data must be durable before a message is sent. [`open()`] opens a data
+//! directory and returns a [`Replica`], its [`Wal`] and its [`SnapshotStore`]. A driver calls all
+//! three, passes results between them, and supplies the time and peer messages:
 //!
-//! * [`Replica::take`] returns a [`Turn`]. The driver sends its messages at once and gives its
-//!   persist to the log.
-//! * [`Wal::run`] makes any number of persists durable with a single write and a single sync. It
-//!   returns the messages that had to wait for the sync. Then the driver calls
+//! * [`Replica::take`] returns a [`Turn`]. The driver sends its messages immediately and hands its
+//!   persist to the WAL.
+//! * [`Wal::run`] makes any number of persists durable with one write and one fsync (group commit).
+//!   It returns the messages that were waiting for the fsync. The driver then calls
 //!   [`Replica::persisted`].
-//! * [`SnapshotStore`] does the snapshot jobs in their order, in parallel to the log. After each
-//!   job the driver calls [`Replica::snapshot_done`].
-//! * Any error of the log or the snapshot store is final: the node must not acknowledge anything
-//!   after it, and the process exits.
+//! * [`SnapshotStore`] runs the snapshot jobs in order, concurrently with the WAL. After each job,
+//!   the driver calls [`Replica::snapshot_done`].
+//! * Any WAL or snapshot store error is fatal: the node must not acknowledge anything after it, and
+//!   the process exits.
 //!
-//! The crate replicates any [`StateMachine`], and adds two things that every state machine needs:
-//! sessions, so that a retried write is applied only once, and a rolling hash to compare the
-//! replicas. The feature `kv` adds a state machine, the key-value store of raft-kv. The rest of the
-//! crate knows no keys and no values. It has no threads and no clock, and accesses files only through
-//! [`Disk`]. So the simulator runs the same code as the server.
+//! The crate replicates any [`StateMachine`], and adds two things that all of them need: sessions,
+//! which deduplicate retried writes, and a rolling hash to detect divergence. The `kv` feature
+//! provides raft-kv's key-value store as a state machine. The rest of the crate is unaware of keys
+//! and values. It does not use threads or a clock, and only accesses files through [`Disk`], so the
+//! simulator runs the same code as the server.
 
 mod applying;
 mod backup;
@@ -90,7 +90,7 @@ pub use wal::{
     Cut, Durable, PrepareJob, Prepared, Recovered, RecoveryReport, Wal, WalOptions, WalStats,
 };
 
-// Former names of public items, for programs that use them.
+// Former names of public items, kept for backward compatibility.
 #[doc(hidden)]
 #[deprecated(note = "renamed to `ForceNewClusterError`")]
 pub use force_new_cluster::ForceNewClusterError as RefoundError;

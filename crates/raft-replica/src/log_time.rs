@@ -1,39 +1,38 @@
-//! The log's time, by which sessions expire.
+//! Log time: the replicated clock that drives session expiry.
 //!
-//! The leader writes the time into its entries, and each replica uses the latest time that it has
-//! applied. The time begins with the wall clock of the first leader. From then on, it advances with
-//! the monotonic clock of each leader. So a leader whose wall clock is wrong or changes does not
-//! end any session. The time also continues after a leader of an older program whose wall clock was
-//! ahead.
+//! The leader timestamps its entries, and each replica uses the latest timestamp that it has
+//! applied. Log time starts from the first leader's wall clock, and then advances with each
+//! leader's monotonic clock. A wrong or jumping wall clock therefore cannot expire a session. Log
+//! time also keeps advancing after a leader that ran an older version with its wall clock ahead.
 //!
-//! The log's time stops while no replica runs. So sessions survive a restart of the whole cluster.
+//! Log time stops while no replica is running, so sessions survive a full cluster restart.
 
 use raft_core::Instant;
 
-/// The log's time, as far as a replica knows it.
+/// A replica's view of log time.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LogTime {
-    /// The latest time in milliseconds. 0 if no entry has contained a time.
+    /// The latest time in milliseconds. 0 until an entry has carried a timestamp.
     ms: u64,
-    /// When that was, by the replica's own clock.
+    /// The local time at which `ms` was observed.
     at: Instant,
 }
 
 impl LogTime {
-    /// The time now. `None` if no entry has contained a time.
+    /// The current log time. `None` until an entry has carried a timestamp.
     pub(crate) fn now(&self, now: Instant) -> Option<u64> {
         let elapsed = u64::try_from(now.since(self.at).as_millis()).unwrap_or(u64::MAX);
         (self.ms != 0).then(|| self.ms.saturating_add(elapsed))
     }
 
-    /// Sets the time after a follower has applied an entry. The leader's clock decides, so the
-    /// follower's own clock only counts the time since this entry.
+    /// Sets the time after a follower has applied an entry. The leader's clock is authoritative:
+    /// the local clock only measures the time since this entry.
     pub(crate) fn follow(&mut self, now: Instant, ms: u64) {
         *self = Self { ms, at: now };
     }
 
-    /// Sets the time after a leader has applied an entry. The leader may have written the entry a
-    /// while ago, so a time before its current time changes nothing.
+    /// Advances the time after a leader has applied an entry. The entry may have been written a
+    /// while ago, so an earlier timestamp is ignored.
     pub(crate) fn reach(&mut self, now: Instant, ms: u64) {
         if self.now(now).is_none_or(|own| own < ms) {
             self.follow(now, ms);
@@ -55,7 +54,7 @@ mod tests {
         time.follow(seconds(5), 70_000);
         assert_eq!(time.now(seconds(8)), Some(73_000));
         time.follow(seconds(8), 72_000);
-        assert_eq!(time.now(seconds(8)), Some(72_000), "the leader's clock counts");
+        assert_eq!(time.now(seconds(8)), Some(72_000), "the leader's clock is authoritative");
         time.reach(seconds(10), 73_000);
         assert_eq!(time.now(seconds(10)), Some(74_000), "an entry arrives late");
         time.reach(seconds(10), 80_000);

@@ -1,8 +1,8 @@
-//! Keeps a program from using the data of another state machine.
+//! Prevents a binary from using another state machine's data.
 //!
-//! From level 4 on, the name of the state machine is in each entry that raises the level or the rules,
-//! and in each snapshot. So a data directory has the name in its log until a snapshot replaces that
-//! entry, and a backup always has it.
+//! Since format version 4, every upgrade entry and every snapshot records the state machine's name.
+//! A data directory therefore has the name in its log until a snapshot replaces that entry, and a
+//! backup always has it.
 
 use std::io;
 use std::path::Path;
@@ -13,15 +13,15 @@ use crate::envelope::Content;
 use crate::error::{During as _, StorageError};
 use crate::state_machine::StateMachine;
 
-/// Data belongs to another state machine than that of this program.
+/// The data belongs to a different state machine than this binary's.
 #[derive(Debug, thiserror::Error)]
-#[error("the data belongs to the state machine `{found}`, and this program runs `{own}`")]
+#[error("the data belongs to the state machine `{found}`, but this binary runs `{own}`")]
 struct OtherMachine {
     found: String,
     own: &'static str,
 }
 
-/// Checks the name in an entry or a snapshot. Data from before level 4 has an empty name.
+/// Checks the name in an entry or a snapshot. It is empty before format version 4.
 pub(crate) fn check<S: StateMachine>(found: &[u8]) -> io::Result<()> {
     const { assert!(!S::NAME.is_empty(), "the name of a state machine must not be empty") };
     if found.is_empty() || found == S::NAME.as_bytes() {

@@ -1,4 +1,4 @@
-//! Opens a data directory: checks its owner, recovers its content, and builds the replica.
+//! Opens a data directory: checks its identity, runs crash recovery, and builds the replica.
 
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
@@ -29,34 +29,33 @@ use crate::wal::{Recovered, RecoveryReport, Wal};
 pub struct Options {
     /// The cluster that the node belongs to.
     pub cluster: ClusterId,
-    /// The cluster's name, for people.
+    /// The human-readable cluster name.
     pub cluster_name: String,
-    /// The node's id.
+    /// The node ID.
     pub id: NodeId,
     /// The initial members of the cluster. Used only if the data directory is new.
     pub bootstrap: Membership,
     /// A random number. Used only if the data directory is new.
     pub fresh_incarnation: Incarnation,
-    /// Timing and limits of the core. [`open()`] replaces the ids in it with those from the disk.
+    /// The core's timing and limits. [`open()`] replaces its IDs with those on disk.
     pub core: Config,
-    /// Length of a segment of the log, in bytes.
+    /// The WAL segment size in bytes.
     pub segment_bytes: u64,
     /// The replica takes a snapshot after this many entries...
     pub snapshot_entries: u64,
     /// ...or after this many bytes of entries, whichever comes first.
     pub snapshot_bytes: u64,
-    /// Time after which an idle session expires, in milliseconds.
+    /// The TTL of an idle session, in milliseconds.
     pub session_ttl_ms: u64,
-    /// The leader appends a hash of its state to the log after every `check_entries` entries. 0
-    /// turns this off.
+    /// The leader appends its state hash to the log every `check_entries` entries. 0 disables this.
     pub check_entries: u64,
     /// Nodes whose hashes are ignored, because their state is known to be wrong.
     pub distrust: BTreeSet<NodeId>,
-    /// Receives a recording of all inputs of the node, beginning with its creation.
+    /// Receives a recording of all the node's inputs, starting with its creation.
     pub record: Option<RecordSink>,
 }
 
-/// A replica with its log and its snapshots. Each of the three may be used by a different thread.
+/// A replica with its WAL and its snapshot store. Each may be used from a different thread.
 pub struct Opened<S: StateMachine> {
     /// Consensus and the state machine.
     pub replica: Replica<S>,
@@ -66,29 +65,29 @@ pub struct Opened<S: StateMachine> {
     pub snapshots: SnapshotStore,
     /// Locks the directory against other processes until it is dropped.
     pub lock: Box<dyn DirLock>,
-    /// Describes the content of the directory.
+    /// A summary of the directory's contents.
     pub report: OpenReport,
 }
 
-/// Describes the content of a data directory.
+/// A summary of a data directory's contents.
 #[derive(Clone, Debug)]
 pub struct OpenReport {
     /// Whether the directory was new.
     pub created: bool,
     /// The incarnation of the data directory.
     pub incarnation: Incarnation,
-    /// The last entry of the log.
+    /// The last log index.
     pub last: Index,
     /// The last entry that the snapshot covers.
     pub snapshot: Index,
-    /// Results of reading the log.
+    /// The outcome of WAL recovery.
     pub log: RecoveryReport,
 }
 
-/// The reason why a data directory cannot be used.
+/// Why a data directory cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Another process uses the directory.
+    /// Another process is using the directory.
     #[error(transparent)]
     Lock(#[from] LockError),
     /// The directory belongs to another node.
@@ -98,7 +97,7 @@ pub enum OpenError {
         dir: PathBuf,
         /// The node that the directory belongs to.
         found: u64,
-        /// The node that wanted to open the directory.
+        /// The node that tried to open the directory.
         expected: u64,
     },
     /// The directory belongs to another cluster.
@@ -108,18 +107,18 @@ pub enum OpenError {
         dir: PathBuf,
         /// The cluster that the directory belongs to.
         found: String,
-        /// The cluster of the node that wanted to open the directory.
+        /// The cluster of the node that tried to open the directory.
         expected: String,
     },
-    /// The disk failed, or a file is damaged.
+    /// The disk failed, or a file is corrupt.
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// The files are intact, but they contradict each other.
-    #[error("the files in {} contradict each other: {error}", dir.display())]
+    /// The files are intact, but inconsistent with each other.
+    #[error("the files in {} are inconsistent: {error}", dir.display())]
     Inconsistent {
         /// The directory.
         dir: PathBuf,
-        /// The contradiction.
+        /// The inconsistency.
         error: RestoreError,
     },
 }
@@ -129,7 +128,7 @@ impl OpenError {
     pub fn hint(&self) -> Option<&'static str> {
         match self {
             Self::Lock(LockError::Held { .. }) => {
-                Some("stop this process first: only one process can use a data directory")
+                Some("stop that process first: only one process can use a data directory")
             }
             Self::WrongNode { .. } => Some(
                 "check --id, and storage.dir in the cluster file: each node needs its own directory",
@@ -142,7 +141,8 @@ impl OpenError {
             Self::Lock(LockError::Disk(error)) | Self::Storage(StorageError::Disk(error)) => {
                 match error.source.kind() {
                     ErrorKind::PermissionDenied => Some(
-                        "the user of the node must own the data directory, and all files in it",
+                        "the user that runs the node must own the data directory and all files in \
+                         it",
                     ),
                     ErrorKind::NotFound | ErrorKind::NotADirectory | ErrorKind::AlreadyExists => {
                         Some("check the path of the data directory")
@@ -158,8 +158,8 @@ impl OpenError {
     }
 }
 
-/// Opens a data directory, or creates it, and builds its replica. `empty` creates the initial state
-/// of the state machine.
+/// Opens or creates a data directory, and builds its replica. `empty` creates the initial state
+/// machine.
 pub fn open<S: StateMachine>(
     disk: &Arc<dyn Disk>,
     dir: &Path,
@@ -170,8 +170,8 @@ pub fn open<S: StateMachine>(
     open_at_level(disk, dir, options, LEVEL_MAX, empty, now)
 }
 
-/// Like [`open()`], but a new cluster begins at `level`, as with an older program. This function is
-/// internal to the tests and the simulator of this workspace.
+/// Like [`open()`], but a new cluster starts at format version `level`, as it would with an older
+/// binary. Internal: for tests and the simulator.
 #[doc(hidden)]
 pub fn open_at_level<S: StateMachine>(
     disk: &Arc<dyn Disk>,
@@ -219,8 +219,8 @@ pub fn open_at_level<S: StateMachine>(
     Ok(Opened { replica, wal, snapshots, lock, report })
 }
 
-/// Gives initial members to the directory of a node that has waited to join a cluster. Returns `false`
-/// and changes nothing if the node has heard of a cluster. Internal: for the server.
+/// Sets the initial members of a node that has been waiting to join a cluster. Returns `false` and
+/// changes nothing if it has already heard from one. Internal: for the server.
 #[doc(hidden)]
 pub fn set_initial_members(
     disk: &Arc<dyn Disk>,
@@ -252,9 +252,8 @@ struct Contents<S> {
     state: State<S>,
 }
 
-/// Reads the directory, and makes the names in it durable that an earlier process may not have
-/// synced. The syncs run at the same time, because on a slow disk each of them would delay the
-/// start.
+/// Reads the directory, and syncs any directory entries that an earlier process may have left
+/// unsynced. The syncs run concurrently, because on a slow disk each would delay startup.
 fn read<S: StateMachine>(
     disk: &Arc<dyn Disk>,
     dir: &Path,
@@ -276,17 +275,16 @@ fn read<S: StateMachine>(
     };
     let dirs = [dir.to_owned(), dir.join("wal"), dir.join("snapshots")];
     let dirs: Vec<PathBuf> = dirs.into_iter().filter(|dir| disk.list(dir).is_ok()).collect();
-    // The disk takes an `FnMut` without a result, but `read` can run only once and has a result.
+    // The disk takes an `FnMut()`, but `read` is an `FnOnce` that returns a value.
     let mut read = Some(read);
     let mut done = None;
     let mut work = || done = read.take().map(|read| read());
     disk.sync_dirs_beside(&dirs, &mut work).during("sync", dir)?;
-    done.expect("the disk has done the work")
+    done.expect("the disk ran the closure")
 }
 
-/// Reads the identity of the directory, or writes this node's identity if the directory is new.
-/// Returns the identity, the level at which the node founded its cluster, and whether the directory
-/// is new.
+/// Reads the directory's identity, or writes this node's if the directory is new. Returns the
+/// identity, the bootstrap format version, and whether the directory is new.
 fn identify(
     disk: &dyn Disk,
     dir: &Path,
@@ -301,7 +299,7 @@ fn identify(
             incarnation: options.fresh_incarnation,
             bootstrap: options.bootstrap.clone(),
         };
-        // A node that joins a cluster learns the cluster's level from the leader.
+        // A joining node learns the format version from the leader.
         let level = if identity.bootstrap.is_empty() { 1 } else { level };
         identity.create_at_level(disk, dir, options.segment_bytes, level)?;
         return Ok((identity, level, true));

@@ -1,12 +1,11 @@
-//! Random numbers for the ids of sessions and of the cluster.
+//! Random numbers for session and cluster IDs.
 
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 type Source = Box<dyn FnMut() -> u64 + Send>;
 
-/// The source of a replica's random numbers. The mutex is never locked: it only lets threads share
-/// references to a replica.
+/// A replica's random number source. The mutex is never locked: it only makes the replica `Sync`.
 pub(crate) struct Random(Mutex<Source>);
 
 impl Random {
@@ -15,8 +14,8 @@ impl Random {
         Self(Mutex::new(Box::new(next)))
     }
 
-    /// Calculates the numbers from a seed. They are good enough to distinguish clusters and
-    /// sessions, but an attacker who knows some of them can calculate the rest.
+    /// A seeded, non-cryptographic generator. It is good enough to distinguish clusters and
+    /// sessions, but an attacker who sees some outputs can predict the rest.
     pub(crate) fn seeded(mut seed: u64) -> Self {
         Self::new(move || {
             seed = seed.wrapping_add(0x9e37_79b9_7f4a_7c15);
@@ -24,14 +23,14 @@ impl Random {
         })
     }
 
-    /// Returns the next number. The number is never 0, because 0 means "no id".
+    /// Returns the next number. It is never 0, which means "no ID".
     pub(crate) fn next(&mut self) -> u64 {
         let source = self.0.get_mut().unwrap_or_else(PoisonError::into_inner);
         source().max(1)
     }
 }
 
-/// Programs written for version 0.1.0 may share references to a replica.
+/// Applications written for version 0.1.0 may rely on a replica being `Sync`.
 const _: fn() = || {
     fn is_sync<T: Sync>() {}
     is_sync::<Random>();

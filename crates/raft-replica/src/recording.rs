@@ -1,13 +1,14 @@
-//! The destination of a replica's recording.
+//! The sink for record and replay.
 
 use std::fmt;
 use std::sync::Arc;
 
 use raft_core::record::Sink;
 
-/// Receives the recording of a replica's node, see [`raft_core::record`]. The replica calls it on
-/// its own thread at each step. So the sink should only copy the bytes into a buffer, and write
-/// them on another thread.
+/// Receives the recording of a replica's node; see [`raft_core::record`].
+///
+/// It is called on the replica's thread at every step, so it should only buffer the bytes and leave
+/// the writing to another thread.
 #[derive(Clone)]
 pub struct RecordSink(Arc<dyn Sink + Send + Sync>);
 

@@ -1,10 +1,10 @@
-//! The replica: a consensus node with its state machine.
+//! The replica: a sans-I/O Raft node with its state machine.
 //!
-//! A replica has no threads and accesses no files. In each turn, its driver passes in the new
-//! messages and requests, takes a [`Turn`], and handles its fields from top to bottom. Messages
-//! that do not depend on unsynced data leave at once. The persist goes to the [`crate::Wal`], which
-//! returns the messages that had to wait for it. Only this module and the core decide which data
-//! must be durable before a message leaves, and the simulator runs the same code.
+//! A replica does not use threads or files. In each turn, its driver passes in new messages and
+//! requests, takes a [`Turn`], and handles its fields from top to bottom. Messages that do not
+//! depend on unsynced data are sent immediately. The persist goes to the [`crate::Wal`], which
+//! returns the messages that were waiting for it. Only this module and the core decide what must be
+//! durable before a message is sent, and the simulator runs the same code.
 
 mod backups;
 mod catch_up;
@@ -66,25 +66,25 @@ pub(crate) struct Policy {
     /// ...or after about this many bytes of entries, but usually not before the log is larger than
     /// the last snapshot: see [`Replica::log_bytes_between_snapshots`].
     pub(crate) snapshot_bytes: u64,
-    /// Time after which an idle session expires, in milliseconds of the log's time.
+    /// The TTL of an idle session, in milliseconds of log time.
     pub(crate) session_ttl_ms: u64,
-    /// Determines which checks of the state are made.
+    /// Determines which divergence checks run.
     pub(crate) check: CheckPolicy,
 }
 
-/// Token of the replica's own proposals. Clients never get this token.
+/// The token for the replica's internal proposals. It is never assigned to a client.
 const OWN_TOKEN: Token = Token(u64::MAX);
 
-/// The work of the driver after a turn, in the order of the fields.
+/// The work that the driver must do after a turn, in field order.
 #[derive(Debug)]
 pub struct Turn<S: StateMachine> {
-    /// Messages to send at once.
+    /// Messages to send immediately.
     pub send: Vec<Message>,
-    /// A job for the writer of the log. Its messages leave when it is durable.
+    /// A job for the WAL writer. Its messages are sent once it is durable.
     pub persist: Option<Persist>,
-    /// Answers to requests.
+    /// Responses to requests.
     pub answers: Vec<Answer>,
-    /// Jobs on snapshot files. They must run in this order, and may run in parallel to the log.
+    /// Snapshot jobs. They must run in order, and may run concurrently with WAL writes.
     pub snapshots: Vec<SnapshotJob<S>>,
     /// Events for logs and metrics.
     pub events: Vec<Event>,
@@ -96,22 +96,23 @@ pub struct Replica<S: StateMachine> {
     node: Recorded<RecordSink>,
     state: State<S>,
     policy: Policy,
-    /// The level at which this node founded the cluster; 1 if it joined.
+    /// The format version at which this node bootstrapped the cluster; 1 if it joined.
     founded_at: u32,
-    /// The version of the state machine's rules with which this node founds a cluster now; 1 if the
-    /// cluster has begun already.
+    /// The state machine version with which this node is bootstrapping a cluster; 1 if the cluster
+    /// already has data.
     founds_with: u32,
     /// `Some` while the first election of a cluster may have to wait.
     founding: Option<Founding>,
     random: Random,
     log_time: LogTime,
-    /// The leader's knowledge of log entries that are not applied yet.
+    /// The leader's summary of its unapplied entries.
     unapplied: UnappliedLog,
     announcer: CommitAnnouncer,
     reads: PendingReads,
     /// The snapshot that is being loaded. Meanwhile, committed entries wait in `backlog`.
     loading: Option<SnapshotMeta>,
-    /// Committed entries that the state machine has not applied, and snapshots to install, in order.
+    /// Committed entries that the state machine has not applied, and snapshots to install, in
+    /// order.
     backlog: VecDeque<Apply>,
     memory: Memory<S>,
     quota: Quota,
@@ -122,9 +123,9 @@ pub struct Replica<S: StateMachine> {
     space: Space,
     failed_snapshots: FailedSnapshots,
     rights_changes: RightsChanges,
-    /// The number of repeated writes that were not applied again.
+    /// The number of deduplicated writes.
     duplicates: u64,
-    /// Memory for the commands that this replica proposes.
+    /// The arena for this replica's proposals.
     packer: BytesArena,
     turn: Turn<S>,
     turn_limits: TurnLimits,
@@ -182,25 +183,25 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, input);
     }
 
-    /// Tells the node the time, so that it can handle timeouts.
+    /// Advances the node's clock, so that it can handle timeouts.
     pub fn tick(&mut self, now: Instant) {
         self.node.step(now, Input::Tick);
     }
 
-    /// Starts a query of a client.
+    /// Starts a client query.
     pub fn query(&mut self, now: Instant, token: Token, query: Bytes, consistency: Consistency) {
         self.read(now, token, Reading::Query(query), consistency);
     }
 
-    /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] itself. It must do so when it
-    /// takes the answer, whose result is empty. Internal.
+    /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] directly. It must do
+    /// so when it takes the response, whose result is empty. Internal.
     #[doc(hidden)]
     pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
         self.read(now, token, Reading::Machine, consistency);
     }
 
-    /// Tells the replica that the log is committed up to `index`, as a node in `term` has reported. The answer
-    /// has the applied index after the next turn, which is lower if the replica lacks these entries. Internal.
+    /// Passes on the commit index reported by a node in `term`. The response carries the applied
+    /// index after the next turn, which is lower if the replica is missing those entries. Internal.
     #[doc(hidden)]
     pub fn learn_commit(&mut self, now: Instant, token: Token, index: Index, term: Term) {
         self.node.learn_commit(index, term);
@@ -217,7 +218,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Starts a change of membership that an operator requested.
+    /// Starts a membership change requested by an operator.
     pub fn change_membership(&mut self, now: Instant, change: MembershipChange) {
         if self.refuses_for_space() {
             self.answer(change.token, Outcome::Refused(Refused::DiskFull));
@@ -227,22 +228,22 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::ChangeMembership(change));
     }
 
-    /// Asks the leader to transfer its leadership to `to`, or else to the most up-to-date voter.
+    /// Requests a leadership transfer to `to`, or by default to the most up-to-date voter.
     pub fn transfer(&mut self, now: Instant, token: Token, to: Option<NodeId>) {
         self.node.step(now, Input::Transfer { token, to });
     }
 
-    /// Tells the node that the process of a peer has exited: see [`Input::PeerDown`].
+    /// Reports that a peer's process has exited; see [`Input::PeerDown`].
     pub fn peer_down(&mut self, now: Instant, peer: NodeId) {
         self.node.step(now, Input::PeerDown { peer });
     }
 
-    /// Tells the replica that all persists up to `seq` are durable.
+    /// Reports that all persists up to `seq` are durable.
     pub fn persisted(&mut self, now: Instant, seq: u64) {
         let previous = self.markers.durable().map(|meta| meta.last);
         if let Some(newest) = self.markers.note_persisted(seq).cloned() {
-            // The second newest snapshot stays for a transfer that may start now, and as the file
-            // for the next snapshot.
+            // Keep the previous snapshot for a transfer that may be about to start, and to recycle
+            // its file for the next snapshot.
             let mut retained = self.retained(newest);
             retained.needed.extend(previous);
             self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
@@ -250,12 +251,12 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::Persisted { seq });
     }
 
-    /// Tells the node that a write or a sync failed. After this, the replica does nothing.
+    /// Reports that a write or fsync failed. The replica then halts.
     pub fn persist_failed(&mut self, now: Instant) {
         self.node.step(now, Input::PersistFailed);
     }
 
-    /// Takes the result of a job on snapshot files.
+    /// Handles the result of a snapshot job.
     pub fn snapshot_done(&mut self, now: Instant, done: SnapshotDone<S>) {
         match done.0 {
             Done::Input(input) | Done::Full { error: _, answer: Some(input) } => {
@@ -270,7 +271,11 @@ impl<S: StateMachine> Replica<S> {
                 self.renew_transfers(now);
             }
             Done::Loaded(meta, state) => {
-                assert_eq!(self.loading.take(), Some(meta), "loaded what was not asked for");
+                assert_eq!(
+                    self.loading.take(),
+                    Some(meta),
+                    "loaded a snapshot that was not requested"
+                );
                 self.replace_state(*state);
                 self.apply_backlog();
                 self.note_applied();
@@ -286,7 +291,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Continues with a state that was loaded from a snapshot.
+    /// Switches to a state loaded from a snapshot.
     fn replace_state(&mut self, loaded: State<S>) {
         let checks = std::mem::take(&mut self.state.checks);
         let old = std::mem::replace(&mut self.state, State { checks, ..loaded });
@@ -325,18 +330,19 @@ impl<S: StateMachine> Replica<S> {
             self.note_applied();
         }
         self.limit_history();
-        // A reload drops the state, and the driver reads the state when it takes an answer. So the
-        // reload must begin before this turn answers any read. The reads then wait for its end.
+        // A reload drops the state, which the driver reads when it takes a response. The reload
+        // must therefore start before this turn serves any read. Reads then wait for it to
+        // complete.
         self.reload_if_due();
 
-        // Answer the reads, and the requests that the core has completed or refused.
+        // Respond to reads, and to requests that the core has completed or rejected.
         self.reads.note_read_indexes(reads);
         self.answer_ready();
         self.refuse_stranded();
         for token in done.into_iter().filter(|token| *token != OWN_TOKEN) {
             self.answer(token, Outcome::Done);
         }
-        // No client waits for the replica's own requests. The replica repeats them later.
+        // No client is waiting for internal requests. The replica retries them later.
         for (token, refusal) in refused.into_iter().filter(|(token, _)| *token != OWN_TOKEN) {
             self.reads.remove(token);
             self.answer(token, Outcome::Refused(refusal.into()));
@@ -351,35 +357,35 @@ impl<S: StateMachine> Replica<S> {
         let turn = std::mem::take(&mut self.turn);
         self.turn_limits.end_turn();
         self.rights_changes.end_turn();
-        // After a divergence, all messages and writes may come from a wrong state.
+        // After a divergence, any message or write may be based on incorrect state.
         if self.divergence().is_some() { Turn::default() } else { turn }
     }
 
-    /// The difference between this replica's state and the leader's state, if a check has found a
-    /// difference. The replica then does nothing more, and its process must end.
+    /// The divergence from the leader's state, if a check has detected one. The replica then halts,
+    /// and its process must exit.
     pub fn divergence(&self) -> Option<&Divergence> {
         self.state.checks.divergence()
     }
 
-    /// The last entry after which the state had the same hash as the leader's state.
+    /// The last index at which the state hash matched the leader's.
     pub fn checked(&self) -> Index {
         self.state.checks.agreed()
     }
 
-    /// The latest time at which the driver must start the next turn.
+    /// The deadline for the driver's next turn.
     pub fn next_deadline(&self) -> Instant {
         if self.divergence().is_some() {
             return Instant(u64::MAX);
         }
         let must_propose_check = self.state.checks.is_due() && self.is_leader();
         if self.has_more_results() || must_propose_check {
-            return Instant::default(); // At once.
+            return Instant::default(); // Immediately.
         }
         self.node.next_deadline().min(self.founding_deadline())
     }
 
-    /// The last entry whose effect the state contains. 0 if the replica began without a snapshot and
-    /// has applied nothing since.
+    /// The applied index. 0 if the replica started without a snapshot and has applied nothing
+    /// since.
     pub fn applied(&self) -> Index {
         self.state.applied.index
     }
@@ -397,8 +403,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// The digest of the state machine after the entry [`Replica::applied`]. `None` if it has none, or
-    /// while a snapshot replaces the state. This method is internal to the programs of this workspace.
+    /// The state machine's digest at [`Replica::applied`]. `None` if it has none, or while a
+    /// snapshot is being loaded. Internal.
     #[doc(hidden)]
     pub fn digest(&self) -> Option<u64> {
         if self.is_loading() { None } else { self.state.machine.digest() }
@@ -430,8 +436,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Applies entries and answers their clients. If an entry must wait for the disk or for the
-    /// next turn, it returns to the backlog together with the entries after it.
+    /// Applies entries and responds to their clients. If an entry must wait for the disk or the
+    /// next turn, it and all later entries return to the backlog.
     fn apply_entries(&mut self, committed: &Committed) {
         let clock_ms = self.state.sessions.clock_ms();
         for (at, (entry, token)) in committed.iter().enumerate() {
@@ -460,8 +466,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Tells the core which entries are applied. The core limits the entries that wait for the
-    /// state machine.
+    /// Reports the applied index to the core, which bounds the number of unapplied entries.
     fn note_applied(&mut self) {
         if self.loading.is_none() {
             let index = self.state.applied.index;
@@ -470,8 +475,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Refuses reads that wait for an uncommitted index while no leader is known. A partitioned
-    /// node or a removed member may never learn that this index is committed.
+    /// Rejects reads that are waiting for an uncommitted index while no leader is known. A
+    /// partitioned node or a removed member may never learn that the index is committed.
     fn refuse_stranded(&mut self) {
         if self.node.leader().is_some() {
             return;

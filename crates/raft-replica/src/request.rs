@@ -1,4 +1,4 @@
-//! Requests of clients to a replica, and their results.
+//! Client requests and their results.
 
 use bytes::Bytes;
 use raft_core::{Index, LogId, MembershipRefusal, NodeId, Token, TransferRefusal};
@@ -6,7 +6,7 @@ use raft_core::{Index, LogId, MembershipRefusal, NodeId, Token, TransferRefusal}
 /// A request that needs an entry in the log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// Identifies the request in its answer. A process never reuses a token.
+    /// Correlates the request with its response. A process never reuses a token.
     pub token: Token,
     /// The operation.
     pub kind: RequestKind,
@@ -17,7 +17,7 @@ pub struct Request {
 pub enum RequestKind {
     /// Apply a command.
     Command {
-        /// Identifies the write, so that a retry is recognised.
+        /// Identifies the write for deduplication.
         session: Option<SessionHeader>,
         /// The command for the state machine.
         command: Bytes,
@@ -26,27 +26,27 @@ pub enum RequestKind {
     OpenSession,
 }
 
-/// Identifies one write of one client (dissertation §6.3).
+/// Uniquely identifies a client's write (dissertation §6.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SessionHeader {
-    /// The id that the client received when it opened the session.
+    /// The ID that the client received when it opened the session.
     pub id: u64,
-    /// Number of the write within the session, counted from 1.
+    /// The write's sequence number within the session, starting at 1.
     pub sequence: u64,
-    /// The smallest number of a write whose answer the client still needs.
+    /// The lowest sequence number whose response the client still needs.
     pub first_outstanding: u64,
 }
 
-/// How recent the data of an answer must be.
+/// The consistency level of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Consistency {
-    /// The answer reflects every write that was acknowledged before the request.
+    /// The response reflects every write that was acknowledged before the request.
     Linearizable,
-    /// The answer comes from the state of the contacted replica, which may be old.
+    /// The read is served from the replica's local state, which may be stale.
     Stale,
 }
 
-/// The answer to a request. Every request gets exactly one answer.
+/// The response to a request. Every request gets exactly one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
     /// The request.
@@ -72,36 +72,46 @@ pub enum Outcome {
     SessionOpened {
         /// The log entry that opened the session.
         id: LogId,
-        /// The id of the session.
+        /// The session ID.
         session: u64,
     },
-    /// The query was answered.
+    /// The query was served.
     Read {
-        /// Index of the last entry that was applied when the state machine answered.
+        /// The applied index at which the query ran.
         applied: Index,
         /// The result from the state machine.
         result: Bytes,
     },
-    /// The requested change of membership, leader or level is complete.
+    /// The membership change, leadership transfer or upgrade is complete.
     Done,
-    /// The request was refused, or its result is unknown.
+    /// The request was rejected, or its outcome is unknown.
     Refused(Refused),
 }
 
-/// The reason why a request was not served. Except after `OutcomeUnknown`, the request had no
-/// effect. But a refused change of membership may already have added new learners.
+/// Why the replica did not serve a request.
+///
+/// Except for [`Refused::OutcomeUnknown`], the request had no effect. However, a rejected
+/// membership change may already have added learners.
+///
+/// [`raft_core::Refusal`] is the layer below, and only covers consensus: leadership, overload,
+/// membership changes and transfers. It converts into this type, which adds what the core is
+/// unaware of: sessions, validation, disk space and the quota.
+///
+/// `Reason` in `raft-api` belongs to the wire protocol. The server maps this type to a Protobuf or
+/// gRPC code, and `Reason` disambiguates a code that has several meanings. For example, it
+/// distinguishes an exceeded quota from a full disk, which are both [`Refused::DiskFull`] here.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refused {
     /// This node is not the leader.
     NotLeader {
-        /// The leader, if this node knows it.
+        /// The leader, if known.
         leader: Option<NodeId>,
     },
-    /// Too many requests are waiting.
+    /// Too many requests are pending.
     Overloaded,
-    /// There is no space left on the disk, or the command would exceed the quota of the state.
+    /// The disk is full, or the command would exceed the storage quota.
     DiskFull,
-    /// The node lost its leadership before it knew the result. The request may still take effect.
+    /// The node lost leadership before the outcome was known. The request may still take effect.
     OutcomeUnknown,
     /// The session was never opened, or has expired.
     SessionUnknown,
@@ -111,10 +121,10 @@ pub enum Refused {
     Invalid(String),
     /// The leader is transferring its leadership.
     Transferring {
-        /// The node that becomes leader.
+        /// The target of the transfer.
         to: NodeId,
     },
-    /// The leader refused the change of membership, or stopped it.
+    /// The leader rejected or aborted the membership change.
     Membership(MembershipRefusal),
     /// The leader did not transfer its leadership.
     Transfer(TransferRefusal),

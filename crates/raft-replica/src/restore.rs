@@ -1,4 +1,4 @@
-//! Reads backups, and makes new clusters from them.
+//! Inspects backups and restores them into new clusters.
 //!
 //! A backup is a copy of a snapshot file. It contains only committed entries.
 
@@ -22,14 +22,13 @@ use crate::state_machine::StateMachine;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupInspection {
-    /// The last entry whose effect the backup contains, the members of the cluster after it, and
-    /// the size of the state.
+    /// The last entry included in the backup, the membership at that entry, and the state size.
     pub meta: SnapshotMeta,
-    /// The cluster's random id. 0 if the cluster had none.
+    /// The random cluster ID. 0 if the cluster had none.
     pub cluster_id: u64,
-    /// The level of the formats that the cluster used.
+    /// The cluster's format version.
     pub level: u32,
-    /// The version of the state machine's rules that the cluster used.
+    /// The cluster's state machine version.
     pub rules: u32,
     /// Hash of the replicated state.
     pub state_hash: u64,
@@ -39,25 +38,25 @@ pub struct BackupInspection {
     pub sessions: u64,
 }
 
-/// The reason why a backup cannot be used.
+/// Why a backup cannot be used.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum BackupError {
-    /// The file is something else.
+    /// The file is not a backup.
     #[error("{} is not a backup", path.display())]
     NotABackup {
         /// The file.
         path: PathBuf,
     },
     /// The new cluster has the same name as the cluster in the backup.
-    #[error("{} is a backup of cluster `{name}`, so the new cluster needs another name", path.display())]
+    #[error("{} is a backup of cluster `{name}`, so the new cluster needs a different name", path.display())]
     SameCluster {
         /// The file.
         path: PathBuf,
         /// The name.
         name: String,
     },
-    /// The file is damaged, this program cannot read it, or the disk failed.
+    /// The file is corrupt, this binary cannot read it, or the disk failed.
     #[error(transparent)]
     Storage(#[from] StorageError),
     /// The new data directory could not be written.
@@ -97,8 +96,8 @@ pub fn restore_backup<S: StateMachine>(
     Ok(create_cluster(state, disk, into, node, new, BTreeMap::new(), meta.last.term)?)
 }
 
-/// Like [`restore_backup`], for a store that was filled directly and not by applying a log.
-/// `learners` maps the id of each further member to its contact. Internal.
+/// Like [`restore_backup`], for a store that was populated directly rather than from a log.
+/// `learners` maps each additional member's ID to its addresses. Internal.
 #[cfg(feature = "kv")]
 pub fn restore_store(
     store: raft_kv::Store,
@@ -108,7 +107,7 @@ pub fn restore_store(
     new: NewCluster,
     learners: BTreeMap<NodeId, bytes::Bytes>,
 ) -> Result<ForcedNewCluster, ForceNewClusterError> {
-    // A snapshot must stand for at least one entry.
+    // A snapshot must cover at least one entry.
     let applied = raft_core::LogId { term: raft_core::Term(1), index: raft_core::Index(1) };
     let rules = store.rules();
     let state = State { applied, rules, ..State::new(crate::KvStore::with_store(store)) };

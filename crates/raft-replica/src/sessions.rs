@@ -1,15 +1,16 @@
-//! Client sessions, which ensure that a repeated write is applied only once (dissertation §6.3).
-//! The sessions are part of the replicated state: every replica has the same table at the same
-//! index, and snapshots contain it. So the cluster recognises a repeated write after any change of
-//! the leader.
+//! Client sessions, which deduplicate retried writes for exactly-once semantics (dissertation
+//! §6.3).
 //!
-//! This module reads no clock. The time comes from the entries and never goes back.
+//! Sessions are part of the replicated state: every replica has the same table at the same index,
+//! and snapshots include it. Deduplication therefore survives leader changes.
 //!
-//! From level 2 on, the results that are kept have limits in bytes, see [`kept`]. At level 1 they
-//! have none, because a replica of an older program would otherwise give different answers.
+//! This module does not read a clock. Time comes from the entries and is monotonic.
 //!
-//! From level 4 on, a session has an [`Owner`]. Below it, entries name no clients, so all sessions are
-//! anonymous.
+//! Since format version 2, the response cache is bounded in bytes; see [`kept`]. At version 1 it is
+//! not, because a replica running an older binary would otherwise respond differently.
+//!
+//! Since format version 4, a session has an [`Owner`]. Before that, entries do not identify
+//! clients, so all sessions are anonymous.
 
 mod answers;
 mod kept;
@@ -31,41 +32,39 @@ use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
 use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
 
-/// Maximum number of sessions. If another session is opened, one of them ends, see
-/// [`Table::displaced_by`].
+/// The maximum number of sessions. Opening another evicts one; see [`Table::displaced_by`].
 const SESSIONS_MAX: usize = 16_384;
 
-/// Maximum number of unconfirmed answers in a session. A client that needs more has an error.
+/// The maximum number of unacknowledged responses per session. A client that needs more has a bug.
 const ANSWERS_MAX: usize = 16_384;
 
-/// Interval at which expired sessions are removed, in the log's time.
+/// The interval between sweeps for expired sessions, in log time.
 const SWEEP_MS: u64 = 1_000;
 
-/// Marks a result that has been dropped, in place of its length.
+/// The sentinel length of an evicted result.
 const DROPPED: u64 = u64::MAX;
 
-/// All sessions, and the totals of their answers.
+/// All sessions, and the totals for their cached responses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Sessions {
     table: Table,
-    /// Totals of the answers in all sessions. They follow from the table.
+    /// Response cache totals across all sessions, derived from the table.
     totals: AnswerTotals,
-    /// Whether each session has the higher limit for its results, which a node needs to write for
-    /// many clients in one session. `true` from level 4 on.
+    /// Whether the higher per-session result limit applies, which a node needs to multiplex many
+    /// clients over one session. `true` since format version 4.
     has_raised_limit: bool,
 }
 
-/// The part of the sessions that snapshots contain.
+/// The session state that is stored in snapshots.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Table {
     /// The latest time in any entry, in milliseconds.
     clock_ms: u64,
     /// When expired sessions were last removed.
     swept_ms: u64,
-    /// Whether the results have limits in bytes. `true` from level 2 on.
+    /// Whether cached results are bounded in bytes. `true` since format version 2.
     is_limited: bool,
-    /// The open sessions. A snapshot that is being written shares each session until the session
-    /// changes.
+    /// The open sessions, shared copy-on-write with any in-progress snapshot.
     open: BTreeMap<u64, Arc<Session>>,
 }
 
@@ -74,23 +73,23 @@ struct Session {
     owner: Owner,
     ttl_ms: u64,
     used_ms: u64,
-    /// Index of the last entry that used the session. 0 if this was at level 1, because snapshots
-    /// of level 1 do not contain it.
+    /// The index of the last entry that used the session. 0 if that was at format version 1, whose
+    /// snapshots do not store it.
     used_at: u64,
-    /// The client has confirmed the answers to all smaller sequence numbers, so the session no
-    /// longer keeps them.
+    /// The client has acknowledged the responses to all lower sequence numbers, so they are no
+    /// longer cached.
     first_outstanding: u64,
     answers: Answers,
-    /// Total length of the long results in `answers`.
+    /// The total size of the long results in `answers`.
     long_bytes: usize,
 }
 
 /// The outcome of a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Fate {
-    /// The entry with which the write was applied.
+    /// The entry that applied the write.
     at: LogId,
-    /// The result. `None` if it has been dropped.
+    /// The result. `None` if it has been evicted.
     result: Option<Bytes>,
 }
 
@@ -99,14 +98,14 @@ struct Fate {
 pub(crate) enum Verdict {
     /// The write has not been applied. Apply it, and store the result with [`Sessions::remember`].
     New,
-    /// The write has been applied already, with this entry and this result.
+    /// The write was already applied, by this entry and with this result.
     Repeat(LogId, Bytes),
     /// The write must not be applied.
     Refused(Refused),
 }
 
 impl Sessions {
-    /// Advances the log's time to the time in an entry. Ignores an earlier time, which a new leader
+    /// Advances log time to an entry's timestamp. Ignores an earlier timestamp, which a new leader
     /// may write.
     pub(crate) fn advance(&mut self, clock_ms: u64) {
         let table = &mut self.table;
@@ -121,12 +120,12 @@ impl Sessions {
         }
     }
 
-    /// The latest time in any entry, in milliseconds. 0 if no entry has contained a time.
+    /// The latest timestamp in any entry, in milliseconds. 0 if there has been none.
     pub(crate) fn clock_ms(&self) -> u64 {
         self.table.clock_ms
     }
 
-    /// Whether any entry has contained a time. Only the entries of clients do.
+    /// Whether any entry has carried a timestamp. Only client entries do.
     pub(crate) fn has_seen_client_entry(&self) -> bool {
         self.table.clock_ms != 0
     }
@@ -137,13 +136,12 @@ impl Sessions {
         self.drop_oldest_results();
     }
 
-    /// Raises the limit for the results of each session from now on.
+    /// Raises the per-session limit on cached results.
     pub(crate) fn raise_result_limit(&mut self) {
         self.has_raised_limit = true;
     }
 
-    /// Opens a session of `owner` for the entry at `index`. Uses this id, or another id if this one is
-    /// taken.
+    /// Opens a session for `owner` at `index`. Uses `id`, or a different ID if that is taken.
     pub(crate) fn open(&mut self, owner: &Owner, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
         let table = &mut self.table;
         if table.open.len() >= SESSIONS_MAX
@@ -166,15 +164,15 @@ impl Sessions {
         id
     }
 
-    /// Checks the write of `client` in the entry at `index`, and drops the answers that the client has
-    /// confirmed.
+    /// Checks `client`'s write at `index`, and drops the responses that the client has
+    /// acknowledged.
     pub(crate) fn look_up(
         &mut self,
         client: &Owner,
         header: &SessionHeader,
         index: u64,
     ) -> Verdict {
-        // A session that has ended is an error. Opening a new session instead would be wrong,
+        // An expired or evicted session is an error. Opening a new one instead would be wrong,
         // because the write may have been applied in the old session.
         let session = self.table.open.get_mut(&header.id);
         let Some(session) = session.filter(|session| session.owner.admits(client)) else {
@@ -204,13 +202,14 @@ impl Sessions {
         Verdict::New
     }
 
-    /// The answer to a write of `client` that was decided before. No later entry can apply this write.
+    /// The response to a write by `client` whose outcome is already decided. No later entry can
+    /// apply that write.
     pub(crate) fn recall(&self, client: &Owner, header: &SessionHeader) -> Option<Verdict> {
         let session = self.table.open.get(&header.id);
         session.filter(|session| session.owner.admits(client))?.recall(header)
     }
 
-    /// Keeps a result until the client confirms it, or until there is no room for it.
+    /// Caches a result until the client acknowledges it or it is evicted.
     pub(crate) fn remember(&mut self, header: &SessionHeader, at: LogId, result: Bytes) {
         let Some(session) = self.table.open.get_mut(&header.id) else { return };
         let session = Arc::make_mut(session);
@@ -224,12 +223,13 @@ impl Sessions {
         }
     }
 
-    /// Drops the oldest long results until the others are within the limit for all sessions.
+    /// Evicts the oldest long results until the rest are within the global limit.
     fn drop_oldest_results(&mut self) {
         while let Some((session, sequence)) = self.totals.excess() {
             let session = self.table.open.get_mut(&session).map(Arc::make_mut);
-            let session = session.expect("what is kept belongs to an open session");
-            let fate = session.answers.get_mut(sequence).expect("a session has what is kept of it");
+            let session = session.expect("a cached result belongs to an open session");
+            let fate =
+                session.answers.get_mut(sequence).expect("a counted result is in its session");
             session.long_bytes -= self.totals.drop_result(fate);
         }
     }
@@ -238,33 +238,33 @@ impl Sessions {
         self.table.open.len() as u64
     }
 
-    /// The part of the sessions that snapshots contain.
+    /// The session state that is stored in snapshots.
     pub(crate) fn table(&self) -> &Table {
         &self.table
     }
 }
 
 impl Session {
-    /// The answer to a write that was decided before.
+    /// The response to a write whose outcome is already decided.
     fn recall(&self, header: &SessionHeader) -> Option<Verdict> {
         if header.sequence < self.first_outstanding {
             return Some(Verdict::Refused(Refused::SessionStale));
         }
         Some(match self.answers.get(header.sequence)? {
             Fate { at, result: Some(result) } => Verdict::Repeat(*at, result.clone()),
-            // The write was applied or refused, but the result has been dropped.
+            // The write was applied or rejected, but its result has been evicted.
             Fate { result: None, .. } => Verdict::Refused(Refused::SessionStale),
         })
     }
 }
 
 impl Table {
-    /// The session that ends if `client` opens a session in the full table: the one that was idle
-    /// longest among those of the owners with the most sessions. The new session counts, too. So a
-    /// client can only end its own sessions, or those of a client that has at least as many.
+    /// The session to evict if `client` opens one while the table is full: the least recently used
+    /// among the owners with the most sessions, counting the new one. A client can therefore only
+    /// evict its own sessions, or those of a client with at least as many.
     fn displaced_by(&self, client: &Owner) -> Option<u64> {
-        // For each owner, the number of its sessions and the one that was idle longest. Several sessions
-        // may have the same time. The index distinguishes them.
+        // Each owner's session count and least recently used session. Sessions may share a
+        // timestamp, so the index distinguishes them.
         let mut owners = BTreeMap::new();
         for (&id, session) in &self.open {
             let last_use = (session.used_at, session.used_ms, id);
@@ -278,7 +278,7 @@ impl Table {
         largest.map(|(_, (_, _, id))| id)
     }
 
-    /// Writes the format of this level.
+    /// Writes the table in format version `level`.
     pub(crate) fn write_to(&self, sink: &mut dyn Write, level: u32) -> io::Result<()> {
         put_u64(sink, self.clock_ms)?;
         put_u64(sink, self.swept_ms)?;
@@ -309,7 +309,7 @@ impl Table {
 }
 
 impl Sessions {
-    /// Reads the sessions that [`Table::write_to`] has written, in the format of this level.
+    /// Reads sessions written by [`Table::write_to`] in format version `level`.
     pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
         let is_limited = level >= LEVEL_OF_IDS;
         let has_owners = level >= LEVEL_OF_NAMES;
@@ -342,7 +342,7 @@ impl Sessions {
     }
 }
 
-/// Reads a result. `None` if the result had been dropped.
+/// Reads a result. `None` if it had been evicted.
 fn get_result(source: &mut dyn Read, is_limited: bool) -> io::Result<Option<Bytes>> {
     let length = get_u64(source)?;
     if is_limited && length == DROPPED {

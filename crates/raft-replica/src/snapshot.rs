@@ -11,8 +11,8 @@
 //! ```
 //!
 //! [`SnapshotMeta::size`] and [`SnapshotMeta::checksum`] describe the **payload**. The leader sends
-//! only the payload, and the follower writes its own header. A file gets its final name when its
-//! content is durable. The log refers to it only after the name is durable, too.
+//! only the payload, and the follower writes its own header. A file is atomically renamed into
+//! place once its content is durable. The WAL only refers to it once the rename is durable too.
 
 mod header;
 mod staging;
@@ -33,9 +33,10 @@ use staging::Staging;
 pub use stream::SnapshotReader;
 use stream::{Pace, SnapshotWriter};
 
-/// The snapshots of a node. The store does not depend on the writer of the log, so it can be used
-/// on another thread. Clones share the files, but not the open handles. Only one clone may receive
-/// snapshots.
+/// A node's snapshots.
+///
+/// The store is independent of the WAL writer, so it can be used on another thread. Clones share
+/// the files, but not the open handles. Only one clone may receive snapshots.
 pub struct SnapshotStore {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
@@ -48,7 +49,7 @@ pub struct SnapshotStore {
     pace: Pace,
 }
 
-/// Maximum number of bytes that a single step returns to the file system.
+/// The maximum number of bytes freed in one truncation step.
 const REMOVED_AT_ONCE: u64 = 16 << 20;
 
 /// The progress of a snapshot that is being received.
@@ -61,9 +62,9 @@ pub struct Staged {
 }
 
 impl SnapshotStore {
-    /// Opens the snapshots in the data directory `root`, and removes snapshots that were being
-    /// written when the process exited. A partly received snapshot stays, so that the transfer can
-    /// resume, unless its header is damaged.
+    /// Opens the snapshots in the data directory `root`, and removes any that were being written
+    /// when the process exited. A partially received snapshot is kept so that the transfer can
+    /// resume, unless its header is corrupt.
     pub fn open(
         disk: Arc<dyn Disk>,
         root: &Path,
@@ -75,8 +76,8 @@ impl SnapshotStore {
         Ok(store)
     }
 
-    /// Like [`SnapshotStore::open`], but the caller must sync the names that exist now, because the
-    /// previous process may have ended between renaming a file and syncing its name.
+    /// Like [`SnapshotStore::open`], but the caller must sync the directory, because the previous
+    /// process may have exited between renaming a file and syncing the rename.
     pub(crate) fn open_synced(
         disk: Arc<dyn Disk>,
         root: &Path,
@@ -115,9 +116,9 @@ impl SnapshotStore {
         }
     }
 
-    /// Sets a function that is called after every step of an operation on the whole state. Such a
-    /// step writes and syncs a part of a file, or returns a part of a file to the file system.
-    /// `pause` may block, so that other threads can use the disk and the processor.
+    /// Sets a throttling callback, which runs after every step of an operation on the whole state.
+    /// A step writes and syncs one chunk of a file, or frees one. `pause` may block to yield the
+    /// disk and CPU to other threads.
     pub fn set_pace(&mut self, pause: impl FnMut() + Send + 'static) {
         self.pace = Pace(Some(Box::new(pause)));
     }
@@ -132,10 +133,10 @@ impl SnapshotStore {
         self.write_over(None, last, membership, write)
     }
 
-    /// Like [`SnapshotStore::write`], but reuses the file of the snapshot `old`.
-    /// The file system then neither allocates nor frees space. Some disks erase freed space at once,
-    /// and the log's syncs wait for that. The old snapshot is gone even after an error, so it must be
-    /// one that [`SnapshotStore::keep_only`] may remove.
+    /// Like [`SnapshotStore::write`], but recycles the file of the snapshot `old`, so the file
+    /// system neither allocates nor frees space. Some disks discard freed space immediately, which
+    /// stalls WAL fsyncs. The old snapshot is gone even after an error, so it must be one that
+    /// [`SnapshotStore::keep_only`] may remove.
     pub fn write_over(
         &mut self,
         old: Option<LogId>,
@@ -181,10 +182,10 @@ impl SnapshotStore {
         Ok(disk::remove_if_there(&*self.disk, &disk::temporary(&self.path(last)))?)
     }
 
-    /// Reads a chunk of a snapshot's payload. The last chunk may be shorter than `len`. Verifies
-    /// the whole payload before the first chunk is read. Otherwise the node would send damaged data
-    /// again and again, and the receiver would refuse it each time. Fails with `NotFound` if the
-    /// snapshot was removed.
+    /// Reads a chunk of a snapshot's payload. The last chunk may be shorter than `len`. The whole
+    /// payload is verified before the first read. Otherwise, the node would keep sending corrupt
+    /// data, and the receiver would keep rejecting it. Fails with `NotFound` if the snapshot was
+    /// removed.
     pub fn read(
         &mut self,
         meta: &SnapshotMeta,
@@ -208,17 +209,17 @@ impl SnapshotStore {
         let count = file.read_at(start.saturating_add(offset), &mut bytes).during("read", &path)?;
         if count < bytes.len() {
             let end = start.saturating_add(offset).saturating_add(count as u64);
-            return Err(StorageError::damaged(&path, Some(end), "it is cut short"));
+            return Err(StorageError::damaged(&path, Some(end), "unexpected end of file"));
         }
         Ok(bytes.into())
     }
 
-    /// Adds a chunk of a snapshot that arrives from the leader. Ignores a chunk that does not begin
-    /// at the end of the previous chunk, or whose CRC32C differs from `checksum`. The result
-    /// contains the expected offset. If another snapshot was arriving, its transfer is abandoned.
+    /// Stages a snapshot chunk from the leader, and returns the next expected offset. Ignores a
+    /// chunk that is not contiguous with the previous one, or whose CRC32C differs from `checksum`.
+    /// Abandons the transfer of any other snapshot.
     ///
-    /// Fails with [`StorageError::Damaged`] if the payload is complete, but its checksum is wrong.
-    /// The transfer must then begin again.
+    /// Fails with [`StorageError::Damaged`] if the complete payload does not match its checksum.
+    /// The transfer must then restart.
     pub fn stage(
         &mut self,
         meta: &SnapshotMeta,
@@ -259,9 +260,9 @@ impl SnapshotStore {
         Ok(SnapshotReader::new(file, start, meta.size))
     }
 
-    /// Removes the snapshots that are older than `newest`, except for the `needed` snapshots. Also
-    /// removes a partly received snapshot that is not newer. The caller must first record `newest`
-    /// in the log and make this record durable.
+    /// Removes the snapshots older than `newest`, except those in `needed`. Also removes a
+    /// partially received snapshot that is not newer. The caller must first durably record `newest`
+    /// in the WAL.
     pub fn keep_only(
         &mut self,
         newest: &SnapshotMeta,
@@ -298,9 +299,9 @@ impl SnapshotStore {
         Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
     }
 
-    /// Renames a snapshot durably to `temporary`, and returns its file. The caller can then
-    /// change the file, and a crash leaves no damaged snapshot under a valid name. Returns `None`, and
-    /// changes nothing, if the snapshot has at most `small_max` bytes or has a hard link.
+    /// Durably renames a snapshot to `temporary`, and returns its file. The caller can then modify
+    /// it without a crash leaving a corrupt snapshot under a valid name. Returns `None` and changes
+    /// nothing if the snapshot is at most `small_max` bytes or is hard-linked.
     fn retire(
         &mut self,
         last: LogId,
@@ -319,8 +320,8 @@ impl SnapshotStore {
         Ok(Some(file))
     }
 
-    /// Truncates a file to at most `wanted` bytes. It does so in steps, because freeing a gigabyte at
-    /// once would block other writers.
+    /// Truncates a file to at most `wanted` bytes. It does so in steps, because freeing a gigabyte
+    /// at once would block other writers.
     fn shorten(
         &mut self,
         file: &mut dyn DiskFile,
@@ -330,7 +331,7 @@ impl SnapshotStore {
         let mut len = file.len().during("read", path)?;
         while wanted < len {
             len = wanted.max(len.saturating_sub(REMOVED_AT_ONCE));
-            file.set_len(len).during("cut", path)?;
+            file.set_len(len).during("truncate", path)?;
             self.pace.step();
         }
         Ok(())
@@ -382,7 +383,7 @@ impl SnapshotStore {
         let path = self.path(meta.last);
         let (found, _len) = self.header(meta.last)?;
         if found != *meta {
-            let what = "it is another snapshot than the one the log names";
+            let what = "it is not the snapshot that the WAL refers to";
             return Err(StorageError::damaged(&path, Some(0), what));
         }
         Ok(self.disk.open(&path).during("open", &path)?)
@@ -401,7 +402,7 @@ impl SnapshotStore {
             return Err(StorageError::Foreign { path, found, expected });
         }
         if meta.last != last {
-            let what = format!("it is the snapshot of {} under another name", meta.last);
+            let what = format!("it is the snapshot at {} under the wrong name", meta.last);
             return Err(StorageError::damaged(&path, Some(0), what));
         }
         Ok((meta, len))
@@ -412,7 +413,7 @@ impl SnapshotStore {
         Ok(staging::inspect(&*self.disk, &self.dir, self.cluster)?)
     }
 
-    /// Opens the whole file of a snapshot for a copy. Its reader verifies the payload.
+    /// Opens a whole snapshot file for copying. Its reader verifies the payload.
     pub(crate) fn open_whole(&self, meta: &SnapshotMeta) -> Result<OpenedSnapshot, StorageError> {
         let path = self.path(meta.last);
         let file = self.open_exactly(meta)?;
@@ -443,7 +444,7 @@ impl SnapshotStore {
         }
     }
 
-    /// The existing snapshots, the oldest first.
+    /// The existing snapshots, oldest first.
     pub(crate) fn list(&self) -> Result<Vec<LogId>, StorageError> {
         let names = self.disk.list(&self.dir).during("read", &self.dir)?;
         let mut found: Vec<LogId> =
@@ -467,8 +468,8 @@ fn is_kept(last: LogId, newest: &SnapshotMeta, needed: &[LogId]) -> bool {
     newest.last.index <= last.index || needed.contains(&last)
 }
 
-/// Opens a copy of a snapshot file outside of a data directory, and verifies its payload. Returns
-/// `None` if the file is no snapshot.
+/// Opens a copy of a snapshot file outside a data directory, and verifies its payload. Returns
+/// `None` if the file is not a snapshot.
 pub(crate) fn open_copy(
     disk: &dyn Disk,
     path: &Path,
@@ -489,7 +490,7 @@ pub(crate) fn open_copy(
     }
 }
 
-/// Checks that the snapshot in the log exists and is intact. Reads the whole file.
+/// Checks that the snapshot that the WAL refers to exists and is intact. Reads the whole file.
 pub fn check_snapshot(recovered: &Recovered, store: &SnapshotStore) -> Result<(), StorageError> {
     match &recovered.snapshot {
         Some(meta) => store.reader(meta).map(drop),

@@ -1,40 +1,39 @@
-//! Decides when the members of a cluster take their snapshots: in turn.
+//! Staggers snapshots across the members of a cluster.
 //!
-//! All members apply the same entries. If they all took a snapshot after the same entry, they would
-//! write their whole states at the same time, and a client's write would find no majority with an
-//! idle disk. So each member takes its snapshots at its own places in the log. The places of the
-//! members are evenly distributed. Each member calculates them from the log and the membership,
-//! without messages.
+//! All members apply the same entries. If they all took a snapshot at the same index, they would
+//! write out their states simultaneously, leaving no quorum of idle disks for client writes. Each
+//! member therefore takes its snapshots at different, evenly spaced log indexes: its *slots*. It
+//! derives them from the log and the membership, without coordination.
 
 use raft_core::Index;
 
-/// The number of entries from the snapshot at `last` to the next snapshot. `rank` is this member's
-/// position among the `members`. The distance is `interval` if the last snapshot was at a place of
-/// this member. After the first start or after a snapshot from a leader it may be shorter, until
-/// the member has reached a place of its own.
+/// The number of entries from the snapshot at `last` to the next one. `rank` is this member's
+/// position among the `members`. The distance is `interval` if the last snapshot was in one of this
+/// member's slots. After the first start or a snapshot from the leader, it may be shorter until the
+/// member reaches a slot.
 pub(crate) fn distance(interval: u64, last: Index, rank: u64, members: u64) -> u64 {
     if members <= 1 {
         return interval;
     }
     let own = u128::from(interval) * u128::from(rank % members) / u128::from(members);
-    // The places of this member are the indexes whose remainder modulo `interval` is `own`.
+    // This member's slots are the indexes congruent to `own` modulo `interval`.
     let own = u64::try_from(own).expect("less than the interval");
     let Some(beyond) = last.0.checked_add(interval).and_then(|end| end.checked_sub(own)) else {
         return interval;
     };
     let to_place = interval - beyond.checked_rem(interval).unwrap_or(0);
     if to_place < interval / 4 {
-        // The next place is so near that the snapshot would hardly shorten the log. So this
-        // snapshot is taken half way to the place after it.
+        // The next slot is so close that a snapshot would barely shorten the log. Take it halfway
+        // to the following slot instead.
         to_place.midpoint(interval)
     } else {
         to_place
     }
 }
 
-/// Estimates how many entries fit into `bytes`, given that `sample` entries have `sample_bytes`.
-/// The result is rounded down, by at most a third, to 2 or 3 times a power of two. So it rarely
-/// changes, and members with slightly different logs get the same number.
+/// Estimates how many entries fit in `bytes`, given that `sample` entries take `sample_bytes`. The
+/// result is rounded down, by at most a third, to 2 or 3 times a power of two. It therefore rarely
+/// changes, and members with slightly different logs agree on it.
 pub(crate) fn entries_within(bytes: u64, sample: u64, sample_bytes: u64) -> u64 {
     let entries = (u128::from(bytes) * u128::from(sample)).checked_div(sample_bytes.into());
     let entries =
@@ -47,14 +46,14 @@ pub(crate) fn entries_within(bytes: u64, sample: u64, sample_bytes: u64) -> u64 
 mod tests {
     use super::*;
 
-    /// The places of the snapshots of a member whose last snapshot was at `start`.
+    /// The snapshot indexes of a member whose last snapshot was at `start`.
     fn places(interval: u64, rank: u64, members: u64, start: u64) -> Vec<u64> {
         let next = |last: &u64| Some(last + distance(interval, Index(*last), rank, members));
         std::iter::successors(Some(start), next).skip(1).take(50).collect()
     }
 
-    /// Members whose last snapshots were at the same place are evenly distributed after one or two
-    /// snapshots. No distance is longer than `interval`.
+    /// Members whose last snapshots were at the same index are evenly staggered after one or two
+    /// snapshots. No distance exceeds `interval`.
     #[test]
     fn members_take_turns() {
         for members in 2..=7 {
@@ -75,8 +74,8 @@ mod tests {
         }
     }
 
-    /// The three members of a new cluster take even their first snapshots at different places. A
-    /// single member uses `interval` unchanged.
+    /// Even the first snapshots of a new three-member cluster are staggered. A single member uses
+    /// `interval` unchanged.
     #[test]
     fn a_new_cluster_begins_apart() {
         assert_eq!([0, 1, 2].map(|rank| places(900, rank, 3, 0)[0]), [900, 300, 600]);

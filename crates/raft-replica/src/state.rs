@@ -1,17 +1,18 @@
-//! The replicated state: the state machine, and the parts that every state machine needs: sessions, the time that
-//! leaders write into their entries, and a hash by which replicas can be compared.
+//! The replicated state: the state machine plus sessions, log time, and a rolling hash for
+//! divergence detection.
 //!
-//! The state is a function of the committed entries. Nothing else enters it: the time and the random ids come from the
-//! entries too. So every replica has the same state at the same index, and a snapshot can replace the entries before
-//! it.
+//! The state is a pure function of the committed entries: even timestamps and random IDs come from
+//! them. Every replica therefore has the same state at the same index, and a snapshot can replace
+//! the entries before it.
 //!
 //! # Invariants
 //!
-//! * The state applies each entry once, and in order. An entry of an unknown format ends the process.
-//! * The hash covers each applied entry and its result, so two replicas with different results almost certainly have
-//!   different hashes.
-//! * The level says which formats the cluster uses, and the version which rules the state machine follows. Both change
-//!   only by an entry, and never decrease. The cluster's random id never changes.
+//! * Each entry is applied exactly once, in order. An entry in an unknown format terminates the
+//!   process.
+//! * The hash covers each applied entry and its result, so two replicas with different results
+//!   almost certainly have different hashes.
+//! * The format version (`level`) and the state machine version (`rules`) only change through a log
+//!   entry, and never decrease. The random cluster ID never changes.
 
 use std::io::{self, Read, Write};
 
@@ -27,35 +28,35 @@ use crate::sessions::{Owner, Sessions, Table, Verdict};
 use crate::state_machine::{Image, StateMachine};
 use crate::{applying, machine_name};
 
-/// The highest level of formats that this program understands. A cluster at a level uses only
-/// formats that every program of this level understands:
+/// The highest format version that this binary supports. A cluster only uses formats that every
+/// binary supporting its version can read:
 ///
-/// * 1: programs up to version 0.1.0.
-/// * 2: since version 0.1.1: the cluster and its sessions have random ids, and results for retries
-///   are kept within limits.
-/// * 3: since version 0.1.1: the rules of the state machine have a version, and its digest is compared.
-/// * 4: a session belongs to a client and keeps more results, and the data contains the name of its state machine.
+/// * 1: releases up to 0.1.0.
+/// * 2: since release 0.1.1: clusters and sessions have random IDs, and the response cache is
+///   bounded.
+/// * 3: since release 0.1.1: the state machine is versioned, and its digest is compared.
+/// * 4: a session belongs to a client and caches more results, and the data records the state
+///   machine's name.
 pub const LEVEL_MAX: u32 = 4;
 
-/// The first level at which the cluster and its sessions have random ids, and the results that
-/// sessions keep have limits.
+/// The first format version with random cluster and session IDs, and a bounded response cache.
 pub(crate) const LEVEL_OF_IDS: u32 = 2;
 
-/// The first level at which the rules of the state machine have a version. Below it, version 1 applies.
+/// The first format version with a versioned state machine. Before it, the state machine is at
+/// version 1.
 pub(crate) const LEVEL_OF_RULES: u32 = 3;
 
-/// The first level at which entries and snapshots contain the names of clients and of the state machine.
+/// The first format version whose entries and snapshots record client and state machine names.
 pub(crate) const LEVEL_OF_NAMES: u32 = 4;
 
-/// Length of the beginning of a snapshot's payload: format, log id of the last entry, and state
-/// hash.
+/// The length of a snapshot's payload prefix: format version, last log ID, and state hash.
 pub(crate) const HEAD: u64 = 32;
 
-/// Length of the same beginning with the cluster's random id, which follows since format 2, and the
-/// version of the rules, which follows since format 3.
+/// The same prefix plus the cluster ID (since format 2) and the state machine version (since format
+/// 3).
 pub(crate) const LONG_HEAD: u64 = HEAD + 16;
 
-/// The state that the log determines.
+/// The state derived from the log.
 #[derive(Debug)]
 pub(crate) struct State<S> {
     /// The last entry that has been applied.
@@ -63,12 +64,12 @@ pub(crate) struct State<S> {
     /// Hash of all indexes, commands and results so far. If two replicas at the same index have
     /// different hashes, one of them is faulty.
     pub(crate) hash: u64,
-    /// The level of the formats that the cluster uses.
+    /// The cluster's format version.
     pub(crate) level: u32,
-    /// The cluster's random id, which distinguishes clusters with the same name. 0 until the
-    /// cluster has one.
+    /// The random cluster ID, which distinguishes clusters with the same name. 0 until it is
+    /// assigned.
     pub(crate) cluster_id: u64,
-    /// The version of the state machine's rules.
+    /// The state machine version.
     pub(crate) rules: u32,
     pub(crate) sessions: Sessions,
     pub(crate) machine: S,
@@ -107,15 +108,16 @@ impl<S: StateMachine> State<S> {
     ///
     /// # Panics
     ///
-    /// If the entry is not the next entry, or if this version does not know its format. A replica
-    /// that guessed would have a different state than the others.
+    /// If the entry is out of order or in an unknown format. A replica that guessed would diverge
+    /// from the others.
     pub(crate) fn apply(&mut self, entry: &Entry) -> Outcome {
         self.apply_decoded(entry, Envelope::of(entry).as_ref())
     }
 
-    /// Lets the state machine do a part of the work for the next entry. See [`StateMachine::prepare`].
+    /// Has the state machine do some of the work for the next entry. See [`StateMachine::prepare`].
     pub(crate) fn prepare(&mut self, envelope: Option<&Envelope>) -> u64 {
-        let Some(Content::Command { command, .. }) = envelope.map(|it| &it.content) else {
+        let Some(Content::Command { command, .. }) = envelope.map(|envelope| &envelope.content)
+        else {
             return 0;
         };
         applying::entry(self.applied.index.next(), || self.machine.prepare(command))
@@ -129,7 +131,7 @@ impl<S: StateMachine> State<S> {
             Payload::Noop | Payload::Config(_) => (&[], nothing_done(entry.id), None),
             Payload::Data(data) => {
                 let envelope = envelope.unwrap_or_else(|| {
-                    panic!("entry {} is in a format this version does not know", entry.id)
+                    panic!("entry {} is in a format that this version does not support", entry.id)
                 });
                 let (outcome, check) =
                     applying::entry(entry.id.index, || self.apply_envelope(entry.id, envelope));
@@ -172,8 +174,8 @@ impl<S: StateMachine> State<S> {
         (outcome, None)
     }
 
-    /// Raises the level and the version of the state machine's rules. Never lowers them, and never
-    /// changes the cluster's random id.
+    /// Raises the format version and the state machine version. Never lowers them, and never
+    /// changes the cluster ID.
     fn upgrade(&mut self, id: LogId, upgrade: &Upgrade) {
         let &Upgrade { level, cluster_id, rules, ref machine } = upgrade;
         if let Err(error) = machine_name::check::<S>(machine) {
@@ -181,14 +183,20 @@ impl<S: StateMachine> State<S> {
         }
         let known = u32::try_from(level).ok().filter(|&level| level <= LEVEL_MAX);
         let level = known.unwrap_or_else(|| {
-            panic!("entry {id} raises the cluster to level {level}, and this program understands {LEVEL_MAX}")
+            panic!(
+                "entry {id} needs format version {level}, but this binary supports up to \
+                 {LEVEL_MAX}"
+            )
         });
         self.set_level(self.level.max(level), cluster_id);
         let Some(rules) = rules else { return };
         let newest = self.machine.version();
         let known = u32::try_from(rules).ok().filter(|&rules| rules <= newest);
         let rules = known.unwrap_or_else(|| {
-            panic!("entry {id} raises the state machine to version {rules}, and this program knows {newest}")
+            panic!(
+                "entry {id} upgrades the state machine to version {rules}, but this binary \
+                 supports up to {newest}"
+            )
         });
         if self.rules < rules {
             self.rules = rules;
@@ -196,7 +204,7 @@ impl<S: StateMachine> State<S> {
         }
     }
 
-    /// Sets the level. Sets the cluster's random id too, if the cluster has none.
+    /// Sets the format version, and the cluster ID if there is none yet.
     pub(crate) fn set_level(&mut self, level: u32, cluster_id: u64) {
         self.level = level;
         if level >= LEVEL_OF_NAMES {
@@ -244,12 +252,13 @@ impl<S: StateMachine> State<S> {
     }
 
     pub(crate) fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        // The format version equals the first level that uses it.
+        // A snapshot format is numbered after the first cluster format version that uses it.
         let format = get_u64(source)?;
         let known = u32::try_from(format).ok().filter(|format| (1..=LEVEL_MAX).contains(format));
         let Some(format) = known else {
             let text = format!(
-                "its state is in format version {format}, and this program reads versions up to {LEVEL_MAX}"
+                "its state is in format version {format}, but this binary reads versions up to \
+                 {LEVEL_MAX}"
             );
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         };
@@ -274,7 +283,8 @@ impl<S: StateMachine> State<S> {
         let newest = state.machine.version();
         if newest < state.rules {
             let text = format!(
-                "the cluster uses version {rules} of the state machine, and this program knows versions up to {newest}"
+                "the cluster uses version {rules} of the state machine, but this binary supports \
+                 versions up to {newest}"
             );
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         }
@@ -283,8 +293,8 @@ impl<S: StateMachine> State<S> {
     }
 }
 
-/// Reads the state hash from the first [`HEAD`] bytes of a snapshot's payload. `None` if this
-/// program does not know their format.
+/// Reads the state hash from the first [`HEAD`] bytes of a snapshot's payload. `None` if the format
+/// is unknown.
 pub(crate) fn hash_in(mut head: &[u8]) -> Option<u64> {
     let format = get_u64(&mut head).ok()?;
     get_log_id(&mut head).ok()?;
@@ -292,8 +302,8 @@ pub(crate) fn hash_in(mut head: &[u8]) -> Option<u64> {
     (1..=u64::from(LEVEL_MAX)).contains(&format).then_some(hash)
 }
 
-/// Reads the cluster's random id from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None`
-/// if the snapshot has none, or if this program does not know their format.
+/// Reads the cluster ID from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None` if it is
+/// absent or the format is unknown.
 pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
     let format = get_u64(&mut &*head).ok()?;
     let mut rest = head.get(usize::try_from(HEAD).ok()?..)?;
@@ -304,8 +314,8 @@ pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
     }
 }
 
-/// Reads the version of the rules from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None` if
-/// the snapshot has none, or if this program does not know their format.
+/// Reads the state machine version from the first [`LONG_HEAD`] bytes of a snapshot's payload.
+/// `None` if it is absent or the format is unknown.
 pub(crate) fn rules_in(head: &[u8]) -> Option<u64> {
     let format = u32::try_from(get_u64(&mut &*head).ok()?).ok()?;
     let mut rest = head.get(usize::try_from(HEAD + 8).ok()?..)?;
@@ -346,11 +356,10 @@ fn nothing_done(id: LogId) -> Outcome {
     Outcome::Applied { id, result: Bytes::new(), duplicate: false }
 }
 
-/// Adds an applied entry to the hash. The function mixes index, term, and the checksums of command
-/// and result. The hash finds accidental differences between replicas. It does not protect against
-/// forgery.
+/// Folds an applied entry into the hash: its index, its term, and the checksums of its command and
+/// result. The hash detects accidental divergence, but not tampering.
 fn roll(hash: u64, id: LogId, command: &[u8], outcome: &Outcome) -> u64 {
-    // An outcome without result bytes counts as a fixed number, which only tells the kinds apart.
+    // An outcome without result bytes is hashed as a constant that only identifies its variant.
     let result = match outcome {
         Outcome::Applied { result, duplicate, .. } => {
             crc32c::crc32c_append(u32::from(*duplicate), result)

@@ -4,64 +4,66 @@ use std::io::{self, Read, Write};
 
 use bytes::Bytes;
 
-/// A deterministic state machine. The same commands in the same order produce the same state and
-/// the same results on every replica. So an implementation must not read a clock, use random
-/// numbers or iterate over unordered collections.
+/// A deterministic state machine.
+///
+/// The same commands in the same order produce the same state and results on every replica. An
+/// implementation therefore must not read a clock, use random numbers or iterate over unordered
+/// collections.
 ///
 /// Commands, queries and results are byte strings that only the state machine can decode. For serde
 /// types, implement `Typed` instead. The state machine need not handle retries: if a client sends a
 /// command twice within a session, the replica applies it once.
 ///
-/// # Changing the rules
+/// # Versioning
 ///
-/// After a restart, a node applies the end of its log again, and other nodes may run an older program.
-/// So a program must not simply change what [`StateMachine::apply`] does with a command: replicas would
-/// apply the same entry by different rules, and their states would differ. Instead, the rules have a
-/// version, which is a part of the replicated state:
+/// After a restart, a node replays the tail of its log, and other nodes may be running an older
+/// binary. An application therefore must not simply change what [`StateMachine::apply`] does with a
+/// command: replicas would apply the same entry differently and diverge. Instead, the state machine
+/// has a version, which is part of the replicated state:
 ///
-/// 1. The new program returns a higher number from [`StateMachine::version`], and still knows the old
-///    rules. It uses the version that [`StateMachine::use_version`] has set.
-/// 2. When all nodes run the new program, the operator runs `raft-client upgrade`. This appends an entry
-///    to the log. All nodes apply the commands before this entry by the old rules, and the commands after
-///    it by the new rules, even if they apply them again later.
+/// 1. The new binary returns a higher number from [`StateMachine::version`], but still implements
+///    the old behaviour. It follows the version set by [`StateMachine::use_version`].
+/// 2. Once all nodes are running the new binary, the operator runs `raft-client upgrade`, which
+///    appends an entry to the log. Every node applies earlier commands at the old version and later
+///    ones at the new version, even on replay.
 ///
-/// New kinds of commands are new rules, too: [`StateMachine::validate`] must refuse them until their
-/// version is in use.
+/// New command types also need a new version: [`StateMachine::validate`] must reject them until it
+/// is active.
 pub trait StateMachine: Sized + Send + 'static {
-    /// A frozen copy of the state. Creating it must be cheap. Another thread writes it to a
-    /// snapshot while the state machine applies further commands.
+    /// A point-in-time copy of the state. Creating it must be cheap. Another thread writes it to a
+    /// snapshot while the state machine keeps applying commands.
     type Image: Image;
 
-    /// The name of the state machine, which must not be empty. Log and snapshots contain it, and a
-    /// program refuses the data, the backups and the nodes of a state machine with another name. So the
-    /// name cannot change while a cluster exists.
+    /// The state machine's name, which must not be empty. It is stored in the log and in snapshots,
+    /// and a node rejects data, backups and peers with a different name. It therefore cannot change
+    /// during a cluster's lifetime.
     ///
-    /// All implementations without a name of their own share the default. They refuse the data of the
-    /// key-value store, but not that of each other.
+    /// Implementations that keep the default reject the key-value store's data, but not each
+    /// other's.
     const NAME: &'static str = "unnamed";
 
     /// Applies a committed command, and returns its result. For an invalid command, the result must
     /// describe the error and the state must not change: the log of every replica already contains
     /// the command.
     ///
-    /// The method must not panic. The command is in the log of every replica, so every node would exit
-    /// when it applies the command, and again after each restart. If this has happened, start all nodes
-    /// with a corrected program that applies the command without a panic.
+    /// This method must not panic. The command is in every replica's log, so every node would crash
+    /// on it, and again after each restart. To recover, start all nodes with a fixed binary that
+    /// applies the command without panicking.
     ///
-    /// The memory of a command of more than [`raft_core::pack::SMALL_MAX`] bytes contains nothing
-    /// else, so the state machine may keep a large part of it without a copy.
+    /// A command larger than [`raft_core::pack::SMALL_MAX`] bytes has a dedicated allocation, so
+    /// the state machine may retain a large slice of it without copying.
     fn apply(&mut self, command: &Bytes) -> Bytes;
 
-    /// The newest version of the rules that this program knows, see [Changing the
-    /// rules](StateMachine#changing-the-rules). A new cluster begins with it. The number must not
+    /// The latest state machine version that this binary supports; see
+    /// [Versioning](StateMachine#versioning). A new cluster starts at this version. It must not
     /// depend on the state.
     fn version(&self) -> u32 {
         1
     }
 
-    /// Sets the version of the rules for all further commands. The replica calls this method before
-    /// the first command, after [`StateMachine::restore`], and when the version is raised. It may
-    /// call it again with the same version. The method must not change the data.
+    /// Sets the version for all subsequent commands. Called before the first command, after
+    /// [`StateMachine::restore`], and on an upgrade. It may be called again with the same version,
+    /// and must not change the data.
     fn use_version(&mut self, version: u32) {
         let _ = version;
     }
@@ -73,23 +75,23 @@ pub trait StateMachine: Sized + Send + 'static {
         Ok(())
     }
 
-    /// Answers a query from the current state.
+    /// Runs a query against the current state.
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid>;
 
     /// Returns a frozen copy of the current state.
     fn image(&self) -> Self::Image;
 
-    /// Builds a state from the output of [`Image::write_to`]. The checksum of the bytes has been
-    /// verified, so an error means that another version of the program wrote them. After an error the
-    /// node stops or does not start.
+    /// Builds a state from the output of [`Image::write_to`]. The checksum has already been
+    /// verified, so an error means that a different version wrote the bytes. On an error, the node
+    /// exits or fails to start.
     fn restore(source: &mut dyn Read) -> io::Result<Self>;
 
-    /// A hash of the data, for the divergence check. Without it, the nodes compare only commands and
-    /// results, and do not notice a difference in data that no result has depended on yet.
+    /// A hash of the data, for the divergence check. Without it, the nodes compare only commands
+    /// and results, and do not notice a difference in data that no result has depended on yet.
     ///
-    /// The method is called after every 4096 entries and for each request for the status, so it must be
-    /// fast: keep a running hash. All
-    /// versions of the program that have this method must return the same number for the same data.
+    /// This is called every 4096 entries and on every status request, so it must be fast: keep a
+    /// running hash. All application versions that implement it must return the same number for the
+    /// same data.
     fn digest(&self) -> Option<u64> {
         None
     }
@@ -102,27 +104,26 @@ pub trait StateMachine: Sized + Send + 'static {
         self.len() == 0
     }
 
-    /// Number of bytes of data in the state, for the limits on memory. Without it, the state counts
-    /// as empty.
+    /// The size of the data in bytes, for memory accounting. By default, the state counts as empty.
     fn bytes(&self) -> u64 {
         0
     }
 
-    /// The memory that each item needs besides its data. The quota and the limits on memory count it
-    /// for each of the [`StateMachine::len`] items. The number must not depend on the state.
+    /// The memory overhead per item. The quota and the memory limits count it for each of the
+    /// [`StateMachine::len`] items. It must not depend on the state.
     fn item_overhead(&self) -> u64 {
         0
     }
 
-    /// The number of bytes by which a command would enlarge the state now, for the quota, with the
-    /// overhead of a new item. 0 for a command that frees space. The quota can be exceeded if a command
-    /// adds more than its own length and one item.
+    /// How many bytes a command would add to the current state, including a new item's overhead. 0
+    /// if it frees space. Used for the quota, which can be exceeded if a command adds more than its
+    /// own length plus one item.
     fn growth(&self, command: &[u8]) -> u64 {
         let _ = command;
         0
     }
 
-    /// [`StateMachine::apply`] with the `version` of the rules and the log's time. Internal.
+    /// [`StateMachine::apply`] with the state machine version and the log time. Internal.
     #[doc(hidden)]
     fn apply_by_rules(&mut self, command: &Bytes, version: u32, time_ms: u64) -> Bytes {
         let _ = (version, time_ms);
@@ -136,51 +137,54 @@ pub trait StateMachine: Sized + Send + 'static {
         self.validate(command)
     }
 
-    /// Checks that this program would keep all data of an image from an older program, as far as it can tell. Internal.
+    /// A best-effort check that this binary preserves all data in an older version's image.
+    /// Internal.
     #[doc(hidden)]
     fn check_older_image(image: &[u8]) -> io::Result<()> {
         let _ = image;
         Ok(())
     }
 
-    /// Does a short part of the work for the command that the replica will apply next, without any visible change.
-    /// Returns its cost as a number of items that could be read in this time, or 0 if [`StateMachine::apply`] will
-    /// be quick. The replica may still skip the command. Internal.
+    /// Does a small increment of work for the next command, without any visible change. Returns its
+    /// cost as the number of items that could be read in the same time, or 0 if
+    /// [`StateMachine::apply`] will be quick. The replica may still skip the command. Internal.
     #[doc(hidden)]
     fn prepare(&mut self, command: &Bytes) -> u64 {
         let _ = command;
         0
     }
 
-    /// Whether a command may change what clients are allowed to do. Internal.
+    /// Whether a command may change client permissions. Internal.
     #[doc(hidden)]
     fn changes_rights(command: &[u8]) -> bool {
         let _ = command;
         false
     }
 
-    /// The number of items for the limits on memory, with those that [`StateMachine::len`] leaves out.
+    /// The item count for memory accounting, including items that [`StateMachine::len`] omits.
     /// Internal.
     #[doc(hidden)]
     fn items_in_memory(&self) -> u64 {
         self.len()
     }
 
-    /// The most items that a command can add or overwrite, in any state and under any rules. Internal.
+    /// The maximum number of items that a command can add or overwrite, in any state and at any
+    /// version. Internal.
     #[doc(hidden)]
     fn items_written_max(&self, command: &Bytes) -> u64 {
         let _ = command;
         1
     }
 
-    /// The memory of earlier states. It counts in the budget, but not in the quota. Internal.
+    /// The memory used by earlier states. It counts towards the budget, but not the quota.
+    /// Internal.
     #[doc(hidden)]
     fn history_bytes(&self) -> u64 {
         0
     }
 
-    /// Limits the memory besides the state. The limits differ between nodes, so no result may depend on
-    /// them. The replica calls this method in every turn. Internal.
+    /// Limits the memory used in addition to the state. The limits differ between nodes, so results
+    /// must not depend on them. Called on every turn. Internal.
     #[doc(hidden)]
     fn limit_memory(&mut self, limits: MachineLimits) {
         let _ = limits;
@@ -198,11 +202,11 @@ pub trait StateMachine: Sized + Send + 'static {
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug)]
 pub struct MachineLimits {
-    /// The most bytes of history in memory, and in an image.
+    /// The maximum history size in bytes, in memory and in an image.
     pub history: u64,
     pub history_saved: u64,
-    /// The history from this revision on stays for watchers, as long as it fits into `unread_bytes`
-    /// together with the data.
+    /// The history from this revision onwards is retained for watchers, as long as it and the data
+    /// fit in `unread_bytes`.
     pub unread_from: i64,
     pub unread_bytes: u64,
     /// Whether the state machine must save memory, even if that delays heartbeats.
@@ -215,13 +219,13 @@ pub trait Image: Send + 'static {
     fn write_to(&self, sink: &mut dyn Write) -> io::Result<()>;
 }
 
-/// The description of an invalid command or query, for the client that sent it.
+/// Explains to the client why its command or query is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct Invalid(pub String);
 
 impl Invalid {
-    /// Creates a description.
+    /// Creates an error with this message.
     pub fn new(what: impl Into<String>) -> Self {
         Self(what.into())
     }

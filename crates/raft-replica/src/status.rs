@@ -5,7 +5,7 @@ use raft_core::{Incarnation, Index, Instant, Membership, Node, NodeId, RoleName,
 /// The status of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// The node's id.
+    /// The node ID.
     pub id: NodeId,
     /// The incarnation of the node's data directory.
     pub incarnation: Incarnation,
@@ -15,7 +15,7 @@ pub struct Status {
     pub is_learner: bool,
     /// The node's current term.
     pub term: Term,
-    /// The leader, if the node knows it.
+    /// The leader, if known.
     pub leader: Option<NodeId>,
     /// Index of the first entry in the log.
     pub first: Index,
@@ -31,14 +31,13 @@ pub struct Status {
     pub snapshot: Index,
     /// Rolling hash of the state after the entry `applied`.
     pub state_hash: u64,
-    /// Index of the last entry after which the state had the same hash as the leader's state.
+    /// The last index at which the state hash matched the leader's.
     pub checked: Index,
     /// The leader's view of its peers. Empty on other nodes.
     pub peers: Vec<PeerStatus>,
     /// Number of open sessions.
     pub sessions: u64,
-    /// Number of retried writes since the start that the replica recognised and did not apply
-    /// again.
+    /// Number of writes deduplicated since startup.
     pub duplicates: u64,
     /// Number of items in the state machine.
     pub items: u64,
@@ -46,14 +45,14 @@ pub struct Status {
     pub membership: Membership,
     /// Whether the node knows that it is no longer a member.
     pub removed: bool,
-    /// Whether writes to the log's disk take longer than an election timeout, or did so recently.
+    /// Whether WAL writes are taking longer than an election timeout, or did so recently.
     pub disk_slow: bool,
 }
 
 /// The leader's view of a peer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// The peer's id.
+    /// The peer's ID.
     pub id: NodeId,
     /// Index of the last entry that is durable on the peer and known to match the leader's log.
     pub matched: Index,
@@ -61,13 +60,12 @@ pub struct PeerStatus {
     pub next: Index,
     /// Replication state: `probe`, `replicate` or `snapshot`.
     pub state: &'static str,
-    /// Time since the last answer of the peer, in milliseconds.
+    /// Time since the peer's last response, in milliseconds.
     pub heard_ms: u64,
 }
 
 impl Status {
-    /// Fills in the fields that the consensus node knows. The fields of the state machine stay
-    /// zero.
+    /// Fills in the consensus fields, and leaves the state machine fields at zero.
     pub(crate) fn of_node(node: &Node, now: Instant) -> Self {
         let membership = node.membership().clone();
         let heard_ms = |heard| u64::try_from(now.since(heard).as_millis()).unwrap_or(u64::MAX);

@@ -1,4 +1,4 @@
-//! Makes each [`Typed`] a [`StateMachine`].
+//! The blanket [`StateMachine`] implementation for [`Typed`].
 
 use std::io::{self, BufReader, BufWriter, Read, Write};
 use std::time::{Duration, UNIX_EPOCH};
@@ -30,8 +30,8 @@ impl<T: Typed> Image for TypedImage<T> {
     }
 }
 
-/// Keeps the error of a reader or writer, which serde may turn into a text. A full disk must stay
-/// recognisable.
+/// Preserves a reader's or writer's error, which serde may reduce to a string. A full disk must
+/// remain detectable.
 struct KeepsError<T> {
     inner: T,
     error: Option<io::Error>,
@@ -70,7 +70,7 @@ fn find_loss(old: &Value, new: &Value) -> Option<String> {
     match (old, new) {
         (Value::Map(old), Value::Map(new)) => {
             old.iter().enumerate().find_map(|(at, (key, old))| {
-                // Most keys keep their place.
+                // Most keys keep their position.
                 let found = new.get(at).into_iter().chain(new).find(|(other, _)| other == key);
                 let rest = match found {
                     Some((_, new)) => find_loss(old, new)?,
@@ -86,25 +86,25 @@ fn find_loss(old: &Value, new: &Value) -> Option<String> {
             let mut pairs = old.iter().zip(new).enumerate();
             pairs.find_map(|(at, (old, new))| Some(format!("[{at}]{}", find_loss(old, new)?)))
         }
-        // NaN differs from itself, but its text does not.
+        // NaN is not equal to itself, but its string form is.
         _ => (old != new && old.to_string() != new.to_string()).then(String::new),
     }
 }
 
 fn decode_and_apply<T: Typed>(state: &mut T, command: &Bytes, version: u32) -> Bytes {
-    // The leader could decode this command, so a failure means that the leader runs another
-    // program. A node that skipped the command would continue with another state.
+    // The leader was able to decode this command, so it must be running a different binary.
+    // Skipping the command would make this node diverge.
     let command = message::decode(command).unwrap_or_else(|why| {
-        panic!("this program cannot decode a command that another program has accepted: {why}")
+        panic!("this binary cannot decode a command that another binary accepted: {why}")
     });
     let reply = message::encode(&Typed::apply(state, command, version));
-    // A reply without an encoding becomes a fixed text. A panic would stop all nodes, and the text
-    // of the error could differ between their programs.
+    // An unencodable reply becomes a fixed string. A panic would crash all nodes, and the error
+    // message could differ between their binaries.
     reply.map_or(Bytes::from_static(message::UNENCODABLE_REPLY), Bytes::from)
 }
 
-/// The replica passes the version of the rules with each command. A direct call of `apply` or `validate` uses
-/// the newest rules.
+/// The replica passes the state machine version with each command. Calling `apply` or `validate`
+/// directly uses the latest version.
 impl<T: Typed> StateMachine for T {
     type Image = TypedImage<T>;
 
@@ -120,7 +120,7 @@ impl<T: Typed> StateMachine for T {
     }
 
     fn version(&self) -> u32 {
-        const { assert!(T::VERSION >= 1, "the first version of the rules is 1") };
+        const { assert!(T::VERSION >= 1, "state machine versions start at 1") };
         T::VERSION
     }
 
@@ -136,7 +136,7 @@ impl<T: Typed> StateMachine for T {
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
         let answer = Typed::query(self, message::decode_request(query).map_err(Invalid)?);
         let answer = message::encode(&answer);
-        answer.map(Bytes::from).map_err(|why| Invalid(format!("cannot encode the answer: {why}")))
+        answer.map(Bytes::from).map_err(|why| Invalid(format!("cannot encode the response: {why}")))
     }
 
     fn image(&self) -> TypedImage<T> {
@@ -144,7 +144,7 @@ impl<T: Typed> StateMachine for T {
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
-        // The state is the last part of a snapshot, so the buffer takes nothing from other parts.
+        // The state comes last in a snapshot, so buffering cannot consume another section's bytes.
         let mut source = BufReader::new(KeepsError { inner: source, error: None });
         let state =
             T::deserialize(&mut rmp_serde::Deserializer::new(&mut source).with_human_readable());
@@ -154,8 +154,8 @@ impl<T: Typed> StateMachine for T {
         })
     }
 
-    /// A node must skip unknown fields, because a newer program may send it a snapshot. So only a test can find a field
-    /// that was renamed or removed.
+    /// A node must skip unknown fields, because a newer binary may send it a snapshot. Only a test
+    /// can therefore detect a renamed or removed field.
     fn check_older_image(image: &[u8]) -> io::Result<()> {
         let mut rewritten = Vec::new();
         TypedImage(Self::restore(&mut &image[..])?).write_to(&mut rewritten)?;

@@ -1,14 +1,14 @@
-//! The write-ahead log. It contains all data that the node must keep, in the order in which the
-//! data arrived.
+//! A segmented write-ahead log (WAL) with group commit. It holds everything that the node must
+//! persist, in arrival order.
 //!
-//! The log has a single writer. Each [`Wal::run`] writes and syncs a single frame. The log consists
-//! of numbered segment files. A frame is either complete or missing: its checksum covers its
-//! length, the segment's identity and the previous frame. The first frame of a segment begins with
-//! a summary of the log, so that older segments can be removed when none of their entries is
-//! needed. `docs/dev/storage-formats.md` describes the format and the recovery.
+//! The WAL consists of numbered segment files and has a single writer. Each [`Wal::run`] writes and
+//! syncs one frame. Frames are atomic: a frame's checksum covers its length, the segment's identity
+//! and the previous frame. A segment's first frame starts with a summary of the log, so that older
+//! segments can be removed once their entries are no longer needed. `docs/dev/storage-formats.md`
+//! describes the format and recovery.
 //!
-//! After a failed write or sync, the log refuses all further work, because the contents of the disk
-//! are unknown. Only a new process that reads the log again can determine which data is durable.
+//! A failed write or fsync poisons the WAL, because the disk's contents are then unknown. Only a
+//! new process that rereads the WAL can determine what is durable.
 
 mod active;
 mod checksums;
@@ -37,23 +37,23 @@ use log_metadata::LogMetadata;
 pub use spare::{PrepareJob, Prepared};
 use spare::{RetiredSegment, Spare, segment_len};
 
-/// Maximum length of the first segment, and of segments that are created while the writer waits.
-/// Filling such a segment takes about 4 ms. Other segments have full length and are prepared while
-/// the log is being written.
+/// The maximum size of the first segment, and of segments that are created inline, blocking the
+/// writer. Filling one takes about 4 ms. All others are full size and preallocated in the
+/// background.
 const QUICK_SEGMENT_BYTES: u64 = 4 << 20;
 
-/// Minimum and maximum number of old segments that the log keeps for reuse. A snapshot makes several
-/// segments superfluous at once, and the log needs about as many until the next snapshot. The log
-/// keeps up to twice as many, because the distance between snapshots varies, and removing a segment
-/// can delay its syncs. It keeps the newest, because the numbers must not have gaps.
+/// Bounds on the number of retired segments kept for recycling. A snapshot retires several segments
+/// together, and the WAL needs about as many before the next snapshot. It keeps up to twice that,
+/// because the snapshot interval varies and removing a segment can delay fsyncs. It keeps the
+/// newest, because segment numbers must be contiguous.
 const RETIRED_KEPT_MIN: u64 = 2;
 const RETIRED_KEPT_MAX: u64 = 32;
 
-/// After a frame of at least this length, the log expects more large frames. A new spare then only
-/// reserves its space, see [`spare`].
+/// After a frame of at least this size, the WAL expects more large frames. A new spare is then
+/// allocated but not zero-filled; see [`spare`].
 const LARGE_FRAME: usize = 256 << 10;
 
-/// The identity of a log, and the length of its segments.
+/// A WAL's identity and segment size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WalOptions {
     /// The cluster.
@@ -62,7 +62,7 @@ pub struct WalOptions {
     pub node: NodeId,
     /// The node's incarnation.
     pub incarnation: Incarnation,
-    /// Length of a segment in bytes.
+    /// The segment size in bytes.
     pub segment_bytes: u64,
 }
 
@@ -75,12 +75,12 @@ pub struct Durable {
     pub then_send: Vec<Message>,
 }
 
-/// The contents of a log.
+/// The contents of a WAL.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovered {
     /// Term, vote and known incarnations.
     pub hard_state: HardState,
-    /// The newest snapshot that the log names. [`crate::check_snapshot`] checks whether its file
+    /// The newest snapshot that the WAL refers to. [`crate::check_snapshot`] checks that its file
     /// exists.
     pub snapshot: Option<SnapshotMeta>,
     /// The entry before the first of `entries`.
@@ -100,20 +100,21 @@ pub struct RecoveryReport {
     pub cut: Option<Cut>,
 }
 
-/// Bytes after the last frame that were not zero. They come from a write that a crash interrupted
-/// and that was never acknowledged, or from the earlier use of a recycled file. Damaged frames at
-/// the end of the log look the same.
+/// Non-zero bytes after the last frame.
+///
+/// They come from a torn write that was never acknowledged, or from a recycled file's previous use.
+/// Corrupt frames at the end of the WAL look the same.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cut {
     /// The segment.
     pub path: PathBuf,
     /// Where the last frame ends.
     pub offset: u64,
-    /// Whether the bytes look like an interrupted write of this log.
+    /// Whether the bytes look like a torn write to this WAL.
     pub torn: bool,
 }
 
-/// Counts since the log was opened.
+/// Counters since the WAL was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct WalStats {
     /// Entries written.
@@ -122,13 +123,13 @@ pub struct WalStats {
     pub syncs: u64,
     /// Bytes written, including padding.
     pub bytes: u64,
-    /// Segments begun.
+    /// Segments started.
     pub rolls: u64,
-    /// Segments that were created while the writer waited.
+    /// Segments created inline, blocking the writer.
     pub rolls_inline: u64,
 }
 
-/// The writer of the log. A single thread owns it.
+/// The WAL writer, owned by a single thread.
 pub struct Wal {
     disk: Arc<dyn Disk>,
     dir: PathBuf,
@@ -137,19 +138,18 @@ pub struct Wal {
     /// Summary of the log, including the last frame.
     log_metadata: LogMetadata,
     active: ActiveSegment,
-    /// The segments before the active segment, with the oldest first. Their numbers have no gaps.
+    /// The segments before the active one, oldest first. Their numbers are contiguous.
     sealed: VecDeque<SegmentInfo>,
-    /// Segments that are no longer needed, with the oldest first.
+    /// Segments that are no longer needed, oldest first.
     retired: Vec<RetiredSegment>,
-    /// The number of segments begun between the last two times that the log retired segments.
+    /// The number of segments started between the last two retirements.
     rolls_between: u64,
-    /// The value of [`WalStats::rolls`] when the log last retired segments.
+    /// The value of [`WalStats::rolls`] at the last retirement.
     rolls_before: u64,
     spare: Option<Spare>,
     /// Whether another thread has a [`PrepareJob`].
     preparing: bool,
-    /// Whether the disk had no space for a spare. The log does not try again before
-    /// [`Wal::try_again`].
+    /// Whether the disk had no space for a spare. The WAL does not retry until [`Wal::try_again`].
     full: bool,
     /// Whether the next [`Wal::prepare`] tries to create a spare although the disk was full.
     should_retry: bool,
@@ -174,8 +174,8 @@ struct SegmentInfo {
 }
 
 impl Wal {
-    /// Creates an empty log in the data directory `root`, which must be new. Removes the files of
-    /// an earlier attempt.
+    /// Creates an empty WAL in the data directory `root`, which must be new. Removes any files left
+    /// by an earlier attempt.
     pub fn create(disk: &dyn Disk, root: &Path, options: &WalOptions) -> Result<(), DiskError> {
         let dir = root.join("wal");
         create_dir_all(disk, &dir)?;
@@ -198,8 +198,8 @@ impl Wal {
         begin_segment(disk, &dir, spare, &header, &mut frame, 1).map(drop)
     }
 
-    /// Opens the log in the data directory `root`. Reads and checks all segments, removes an
-    /// interrupted write at the end, and syncs everything again before the caller uses it.
+    /// Opens the WAL in the data directory `root`. Reads and verifies all segments, discards a torn
+    /// write at the end, and syncs everything before returning.
     pub fn open(
         disk: Arc<dyn Disk>,
         root: &Path,
@@ -210,7 +210,7 @@ impl Wal {
         Ok((wal, recovered, report))
     }
 
-    /// Like [`Wal::open`], but the caller must sync the names of the segments.
+    /// Like [`Wal::open`], but the caller must sync the WAL directory.
     pub(crate) fn open_synced(
         disk: Arc<dyn Disk>,
         root: &Path,
@@ -249,15 +249,15 @@ impl Wal {
     ///
     /// # Panics
     ///
-    /// If the persists contradict the log: their numbers must grow, and their entries must not
-    /// leave a gap.
+    /// If the persists are inconsistent with the log: their sequence numbers must increase, and
+    /// their entries must not leave a gap.
     pub fn run(&mut self, jobs: Vec<Persist>) -> Result<Durable, DiskError> {
         self.run_watched(jobs, &mut || ())
     }
 
-    /// Like [`Wal::run`], but calls `written` between the write and the sync, so that the caller
-    /// can measure both. If there is nothing to write, does not call it. If the log begins a new
-    /// segment, the whole work counts as part of the sync.
+    /// Like [`Wal::run`], but calls `written` between the write and the fsync, so that the caller
+    /// can time both. It is not called if there is nothing to write. On a segment roll, all the
+    /// work counts towards the fsync.
     pub fn run_watched(
         &mut self,
         jobs: Vec<Persist>,
@@ -285,7 +285,7 @@ impl Wal {
     /// Returns work for another thread, if there is any. Call this method after every [`Wal::run`].
     /// There is never more than one job at a time.
     pub fn prepare(&mut self) -> Option<PrepareJob> {
-        // An old segment needs no further space to become a spare, and its removal makes space.
+        // Recycling a retired segment takes no extra space, and removing one frees space.
         let lacks_space = self.full && self.retired.is_empty() && !self.should_retry;
         let needs_spare = self.spare.is_none() && !lacks_space && self.is_spare_due();
         let surplus = self.retired.len().saturating_sub(self.retired_to_keep());
@@ -295,7 +295,7 @@ impl Wal {
 
         self.preparing = true;
         self.should_retry = false;
-        // The job gets the surplus segments, and at least one to reuse if the log needs a spare.
+        // Give the job the surplus segments, and at least one to recycle if a spare is needed.
         let given = surplus.max(usize::from(needs_spare)).min(self.retired.len());
         let retired = self.retired.drain(..given).collect();
         let spare = needs_spare.then(|| self.name_spare());
@@ -309,7 +309,7 @@ impl Wal {
         })
     }
 
-    /// The number of old segments that the log keeps for reuse.
+    /// The number of retired segments to keep for recycling.
     fn retired_to_keep(&self) -> usize {
         if self.full {
             return 0;
@@ -318,10 +318,9 @@ impl Wal {
         usize::try_from(kept).unwrap_or(usize::MAX)
     }
 
-    /// Whether the log should prepare a spare now. Reusing an old segment costs nothing, but
-    /// filling a new file costs as much disk and CPU time as the log itself. So the log waits for
-    /// an old segment while the current segment has enough space. A short segment is full too soon
-    /// for that.
+    /// Whether to prepare a spare now. Recycling is free, but zero-filling a new file costs as much
+    /// disk and CPU time as writing the WAL itself. The WAL therefore waits for a retired segment
+    /// while the active one has enough space. A short segment fills up too quickly for that.
     fn is_spare_due(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
         let is_urgent = self.full || len < self.segment_bytes || len / 2 <= self.active.end;
@@ -339,7 +338,7 @@ impl Wal {
         self.take_over(prepared.spare);
     }
 
-    /// Counts since the log was opened.
+    /// Counters since the WAL was opened.
     pub fn stats(&self) -> WalStats {
         self.stats
     }
@@ -380,7 +379,7 @@ impl Wal {
         Ok(())
     }
 
-    /// Applies the jobs to the summary before they are written, so that contradictory records never
+    /// Applies the jobs to the summary before writing them, so that inconsistent records never
     /// reach the disk.
     fn update_metadata(&mut self, jobs: &[Persist]) {
         let Self { log_metadata, sealed, active, .. } = self;
@@ -405,8 +404,7 @@ impl Wal {
         Ok(())
     }
 
-    /// Continues in a new segment. Its first frame begins with `before`, the summary of the log up
-    /// to there.
+    /// Rolls over to a new segment. Its first frame starts with `before`, the log summary so far.
     fn roll(&mut self, before: &LogMetadata, records: u32) -> Result<(), DiskError> {
         let mut frame = vec![0; FRAME_HEADER];
         record::put_head(&mut frame, before);
@@ -437,13 +435,13 @@ impl Wal {
         }
         self.stats.rolls_inline += 1;
         let spare =
-            self.prepare_inline(needed, usize::MAX).make(|| ())?.expect("a spare was asked for");
+            self.prepare_inline(needed, usize::MAX).make(|| ())?.expect("a spare was requested");
         self.full = false;
         Ok(spare)
     }
 
-    /// Gives up the oldest segments while none of their entries is needed. Call this only when the
-    /// record that says so is durable. A later segment contains or repeats this record.
+    /// Retires the oldest segments whose entries are no longer needed. Only call this once the
+    /// record that releases them is durable. A later segment contains or repeats that record.
     fn retire(&mut self) {
         while let Some(old) = self
             .sealed
@@ -476,8 +474,8 @@ impl WalOptions {
     }
 }
 
-/// The name of a file that shows that the log in the data directory `root` has been used:
-/// [`Wal::create`] did not create it, or the log has written to it since.
+/// Finds a file that proves that the WAL in `root` has been used: one that [`Wal::create`] did not
+/// create, or that has been written to since.
 pub(crate) fn find_used_file(disk: &dyn Disk, root: &Path) -> Result<Option<String>, DiskError> {
     let dir = root.join("wal");
     let names = match list_ours(disk, &dir) {

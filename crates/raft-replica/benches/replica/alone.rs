@@ -1,5 +1,4 @@
-//! The replica of a cluster with a single member. It commits every request without waiting for
-//! peers.
+//! The replica of a single-node cluster. It commits every request without waiting for peers.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -49,7 +48,7 @@ impl Alone {
         alone
     }
 
-    /// Proposes `count` writes at once, and returns when all are applied.
+    /// Proposes a batch of `count` writes, and returns once all are applied.
     pub(crate) fn write(&mut self, count: u64) {
         let first_outstanding = self.sequence + 1;
         let requests = (0..count).map(|_| {
@@ -62,7 +61,8 @@ impl Alone {
         let requests = requests.collect();
         self.replica.propose(self.now, 1, requests);
         let answers = self.settle();
-        let applied = answers.iter().filter(|it| matches!(it.outcome, Outcome::Applied { .. }));
+        let applied =
+            answers.iter().filter(|response| matches!(response.outcome, Outcome::Applied { .. }));
         assert_eq!(applied.count() as u64, count, "all are applied: {answers:?}");
     }
 
@@ -96,7 +96,7 @@ impl Alone {
     }
 }
 
-/// Options of a cluster with default values.
+/// The default cluster options.
 fn options() -> Options {
     let cluster = ClusterId(7);
     let id = NodeId(1);

@@ -1,4 +1,4 @@
-//! The real file system without syncs. A benchmark on it measures only the work of the processor.
+//! The real file system without fsync, so that a benchmark measures only CPU cost.
 
 use std::io;
 use std::path::Path;

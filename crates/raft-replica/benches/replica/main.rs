@@ -1,5 +1,4 @@
-//! Measures the code around consensus: the log with and without syncs, and the path of a write
-//! through a single replica.
+//! Benchmarks the WAL with and without fsync, and the write path of a single replica.
 //!
 //! ```text
 //! cargo bench -p raft-replica
@@ -37,10 +36,9 @@ fn main() {
     criterion.final_summary();
 }
 
-/// Creates a temporary directory on the disk of the build directory. The system's directory for
-/// temporary files may be in memory.
+/// Creates a temporary directory under the build directory, because the system's may be a tmpfs.
 pub(crate) fn directory() -> tempfile::TempDir {
-    tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("cargo has made this directory")
+    tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).expect("cargo created this directory")
 }
 
 /// A put command. Consecutive numbers use different keys.
@@ -102,7 +100,7 @@ fn empty_log(disk: &Arc<dyn Disk>, dir: &Path) -> Wal {
         segment_bytes: 16 << 20,
     };
     Wal::create(&**disk, dir, &options).expect("the directory is new");
-    Wal::open(Arc::clone(disk), dir, &options).expect("it was just made").0
+    Wal::open(Arc::clone(disk), dir, &options).expect("the WAL was just created").0
 }
 
 /// Makes a persist durable, and prepares the next segment, which the server does on another thread.

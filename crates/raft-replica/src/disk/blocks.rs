@@ -1,7 +1,8 @@
-//! Appends to a file in whole blocks, past the page cache if the file system allows it.
+//! Block-aligned appends, with direct I/O (`O_DIRECT`) if the file system supports it.
 //!
-//! A sync after such a write only has to flush the disk's cache. The disk gets the same blocks as from
-//! the page cache: the first one repeats the bytes before the new data, and zeros fill the last one.
+//! An fsync after a direct write only has to flush the disk's cache. The disk receives the same
+//! blocks as it would from the page cache: the first rewrites the bytes before the new data, and
+//! the last is zero-padded.
 
 use std::cell::Cell;
 use std::fs::File;
@@ -16,7 +17,8 @@ const BLOCK: usize = 4 << 10;
 /// The maximum length of a write.
 const PIECE: usize = 2 << 20;
 
-/// A file that changes between direct writes and the page cache only when it must, because each change is a system call.
+/// A file that switches lazily between direct and buffered I/O, because each switch costs a system
+/// call.
 pub(super) struct TwoModeFile {
     file: File,
     flags: Cell<OFlags>,
@@ -46,14 +48,14 @@ impl TwoModeFile {
     }
 }
 
-/// Appends to a file whose length does not change.
+/// Appends to a fixed-length file.
 pub(super) struct BlockWriter {
-    /// Contains an aligned piece, which begins with the bytes of the last block before `end`.
+    /// Holds an aligned chunk that starts with the partial block before `end`.
     buffer: Vec<u8>,
-    /// The position after the last data.
+    /// The offset of the next append.
     end: u64,
     file_len: u64,
-    /// False after the file system has refused a direct write.
+    /// False once the file system has rejected a direct write.
     is_direct: bool,
 }
 
@@ -71,12 +73,12 @@ impl BlockWriter {
         Ok(writer)
     }
 
-    /// The position after the last data.
+    /// The offset of the next append.
     pub(super) fn end(&self) -> u64 {
         self.end
     }
 
-    /// Writes the data after the last data.
+    /// Writes `data` at the current end.
     pub(super) fn append(&mut self, file: &TwoModeFile, mut data: &[u8]) -> io::Result<()> {
         let piece = aligned(&mut self.buffer);
         while !data.is_empty() {
@@ -104,7 +106,7 @@ impl BlockWriter {
     }
 }
 
-/// Writes past the page cache. Returns false if the file system cannot do that with these blocks.
+/// Writes with direct I/O. Returns false if the file system does not support it for these blocks.
 fn write_direct(file: &TwoModeFile, blocks: &[u8], offset: u64) -> io::Result<bool> {
     let Ok(file) = file.with_flags(OFlags::DIRECT) else { return Ok(false) };
     match file.write_all_at(blocks, offset) {
@@ -131,8 +133,8 @@ fn block_start(position: u64) -> u64 {
 mod tests {
     use super::*;
 
-    /// The file has old content, and does not end with a whole block. A direct write of this last block
-    /// fails on a disk with large sectors, so the writer also changes its method.
+    /// The file has old content and ends in a partial block. A direct write of that block fails on
+    /// a disk with large sectors, which also exercises the fallback to buffered I/O.
     #[test]
     fn appends_keep_the_earlier_bytes_and_the_length_of_the_file() {
         let lengths = [512, 512, 1536, BLOCK, 1, 3 * BLOCK + 77, PIECE + BLOCK, 300];

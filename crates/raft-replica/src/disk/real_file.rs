@@ -1,4 +1,4 @@
-//! An open file of this machine.
+//! An open file on the local file system.
 
 use std::fs::File;
 use std::io;
@@ -12,7 +12,7 @@ use super::blocks::{BlockWriter, TwoModeFile};
 
 pub(super) struct RealFile {
     file: TwoModeFile,
-    /// Exists after an append.
+    /// Created on the first append.
     writer: Option<BlockWriter>,
 }
 
@@ -79,17 +79,17 @@ impl DiskFile for RealFile {
     }
 
     fn drop_cache(&self) {
-        // Without the advice, the file only takes more of the cache.
+        // If this fails, the file merely uses more page cache.
         let _ignored = fadvise(self.file.in_any_mode(), 0, None, Advice::DontNeed);
     }
 }
 
-/// Returns the number of names of a file, without asking for its timestamps. After a process has read
-/// them, Linux 6.13 and later update them at the next write, which makes this write and its sync slower.
+/// Returns a file's link count without querying its timestamps. Once they have been read, Linux
+/// 6.13 and later update them on the next write, which slows down that write and its fsync.
 fn link_count(file: &File) -> io::Result<u64> {
     match statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK) {
         Ok(found) if found.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(found.stx_nlink.into()),
-        // Old kernels and some sandboxes have no `statx`.
+        // Old kernels and some sandboxes do not support `statx`.
         _ => Ok(file.metadata()?.nlink()),
     }
 }

@@ -1,14 +1,14 @@
-//! A disk that loses its unsynced data when the process exits.
+//! Power-loss simulation: a write-back cache that loses unsynced data when the process exits.
 //!
-//! Writes stay in the memory of this process until their file is synced, and changes of names until
-//! their directory is synced. Only then do they reach the disk below. The process itself reads its
-//! own writes. So every end of the process has the effect of a power loss: all unsynced data is
-//! lost. Parts of it may reach the disk below earlier and in any order, down to single sectors,
-//! because a real system also writes back its cache at any time ([`FaultInjector::writes_back`]).
+//! Writes stay in process memory until their file is synced, and directory changes until their
+//! directory is synced. Only then do they reach the underlying disk. The process reads its own
+//! writes. Every exit therefore acts like a power loss: all unsynced data is lost. Some of it may
+//! reach the underlying disk earlier, in any order and down to single sectors, because a real
+//! kernel can also write back at any time ([`FaultInjector::writes_back`]).
 //!
-//! If the content of a file is durable before its name is, the disk below has the content under a
-//! temporary name. The next lock of the directory removes such files. Directories are durable as
-//! soon as they are created.
+//! If a file's content becomes durable before its name, the underlying disk stores it under a
+//! temporary name. Such files are removed when the directory is next locked. Directories are
+//! durable as soon as they are created.
 
 mod bytes;
 mod names;
@@ -25,20 +25,20 @@ use super::{DirLock, Disk, DiskFile, LockError, sync_files_in_threads, sync_in_t
 /// Injects faults into a [`VolatileDisk`], and receives reports about its state. The disk calls
 /// these methods on the thread that uses it.
 pub trait FaultInjector: Send + Sync {
-    /// Decides the result of a sync that begins now. This method may block to delay the sync.
+    /// Decides the outcome of a sync that is about to start. May block to delay it.
     fn sync(&self) -> SyncFate {
         SyncFate::Done
     }
 
-    /// Reports the end of a sync whose fate was [`SyncFate::Done`].
+    /// Called when a sync with outcome [`SyncFate::Done`] completes.
     fn synced(&self) {}
 
-    /// Whether there is space to extend a file or to add a name. If not, the disk is full.
+    /// Whether there is space to extend a file or add a directory entry. If not, the disk is full.
     fn has_room(&self) -> bool {
         true
     }
 
-    /// Whether some unsynced data reaches the disk below now.
+    /// Whether to write back some unsynced data now.
     fn writes_back(&self) -> bool {
         false
     }
@@ -49,7 +49,7 @@ pub trait FaultInjector: Send + Sync {
         0
     }
 
-    /// May change bytes that were read, to simulate damage.
+    /// May modify the bytes that were read, to simulate corruption.
     fn read(&self, path: &Path, offset: u64, bytes: &mut [u8]) {
         let _ = (path, offset, bytes);
     }
@@ -76,7 +76,7 @@ pub enum SyncFate {
 pub struct Unsynced {
     /// Unsynced bytes in files. Counts whole sectors, except at the end of a file.
     pub bytes: u64,
-    /// Unsynced changes of names: created, renamed and removed files.
+    /// Unsynced directory changes: created, renamed and removed files.
     pub names: u64,
 }
 
@@ -86,10 +86,10 @@ pub struct VolatileDisk(Arc<DiskState>);
 
 struct DiskState {
     below: Arc<dyn Disk>,
-    /// Paths outside this directory use the disk below directly.
+    /// Paths outside this directory go straight to the underlying disk.
     root: PathBuf,
     injector: Arc<dyn FaultInjector>,
-    /// The lock order: this lock is taken before the lock on the bytes of any file.
+    /// Lock order: take this before any file's `bytes` lock.
     names: Mutex<Names>,
     unsynced: Gauge,
 }
@@ -110,7 +110,7 @@ struct Inode {
 
 /// The location of a file.
 struct FileLocation {
-    /// Path of the file on the disk below.
+    /// The path on the underlying disk.
     path_below: PathBuf,
     /// Whether `path_below` is a temporary name that this disk chose.
     nameless: bool,
@@ -201,7 +201,7 @@ impl Drop for Inode {
         self.disk.unsynced.bytes.fetch_sub(left, Ordering::Relaxed);
         let location = guard(&self.location);
         if location.is_deleted && location.nameless {
-            // If this fails, the file stays until the next lock of the directory. `list` never
+            // If this fails, the file remains until the directory is next locked. `list` never
             // shows it.
             drop(self.disk.below.remove(&location.path_below));
         }
@@ -345,7 +345,7 @@ impl Disk for VolatileDisk {
     }
 }
 
-/// Ignores lock poisoning, because a panic ends the process soon, and the data is still consistent.
+/// Ignores lock poisoning: a panic soon terminates the process, and the data is still consistent.
 fn guard<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

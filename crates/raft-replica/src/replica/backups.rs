@@ -1,7 +1,7 @@
 //! Snapshots for backups.
 //!
-//! A backup is a usual snapshot. If the newest snapshot is older than the request, the replica takes
-//! a new one at once. The node keeps the file until it is copied.
+//! A backup is an ordinary snapshot. If the newest snapshot predates the request, the replica takes
+//! a new one immediately. The file stays pinned until it has been copied.
 
 use raft_core::{Index, Input, Instant, LogId, Token};
 
@@ -64,7 +64,7 @@ impl<S: StateMachine> Replica<S> {
         for waiting in std::mem::take(&mut self.backups.waiting) {
             let WaitingBackup { token, index, ref request } = waiting;
             if request.is_over() {
-                // Nobody reads this answer, but each request must have one.
+                // Nobody reads this response, but every request must get one.
                 self.answer(token, Outcome::Done);
             } else if let Some(meta) = newest.as_ref().filter(|meta| index <= meta.last.index) {
                 self.backups.being_copied.push((meta.last, request.clone()));
@@ -76,7 +76,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Refuses the backups that need a new snapshot, because the disk has no space for it.
+    /// Rejects the backups that need a new snapshot, because the disk is full.
     pub(super) fn refuse_backups(&mut self) {
         for WaitingBackup { token, .. } in std::mem::take(&mut self.backups.waiting) {
             self.answer(token, Outcome::Refused(Refused::DiskFull));

@@ -1,10 +1,11 @@
-//! Lets a peer catch up although the leader has little memory for its log.
+//! Throttles writes during a snapshot transfer, so that a peer can catch up even if the leader has
+//! little memory for its log.
 //!
-//! A peer that receives a snapshot needs all later entries afterwards. If the leader had to remove
-//! them meanwhile, the peer would need the next snapshot, and so on for as long as the load lasts. So
-//! the leader takes no snapshot during a transfer, and lets its log use the free memory only as fast
-//! as the transfer proceeds. A peer that is too slow does not get this help, because it would delay
-//! all writes.
+//! After installing a snapshot, a peer needs all later entries. If the leader had compacted them in
+//! the meantime, the peer would need another snapshot, and so on for as long as the load lasts. The
+//! leader therefore defers snapshots during a transfer, and only lets its log fill the free memory
+//! as fast as the transfer progresses. It does not do this for a peer that is too slow, because
+//! that would delay all writes.
 
 use std::time::Duration;
 
@@ -13,43 +14,43 @@ use raft_core::{Input, Instant, LogId};
 use super::Replica;
 use crate::state_machine::StateMachine;
 
-/// The slowest transfer for which the leader waits, in bytes per millisecond: about 16 MiB/s.
+/// The minimum transfer rate worth waiting for, in bytes per millisecond: about 16 MiB/s.
 const RATE_MIN: u64 = 16 << 10;
 
-/// After the leader has given up on a slow transfer, it stops waiting for transfers. This pause
-/// is as long as the time that it has waited, multiplied by this factor.
+/// After giving up on a slow transfer, the leader stops waiting for transfers for this multiple of
+/// the time it spent waiting.
 const BACKOFF_FACTOR: u32 = 4;
 
-/// The leader's help for a peer that receives a snapshot.
+/// The leader's throttling state for snapshot transfers.
 #[derive(Debug, Default)]
 pub(super) struct CatchUp {
     awaited: Option<AwaitedTransfer>,
     backoff_until: Instant,
 }
 
-/// The transfer for which the leader waits.
+/// The transfer that the leader is waiting for.
 #[derive(Clone, Copy, Debug)]
 struct AwaitedTransfer {
     /// The last entry of the snapshot.
     last: LogId,
     since: Instant,
-    /// The memory of the log at the beginning.
+    /// The log's memory usage when the wait started.
     log_bytes_at_start: u64,
-    /// The memory that the log may use now.
+    /// The log's current memory limit.
     log_limit: u64,
 }
 
 impl CatchUp {
-    /// The memory that the log may use now, if the leader waits for a transfer.
+    /// The log's current memory limit, if the leader is waiting for a transfer.
     pub(super) fn log_limit(&self) -> Option<u64> {
         self.awaited.map(|awaited| awaited.log_limit)
     }
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Sets how much memory the log may use during a transfer. The leader waits for the transfer of
-    /// the oldest snapshot whose following entries are still in the log. The log may use a quarter
-    /// of its remaining memory at once, and the rest in step with the transfer.
+    /// Sets the log's memory limit during a transfer. The leader waits for the transfer of the
+    /// oldest snapshot whose subsequent entries are still in the log. A quarter of the remaining
+    /// memory is available immediately, and the rest in proportion to the transfer's progress.
     pub(super) fn pace_log_by_transfer(&mut self) {
         let now = self.node.now();
         let base = self.node.first_index().prev();
@@ -77,7 +78,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
 
-        // A transfer that is behind the minimum rate counts as if it had kept this rate.
+        // A transfer below the minimum rate is treated as running at that rate.
         let paced_bytes = limit.saturating_sub(awaited.log_bytes_at_start) / 4 * 3;
         let missing = meta.size.saturating_sub(offset.max(offset_at_min_rate));
         let withheld = u128::from(paced_bytes) * u128::from(missing) / u128::from(meta.size.max(1));
@@ -85,8 +86,8 @@ impl<S: StateMachine> Replica<S> {
         self.catch_up.awaited = Some(AwaitedTransfer { log_limit, ..awaited });
     }
 
-    /// Restarts outdated transfers with the snapshot that was just built. A transfer is outdated if
-    /// its peer has no bytes yet, and the log no longer has the entries after its snapshot.
+    /// Restarts stale transfers with the newly built snapshot. A transfer is stale if its peer has
+    /// received nothing yet and the entries after its snapshot have been compacted.
     pub(super) fn renew_transfers(&mut self, now: Instant) {
         let base = self.node.first_index().prev();
         let transfers = self.node.live_transfers();

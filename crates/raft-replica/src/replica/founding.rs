@@ -1,14 +1,15 @@
-//! Keeps nodes with empty logs from electing the first leader of a cluster that exists already.
+//! Split-brain protection at bootstrap: prevents nodes with empty logs from electing a first leader
+//! if the cluster already exists.
 //!
-//! A majority that has lost its disks looks like a new cluster to itself. So an initial member with
-//! an empty log first asks every other initial member whether its log is empty, too. Until each of
-//! them has said so or is absent, the node neither becomes a candidate nor votes for a candidate
-//! with an empty log. It only delays messages for this, as any network may. It still votes for a
-//! candidate that has a log, and follows a leader.
+//! A quorum that has lost its disks cannot tell itself from a new cluster. An initial member with
+//! an empty log therefore first probes the other initial members to see whether their logs are
+//! empty too. Until each has confirmed this or is absent, the node neither campaigns nor votes for
+//! a candidate with an empty log. It does so only by delaying messages, as any network may. It
+//! still votes for a candidate with a non-empty log, and follows a leader.
 //!
-//! The question is a pre-vote request that is meant for every disk, for a term that no cluster
-//! reaches. Every version of the core grants it only with an empty log, so older programs answer it
-//! correctly. The answer does not count as a pre-vote, because the core never gets it.
+//! The probe is a PreVote request addressed to every incarnation, for a term that no cluster
+//! reaches. Every version of the core grants it only if its log is empty, so older binaries respond
+//! correctly. The response never reaches the core, so it does not count as a pre-vote.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,17 +19,17 @@ use raft_core::{Body, Index, Input, Instant, LogId, Message, Node, NodeId, Term,
 use super::Replica;
 use crate::state_machine::StateMachine;
 
-/// The time between two questions to a peer.
+/// The interval between probes to a peer.
 const ASK_EVERY: Duration = Duration::from_millis(100);
 
-/// A peer is absent after this number of questions without a sign of its process, which takes 5 s.
-/// The node counts questions and not time, because its own process may have been paused.
+/// A peer is considered absent after this many probes without a sign of life, which takes 5 s. The
+/// node counts probes rather than time, because its own process may have been paused.
 const UNANSWERED_MAX: u32 = 50;
 
-/// The lowest term of a question. The core accepts terms up to twice this number.
+/// The lowest term of a probe. The core accepts terms up to twice this.
 const QUESTION_TERM_MIN: u64 = 1 << 61;
 
-/// A membership entry that is later than that of every disk.
+/// A membership entry later than that of any data directory.
 const EVERY_DISK: LogId = LogId { term: Term(QUESTION_TERM_MIN), index: Index(QUESTION_TERM_MIN) };
 
 /// The result of a driver's last attempt to connect to a peer. Internal: for the server and the
@@ -38,11 +39,11 @@ const EVERY_DISK: LogId = LogId { term: Term(QUESTION_TERM_MIN), index: Index(QU
 pub enum Reachability {
     /// The peer's process has accepted the connection, which is still open.
     Connected,
-    /// The peer's port accepts connections, but its process says nothing. It may be frozen.
+    /// The peer's port accepts connections, but its process is not responding. It may be paused.
     Silent,
-    /// The peer's machine has refused the connection, because no process listens.
+    /// The connection was refused, because no process is listening.
     Refused,
-    /// The attempt has not ended, or has failed for another reason.
+    /// The attempt is still in progress, or failed for another reason.
     #[default]
     Unknown,
 }
@@ -50,21 +51,21 @@ pub enum Reachability {
 /// The state of an initial member with an empty log.
 #[derive(Debug)]
 pub(super) struct Founding {
-    /// The other initial members that have not said that their log is empty.
+    /// The other initial members that have not confirmed that their log is empty.
     founders: BTreeMap<NodeId, Founder>,
-    /// The time of the next questions.
+    /// When the next probes are due.
     ask_at: Instant,
-    /// The last message of each peer that would advance the first election.
+    /// Each peer's latest message that would advance the first election.
     delayed_messages: BTreeMap<NodeId, Message>,
 }
 
 #[derive(Debug, Default)]
 struct Founder {
     reachability: Reachability,
-    /// Whether there was a sign of the peer's process. If its port refuses connections afterwards,
-    /// the process may be starting again, or a firewall may block one direction.
+    /// Whether the peer has ever shown a sign of life. If its port later refuses connections, it
+    /// may be restarting, or a firewall may be blocking one direction.
     has_run: bool,
-    /// The number of questions since the last sign of the peer's process.
+    /// The number of probes since the peer's last sign of life.
     unanswered: u32,
 }
 
@@ -92,19 +93,19 @@ impl Founding {
         (!founding.is_over(node)).then_some(founding)
     }
 
-    /// Whether nothing is left to decide: the cluster has begun, the core knows that the disk is no
-    /// initial member, or all logs are empty.
+    /// Whether the check is complete: the cluster has started, the core knows that this data
+    /// directory is not an initial member, or all logs are empty.
     fn is_over(&self, node: &Node) -> bool {
         node.last() != LogId::ZERO || !node.is_own_member() || self.founders.is_empty()
     }
 
-    /// Whether the node may take part in the first election. If a peer has told the node that it
-    /// was removed, a cluster exists already, even if that peer is absent by now.
+    /// Whether the node may take part in the first election. If a peer has reported that the node
+    /// was removed, a cluster already exists, even if that peer is now absent.
     fn may_elect(&self, node: &Node) -> bool {
         !node.is_removed() && self.founders.values().all(Founder::is_absent)
     }
 
-    /// Returns the questions that are due. Absent peers get them too, because they may return.
+    /// Returns the probes that are due. Absent peers are probed too, because they may come back.
     fn ask(&mut self, node: &Node) -> Vec<Message> {
         if node.now() < self.ask_at {
             return Vec::new();
@@ -125,27 +126,27 @@ impl Founding {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Whether the node still asks other initial members whether their logs are empty. Internal.
+    /// Whether the node is still probing the other initial members for empty logs. Internal.
     #[doc(hidden)]
     pub fn is_founding(&self) -> bool {
         self.founding.is_some()
     }
 
-    /// The initial members for which the first election waits. Internal.
+    /// The initial members that the first election is waiting for. Internal.
     #[doc(hidden)]
     pub fn awaited_founders(&self) -> Vec<NodeId> {
         if self.node.is_removed() {
             return Vec::new();
         }
-        let founders = self.founding.iter().flat_map(|it| &it.founders);
+        let founders = self.founding.iter().flat_map(|guard| &guard.founders);
         founders.filter(|(_, founder)| !founder.is_absent()).map(|(&id, _)| id).collect()
     }
 
-    /// Tells the replica before a turn what the driver knows about its connections. Without this
-    /// knowledge, the first election waits 5 s for every silent member. Internal.
+    /// Reports the state of the driver's connections before a turn. Without it, the first election
+    /// waits 5 s for every silent member. Internal.
     #[doc(hidden)]
     pub fn note_reachability(&mut self, reachability_of: impl Fn(NodeId) -> Reachability) {
-        for (&id, founder) in self.founding.iter_mut().flat_map(|it| &mut it.founders) {
+        for (&id, founder) in self.founding.iter_mut().flat_map(|guard| &mut guard.founders) {
             founder.reachability = reachability_of(id);
             if matches!(founder.reachability, Reachability::Connected | Reachability::Silent) {
                 founder.note_running();
@@ -153,8 +154,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Returns the message if the core may have it now. Consumes the answers to this module's
-    /// questions, and holds back the messages that would advance the first election too early.
+    /// Returns the message if it may be delivered to the core now. Consumes probe responses, and
+    /// holds back messages that would advance the first election too early.
     pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
         let answer = match &message.body {
             Body::PreVoteReply(reply) if reply.asked.0 >= QUESTION_TERM_MIN => Some(reply),
@@ -168,8 +169,8 @@ impl<S: StateMachine> Replica<S> {
             _ => return Some(message),
         };
 
-        // A vote request with an empty log does not count as a sign of life. Its sender may be
-        // unable to hear the questions, and would then block the election for ever.
+        // A vote request from an empty log does not count as a sign of life. Its sender may be
+        // unable to receive probes, and would then block the election indefinitely.
         if !is_from_empty_log(&message.body)
             && let Some(founder) = founding.founders.get_mut(&message.from)
         {
@@ -196,7 +197,7 @@ impl<S: StateMachine> Replica<S> {
         None
     }
 
-    /// Gives the core the messages that need not wait any longer. Returns the questions to send.
+    /// Delivers the delayed messages that no longer need to wait. Returns the probes to send.
     pub(super) fn advance_founding(&mut self) -> Vec<Message> {
         let Some(founding) = &mut self.founding else { return Vec::new() };
         if founding.may_elect(&self.node) {
@@ -212,13 +213,13 @@ impl<S: StateMachine> Replica<S> {
         founding.ask(&self.node)
     }
 
-    /// The time of the next questions.
+    /// When the next probes are due.
     pub(super) fn founding_deadline(&self) -> Instant {
         self.founding.as_ref().map_or(Instant(u64::MAX), |founding| founding.ask_at)
     }
 }
 
-/// Whether a message only has the form of a pre-vote, and asks or tells whether a node has data. Internal.
+/// Whether a message is a bootstrap probe or its response, rather than a real PreVote. Internal.
 pub fn is_founding_question(message: &Message) -> bool {
     match &message.body {
         Body::PreVote(_) => message.term.0 >= QUESTION_TERM_MIN,
@@ -244,7 +245,8 @@ fn question(node: &Node, to: NodeId) -> Message {
     }
 }
 
-/// The term of this disk's questions. A late answer to an earlier disk names another term.
+/// The probe term for this incarnation. A late response to an earlier incarnation has a different
+/// term.
 fn question_term(node: &Node) -> Term {
     Term(QUESTION_TERM_MIN | (node.incarnation().0 % QUESTION_TERM_MIN))
 }

@@ -1,5 +1,4 @@
-//! Entries that a leader appends without a client's request: the level of the formats, the log's
-//! time, and the hash of its state.
+//! What a leader adds to the log on its own: the format version, log time, and its state hash.
 
 use bytes::Bytes;
 use raft_core::{Index, Input, Instant, Message, Node, NodeId, Payload, Proposal, Term, Token};
@@ -12,15 +11,15 @@ use crate::request::{Outcome, Refused};
 use crate::state::{LEVEL_MAX, LEVEL_OF_NAMES, LEVEL_OF_RULES};
 use crate::state_machine::StateMachine;
 
-/// What a leader knows about the entries after the last entry that it has applied.
+/// A leader's summary of its unapplied entries.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct UnappliedLog {
-    /// The term in which this replica leads. 0 if it has not led yet.
+    /// The term in which this replica is leader. 0 if it has not been leader yet.
     term: Term,
-    /// The level after the last entry of the log, and the version of the state machine's rules.
+    /// The format version and the state machine version after the last log entry.
     level: u32,
     rules: u32,
-    /// Whether the log contains a client's entry or a level.
+    /// Whether the log contains a client entry or an upgrade entry.
     has_begun: bool,
     /// The latest time in the log, in milliseconds.
     clock_ms: u64,
@@ -49,7 +48,7 @@ impl UnappliedLog {
     }
 }
 
-/// Whether the node has a snapshot, or an entry with a level or a client's request.
+/// Whether the node has a snapshot, an upgrade entry or a client entry.
 pub(super) fn has_data(node: &Node) -> bool {
     let indexes = node.first_index().0..=node.last().index.0;
     let mut entries = indexes.filter_map(|index| node.entry(Index(index)));
@@ -63,7 +62,8 @@ impl<S: StateMachine> Replica<S> {
         self.divergence().is_none() && self.announcer.is_due(&self.node)
     }
 
-    /// Returns a message with the commit index for each `wanted` peer that lacks it. Internal.
+    /// Returns a message with the commit index for each `wanted` peer that does not have it yet.
+    /// Internal.
     #[doc(hidden)]
     pub fn announce_commit(&mut self, wanted: impl Fn(NodeId) -> bool) -> Vec<Message> {
         if self.divergence().is_some() {
@@ -72,18 +72,18 @@ impl<S: StateMachine> Replica<S> {
         self.announcer.announce(&self.node, wanted)
     }
 
-    /// Sets the source of random numbers for the ids of sessions and of the cluster. Use a
-    /// cryptographic generator, because a process that guesses a session's id can write in this
-    /// session. Without this call, the numbers depend on [`raft_core::Config::seed`], which must
-    /// then be different for each start.
+    /// Sets the random number source for session and cluster IDs. Use a cryptographic generator,
+    /// because anyone who guesses a session ID can write in that session. By default, the numbers
+    /// derive from [`raft_core::Config::seed`], which must then differ on every start.
     pub fn set_random(&mut self, next: impl FnMut() -> u64 + Send + 'static) {
         self.random = Random::new(next);
     }
 
-    /// The level of formats that a program must understand to be a member of this cluster. This is
-    /// the level that the cluster uses, or a higher level that this leader has already appended to
-    /// the log. While the log contains neither a level nor a client's entry, it is at least the
-    /// level at which this node founded the cluster.
+    /// The format version that a binary must support to be a member of this cluster.
+    ///
+    /// This is the version in use, or a higher one that this leader has already appended to the
+    /// log. Until the log contains an upgrade or a client entry, it is at least the version at
+    /// which this node bootstrapped the cluster.
     pub fn level(&self) -> u32 {
         let leads = self.is_leader() && self.unapplied.term == self.node.term();
         let level = if leads { self.level_of_log() } else { self.state.level };
@@ -91,21 +91,22 @@ impl<S: StateMachine> Replica<S> {
         if has_begun { level } else { level.max(self.founded_at) }
     }
 
-    /// The version of the state machine's rules that a program must know to be a member of this
-    /// cluster, see [`StateMachine::version`]. Like [`Replica::level`], it can be the version that this
-    /// leader has already appended to the log, or with which this node founds the cluster.
+    /// The state machine version that a binary must support to be a member of this cluster; see
+    /// [`StateMachine::version`]. As with [`Replica::level`], it may be one that this leader has
+    /// already appended to the log, or with which this node is bootstrapping the cluster.
     pub fn rules(&self) -> u32 {
         let leads = self.is_leader() && self.unapplied.term == self.node.term();
         let rules = if leads { self.rules_of_log() } else { self.state.rules };
-        // If the cluster has this node's level already, the node will not choose its rules.
+        // If the cluster is already at this node's format version, the node will not choose the
+        // state machine version.
         let level = if leads { self.level_of_log() } else { self.state.level };
         let has_begun = self.state.sessions.has_seen_client_entry() || self.founded_at <= level;
         if has_begun { rules } else { rules.max(self.founds_with) }
     }
 
-    /// Whether the state machine will soon follow newer rules without an operator: the cluster is new,
-    /// or the log contains an upgrade that is not applied yet. A request that needs newer rules should
-    /// wait meanwhile. Internal.
+    /// Whether the state machine version is about to increase without operator action: the cluster
+    /// is new, or the log contains an unapplied upgrade. Requests that need the newer version
+    /// should wait. Internal.
     #[doc(hidden)]
     pub fn awaits_rules(&self) -> bool {
         let rules_in_use = self.state.rules;
@@ -120,14 +121,14 @@ impl<S: StateMachine> Replica<S> {
         !leads && rules_in_use < UnappliedLog::read(&self.node, self.applied()).rules
     }
 
-    /// The cluster's random id, which distinguishes clusters with the same name. 0 until the
-    /// cluster has one.
+    /// The random cluster ID, which distinguishes clusters with the same name. 0 until it is
+    /// assigned.
     pub fn cluster_id(&self) -> u64 {
         self.state.cluster_id
     }
 
-    /// The cluster's random id according to this node's log, even if the node does not know
-    /// yet whether the entry with the id is committed. 0 if the log contains none.
+    /// The random cluster ID according to this node's log, even if its entry is not yet known to be
+    /// committed. 0 if the log contains none.
     pub fn cluster_id_in_log(&self) -> u64 {
         let indexes = self.node.first_index().0..=self.node.last().index.0;
         let entries = indexes.filter_map(|index| self.node.entry(Index(index)));
@@ -135,9 +136,9 @@ impl<S: StateMachine> Replica<S> {
         ids.find(|&id| id != 0).unwrap_or_default()
     }
 
-    /// Raises the cluster to this level of formats, and the state machine to the newest version of its
-    /// rules, as an operator requested. So the caller must first check that the program of every member
-    /// understands the level and knows the rules. Neither can be lowered again.
+    /// Upgrades the cluster to format version `level` and the latest state machine version, at an
+    /// operator's request. The caller must first check that every member supports both. Neither can
+    /// be downgraded.
     pub fn upgrade(&mut self, now: Instant, token: Token, level: u32) {
         if !self.is_leader() {
             let leader = self.node.leader();
@@ -149,7 +150,8 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         if level > LEVEL_MAX {
-            let text = format!("this program understands levels up to {LEVEL_MAX}, not {level}");
+            let text =
+                format!("this binary supports format versions up to {LEVEL_MAX}, not {level}");
             self.answer(token, Outcome::Refused(Refused::Invalid(text)));
             return;
         }
@@ -161,8 +163,8 @@ impl<S: StateMachine> Replica<S> {
         self.propose_level(now, token, level);
     }
 
-    /// Prepares a new leader before it accepts requests from clients. The leader reads the entries
-    /// after its applied state, and gives a new cluster its level.
+    /// Prepares a new leader to accept client requests: scans the unapplied entries, and sets a new
+    /// cluster's format version.
     pub(super) fn begin_to_lead(&mut self, now: Instant) {
         if !self.is_leader() {
             return;
@@ -178,12 +180,12 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// The level at which the next entry will be applied, if this replica leads.
+    /// On a leader, the format version at which the next entry will be applied.
     pub(super) fn level_of_log(&self) -> u32 {
         self.state.level.max(self.unapplied.level)
     }
 
-    /// The version of the rules by which the next entry will be applied, if this replica leads.
+    /// On a leader, the state machine version at which the next entry will be applied.
     fn rules_of_log(&self) -> u32 {
         self.state.rules.max(self.unapplied.rules)
     }
@@ -192,7 +194,8 @@ impl<S: StateMachine> Replica<S> {
         self.state.machine.version()
     }
 
-    /// Whether this program knows newer rules than `rules`, and a cluster at `level` can use them.
+    /// Whether this binary has a state machine version newer than `rules`, and a cluster at format
+    /// version `level` can use it.
     fn has_new_rules(&self, level: u32, rules: u32) -> bool {
         level >= LEVEL_OF_RULES && rules < self.newest_rules()
     }
@@ -216,7 +219,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// The time for a new entry. The wall clock is used only if no entry has contained a time yet.
+    /// The timestamp for a new entry. The wall clock is only used if no entry has carried one yet.
     pub(super) fn time_of_log(&mut self, now: Instant, wall_ms: u64) -> u64 {
         if self.log_time.now(now).is_none() {
             self.log_time.reach(now, wall_ms.max(1));
@@ -224,13 +227,13 @@ impl<S: StateMachine> Replica<S> {
         self.log_time.now(now).unwrap_or(wall_ms)
     }
 
-    /// Lets the log's time jump forward to this time. Internal, for tests.
+    /// Fast-forwards log time to `ms`. Internal, for tests.
     #[doc(hidden)]
     pub fn skip_time(&mut self, now: Instant, ms: u64) {
         self.log_time.reach(now, ms);
     }
 
-    /// Updates the log's time after an entry has been applied.
+    /// Updates log time after an entry has been applied.
     pub(super) fn note_time(&mut self) {
         let now = self.node.now();
         let ms = self.state.sessions.clock_ms();

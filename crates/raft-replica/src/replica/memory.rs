@@ -1,20 +1,20 @@
-//! The memory that a replica uses, and its limits.
+//! Memory accounting and backpressure.
 //!
 //! The *budget* is all the memory that the replica may use. It has three parts:
 //!
-//! 1. The state. A leader refuses a command that would make the state larger than the *quota*.
-//! 2. The history. It may take a quarter of what the state leaves.
-//! 3. The rest, called the *log budget*. It holds the log, and the old data that a running snapshot
-//!    still needs.
+//! 1. The state. A leader rejects a command that would grow the state beyond the *quota*.
+//! 2. The history. It may use a quarter of what remains after the state.
+//! 3. The rest, called the *log budget*. It holds the log, and the old data pinned by an
+//!    in-progress snapshot.
 //!
 //! These rules keep the log within the log budget:
 //!
 //! * The replica takes a snapshot when the entries since the last snapshot fill a third of the
 //!   log budget, or when the whole log fills two thirds.
-//! * After a snapshot, older entries that stay for peers fill at most a third.
-//! * When the log budget is used up, the driver must add no entries, see [`Replica::room`].
+//! * After a snapshot, older entries retained for peers fill at most a third.
+//! * When the log budget is exhausted, the driver must not add entries; see [`Replica::room`].
 //!
-//! All these numbers are estimates. If the driver measures more, it asks for [`Relief`].
+//! All these numbers are estimates. If the driver measures higher usage, it requests [`Relief`].
 
 use bytes::Bytes;
 use raft_core::{Apply, Entry, Index};
@@ -24,8 +24,7 @@ use crate::envelope::Content;
 use crate::jobs::{Job, SnapshotJob};
 use crate::state_machine::{MachineLimits, StateMachine};
 
-/// The memory that a replica uses, in bytes. The parts are estimates: they contain the data and a
-/// typical overhead for each item.
+/// A replica's estimated memory usage in bytes: the data plus a typical per-item overhead.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct MemoryUse {
@@ -37,7 +36,7 @@ pub struct MemoryUse {
     pub history: u64,
     /// The log in memory.
     pub log: u64,
-    /// Old data that only a running snapshot still needs.
+    /// Old data pinned only by an in-progress snapshot.
     pub snapshot: u64,
 }
 
@@ -48,8 +47,7 @@ impl MemoryUse {
     }
 }
 
-/// What a replica gives up because its process is short of memory. Each step includes the earlier ones.
-/// Internal.
+/// How a replica degrades under memory pressure. Each step includes the earlier ones. Internal.
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Relief {
@@ -59,17 +57,16 @@ pub enum Relief {
     DropHistory,
     /// The replica keeps the log short.
     ShortenLog,
-    /// The replica keeps no history for watchers, and as the leader it refuses commands that
-    /// enlarge the state.
+    /// The replica drops the history kept for watchers. A leader rejects commands that grow the
+    /// state.
     RefuseGrowth,
     /// [`Replica::room`] is 0, even after a snapshot, until the driver sets a lower step.
     StopWrites,
-    /// The replica takes a snapshot and loads it, once. The new state has no gaps between its
-    /// allocations.
+    /// The replica defragments its state once, by taking a snapshot and loading it.
     Reload,
 }
 
-/// The limits, and the state of which a snapshot is being written.
+/// The memory limits, and the state being snapshotted.
 #[derive(Debug)]
 pub(super) struct Memory<S> {
     budget: u64,
@@ -79,17 +76,17 @@ pub(super) struct Memory<S> {
     /// The first revision that the node's watchers have yet to read. `i64::MAX` without watchers.
     unread_from: i64,
     frozen: Option<FrozenState>,
-    /// The largest size of the state since the newest snapshot. A restart applies the same entries
-    /// again, so the state will have this size again, while the whole log is in memory.
+    /// The peak state size since the newest snapshot. A restart replays the same entries, so the
+    /// state will reach this size again with the whole log in memory.
     state_peak: u64,
     relief: Relief,
     has_reloaded: bool,
-    /// Creates the state machine that stands in while a snapshot is loaded.
+    /// Creates a placeholder state machine for use while a snapshot is loading.
     empty: Option<fn() -> S>,
 }
 
-/// The state of which a snapshot is being written. The snapshot keeps the data of this state in
-/// memory, even if later commands overwrite or delete that data.
+/// The state being snapshotted. The snapshot pins its data in memory, even if later commands
+/// overwrite or delete it.
 #[derive(Clone, Copy, Debug)]
 struct FrozenState {
     applied: Index,
@@ -98,29 +95,28 @@ struct FrozenState {
     state_peak: u64,
     /// The size of the history that the snapshot includes.
     history: u64,
-    /// The number of items that the commands since the freeze have written, beyond one for each
-    /// command.
+    /// The number of items written since the freeze, in excess of one per command.
     further_items: u64,
 }
 
-/// The memory that an entry needs beyond [`raft_core::Entry::size`], for its place in the log.
+/// The memory for an entry's slot in the log, on top of [`raft_core::Entry::size`].
 const ENTRY_OVERHEAD: u64 = 64;
 
-/// A command that changes a frozen state copies a part of its structure, such as a node of a tree.
-/// This part has the overhead of about this many items.
+/// Modifying a frozen state triggers copy-on-write, for example of a tree node. Each copy costs
+/// about the overhead of this many items.
 const COPIED_ITEMS: u64 = 16;
 
 /// The log budget is at least the budget divided by this number, however large the state is.
 /// Otherwise no client could delete anything.
 const MIN_LOG_BUDGET_DIVISOR: u64 = 4;
 
-/// From [`Relief::ShortenLog`] on, the log budget is the budget divided by this number.
+/// At [`Relief::ShortenLog`] and above, the log budget is the budget divided by this number.
 const SHORTENED_LOG_BUDGET_DIVISOR: u64 = 16;
 
-/// The history may have the memory that the state leaves, divided by this number.
+/// The history may use the memory that remains after the state, divided by this number.
 const HISTORY_DIVISOR: u64 = 4;
 
-/// The limit of the history in memory, unless the driver sets another limit.
+/// The default limit for the in-memory history.
 const HISTORY_DEFAULT: u64 = 64 << 20;
 
 impl<S> Default for Memory<S> {
@@ -140,13 +136,13 @@ impl<S> Default for Memory<S> {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Sets the number of bytes that the replica should not exceed. There is no limit by default.
+    /// Sets the replica's memory budget in bytes. There is no limit by default.
     pub fn set_memory_budget(&mut self, bytes: u64) {
         self.memory.budget = bytes;
     }
 
-    /// Sets the most bytes of history in memory and in snapshots. The history in memory also gives way
-    /// to the state. Internal.
+    /// Sets the maximum history size in memory and in snapshots. The in-memory history also shrinks
+    /// as the state grows. Internal.
     #[doc(hidden)]
     pub fn set_history_limits(&mut self, bytes: u64, saved_bytes: u64) {
         self.memory.history = bytes;
@@ -154,8 +150,8 @@ impl<S: StateMachine> Replica<S> {
         self.limit_history();
     }
 
-    /// Keeps the history from this revision on for the node's watchers, as long as that leaves the
-    /// minimum of the log budget. Internal.
+    /// Retains the history from this revision onwards for the node's watchers, as long as the
+    /// minimum log budget remains. Internal.
     #[doc(hidden)]
     pub fn keep_history_from(&mut self, revision: i64) {
         if std::mem::replace(&mut self.memory.unread_from, revision) != revision {
@@ -163,7 +159,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Tells the replica what it must give up. Internal.
+    /// Sets how far the replica must degrade to save memory. Internal.
     #[doc(hidden)]
     pub fn set_relief(&mut self, relief: Relief) {
         self.memory.relief = relief;
@@ -172,26 +168,27 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Lets the replica free its state before it loads a snapshot from the leader, so that it never
-    /// has two states. The result of `empty` stands in meanwhile. Internal.
+    /// Makes the replica free its state before loading a snapshot from the leader, so that it never
+    /// holds two states. `empty` creates the placeholder. Internal.
     #[doc(hidden)]
     pub fn free_state_before_loading(&mut self, empty: fn() -> S) {
         self.memory.empty = Some(empty);
     }
 
-    /// Whether the replica is loading a snapshot, so that [`Replica::machine`] may be empty. Internal.
+    /// Whether the replica is loading a snapshot, in which case [`Replica::machine`] may be empty.
+    /// Internal.
     #[doc(hidden)]
     pub fn is_loading(&self) -> bool {
         self.loading.is_some()
     }
 
-    /// The memory that the replica uses now.
+    /// The replica's current memory usage.
     pub fn memory_use(&self) -> MemoryUse {
         let data = self.state.machine.bytes();
         let state = self.state_bytes();
         let snapshot = self.memory.frozen.map_or(0, |frozen| {
-            // Each byte written since the freeze has either enlarged the state, or replaced old
-            // data that only the snapshot still needs.
+            // Each byte written since the freeze has either grown the state, or replaced old data
+            // that the snapshot still pins.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
             let added = self.log_bytes_with(frozen.applied, copied) + frozen.further_items * copied;
             let replaced = (frozen.bytes + added).saturating_sub(state);
@@ -203,27 +200,27 @@ impl<S: StateMachine> Replica<S> {
         MemoryUse { data, state, history, log, snapshot }
     }
 
-    /// The number of bytes by which the memory may grow through new entries. Without room, the driver
-    /// must delay writes, and appends from the leader. This cannot deadlock: the replica does not
-    /// need a new entry to regain room. Internal.
+    /// The remaining memory budget for new entries, in bytes. At 0, the driver must apply
+    /// backpressure to writes and to AppendEntries. This cannot deadlock: the replica does not need
+    /// a new entry to free memory. Internal.
     #[doc(hidden)]
     pub fn room(&self) -> u64 {
         if Relief::StopWrites <= self.memory.relief {
             return 0;
         }
         let MemoryUse { log, snapshot, .. } = self.memory_use();
-        // While the leader waits for a snapshot transfer, the log grows only in step with it.
+        // While the leader is waiting for a snapshot transfer, the log only grows in step with it.
         let limit = self.catch_up.log_limit().unwrap_or_else(|| self.log_budget());
         match limit.saturating_sub(log + snapshot) {
-            // If no snapshot can shorten the log, it may be full of entries that only a further
-            // entry can commit or replace. So one byte of room remains.
+            // If no snapshot can compact the log, it may be full of entries that only another entry
+            // can commit or replace. Leave one byte of capacity for that.
             0 if !self.will_shorten_log() => 1,
             room => room,
         }
     }
 
-    /// The most memory that an entry with one item needs besides the two copies of its data, in the
-    /// log and in the state. Internal.
+    /// The maximum memory overhead of a single-item entry, excluding the two copies of its data in
+    /// the log and the state. Internal.
     #[doc(hidden)]
     pub fn entry_overhead_max(&self) -> u64 {
         let copies = if self.is_frozen() { COPIED_ITEMS } else { 1 };
@@ -235,7 +232,7 @@ impl<S: StateMachine> Replica<S> {
         machine.bytes() + machine.item_overhead() * machine.items_in_memory()
     }
 
-    /// Tells the state machine how much history it may keep beside the present state.
+    /// Sets how much history the state machine may keep in addition to the current state.
     pub(super) fn limit_history(&mut self) {
         let Memory { budget, history, history_saved, unread_from, relief, .. } = self.memory;
         let state = self.state_bytes();
@@ -256,14 +253,14 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Measures the state's peak size from a new snapshot on. That snapshot has the frozen state if
-    /// this node built it, or the present state if this node has just loaded it.
+    /// Restarts peak size tracking at a new snapshot. The snapshot holds the frozen state if this
+    /// node built it, or the current state if it has just been loaded.
     pub(super) fn note_new_snapshot(&mut self) {
         let frozen = self.memory.frozen.map(|frozen| frozen.state_peak);
         self.memory.state_peak = frozen.unwrap_or_else(|| self.state_bytes());
     }
 
-    /// Whether the driver has asked for [`Relief::Reload`], and the reload has not begun yet.
+    /// Whether the driver has requested [`Relief::Reload`], and the reload has not started yet.
     pub(super) fn must_reload(&self) -> bool {
         self.memory.relief == Relief::Reload && !self.memory.has_reloaded
     }
@@ -271,7 +268,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn reload_if_due(&mut self) {
         if self.must_reload()
             && !(self.is_frozen() || self.is_loading())
-            && let Some(meta) = self.node.snapshot().filter(|it| it.last == self.state.applied)
+            && let Some(meta) = self.node.snapshot().filter(|meta| meta.last == self.state.applied)
         {
             let install = Apply::Install(meta.clone());
             self.memory.has_reloaded = true;
@@ -279,20 +276,20 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Whether a command would enlarge the state although the process has no memory for it.
+    /// Whether a command would grow the state while the process has no memory to spare.
     pub(super) fn exceeds_memory(&self, command: &[u8]) -> bool {
         Relief::RefuseGrowth <= self.memory.relief && self.state.machine.growth(command) != 0
     }
 
-    /// The size of the entries after `index` in the log, if each has `overhead` more bytes.
+    /// The size of the log entries after `index`, plus `overhead` bytes each.
     fn log_bytes_with(&self, index: Index, overhead: u64) -> u64 {
         let after = index.max(self.node.first_index().prev());
         let entries = self.node.last().index.0.saturating_sub(after.0);
         self.node.log_bytes_after(after) + entries * overhead
     }
 
-    /// The memory for the log, and for the old data that a snapshot needs. A state that is being loaded
-    /// may have any size.
+    /// The memory for the log, and for the old data that a snapshot needs. A state that is being
+    /// loaded may have any size.
     fn log_budget(&self) -> u64 {
         if Relief::ShortenLog <= self.memory.relief {
             return self.memory.budget / SHORTENED_LOG_BUDGET_DIVISOR;
@@ -303,19 +300,19 @@ impl<S: StateMachine> Replica<S> {
         self.memory.budget.saturating_sub(reserved).max(self.memory.budget / MIN_LOG_BUDGET_DIVISOR)
     }
 
-    /// The memory that the log may use before a snapshot begins.
+    /// The log memory usage that triggers a snapshot.
     pub(super) fn log_memory_max(&self) -> u64 {
         self.log_budget() / 3 * 2
     }
 
-    /// The most bytes of entries that stay in the log for lagging peers after a snapshot. With
-    /// their overhead, they fill a third of the log budget.
+    /// The maximum total size of the entries retained for lagging peers after a snapshot. Including
+    /// overhead, they fill a third of the log budget.
     pub(super) fn bytes_for_peers_max(&self) -> u64 {
         self.entry_bytes_within(self.log_budget() / 3, ENTRY_OVERHEAD)
     }
 
-    /// The size of the entries that fit into `limit`, if they are like those in the log, and each needs `overhead`
-    /// more bytes.
+    /// The total size of the entries that fit in `limit`, assuming that they resemble those in the
+    /// log and need `overhead` extra bytes each.
     pub(super) fn entry_bytes_within(&self, limit: u64, overhead: u64) -> u64 {
         let bytes = self.node.log_bytes_after(Index(0)).max(1);
         let cost = self.log_bytes_with(Index(0), overhead).max(1);
@@ -354,7 +351,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Notes that no snapshot is being written any more.
+    /// Notes that the snapshot is no longer being written.
     pub(super) fn thaw(&mut self) {
         self.memory.frozen = None;
     }

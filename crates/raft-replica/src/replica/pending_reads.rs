@@ -1,16 +1,16 @@
-//! The reads that a replica has not answered yet.
+//! Pending reads: the state machine side of ReadIndex.
 //!
-//! A linearizable read passes three stages. A stale read begins at the last stage.
+//! A linearizable read goes through three stages. A stale read starts at the last one.
 //!
 //! 1. The read waits until the core reports its read index.
 //! 2. The read is *ready*: it waits until the state machine has applied this index.
-//! 3. The read is *due*: it waits for a turn that has room for its result.
+//! 3. The read is *due*: it waits for a turn with enough budget for its result.
 //!
 //! # Invariants
 //!
 //! * A linearizable read becomes due only when its read index is applied.
-//! * Each read is handed out at most once, so it gets at most one answer. The queues hold only
-//!   tokens, and a token whose read has been removed is skipped.
+//! * Each read is returned at most once, so it gets at most one response. The queues hold only
+//!   tokens, and the token of a removed read is skipped.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -26,13 +26,13 @@ pub(super) enum Reading {
     Backup(BackupRequest),
     /// The driver reads the state machine itself.
     Machine,
-    /// The answer has only the applied index.
+    /// The response carries only the applied index.
     Applied,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct PendingReads {
-    /// The reads of all stages.
+    /// All reads, at any stage.
     all: BTreeMap<Token, Reading>,
     /// The ready reads with their read indexes, in the order in which the core reported them.
     ready: VecDeque<(Index, Token)>,
@@ -40,12 +40,12 @@ pub(super) struct PendingReads {
 }
 
 impl PendingReads {
-    /// Adds a read that waits for its read index. The caller must ask the core for this index.
+    /// Adds a read that needs a read index. The caller must request one from the core.
     pub(super) fn add_linearizable(&mut self, token: Token, reading: Reading) {
         self.all.insert(token, reading);
     }
 
-    /// Adds a read that is due at once.
+    /// Adds a read that is due immediately.
     pub(super) fn add_stale(&mut self, token: Token, reading: Reading) {
         self.all.insert(token, reading);
         self.due.push_back(token);

@@ -1,9 +1,9 @@
-//! The quota: the size beyond which a leader does not let the state grow.
+//! The storage quota, which the leader enforces on the size of the state.
 //!
-//! A leader decides about a command before it appends the command, while earlier entries still wait
-//! to be applied. Their growth counts too, but comparing each of them with the state is slow. So
-//! the leader keeps an upper bound of their growth, which follows from the commands alone. If a
-//! write fits despite this bound, the leader need not read its log.
+//! A leader admits a command before appending it, while earlier entries are still unapplied. Their
+//! growth counts too, but evaluating each against the state is slow. The leader therefore tracks an
+//! upper bound on their growth, derived from the commands alone. If a write fits even with this
+//! bound, the leader does not need to scan its log.
 //!
 //! # Invariant
 //!
@@ -18,14 +18,14 @@ use std::collections::VecDeque;
 
 use raft_core::Index;
 
-/// The limit of the state's size, and a bound of the growth that is already in the leader's log.
+/// The state size limit, and a bound on the growth already in the leader's log.
 #[derive(Debug)]
 pub(super) struct Quota {
     state_bytes_max: u64,
     /// The sum of the bounds of all batches ever recorded. The bound of the newest batches is the
     /// difference between this total and an earlier total.
     total: u64,
-    /// The batches in log order. The oldest of them may be applied already.
+    /// The batches in log order. The oldest may already be applied.
     batches: VecDeque<Batch>,
 }
 
@@ -46,18 +46,18 @@ impl Quota {
         self.state_bytes_max = state_bytes_max;
     }
 
-    /// Whether the state may have this size.
+    /// Whether this state size is within the quota.
     pub(super) fn allows(&self, state_bytes: u64) -> bool {
         state_bytes <= self.state_bytes_max
     }
 
-    /// Records a batch that ends at `last` and enlarges any state by at most `growth_max` bytes.
+    /// Records a batch that ends at `last` and grows any state by at most `growth_max` bytes.
     pub(super) fn record_batch(&mut self, last: Index, growth_max: u64) {
         self.batches.push_back(Batch { last, total_before: self.total });
         self.total += growth_max;
     }
 
-    /// Forgets all batches, and records these batches as [`Quota::record_batch`] does.
+    /// Replaces all batches, recording the new ones as [`Quota::record_batch`] does.
     pub(super) fn replace_batches(&mut self, batches: Vec<(Index, u64)>) {
         self.batches.clear();
         for (last, growth_max) in batches {
@@ -70,7 +70,7 @@ impl Quota {
         while self.batches.pop_front_if(|batch| batch.last <= applied).is_some() {}
     }
 
-    /// The most bytes by which the entries after `applied` can enlarge the state.
+    /// An upper bound on the state growth from the entries after `applied`, in bytes.
     pub(super) fn growth_max_after(&self, applied: Index) -> u64 {
         let first_unapplied = self.batches.partition_point(|batch| batch.last <= applied);
         self.batches.get(first_unapplied).map_or(0, |batch| self.total - batch.total_before)

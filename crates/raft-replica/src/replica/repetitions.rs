@@ -1,8 +1,8 @@
-//! Repeated writes that the leader would refuse if they were new.
+//! Deduplication of retried writes that the leader would reject if they were new.
 //!
-//! The leader checks a command against the present state, which may contain the effect of the first
-//! attempt. A refusal would tell the client that nothing was written. So a repetition gets the answer
-//! to the first attempt instead.
+//! The leader checks a command against the current state, which may already reflect the first
+//! attempt. A rejection would imply that nothing was written, so a retry receives the original
+//! response instead.
 
 use std::collections::BTreeMap;
 
@@ -16,15 +16,15 @@ use crate::sessions::{Owner, Verdict};
 use crate::state_machine::StateMachine;
 
 impl<S: StateMachine> Replica<S> {
-    /// Refuses these requests, except for repetitions. If the first attempt is in the log but not applied,
-    /// its answer is unknown yet, so the repetition follows it into the log.
+    /// Rejects these requests, unless they are retries. If the first attempt is in the log but
+    /// unapplied, its response is not known yet, so the retry is appended too.
     pub(super) fn refuse_new_writes(
         &mut self,
         now: Instant,
         clock_ms: u64,
         refused: Vec<(Owner, Request, Refused)>,
     ) {
-        // The log is read only if a refused request has a session, and then only once.
+        // Scan the log at most once, and only if a rejected request has a session.
         let mut unapplied = None;
         let mut repetitions = Vec::new();
         for (client, request, why) in refused {
@@ -44,7 +44,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Refuses a request, unless its session has the answer to an earlier attempt.
+    /// Rejects a request, unless its session has a cached response for it.
     pub(super) fn refuse_write(&mut self, client: &Owner, request: &Request, why: Refused) {
         let earlier = match &request.kind {
             RequestKind::Command { session: Some(header), .. } => {
@@ -69,7 +69,7 @@ impl<S: StateMachine> Replica<S> {
         let indexes = self.state.applied.index.next().0..=self.node.last().index.0;
         let contents =
             indexes.rev().filter_map(|index| Content::of(self.node.entry(Index(index))?));
-        // Of several entries with the same numbers, the earliest stays in the map.
+        // If several entries have the same key, the earliest wins.
         let writes = contents.filter_map(|content| match content {
             Content::Command { session: Some(header), client, command } => {
                 Some(((header.id, header.sequence), (client, command)))

@@ -1,5 +1,5 @@
-//! Applies committed entries and answers reads, within the [limits of a turn](super::turn_limits).
-//! The remaining entries and reads follow in the next turns, in the same order.
+//! Applies committed entries and serves reads, within the [per-turn limits](super::turn_limits).
+//! The rest carry over to later turns, in order.
 
 use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
@@ -10,19 +10,19 @@ use crate::request::{Answer, Outcome, Refused};
 use crate::state_machine::{Invalid, StateMachine};
 
 impl<S: StateMachine> Replica<S> {
-    /// Whether the last turn ended at its limit, so that the next turn has more results at once. Before that turn, the
-    /// driver should send the results that it has.
+    /// Whether the last turn hit its limit, so that more results are available immediately. The
+    /// driver should send the results that it has before starting the next turn.
     pub fn has_more_results(&self) -> bool {
         let can_apply = !self.backlog.is_empty() && !self.backlog_awaits_disk();
         self.loading.is_none() && (can_apply || self.reads.has_due())
     }
 
-    /// Sets the limit in bytes for the results of a turn. The default is 8 MiB.
+    /// Sets the maximum total size of a turn's results. The default is 8 MiB.
     pub fn limit_results(&mut self, bytes: usize) {
         self.turn_limits.set_result_bytes_max(bytes);
     }
 
-    /// Lets the state machine prepare the next entry. Returns whether this turn can apply it.
+    /// Has the state machine prepare the next entry. Returns whether this turn can apply it.
     pub(super) fn prepare(&mut self, envelope: Option<&Envelope>) -> bool {
         while self.turn_limits.may_apply() {
             match self.state.prepare(envelope) {
@@ -33,7 +33,8 @@ impl<S: StateMachine> Replica<S> {
         false
     }
 
-    /// Applies committed entries until the turn is full, a snapshot must be loaded, or an entry waits for the disk.
+    /// Applies committed entries until the turn is full, a snapshot must be loaded, or an entry
+    /// waits for the disk.
     pub(super) fn apply_backlog(&mut self) {
         while self.loading.is_none()
             && self.turn_limits.may_apply()
@@ -44,7 +45,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Keeps the entries from position `at` on for the next turn.
+    /// Defers the entries from position `at` onwards to the next turn.
     pub(super) fn postpone(&mut self, committed: &Committed, at: usize) {
         let entries = committed.entries.part(at..committed.entries.len());
         let first = entries.first().map_or(Index(0), |entry| entry.id.index);
@@ -53,7 +54,8 @@ impl<S: StateMachine> Replica<S> {
         self.backlog.push_front(Apply::Entries(Committed { entries, tokens }));
     }
 
-    /// Answers queries whose index is applied until the turn is full. They wait while a snapshot is being loaded.
+    /// Serves reads whose index is applied, until the turn is full. Reads wait while a snapshot is
+    /// loading.
     pub(super) fn answer_ready(&mut self) {
         let applied = self.state.applied.index;
         self.reads.note_applied(applied);

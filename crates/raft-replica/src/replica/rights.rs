@@ -1,8 +1,9 @@
-//! Keeps the rights of clients from going back after a restart.
+//! Prevents a restart from rolling back client permissions.
 //!
-//! A replica begins with its snapshot, and does not know which later entries are committed. It may also have applied
-//! entries that only other nodes had on their disks. So it applies a change of rights, or a received snapshot, only when
-//! its own disk has it. After a start, the log then shows whether the rights may be older than before.
+//! A replica starts from its snapshot, and does not know which later entries are committed. It may
+//! also have applied entries that were only durable on other nodes. It therefore applies a
+//! permission change, or a received snapshot, only once it is durable locally. At startup, the log
+//! then shows whether the permissions may be stale.
 
 use bytes::Bytes;
 use raft_core::{Apply, Entry, Index};
@@ -12,7 +13,7 @@ use crate::envelope::{Content, Envelope};
 use crate::request::Outcome;
 use crate::state_machine::StateMachine;
 
-/// The applied commands that may have changed rights, each with its index and its result.
+/// The applied commands that may have changed permissions, each with its index and result.
 #[derive(Debug, Default)]
 pub(super) struct RightsChanges {
     new: Vec<(Index, Bytes, Bytes)>,
@@ -34,15 +35,15 @@ impl RightsChanges {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// The index, the command and the result of each change of rights in the last turn. Internal.
+    /// The index, command and result of each permission change in the last turn. Internal.
     #[doc(hidden)]
     pub fn rights_changes(&self) -> &[(Index, Bytes, Bytes)] {
         &self.rights_changes.of_last_turn
     }
 
-    /// Whether the log has a change of rights that is not applied yet. If so at the start of the
-    /// node, the driver must not use the rights in the state before a linearizable read has
-    /// succeeded. This method reads all unapplied entries. Internal.
+    /// Whether the log has an unapplied permission change. If it does at startup, the driver must
+    /// not trust the permissions in the state until a linearizable read has succeeded. Scans all
+    /// unapplied entries. Internal.
     #[doc(hidden)]
     pub fn has_unapplied_rights(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;
@@ -67,7 +68,7 @@ impl<S: StateMachine> Replica<S> {
     }
 }
 
-/// The command of an entry, if it may change rights.
+/// An entry's command, if it may change permissions.
 fn change_of_rights<S: StateMachine>(envelope: Option<&Envelope>) -> Option<&Bytes> {
     let Content::Command { command, .. } = &envelope?.content else { return None };
     S::changes_rights(command).then_some(command)

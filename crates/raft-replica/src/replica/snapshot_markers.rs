@@ -1,7 +1,7 @@
 //! Tracks which snapshot a restart would load.
 //!
-//! A restart loads the snapshot that the log names. The record with this name is the snapshot's
-//! *marker*. Until the marker of a new snapshot is durable, the node needs the older snapshot too.
+//! A restart loads the snapshot that the WAL refers to. That WAL record is the snapshot's *marker*.
+//! Until a new snapshot's marker is durable, the node also needs the previous snapshot.
 //!
 //! # Invariant
 //!
@@ -12,12 +12,12 @@ use raft_core::{Persist, SnapshotMeta};
 #[derive(Debug)]
 pub(super) struct SnapshotMarkers {
     durable: Option<SnapshotMeta>,
-    /// The newest marker that is being written: the number of its persist, and its snapshot.
+    /// The newest in-flight marker: its persist's sequence number, and its snapshot.
     pending: Option<(u64, SnapshotMeta)>,
 }
 
 impl SnapshotMarkers {
-    /// Begins with the snapshot that the log named at the start.
+    /// Starts with the snapshot that the WAL referred to at startup.
     pub(super) fn new(durable: Option<SnapshotMeta>) -> Self {
         Self { durable, pending: None }
     }
@@ -27,7 +27,7 @@ impl SnapshotMarkers {
         self.durable.as_ref()
     }
 
-    /// Notes the marker in a persist that goes to the log's writer, if the persist has one.
+    /// Records the marker, if any, in a persist bound for the WAL writer.
     pub(super) fn note_write(&mut self, persist: &Persist) {
         let compacted = persist.compact.as_ref().map(|compact| &compact.snapshot);
         if let Some(meta) = compacted.or(persist.install.as_ref()) {

@@ -1,4 +1,4 @@
-//! Decides when a replica builds a snapshot, and which snapshots it keeps.
+//! The log compaction policy: when a replica builds a snapshot, and which snapshots it retains.
 
 use std::time::Duration;
 
@@ -10,32 +10,33 @@ use crate::snapshot_schedule;
 use crate::state::StateImage;
 use crate::state_machine::StateMachine;
 
-/// The pause after a snapshot for which the disk had no space. Each further failure doubles it, up to
-/// `DOUBLED_MAX` times.
+/// The initial backoff after a snapshot fails on a full disk. It doubles with each failure, up to
+/// `DOUBLINGS_MAX` times.
 const SPACE_PAUSE: Duration = Duration::from_secs(1);
 const DOUBLED_MAX: u32 = 6;
 
-/// The longest pause while a backup or writes wait for the snapshot.
+/// The maximum backoff while a backup or writes are waiting for the snapshot.
 const AWAITED_PAUSE: Duration = Duration::from_secs(2);
 
-/// After a restart, replaying the log should not take longer than loading the snapshot. In
-/// measurements, each byte of the log or the snapshot took about a nanosecond. Each loaded item and
-/// each replayed entry took the following times in addition.
+/// After a restart, replaying the log should not take longer than loading the snapshot. Both were
+/// measured at about a nanosecond per byte, plus these costs per loaded item and per replayed
+/// entry.
 const ITEM_LOAD_NS: u64 = 500;
 const ENTRY_REPLAY_NS: u64 = 2000;
 
-/// A shorter replay is not worth further snapshots.
+/// A shorter replay is not worth extra snapshots.
 const REPLAY_NS_MIN: u64 = 500_000_000;
 
-/// The steps before the replica writes a snapshot. Each step waits for a fixed index, so that it ends
-/// although further entries arrive.
+/// The steps before the replica writes a snapshot. Each waits for a fixed index, so it completes
+/// even if entries keep arriving.
 pub(super) enum NextSnapshot<S: StateMachine> {
     NotDue,
-    /// The replica first applies the entries up to this index, which were committed already. If it
-    /// applied a long backlog to a frozen state, it would copy most of the state.
+    /// The replica first applies the entries up to this index, which were already committed.
+    /// Applying a long backlog to a frozen state would copy most of it.
     Due(Index),
-    /// The state is frozen, and waits until its last entry is durable, because the log must continue
-    /// the snapshot. A follower applies entries that only other nodes have synced.
+    /// The state is frozen, and is waiting for its last entry to become durable, because the log
+    /// must be contiguous with the snapshot. A follower may apply entries that only other nodes
+    /// have synced.
     Frozen(Membership, Box<StateImage<S::Image>>),
 }
 
@@ -50,18 +51,18 @@ impl<S: StateMachine> std::fmt::Debug for NextSnapshot<S> {
     }
 }
 
-/// The snapshots in a row for which the disk had no space. The replica tries again after a pause,
-/// because otherwise each turn would start a snapshot in vain. The pause is a time and not a number of
-/// entries: the log may be unable to grow until a snapshot has made space.
+/// Exponential backoff for snapshots that fail on a full disk. Without it, every turn would start a
+/// futile snapshot. It is measured in time rather than entries, because the log may be unable to
+/// grow until a snapshot has freed space.
 #[derive(Debug, Default)]
 pub(super) struct FailedSnapshots {
     count: u32,
-    /// The start and the length of the last pause.
+    /// The start and duration of the last backoff.
     pause: Option<(Instant, Duration)>,
 }
 
 impl FailedSnapshots {
-    /// Notes a failure, and begins a pause.
+    /// Records a failure and starts a backoff.
     pub(super) fn add(&mut self, now: Instant) {
         self.pause = Some((now, SPACE_PAUSE * (1 << self.count.min(DOUBLED_MAX))));
         self.count = self.count.saturating_add(1);
@@ -74,8 +75,8 @@ impl FailedSnapshots {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Whether the pause after a failed snapshot still lasts. The replica does not always learn that
-    /// the disk has space again, so clients must not wait for the end of a long pause.
+    /// Whether the replica is backing off after a failed snapshot. It is not always notified when
+    /// space is freed, so the backoff is capped while clients are waiting.
     fn pauses_for_space(&self) -> bool {
         let Some((since, length)) = self.failed_snapshots.pause else { return false };
         let is_awaited = self.backups.need_snapshot() || self.must_shorten_log();
@@ -83,9 +84,9 @@ impl<S: StateMachine> Replica<S> {
         self.node.now() < since.after(length)
     }
 
-    /// The snapshots that must stay beside `newest`, whose marker is durable: those that are being
-    /// sent or copied, or wait to be loaded. Otherwise a peer that needs more time than there is between
-    /// two snapshots would never receive a whole snapshot.
+    /// The snapshots to retain in addition to `newest`, whose marker is durable: those being sent
+    /// or copied, or waiting to be loaded. Otherwise, a transfer that takes longer than the
+    /// snapshot interval would never complete.
     pub(super) fn retained(&mut self, newest: SnapshotMeta) -> RetainedSnapshots {
         let to_load = self.backlog.iter().filter_map(|apply| match apply {
             Apply::Install(meta) => Some(meta.last),
@@ -117,9 +118,9 @@ impl<S: StateMachine> Replica<S> {
         (snapshot_schedule::distance(entries, last, rank as u64, voters.len() as u64), bytes)
     }
 
-    /// The number of bytes of entries after which the replica takes a snapshot: twice the size of the
-    /// last snapshot, so that snapshots cost half as much as the log itself, unless the time of a restart
-    /// or the budget requires more frequent snapshots.
+    /// The log size in bytes that triggers a snapshot. This is twice the size of the last snapshot,
+    /// so that snapshots cost half as much as the log itself, unless restart time or the memory
+    /// budget requires more frequent ones.
     fn log_bytes_between_snapshots(&self, last_size: u64) -> u64 {
         // Each byte counts as a nanosecond.
         let load_ns = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
@@ -141,7 +142,7 @@ impl<S: StateMachine> Replica<S> {
         snapshot_index < applied && !self.node.membership_at(applied).is_empty()
     }
 
-    /// Whether a snapshot can shorten the log without further entries.
+    /// Whether a snapshot can compact the log without any new entries.
     pub(super) fn will_shorten_log(&self) -> bool {
         self.has_new_state() || self.state.applied.index < self.node.commit_index()
     }
@@ -152,8 +153,8 @@ impl<S: StateMachine> Replica<S> {
         }
         let (last, size) = self.newest_snapshot();
         let (distance, bytes) = self.distance_of_snapshots(last, size);
-        // Reading and sending a snapshot competes with writing the next one. The peer also needs the
-        // log since its snapshot, so a new snapshot would not make the log shorter yet.
+        // Reading and sending a snapshot competes with writing the next one. The peer also needs
+        // the log since its snapshot, so a new snapshot would not make the log shorter yet.
         let factor = if self.node.sends_snapshot() { 2 } else { 1 };
         let new_entries = self.state.applied.index.0.saturating_sub(last.0);
         let waits_for_transfer = self.catch_up.log_limit().is_some();
@@ -193,7 +194,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Forgets a snapshot that is not being written yet, because the leader has sent a newer snapshot.
+    /// Abandons a snapshot that has not been started yet, because the leader has sent a newer one.
     pub(super) fn give_up_next_snapshot(&mut self) {
         let next = std::mem::replace(&mut self.next_snapshot, NextSnapshot::NotDue);
         if matches!(next, NextSnapshot::Frozen(..)) {

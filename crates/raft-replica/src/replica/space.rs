@@ -1,6 +1,6 @@
-//! What a replica does while its disk is full. A leader refuses new entries and transfers its
-//! leadership, because the remaining space in the log is reserved for votes and other hard state. A
-//! leader whose snapshots stall transfers its leadership too.
+//! Handling of a full disk. A leader rejects new entries and transfers leadership, because the
+//! remaining WAL space is reserved for votes and other hard state. A leader whose snapshots stall
+//! also transfers leadership.
 
 use std::time::Duration;
 
@@ -9,11 +9,10 @@ use raft_core::{Body, Input, Instant, Persist};
 use super::{OWN_TOKEN, Replica};
 use crate::state_machine::StateMachine;
 
-/// Interval at which a leader without space tries to transfer leadership. A transfer may fail,
-/// because its target has exited.
+/// The retry interval for the leadership transfer, which may fail if its target has exited.
 const HAND_OVER_AGAIN: Duration = Duration::from_millis(100);
 
-/// The space for the log, as the driver last reported it.
+/// The WAL space, as last reported by the driver.
 #[derive(Debug, Default)]
 pub(super) struct Space {
     is_short: bool,
@@ -29,10 +28,9 @@ impl Space {
 }
 
 impl<S: StateMachine> Replica<S> {
-    /// Sets whether the remaining space only suffices for votes and other hard state. In that case,
-    /// a leader refuses all entries from clients and operators, and transfers leadership as soon as
-    /// there is a suitable voter whose disk has space. Until then, it continues to lead and to
-    /// answer reads.
+    /// Sets whether there is only enough space left for votes and other hard state. If so, a leader
+    /// rejects all client and operator entries, and transfers leadership as soon as a suitable
+    /// voter has disk space. Until then, it remains leader and keeps serving reads.
     pub fn set_short_of_space(&mut self, short: bool) {
         if self.space.is_short && !short {
             // Build a snapshot now, before the log fills the disk again: the snapshot allows the
@@ -43,20 +41,20 @@ impl<S: StateMachine> Replica<S> {
         self.space.hand_over_at = Instant::default();
     }
 
-    /// Sets whether the disk for snapshots has stalled. The log cannot shrink meanwhile. Internal.
+    /// Sets whether the snapshot disk has stalled, which blocks log compaction. Internal.
     #[doc(hidden)]
     pub fn set_snapshots_stalled(&mut self, have_stalled: bool) {
         self.space.have_snapshots_stalled = have_stalled;
     }
 
-    /// Whether to refuse a new entry because there is no space. Followers, and leaders that are
-    /// transferring leadership, name the leader instead.
+    /// Whether to reject a new entry because the disk is full. Followers, and leaders that are
+    /// transferring leadership, redirect to the leader instead.
     pub(super) fn refuses_for_space(&self) -> bool {
         self.space.is_short && self.is_leader() && self.node.successor().is_none()
     }
 
-    /// Transfers leadership if this replica's disk prevents it from leading, and a voter has reported
-    /// in this term that its own disk is neither slow nor full.
+    /// Transfers leadership if this replica's disk prevents it from leading, and a voter has
+    /// reported in this term that its own disk is neither slow nor full.
     pub(super) fn hand_over_if_disk_unfit(&mut self) {
         let now = self.node.now();
         if self.space.prevents_leading()

@@ -1,22 +1,22 @@
-//! Limits the work of a turn.
+//! Per-turn work budgets, for cooperative scheduling.
 //!
-//! * **Bytes of results.** A short request can have a long result, for example a read of a large
-//!   value or a failed compare-and-swap. All results of a turn are in memory at the same time. So a
-//!   turn ends with the result that exceeds the limit.
-//! * **Cost of long commands**, as [`crate::StateMachine::prepare`] reports it. This limit lets
-//!   heartbeats leave in time.
+//! * **Result size.** A small request can have a large result, such as a read of a large value or a
+//!   failed compare-and-swap. All of a turn's results are in memory together, so the turn ends with
+//!   the result that exceeds the limit.
+//! * **Cost of long commands**, as reported by [`crate::StateMachine::prepare`]. This limit keeps
+//!   heartbeats on time.
 //!
 //! # Invariant
 //!
-//! Each turn begins with room for a result, but cost above the limit carries over to the following
-//! turns. These turns are then short, so the messages that have waited can pass through all queues.
+//! Every turn has budget for at least one result, but excess cost carries over to later turns.
+//! Those turns are then short, so delayed messages can drain through all queues.
 
 const DEFAULT_RESULT_BYTES_MAX: usize = 8 << 20;
 
-/// The number of reads by the driver itself that use up the limit for results. Each may take long.
+/// The number of direct reads by the driver that exhausts the result budget. Each may be slow.
 const MACHINE_READS_MAX: usize = 64;
 
-/// The cost that a turn may have. This much work takes a few milliseconds.
+/// The maximum cost per turn: a few milliseconds of work.
 const COST_MAX: u64 = 32_768;
 
 /// How much of its limits the current turn has used.
@@ -51,7 +51,7 @@ impl TurnLimits {
         self.result_bytes += bytes;
     }
 
-    /// Counts a read that the driver executes itself, so that the replica never sees its result.
+    /// Counts a read that the driver executes directly, whose result the replica never sees.
     pub(super) fn count_machine_read(&mut self) {
         self.result_bytes += self.result_bytes_max / MACHINE_READS_MAX;
     }

@@ -1,9 +1,9 @@
-//! The leader checks the writes of clients, and appends them to the log.
+//! Admission control: the leader checks client writes and appends them to the log.
 //!
-//! The leader refuses a command that is invalid, or for which it lacks disk space, memory or
-//! [quota](super::quota). It must decide before the append, because every replica applies a
-//! committed entry. The [repetition](super::repetitions) of an earlier write gets the answer to its
-//! first attempt instead of a refusal.
+//! The leader rejects a command if it is invalid, or if there is not enough disk space, memory or
+//! [quota](super::quota). It must decide before appending, because every replica applies a
+//! committed entry. A [retry](super::repetitions) of an earlier write receives the original
+//! response instead of a rejection.
 
 use bytes::Bytes;
 use raft_core::{Index, Input, Instant, Proposal};
@@ -16,21 +16,19 @@ use crate::sessions::Owner;
 use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
 use crate::state_machine::{Invalid, StateMachine};
 
-/// The most unapplied entries that the leader compares with the state to find their growth. With
-/// more entries, it uses the upper bound of their growth.
+/// The maximum number of unapplied entries whose growth the leader evaluates against the state.
+/// Beyond that, it uses the upper bound.
 const COUNTED_MAX: u64 = 4096;
 
 impl<S: StateMachine> Replica<S> {
-    /// Appends the requests of clients to the log. `clock_ms` is the wall clock in milliseconds. It
-    /// is used only while no entry of the log contains a time. After that, the log's time advances
-    /// with `now`.
+    /// Appends client requests to the log. `clock_ms` is the wall clock in milliseconds. It is only
+    /// used until an entry carries a timestamp. After that, log time advances with `now`.
     pub fn propose(&mut self, now: Instant, clock_ms: u64, requests: Vec<Request>) {
         let anonymous = requests.into_iter().map(|request| (Owner::ANONYMOUS, request));
         self.propose_for(now, clock_ms, anonymous.collect());
     }
 
-    /// Like [`Replica::propose`], with the client that the driver has authenticated for each request.
-    /// This method is internal to the programs of this workspace.
+    /// Like [`Replica::propose`], with the authenticated client for each request. Internal.
     #[doc(hidden)]
     pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
         if let Some(refused) = self.reason_to_refuse_all() {
@@ -44,7 +42,8 @@ impl<S: StateMachine> Replica<S> {
 
         let mut proposals = Vec::with_capacity(requests.len());
         let mut refused = Vec::new();
-        let mut growth_max = requests.iter().map(|(_, it)| self.growth_max(&it.kind)).sum();
+        let mut growth_max =
+            requests.iter().map(|(_, request)| self.growth_max(&request.kind)).sum();
         let mut growth = self.growth_of_log_if_near_quota(growth_max);
         for (client, request) in requests {
             match self.reason_to_refuse(&request.kind, growth.as_mut()) {
@@ -62,7 +61,7 @@ impl<S: StateMachine> Replica<S> {
         self.refuse_new_writes(now, clock_ms, refused);
     }
 
-    /// The reason why this leader must refuse every request.
+    /// Why this leader must reject every request, if it must.
     fn reason_to_refuse_all(&self) -> Option<Refused> {
         if self.refuses_for_space() {
             Some(Refused::DiskFull)
@@ -74,32 +73,32 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Checks a command by the rules that are in use.
+    /// Validates a command against the active state machine version.
     fn validate(&self, command: &Bytes) -> Result<(), Invalid> {
         self.state.machine.validate_by_rules(command, self.state.rules)
     }
 
-    /// Whether a leader has yet to apply entries of earlier terms, or an upgrade of the rules. A
-    /// good command may then look invalid or too large. So the leader reports such a refusal as an
-    /// overload, after which the client tries again. Internal.
+    /// Whether a leader has yet to apply entries from earlier terms, or a state machine upgrade. A
+    /// valid command may then look invalid or too large, so the leader reports such a rejection as
+    /// overload, and the client retries. Internal.
     #[doc(hidden)]
     pub fn has_old_state(&self) -> bool {
         self.state.applied.term < self.node.term() || self.awaits_rules()
     }
 
-    /// Whether a leader may refuse this command as invalid, or because of the quota. Internal.
+    /// Whether a leader might reject this command as invalid or over quota. Internal.
     #[doc(hidden)]
     pub fn may_refuse(&self, command: &Bytes) -> bool {
         self.validate(command).is_err() || self.may_exceed_quota(command)
     }
 
-    /// The reason why a request must not enter the log, unless it repeats a write. `growth` is the
-    /// growth through the log and the requests accepted so far, or `None` if all requests surely
-    /// fit into the quota.
+    /// Why a request must not be appended, unless it is a retry. `growth` is the growth from the
+    /// log and the requests accepted so far, or `None` if all requests are certain to fit within
+    /// the quota.
     fn reason_to_refuse(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
         let RequestKind::Command { command, .. } = kind else { return None };
-        // A follower's state may be too old to judge the command. The core will refuse the request
-        // and name the leader.
+        // A follower's state may be too stale to validate the command. The core will reject the
+        // request with a leader hint.
         if !self.is_leader() {
             return None;
         }
@@ -115,7 +114,7 @@ impl<S: StateMachine> Replica<S> {
         Some(if self.has_old_state() { Refused::Overloaded } else { why })
     }
 
-    /// Encodes a request in the format of the log's level.
+    /// Encodes a request in the log's format version.
     pub(super) fn proposal(
         &mut self,
         clock_ms: u64,
@@ -138,17 +137,19 @@ impl<S: StateMachine> Replica<S> {
     }
 }
 
-/// The check against the quota.
+/// Quota enforcement.
 impl<S: StateMachine> Replica<S> {
-    /// Sets the maximum number of bytes of [`crate::MemoryUse::state`]. A leader refuses a command that
-    /// would exceed it with [`crate::Refused::DiskFull`], and accepts every command that frees
-    /// space. A new leader first applies the entries of earlier terms. If the state may exceed the quota
-    /// meanwhile, it refuses any command with [`crate::Refused::Overloaded`]. There is no limit by default.
+    /// Sets the limit for [`crate::MemoryUse::state`] in bytes. There is none by default.
+    ///
+    /// A leader rejects a command that would exceed it with [`crate::Refused::DiskFull`], and
+    /// accepts every command that frees space. A new leader first applies the entries from earlier
+    /// terms. If the state might exceed the quota in the meantime, it rejects any command with
+    /// [`crate::Refused::Overloaded`].
     pub fn set_quota(&mut self, bytes: u64) {
         self.quota.set_limit(bytes);
     }
 
-    /// The most bytes by which a request can enlarge any state.
+    /// An upper bound on how many bytes a request can add to any state.
     fn growth_max(&self, request: &RequestKind) -> u64 {
         match request {
             RequestKind::Command { command, .. } => self.growth_max_of_command(command),
@@ -161,7 +162,7 @@ impl<S: StateMachine> Replica<S> {
         command.len() as u64 + machine.item_overhead() * machine.items_written_max(command)
     }
 
-    /// Notes that a leader's entries after `before` can enlarge the state by this many bytes.
+    /// Records that the leader's entries after `before` can grow the state by this many bytes.
     fn note_appended(&mut self, before: Index, growth_max: u64) {
         self.quota.forget_applied(self.state.applied.index);
         let last = self.node.last().index;
@@ -170,8 +171,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Notes the entries that a new leader has not applied. Each is a batch of its own, because the
-    /// replica may apply them in many steps.
+    /// Records a new leader's unapplied entries. Each is a separate batch, because the replica may
+    /// apply them in many steps.
     pub(super) fn note_inherited_entries(&mut self) {
         let batch =
             |(index, command): (Index, Bytes)| (index, self.growth_max_of_command(&command));
@@ -179,13 +180,14 @@ impl<S: StateMachine> Replica<S> {
         self.quota.replace_batches(batches);
     }
 
-    /// The growth through the unapplied entries, if this node leads and a further `growth_max`
-    /// bytes could exceed the quota. `None` if the requests need no check against the quota.
+    /// The growth from the unapplied entries, if this node is the leader and another `growth_max`
+    /// bytes could exceed the quota. `None` if the requests do not need a quota check.
     fn growth_of_log_if_near_quota(&self, growth_max: u64) -> Option<u64> {
         (self.is_leader() && !self.surely_fits(growth_max)).then(|| self.growth_of_log())
     }
 
-    /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read the log.
+    /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read
+    /// the log.
     fn may_exceed_quota(&self, command: &Bytes) -> bool {
         !self.surely_fits(self.growth_max_of_command(command))
     }
@@ -198,8 +200,8 @@ impl<S: StateMachine> Replica<S> {
     /// command fits, adds the command's growth to `growth`.
     fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
         let own = self.state.machine.growth(command);
-        // In an old state, a command may seem to overwrite a key without growth, although the log
-        // deletes this key and gives its space to other keys.
+        // Against a stale state, a command may appear to overwrite a key without growth, even
+        // though the log deletes that key and gives its space to others.
         let may_grow = own != 0 || self.has_old_state();
         let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + own);
         if !exceeds {
@@ -208,12 +210,12 @@ impl<S: StateMachine> Replica<S> {
         exceeds
     }
 
-    /// The number of bytes by which the entries that are not applied yet can enlarge the state. All
-    /// of them are compared with the present state. So the sum is no less than the growth after any
-    /// of the entries, even if some of them first make a value shorter.
+    /// How many bytes the unapplied entries can add to the state. Each is evaluated against the
+    /// current state, so the sum bounds the growth after any of them, even if some first shrink a
+    /// value.
     fn growth_of_log(&self) -> u64 {
         let unapplied = self.node.last().index.0.saturating_sub(self.state.applied.index.0);
-        // Under the old rules, the state machine cannot tell the growth through a new command.
+        // At its old version, the state machine cannot compute the growth from a new command.
         if unapplied > COUNTED_MAX || self.awaits_rules() {
             return self.growth_max_of_log();
         }

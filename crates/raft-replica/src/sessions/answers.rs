@@ -1,13 +1,13 @@
-//! The answers that a session keeps, by the sequence numbers of their writes.
+//! A session's response cache, keyed by sequence number.
 //!
-//! A client counts its writes, and they arrive nearly in this order. So a new answer belongs at or
-//! near the end of a queue, and the client confirms the answers at its front.
+//! A client's writes arrive almost in sequence order. New responses therefore go at or near the
+//! back of a queue, and the client acknowledges those at the front.
 
 use std::collections::VecDeque;
 
 use super::Fate;
 
-/// The outcomes of writes, in ascending order of their sequence numbers.
+/// Write outcomes, sorted by sequence number.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Answers(VecDeque<(u64, Fate)>);
 
@@ -26,7 +26,7 @@ impl Answers {
         self.0.get_mut(place).map(|(_, fate)| fate)
     }
 
-    /// Adds an answer, or replaces the answer with the same sequence number.
+    /// Inserts a response, replacing any with the same sequence number.
     pub(super) fn insert(&mut self, sequence: u64, fate: Fate) {
         match self.place(sequence) {
             Ok(place) => self.0[place] = (sequence, fate),
@@ -34,7 +34,7 @@ impl Answers {
         }
     }
 
-    /// Removes the first answer, if its sequence number is less than `sequence`.
+    /// Removes the first response if its sequence number is less than `sequence`.
     pub(super) fn pop_before(&mut self, sequence: u64) -> Option<Fate> {
         self.0.pop_front_if(|(first, _)| *first < sequence).map(|(_, fate)| fate)
     }
@@ -43,7 +43,7 @@ impl Answers {
         self.0.iter().map(|(sequence, fate)| (*sequence, fate))
     }
 
-    /// The position of an answer, or else the position at which it belongs.
+    /// The position of a response, or else its insertion point.
     fn place(&self, sequence: u64) -> Result<usize, usize> {
         match self.0.back() {
             Some((last, _)) if sequence <= *last => {

@@ -1,10 +1,10 @@
-//! Limits the results that the sessions keep for retries.
+//! Size limits and FIFO eviction for the response cache.
 //!
-//! Most results are a few bytes long. A refused compare-and-swap returns the current value, which
-//! may have megabytes. If the client never returns, the result stays until its session expires. So
-//! long results have a limit for each session and a limit for all sessions together. Above the
-//! limit, the replica drops the oldest results. It still remembers that the write was applied. So a
-//! retry never applies the write again, but it gets no result.
+//! Most results are a few bytes long, but a failed compare-and-swap returns the current value,
+//! which may be megabytes. If the client never comes back, the result stays cached until its
+//! session expires. Long results therefore have a per-session limit and a global limit. Above the
+//! limit, the replica evicts the oldest results, but still remembers that their writes were
+//! applied. A retry then returns no result, but is never applied again.
 
 use std::collections::BTreeMap;
 
@@ -13,28 +13,28 @@ use bytes::Bytes;
 use super::{Fate, Session};
 use crate::request::SessionHeader;
 
-/// Results with fewer bytes are short. Their number is limited, but not their length.
+/// Results below this size are short. They are bounded by count, not by total size.
 const LONG: usize = 64;
 
 /// Scale of the limits below. Unit tests use smaller limits, because they reach them often.
 const SCALE: usize = if cfg!(test) { 1 } else { 1 << 10 };
 
-/// The most bytes of long results that a session keeps below level 4. A single result may be longer.
+/// The per-session limit on long results before format version 4. A single result may exceed it.
 const SESSION_BYTES_MAX: usize = SCALE << 10;
 
-/// The same from level 4 on. A node writes for many clients in one session, and each of their
-/// transactions can return a large value.
+/// The same limit since format version 4. A node multiplexes many clients over one session, and
+/// each of their transactions can return a large value.
 const RAISED_SESSION_BYTES_MAX: usize = 8 * SESSION_BYTES_MAX;
 
-/// The most bytes of long results that all sessions keep together.
+/// The global limit on long results.
 const BYTES_MAX: usize = 16 * SESSION_BYTES_MAX;
 
-/// If all sessions together keep `ANSWERS_MANY` answers, each session may have only `ANSWERS_FEW`
-/// unconfirmed answers.
+/// Once `RESPONSES_MANY` responses are cached in total, each session is limited to `RESPONSES_FEW`
+/// unacknowledged ones.
 const ANSWERS_MANY: usize = SCALE << 9;
 pub(super) const ANSWERS_FEW: usize = 32;
 
-/// Totals of the answers in all sessions.
+/// Response cache totals across all sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct AnswerTotals {
     answers: usize,
@@ -44,14 +44,14 @@ pub(super) struct AnswerTotals {
     long: BTreeMap<u64, (u64, u64)>,
 }
 
-/// Whether a session with this many bytes of long results has room for a result of this length.
+/// Whether a session that holds `long_bytes` of long results can cache another `len` bytes.
 pub(super) fn fits(long_bytes: usize, len: usize, has_raised_limit: bool) -> bool {
     let max = if has_raised_limit { RAISED_SESSION_BYTES_MAX } else { SESSION_BYTES_MAX };
     len < LONG || long_bytes == 0 || long_bytes.saturating_add(len) <= max
 }
 
 impl AnswerTotals {
-    /// Counts an answer. Returns by how many bytes the long results of its session grow.
+    /// Counts a response. Returns the bytes added to its session's long results.
     pub(super) fn add(&mut self, header: &SessionHeader, fate: &Fate) -> usize {
         let bytes = long_bytes(fate);
         self.answers += 1;
@@ -62,7 +62,7 @@ impl AnswerTotals {
         bytes
     }
 
-    /// Stops counting an answer. Returns by how many bytes the long results of its session shrink.
+    /// Stops counting a response. Returns the bytes removed from its session's long results.
     pub(super) fn forget(&mut self, fate: &Fate) -> usize {
         let bytes = long_bytes(fate);
         self.answers -= 1;
@@ -73,22 +73,21 @@ impl AnswerTotals {
         bytes
     }
 
-    /// Stops counting the answers of a session that has ended.
+    /// Stops counting the responses of a removed session.
     pub(super) fn end(&mut self, session: &Session) {
         for (_, fate) in session.answers.iter() {
             self.forget(fate);
         }
     }
 
-    /// If the long results exceed the limit, the session and sequence number of the write whose
-    /// result must be dropped next.
+    /// The session and sequence number of the next result to evict, if long results exceed the
+    /// limit.
     pub(super) fn excess(&self) -> Option<(u64, u64)> {
         let oldest = self.long.first_key_value().map(|(_, &write)| write);
         oldest.filter(|_| self.long_bytes > BYTES_MAX)
     }
 
-    /// Drops the result of a write. Returns by how many bytes the long results of its session
-    /// shrink.
+    /// Evicts a write's result. Returns the bytes removed from its session's long results.
     pub(super) fn drop_result(&mut self, fate: &mut Fate) -> usize {
         let bytes = self.forget(fate);
         self.answers += 1;
@@ -96,8 +95,8 @@ impl AnswerTotals {
         bytes
     }
 
-    /// Whether a session with this many unconfirmed answers must wait until its client confirms
-    /// some of them, because all sessions together keep too many answers.
+    /// Whether a session with this many unacknowledged responses must wait for acknowledgements,
+    /// because too many responses are cached in total.
     pub(super) fn is_crowded(&self, answers: usize) -> bool {
         self.answers >= ANSWERS_MANY && answers >= ANSWERS_FEW
     }

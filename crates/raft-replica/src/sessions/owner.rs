@@ -2,18 +2,18 @@
 
 use bytes::Bytes;
 
-/// The name under which the driver has authenticated a client. From level 4 on, a session belongs to
-/// the client that opened it, and is unknown to all clients with other names.
+/// A client's authenticated name. Since format version 4, a session belongs to the client that
+/// opened it, and is invisible to clients with other names.
 ///
-/// This type is internal to the programs of this workspace.
+/// This type is internal to the binaries of this workspace.
 #[doc(hidden)]
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Owner(pub(crate) Bytes);
 
 impl Owner {
-    /// A client that did not have to authenticate itself. It has all rights, so it can use every
-    /// session. Its own sessions belong to the first client with a name that writes in them, like the
-    /// sessions from before level 4.
+    /// A client that did not have to authenticate. It has full permissions, so it can use any
+    /// session. Its sessions are claimed by the first named client that writes in them, as are
+    /// sessions from before format version 4.
     pub const ANONYMOUS: Self = Self(Bytes::new());
 
     /// The client with this name. The empty name is that of [`Owner::ANONYMOUS`].
@@ -32,11 +32,11 @@ impl Owner {
 
     /// Whether `client` may use a session of this owner.
     pub(crate) fn admits(&self, client: &Self) -> bool {
-        // Empty names have no valid address, which makes their comparison slow on some processors.
+        // Empty names have a dangling pointer, which makes comparing them slow on some CPUs.
         self.is_anonymous() || client.is_anonymous() || self == client
     }
 
-    /// A copy that does not keep the memory of a log entry in use.
+    /// A copy that does not pin a log entry's memory.
     pub(super) fn detached(&self) -> Self {
         Self(Bytes::copy_from_slice(&self.0))
     }

@@ -1,4 +1,4 @@
-//! Tests of the sessions. Here, the limits in bytes are 1024 times lower than in production.
+//! Session tests. The byte limits are 1024 times lower here than in production.
 
 use super::*;
 use raft_core::{Index, Term};
@@ -41,8 +41,8 @@ fn a_repeat_gets_the_first_answer() {
     assert_eq!(sessions.look_up(ANYONE, &header(2, 1), 1), Verdict::New);
 }
 
-/// An answer is kept exactly as long as the client may ask for it again, even if requests arrive
-/// out of order.
+/// A response is cached for exactly as long as the client may retry, even if requests arrive out of
+/// order.
 #[test]
 fn answers_are_kept_until_the_client_has_them() {
     let mut sessions = opened();
@@ -95,7 +95,7 @@ fn the_table_survives_a_snapshot() {
         sessions.table().write_to(&mut out, level).unwrap();
         assert_eq!(Sessions::read_from(&mut out.as_slice(), level).unwrap(), sessions);
         for end in 0..out.len() {
-            assert!(Sessions::read_from(&mut &out[..end], level).is_err(), "cut at {end}");
+            assert!(Sessions::read_from(&mut &out[..end], level).is_err(), "truncated at {end}");
         }
     }
 }
@@ -104,8 +104,8 @@ fn long(bytes: usize) -> Bytes {
     vec![7; bytes].into()
 }
 
-/// Many clients that never return leave a long result each. The sessions keep the newest results. A
-/// retry of another write neither applies the write again nor gets a wrong result.
+/// Many clients each leave a long result and never come back. The newest results stay cached.
+/// Retrying any other write neither reapplies it nor returns a wrong result.
 #[test]
 fn results_have_a_limit_in_bytes_for_all_sessions_together() {
     let mut sessions = Sessions::default();
@@ -125,14 +125,14 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
         }
     };
     let kept: Vec<u64> = (1..=200).filter(|&id| kept(&mut sessions, id)).collect();
-    // All sessions together keep 16 KiB: the newest 16 results.
+    // The global limit is 16 KiB: the newest 16 results.
     assert!(kept.iter().copied().eq(185..=200), "{kept:?}");
     let mut out = Vec::new();
     sessions.table().write_to(&mut out, 2).unwrap();
     assert!(out.len() < 40 << 10, "{} bytes", out.len());
 }
 
-/// The results of a session have a limit too, unless the session has only one result.
+/// There is also a per-session limit, which a single result may exceed.
 #[test]
 fn results_have_a_limit_in_bytes_for_a_session() {
     let mut sessions = opened();
@@ -144,14 +144,14 @@ fn results_have_a_limit_in_bytes_for_a_session() {
         sessions.look_up(ANYONE, &header(2, 1), 11),
         Verdict::Refused(Refused::SessionStale)
     );
-    // The client confirms the first two answers, which makes room.
+    // The client acknowledges the first two responses, which frees capacity.
     assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 12), Verdict::New);
     sessions.remember(&header(3, 3), at(12), long(100));
     assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 13), Verdict::Repeat(at(12), long(100)));
 }
 
-/// A node repeats the writes of several clients after a failover. Each result has 1.5 KiB, which
-/// stands for 1.5 MiB in production, so five fit into the session's 8 KiB.
+/// A node retries several clients' writes after a failover. Each result is 1.5 KiB (1.5 MiB in
+/// production), so five fit in the session's 8 KiB.
 #[test]
 fn session_keeps_several_large_results_from_level_4_on() {
     let mut sessions = opened();
@@ -166,8 +166,8 @@ fn session_keeps_several_large_results_from_level_4_on() {
     assert_eq!([1, 2, 3, 4, 5, 6].map(is_kept), [true, true, true, true, true, false]);
 }
 
-/// At level 1, older programs keep all results, and a cluster with old and new programs must give
-/// the same answers.
+/// At format version 1, older binaries cache all results, and a mixed-version cluster must respond
+/// consistently.
 #[test]
 fn the_limits_begin_with_level_2() {
     let mut sessions = opened();
@@ -183,8 +183,7 @@ fn the_limits_begin_with_level_2() {
     assert!(matches!(sessions.look_up(ANYONE, &header(5, 1), 42), Verdict::Repeat(..)));
 }
 
-/// The log's time is the same for all sessions here. The index of the last use shows which session
-/// was idle longest.
+/// All sessions have the same timestamp here, so the index determines the least recently used one.
 #[test]
 fn the_session_that_was_idle_longest_makes_room() {
     let mut sessions = Sessions::default();
@@ -201,7 +200,7 @@ fn the_session_that_was_idle_longest_makes_room() {
     assert_eq!(sessions.look_up(ANYONE, &idle, max + 4), Verdict::Refused(Refused::SessionUnknown));
 }
 
-/// Another client gets no answer from a session, and changes nothing in it.
+/// Another client can neither read a session's responses nor modify it.
 #[test]
 fn a_session_is_unknown_to_other_clients() {
     let admin = client("admin");
@@ -217,7 +216,7 @@ fn a_session_is_unknown_to_other_clients() {
         assert_eq!(sessions.look_up(&web, &header, 3), Verdict::Refused(Refused::SessionUnknown));
     }
     assert_eq!(sessions, before);
-    // While TLS is optional, the owner can also arrive without its certificate.
+    // While TLS is optional, the owner may also connect without its certificate.
     for who in [ANYONE, &admin] {
         assert_eq!(sessions.look_up(who, &header(1, 1), 4), Verdict::Repeat(at(2), long(3)));
         assert_eq!(sessions.recall(&web, &header(1, 1)), None);
@@ -232,8 +231,8 @@ fn an_anonymous_session_belongs_to_the_first_client_with_a_name() {
     assert_eq!(sessions.look_up(&client("web"), &header(1, 1), 3), unknown);
 }
 
-/// A client that fills the table ends only its own sessions, although those of others were idle
-/// longer. The others can still open sessions without losing any.
+/// A client that fills the table only evicts its own sessions, even if others have been idle for
+/// longer. Other clients can still open sessions without losing any.
 #[test]
 fn the_client_with_the_most_sessions_makes_room() {
     let admin = client("admin");
@@ -249,11 +248,15 @@ fn the_client_with_the_most_sessions_makes_room() {
             sessions.open(owner, id, id, TTL_MS);
         }
     }
-    let count =
-        |owner: &Owner| sessions.table.open.values().filter(|it| it.owner == *owner).count();
+    let count = |owner: &Owner| {
+        sessions.table.open.values().filter(|session| session.owner == *owner).count()
+    };
     assert_eq!([ANYONE, &admin, &new, &web].map(count), [1, 5, 1, SESSIONS_MAX - 7]);
     // The clients opened 12 sessions too many, so web has lost its sessions 4 to 15.
-    assert!(sessions.table.open.keys().take(4).eq(&[1, 2, 3, 16]), "the oldest of web have ended");
+    assert!(
+        sessions.table.open.keys().take(4).eq(&[1, 2, 3, 16]),
+        "web's oldest sessions are evicted"
+    );
 }
 
 #[test]
@@ -265,7 +268,7 @@ fn among_equals_a_client_displaces_its_own_session() {
     for (id, owner) in (1..).zip([&admin, &admin, &web, &web]) {
         sessions.open(owner, id, id, TTL_MS);
     }
-    assert_eq!([&admin, &web].map(|it| sessions.table.displaced_by(it)), [Some(1), Some(3)]);
+    assert_eq!([&admin, &web].map(|owner| sessions.table.displaced_by(owner)), [Some(1), Some(3)]);
 }
 
 #[test]
@@ -276,7 +279,7 @@ fn an_id_that_is_taken_is_not_given_twice() {
     assert_ne!(sessions.open(ANYONE, 0, 3, TTL_MS), 0);
 }
 
-/// Short answers of clients that confirm nothing do not fill the memory either.
+/// Short responses that are never acknowledged cannot exhaust memory either.
 #[test]
 fn answers_have_a_limit_for_all_sessions_together() {
     let mut sessions = Sessions::default();
@@ -332,8 +335,8 @@ mod random {
     }
 
     proptest! {
-        /// Some replicas restart from snapshots and others never do. All give the same answers, and
-        /// the totals match the answers that are kept.
+        /// Replicas respond identically whether or not they restart from snapshots, and the totals
+        /// match the cached responses.
         #[test]
         fn a_snapshot_changes_no_answer(steps in proptest::collection::vec(step(), 0..120)) {
             let mut one = Sessions::default();

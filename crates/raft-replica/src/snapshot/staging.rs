@@ -1,16 +1,17 @@
-//! A partly received snapshot, with the records that show after a crash how much of it is intact.
+//! Resumable InstallSnapshot transfers. Chained checksums show how much of a partially received
+//! snapshot is intact after a crash.
 //!
 //! ```text
 //! incoming.part    the received part of the snapshot file
 //! incoming.pieces  24 bytes for each chunk: end u64 · crc32c u32 of the chunk, which ends there ·
-//!                  durable u64 · crc32c u32 of (the checksum of the previous record, or of the file's
+//!                  durable u64 · crc32c u32 of (the checksum of the previous record or the file
 //!                  header · the fields of this record)
 //! ```
 //!
-//! The follower writes each chunk before its record, and does not sync either of them separately.
-//! So after a crash, a chunk may be missing although its record exists, and the other way round.
-//! The valid part ends before the first record or chunk with a wrong checksum. `durable` is the
-//! number of payload bytes that had been synced before the record was written.
+//! The follower writes each chunk before its record, but does not sync them individually. After a
+//! crash, a record may therefore exist without its chunk, or vice versa. The valid prefix ends at
+//! the first record or chunk with a checksum mismatch. `durable` is the number of payload bytes
+//! that had been synced when the record was written.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -24,8 +25,8 @@ use crate::error::{DiskError, During as _};
 const INCOMING: &str = "incoming.part";
 const PIECES: &str = "incoming.pieces";
 
-/// Both files are synced each time this many bytes have arrived. So a power loss costs the transfer
-/// at most this amount, and the final sync is short.
+/// Both files are synced whenever this many bytes have arrived. This bounds the progress lost in a
+/// power failure, and keeps the final sync short.
 const SYNC_EVERY: u64 = 4 << 20;
 
 const RECORD: usize = 24;
@@ -90,13 +91,13 @@ impl Staging {
         let head = header::encode(cluster, meta);
         let start = head.len() as u64;
         let progress = Progress::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
-        // Writes all data again that may not be durable. An earlier sync may have failed, and the
-        // next sync would then report success for bytes that exist only in memory.
+        // Rewrite all data that may not be durable. If an earlier fsync failed, the next one would
+        // report success for bytes that exist only in memory.
         file.write_at(0, &head).during("write", &path)?;
         stream::write_again(&mut *file, start + progress.durable, start + progress.end)
             .during("write", &path)?;
         let len = progress.count * RECORD as u64;
-        pieces.set_len(len).during("cut", &dir.join(PIECES))?;
+        pieces.set_len(len).during("truncate", &dir.join(PIECES))?;
         Ok(Some(Self { meta: meta.clone(), path, file, pieces, start, progress }))
     }
 
@@ -105,7 +106,7 @@ impl Staging {
         self.progress.end
     }
 
-    /// Appends a chunk if it begins at the current end, has this checksum, and fits into the
+    /// Appends a chunk if it starts at the current end, matches `checksum`, and fits in the
     /// payload.
     pub(super) fn add(&mut self, offset: u64, data: &[u8], checksum: u32) -> Result<(), DiskError> {
         let progress = &mut self.progress;
@@ -126,8 +127,8 @@ impl Staging {
         Ok(())
     }
 
-    /// Verifies the whole snapshot, makes it durable, and gives it its final name. If the snapshot
-    /// is damaged, returns the position and the reason.
+    /// Verifies the whole snapshot, makes it durable, and renames it into place. If it is corrupt,
+    /// returns the offset and the reason.
     pub(super) fn finish(
         mut self,
         disk: &dyn Disk,
@@ -193,7 +194,7 @@ impl Progress {
         Self { end: 0, durable: 0, count: 0, chain: u32::from_le_bytes(*chain) }
     }
 
-    /// Reads the records up to the first record or chunk that is damaged.
+    /// Reads the records up to the first corrupt record or chunk.
     fn read(
         file: &dyn DiskFile,
         pieces: &dyn DiskFile,

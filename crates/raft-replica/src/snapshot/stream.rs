@@ -9,12 +9,12 @@ use crate::disk::DiskFile;
 /// Size of the buffers in bytes.
 const BUFFER: usize = 256 << 10;
 
-/// While a snapshot is being written, it is synced in parts of this size. So the log's own syncs
-/// never wait for a larger part, and the pause after each part lets them go first.
+/// A snapshot is synced incrementally, in chunks of this size. A WAL fsync therefore never waits
+/// behind more than one chunk, and the pause after each chunk gives it priority.
 const SYNC_EVERY: u64 = 1 << 20;
 
-/// A snapshot with more bytes than this does not stay in the page cache. It would displace the pages
-/// of the log, whose writer would then wait for free pages.
+/// Larger snapshots are dropped from the page cache. They would evict the WAL's pages, and make its
+/// writer wait for free ones.
 const CACHED_MAX: u64 = 16 << 20;
 
 /// An optional function that pauses a long operation between two steps.
@@ -63,8 +63,8 @@ impl<'a> SnapshotWriter<'a> {
         Ok((self.file, self.size, self.checksum))
     }
 
-    /// The number of bytes that the buffer can still take. Each write ends at a multiple of
-    /// [`BUFFER`] in the file, so that the system need not read the pages of a reused file.
+    /// The free space in the buffer. Each write ends at a multiple of [`BUFFER`] in the file, which
+    /// avoids read-modify-write on the pages of a recycled file.
     fn room(&self) -> usize {
         let begun = usize::try_from(self.position % BUFFER as u64).expect("less than the buffer");
         BUFFER - begun - self.buffer.len()
@@ -141,13 +141,13 @@ pub(super) fn verify(
     let end = start.saturating_add(meta.size);
     let len = file.len()?;
     Ok(match (end == len, checksum(file, start, end)? == meta.checksum) {
-        (false, _) => Err((len.min(end), "it is shorter or longer than its header says")),
-        (true, false) => Err((start, "the checksum of what begins here is wrong")),
+        (false, _) => Err((len.min(end), "the file length does not match the header")),
+        (true, false) => Err((start, "checksum mismatch in the payload")),
         (true, true) => Ok(()),
     })
 }
 
-/// Computes the checksum of a part of a file. Stops at the end of the file.
+/// Computes the checksum of a byte range. Stops at the end of the file.
 pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<u32> {
     let mut buffer = vec![0; BUFFER];
     let mut position = start;
@@ -162,7 +162,7 @@ pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<
     }
 }
 
-/// Reads a part of a file and writes the same bytes again.
+/// Rewrites a byte range with its current contents.
 pub(super) fn write_again(file: &mut dyn DiskFile, start: u64, end: u64) -> io::Result<()> {
     let mut buffer = vec![0; BUFFER];
     let mut position = start;

@@ -1,4 +1,4 @@
-//! The segment to which the log writes, and how it begins.
+//! The active WAL segment and its initialisation.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use super::{SegmentInfo, segment_path};
 use crate::disk::{Disk, DiskFile, sync_parent};
 use crate::error::{DiskError, During as _};
 
-/// The segment to which the log writes.
+/// The segment being written to.
 pub(super) struct ActiveSegment {
     pub(super) segment_info: SegmentInfo,
     pub(super) file: Box<dyn DiskFile>,
@@ -31,9 +31,8 @@ impl ActiveSegment {
     }
 }
 
-/// Makes a spare a segment. Its header and its first frame are durable before the file gets its
-/// name, so every named segment begins with a complete frame. `records` is the number of records
-/// in this frame.
+/// Turns a spare into a segment. The header and first frame are durable before the rename, so every
+/// segment starts with a complete frame. `records` is the number of records in that frame.
 pub(super) fn begin_segment(
     disk: &dyn Disk,
     dir: &Path,

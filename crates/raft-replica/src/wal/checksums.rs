@@ -1,8 +1,8 @@
-//! Computes the checksum of any range of a file after reading the file only once.
+//! Prefix CRCs, which yield the checksum of any range of a file after a single pass.
 //!
-//! After the end of the log, every sector may look like the beginning of a frame, because a
-//! recycled segment keeps its old bytes, and clients choose their contents. Reading each range
-//! separately would take quadratic time: minutes for a segment of 64 MiB.
+//! Past the end of the WAL, every sector may look like the start of a frame, because a recycled
+//! segment still holds old, client-controlled bytes. Reading each range separately would take
+//! quadratic time: minutes for a 64 MiB segment.
 
 use std::io;
 
@@ -64,5 +64,8 @@ fn read_exactly(file: &dyn DiskFile, offset: u64, buffer: &mut [u8]) -> io::Resu
     if buffer.is_empty() || file.read_at(offset, buffer)? == buffer.len() {
         return Ok(());
     }
-    Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the file became shorter while it was read"))
+    Err(io::Error::new(
+        io::ErrorKind::UnexpectedEof,
+        "the file was truncated while it was being read",
+    ))
 }

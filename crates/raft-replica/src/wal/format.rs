@@ -1,13 +1,13 @@
-//! The format of a segment. All numbers are little-endian. `docs/dev/storage-formats.md` describes it in
-//! tables.
+//! The format of a segment. All numbers are little-endian. `docs/dev/storage-formats.md` describes
+//! it in tables.
 
 use raft_core::{ClusterId, Incarnation, NodeId};
 
 use crate::error::Unreadable;
 
-/// Frames begin at multiples of this length. A disk writes whole sectors, so a new frame never
-/// shares a sector with a durable frame. In a measurement, 512 bytes were as fast as 8 and as 4096
-/// bytes if only a single write was under way. A small batch takes an eighth of a page.
+/// Frames are aligned to this size. A disk writes whole sectors, so a new frame never shares a
+/// sector with a durable one. With a single write in flight, 512 bytes measured as fast as 8
+/// or 4096. A small batch takes an eighth of a page.
 pub(super) const SECTOR: usize = 512;
 
 /// Offset of the first frame.
@@ -38,7 +38,7 @@ pub(super) struct SegmentHeader {
     pub(super) previous_check: u32,
 }
 
-/// The cluster and node to which a log belongs.
+/// The cluster and node that a WAL belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct LogOwner {
     pub(super) cluster: ClusterId,
@@ -69,9 +69,9 @@ impl std::fmt::Display for LogOwner {
 }
 
 impl SegmentHeader {
-    /// The seed of all checksums in this segment. A recycled file has another segment number, and a
-    /// CRC of 32 bits distinguishes any two numbers below 2^32. So frames that remain from the
-    /// file's earlier use are never valid.
+    /// The seed for all checksums in this segment. A recycled file has a different segment number,
+    /// and a 32-bit CRC distinguishes any two numbers below 2^32, so frames left over from its
+    /// previous use are never valid.
     pub(super) fn seed(&self) -> u32 {
         let seed = crc32c::crc32c(&self.owner.incarnation.0.to_le_bytes());
         crc32c::crc32c_append(seed, &self.number.to_le_bytes())
@@ -104,7 +104,7 @@ impl SegmentHeader {
             return Err(Unreadable::Wrong("the file is shorter than a segment header"));
         };
         if !bytes.starts_with(&MAGIC) {
-            return Err(Unreadable::Wrong("it does not begin like a log segment"));
+            return Err(Unreadable::Wrong("invalid magic number for a WAL segment"));
         }
         Unreadable::verify(&bytes[..HEADER - 4], u32_at(bytes, HEADER - 4), VERSION)?;
         let header = Self {
@@ -122,7 +122,7 @@ impl SegmentHeader {
         if header.seed() == u32_at(bytes, 12) {
             Ok(header)
         } else {
-            Err(Unreadable::Wrong("the seed of the segment header is wrong"))
+            Err(Unreadable::Wrong("invalid checksum seed in the segment header"))
         }
     }
 }
@@ -161,7 +161,7 @@ impl FrameHeader {
         Self::fields(bytes).filter(|header| header.len != 0)
     }
 
-    /// Decodes the fields even if these bytes are no frame.
+    /// Decodes the fields even if these bytes are not a frame.
     pub(super) fn fields(bytes: &[u8]) -> Option<Self> {
         let bytes = bytes.get(..FRAME_HEADER)?;
         Some(Self {
@@ -173,7 +173,7 @@ impl FrameHeader {
         })
     }
 
-    /// Whether the checksum is right for this payload and the segment's seed.
+    /// Whether the checksum matches this payload and the segment's seed.
     pub(super) fn has_valid_checksum(&self, seed: u32, payload: &[u8]) -> bool {
         self.check == self.checksum(seed, payload)
     }
@@ -201,11 +201,11 @@ pub(super) fn padded(len: u64) -> u64 {
 }
 
 fn u32_at(bytes: &[u8], at: usize) -> u32 {
-    u32::from_le_bytes(bytes[at..at + 4].try_into().expect("four bytes are four bytes"))
+    u32::from_le_bytes(bytes[at..at + 4].try_into().expect("the slice has four bytes"))
 }
 
 fn u64_at(bytes: &[u8], at: usize) -> u64 {
-    u64::from_le_bytes(bytes[at..at + 8].try_into().expect("eight bytes are eight bytes"))
+    u64::from_le_bytes(bytes[at..at + 8].try_into().expect("the slice has eight bytes"))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Inspects a log without changing it. Reads as much of it as recovery could read.
+//! Read-only WAL inspection. Reads as much as recovery could.
 
 use std::path::{Path, PathBuf};
 
@@ -11,30 +11,30 @@ use super::{Cut, WalOptions, segment_path};
 use crate::disk::{Disk, is_temporary};
 use crate::error::StorageError;
 
-/// The log on the disk.
+/// The WAL on disk.
 #[derive(Debug, Default)]
 pub struct LogInspection {
     /// The segments that could be opened.
     pub segments: Vec<SegmentInspection>,
-    /// Number of frames that were read. Each frame is a batch, or the beginning of a segment.
+    /// Number of frames read. Each is a batch or the start of a segment.
     pub frames: u64,
     /// Term, vote and known incarnations.
     pub hard_state: HardState,
-    /// The newest snapshot that the log names.
+    /// The newest snapshot that the WAL refers to.
     pub snapshot: Option<SnapshotMeta>,
     /// The entry before the first of `entries`.
     pub base: LogId,
-    /// The entries after `base`, up to the first damage.
+    /// The entries after `base`, up to the first corruption.
     pub entries: Vec<Entry>,
     /// The bytes after the last frame that the next start will clear.
     pub cut: Option<Cut>,
-    /// Whether the log cannot be read to its end. All other fields then describe the log up to the
-    /// damage. Later records may have changed term, vote, members and snapshot, and replaced
-    /// entries.
+    /// Whether the WAL cannot be read to the end. All other fields then describe it up to the
+    /// corruption. Later records may have changed the term, vote, membership and snapshot, and
+    /// replaced entries.
     pub broken: bool,
-    /// The segments after the damage, which were not read.
+    /// The unread segments after the corruption.
     pub unread: Vec<PathBuf>,
-    /// Unfinished and prepared segments. The next start removes them.
+    /// Unfinished and preallocated segments. The next start removes them.
     pub spares: Vec<PathBuf>,
 }
 
@@ -60,7 +60,7 @@ impl LogInspection {
     }
 }
 
-/// Reads the log in the data directory `root`. Returns its contents, and the first problem.
+/// Reads the WAL in the data directory `root`. Returns its contents and the first problem.
 pub(crate) fn inspect(
     disk: &dyn Disk,
     root: &Path,
@@ -79,7 +79,7 @@ pub(crate) fn inspect(
     (inspection, problem)
 }
 
-/// The cluster and node to which the log belongs, according to its first segment.
+/// The cluster and node that the WAL belongs to, according to its first segment.
 pub(crate) fn owner(disk: &dyn Disk, root: &Path) -> Option<WalOptions> {
     let dir = root.join("wal");
     let number = *recover::numbers(disk, &dir).ok()?.first()?;

@@ -1,6 +1,6 @@
-//! The state that the log describes, without the entries. The writer keeps this summary, and
-//! recovery rebuilds it. The first record of each segment contains it, so that older segments can
-//! be removed. Writer and recovery use the same code, so both interpret a record in the same way.
+//! A summary of the WAL's state, excluding the entries. The writer maintains it, and recovery
+//! rebuilds it. It is checkpointed in the first record of each segment, so that older segments can
+//! be removed. The writer and recovery share this code, so they interpret records identically.
 
 use bytes::{Buf as _, Bytes};
 use raft_core::{Compact, Entry, HardState, Index, LogId, Persist, SnapshotMeta, Term, codec};
@@ -20,8 +20,8 @@ pub(super) struct LogMetadata {
 }
 
 impl LogMetadata {
-    /// Applies a whole persist, in the order in which its records are written. Each time the log
-    /// drops entries at its end, calls `dropped_from` with the first dropped index.
+    /// Applies a whole persist, in record order. Whenever the log's tail is truncated, calls
+    /// `dropped_from` with the first dropped index.
     pub(super) fn persist(
         &mut self,
         persist: &Persist,
@@ -45,12 +45,12 @@ impl LogMetadata {
         Ok(())
     }
 
-    /// Installs a snapshot, so that the log begins after `meta.last`. Later entries stay only if
-    /// they continue the snapshot. Like the other methods, returns the first index that the log
-    /// drops at its end, if it drops any. 0 means all entries.
+    /// Installs a snapshot, so that the log starts after `meta.last`. Later entries are only kept
+    /// if the log matches the snapshot. Like the other methods, returns the first index truncated
+    /// from the tail, if any. 0 means all entries.
     pub(super) fn install(&mut self, meta: &SnapshotMeta) -> Result<Option<Index>, String> {
         if meta.last.index < self.base.index {
-            return Err(format!("a snapshot of {} is installed after {}", meta.last, self.base));
+            return Err(format!("a snapshot at {} is installed after {}", meta.last, self.base));
         }
         let continues = self.term_at(meta.last.index) == Some(meta.last.term);
         self.snapshot = Some(meta.clone());
@@ -72,11 +72,11 @@ impl LogMetadata {
             return Ok(());
         }
         if self.term_at(last.index) != Some(last.term) {
-            return Err(format!("a snapshot of {last} is not of this log, {self}"));
+            return Err(format!("a snapshot at {last} does not match {self}"));
         }
         let base = compact.first_kept.prev();
         if last.index < base {
-            return Err(format!("entries up to {base} are given up for a snapshot of {last}"));
+            return Err(format!("compaction up to {base} goes beyond the snapshot at {last}"));
         }
         self.snapshot = Some(compact.snapshot.clone());
         if self.base.index < base {
@@ -90,7 +90,7 @@ impl LogMetadata {
     pub(super) fn truncate(&mut self, from: Index) -> Result<Option<Index>, String> {
         let covered = self.snapshot.as_ref().map_or(self.base.index, |meta| meta.last.index);
         if from <= covered.max(self.base.index) {
-            return Err(format!("entries from {from} on are cut out of {self}"));
+            return Err(format!("cannot truncate {self} from entry {from}"));
         }
         if self.last.index < from {
             return Ok(None);
@@ -129,7 +129,7 @@ impl LogMetadata {
     }
 
     /// Appends the encoding: hard state · has snapshot u8 (· snapshot) · base · last · count u32 ·
-    /// log ids of the runs.
+    /// log IDs of the runs.
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
         codec::put_hard_state(out, &self.hard_state);
         out.push(u8::from(self.snapshot.is_some()));
@@ -138,7 +138,7 @@ impl LogMetadata {
         }
         codec::put_log_id(out, self.base);
         codec::put_log_id(out, self.last);
-        let count = u32::try_from(self.runs.len()).expect("a log sees few terms");
+        let count = u32::try_from(self.runs.len()).expect("a log spans few terms");
         out.extend_from_slice(&count.to_le_bytes());
         for run in &self.runs {
             codec::put_log_id(out, *run);
@@ -229,12 +229,12 @@ mod tests {
         let mut log_metadata = log(&[(1, 1), (2, 1), (3, 2), (4, 2), (5, 4)]);
         let compact = |last, first| Compact { snapshot: meta(last), first_kept: Index(first) };
         assert!(log_metadata.compact(&compact(id(4, 1), 3)).is_err(), "a snapshot of another log");
-        assert!(log_metadata.compact(&compact(id(3, 2), 5)).is_err(), "more given up than covered");
+        assert!(log_metadata.compact(&compact(id(3, 2), 5)).is_err(), "beyond the snapshot");
         log_metadata.compact(&compact(id(4, 2), 3)).unwrap();
         assert_eq!((log_metadata.base, log_metadata.last), (id(2, 1), id(5, 4)));
         assert_eq!(log_metadata.runs, [id(3, 2), id(5, 4)]);
         log_metadata.compact(&compact(id(3, 2), 4)).unwrap();
-        assert_eq!(log_metadata.base, id(2, 1), "an older snapshot says nothing new");
+        assert_eq!(log_metadata.base, id(2, 1), "an older snapshot is ignored");
         assert!(log_metadata.truncate(Index(4)).is_err(), "the snapshot covers it");
         log_metadata.truncate(Index(5)).unwrap();
         assert_eq!(log_metadata.last, id(4, 2));

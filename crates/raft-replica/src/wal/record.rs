@@ -1,12 +1,12 @@
-//! The contents of a frame: the records of its persists, in their order.
+//! A frame's payload: the records of its persists, in order.
 //!
 //! ```text
 //! record      kind u8 · body
-//! 1 head      summary of the log: only at the beginning of a segment's first frame
+//! 1 head      summary of the log: only at the start of a segment's first frame
 //! 2 install   snapshot
 //! 3 compact   snapshot · first kept u64
 //! 4 truncate  from u64
-//! 5 promises  hard state
+//! 5 state     hard state
 //! 6 entries   count u32 · entries
 //! ```
 
@@ -81,9 +81,9 @@ fn put_all_but_entries(out: &mut Vec<u8>, persist: &Persist) -> u32 {
     count
 }
 
-/// The maximum length on the disk of a frame with these persists.
+/// An upper bound on the on-disk size of a frame with these persists.
 pub(super) fn len_at_most(persists: &[Persist]) -> u64 {
-    // An upper bound of an entry's overhead. It also covers the head of the list of entries.
+    // An upper bound on an entry's overhead. It also covers the entry list's header.
     const ENTRY: u64 = 64;
     let entry = |entry: &Entry| match &entry.payload {
         Payload::Noop => ENTRY,
@@ -153,7 +153,7 @@ mod tests {
 
     use super::*;
 
-    /// This number of members, each with an address of this length.
+    /// A membership of `count` members, each with a `contact`-byte address.
     fn membership(count: u64, contact: usize) -> Membership {
         let ids = (1..=count).map(NodeId);
         let member = Member { since: LogId::ZERO, contact: vec![b'a'; contact].into() };

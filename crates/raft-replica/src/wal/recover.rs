@@ -1,11 +1,11 @@
-//! Recovers the log after a restart.
+//! WAL crash recovery.
 //!
-//! A crash can interrupt only the last write, which was not acknowledged yet. This write is the
-//! last frame of the last segment: a segment gets its name only when its first frame is durable,
-//! and the log writes a frame only when the previous frame is durable. Any other invalid frame is
-//! damage, and recovery fails, because a log that was cut in the middle would lose votes and
-//! entries. A crash does not change the length of a segment either, because the file has its length
-//! before it gets its name.
+//! A crash can only tear the last write, which has not been acknowledged. That write is the last
+//! frame of the last segment: a segment is only renamed into place once its first frame is durable,
+//! and a frame is only written once the previous one is durable. Any other invalid frame is
+//! corruption, and recovery fails, because truncating the WAL in the middle would lose votes and
+//! entries. A crash cannot change a segment's length either, because the file is preallocated
+//! before the rename.
 
 use std::collections::VecDeque;
 use std::io;
@@ -64,9 +64,9 @@ pub(super) fn recover(
     Ok(RecoveredLog { log_metadata, active, sealed: extents, recovered, report })
 }
 
-/// Makes all segments durable at the same time, because on a slow disk each sync delays the start.
-/// All frames except the last were synced before the next frame was written. Another sync of them
-/// costs nothing, and it also covers files that were copied here.
+/// Syncs all segments concurrently, because on a slow disk each fsync delays startup. Every frame
+/// but the last has already been synced. Syncing them again is free, and also covers files that
+/// were copied here.
 fn sync(disk: &dyn Disk, segments: &mut [Segment]) -> Result<(), DiskError> {
     let mut files = Vec::<&mut dyn DiskFile>::with_capacity(segments.len());
     for segment in &mut *segments {
@@ -76,8 +76,8 @@ fn sync(disk: &dyn Disk, segments: &mut [Segment]) -> Result<(), DiskError> {
     synced.map_err(|(position, error)| DiskError::new("sync", &segments[position].path, error))
 }
 
-/// Reads the whole log. After an error, `segments` and `replay` contain the valid part of the log,
-/// and the error names its last entry.
+/// Reads the whole WAL. After an error, `segments` and `replay` hold its valid prefix, and the
+/// error reports the last valid entry.
 pub(super) fn read(
     disk: &dyn Disk,
     dir: &Path,
@@ -135,12 +135,12 @@ pub(super) fn numbers(disk: &dyn Disk, dir: &Path) -> Result<Vec<u64>, StorageEr
     }
     numbers.sort_unstable();
     if numbers.is_empty() {
-        return Err(StorageError::damaged(dir, None, "the log is gone: there is no segment"));
+        return Err(StorageError::damaged(dir, None, "the WAL is missing: no segments found"));
     }
     Ok(numbers)
 }
 
-/// Whether a segment contains only its `head` record. A damaged segment counts as used.
+/// Whether a segment contains only its `head` record. A corrupt segment counts as used.
 pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskError> {
     let file = disk.open(path).during("open", path)?;
     let len = file.len().during("read", path)?;
@@ -149,7 +149,7 @@ pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskErr
     }
     drop(file);
     let bytes = disk::read_all(disk, path)?;
-    // The first frame begins after the header's sector.
+    // The first frame starts after the header sector.
     let Some(frame) = bytes.get(SECTOR..).and_then(FrameHeader::decode) else {
         return Ok(false);
     };
@@ -158,7 +158,7 @@ pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskErr
     Ok(frame.records == 1 && rest.iter().all(|&byte| byte == 0))
 }
 
-/// The part of the log that has been read.
+/// The state of the WAL replay so far.
 #[derive(Default)]
 pub(super) struct Replay {
     pub(super) log_metadata: LogMetadata,
@@ -170,7 +170,7 @@ pub(super) struct Replay {
     /// The newest entries, without a gap. Earlier entries were in segments that have been removed.
     pub(super) entries: Vec<Entry>,
     pub(super) frames: u64,
-    /// Memory for the commands of the entries.
+    /// The arena for the entries' commands.
     arena: BytesArena,
 }
 
@@ -189,7 +189,7 @@ impl Replay {
         for (position, record) in records.into_iter().enumerate() {
             let opens = first && position == 0;
             if opens != matches!(record, Record::Head(_)) {
-                return Err("a segment does not begin with its head".to_owned());
+                return Err("missing or misplaced head record".to_owned());
             }
             self.record(record)?;
         }
@@ -203,7 +203,7 @@ impl Replay {
             Record::Head(log_metadata) if self.log_metadata == log_metadata => (),
             Record::Head(log_metadata) => {
                 return Err(format!(
-                    "its head tells of {log_metadata}, but there is {}",
+                    "its head record describes {log_metadata}, but found {}",
                     self.log_metadata
                 ));
             }

@@ -19,7 +19,7 @@ pub(super) struct Segment {
     pub(super) len: u64,
     pub(super) header: SegmentHeader,
     window: Window,
-    /// Offsets at which the last valid frame begins and ends.
+    /// The start and end offsets of the last valid frame.
     last_frame: u64,
     pub(super) end: u64,
     pub(super) next_frame: u64,
@@ -53,7 +53,7 @@ impl Segment {
             return Err(StorageError::Foreign { path, found, expected });
         }
         if header.number != number {
-            let what = format!("it is segment {} under another name", header.number);
+            let what = format!("it is segment {} under the wrong name", header.number);
             return Err(StorageError::damaged(&path, Some(0), what));
         }
         Ok(Self {
@@ -69,7 +69,7 @@ impl Segment {
         })
     }
 
-    /// Reads a segment that has a successor: all frames up to the end that the next segment names.
+    /// Reads a sealed segment, up to the end offset recorded in the next segment's header.
     pub(super) fn read_sealed(
         &mut self,
         next: &SegmentHeader,
@@ -79,7 +79,7 @@ impl Segment {
         while self.end < next.previous_end {
             if !self.read_frame(replay)? {
                 self.check_len()?;
-                return Err(self.damaged("a frame is not what was written"));
+                return Err(self.damaged("invalid frame"));
             }
         }
         let ends = (self.end, self.next_frame, self.check);
@@ -98,30 +98,29 @@ impl Segment {
         Ok(())
     }
 
-    /// Reads the last segment of the log.
+    /// Reads the last WAL segment.
     pub(super) fn read_last(&mut self, replay: &mut Replay) -> Result<(), StorageError> {
         self.read_frames(replay)?;
         self.check_len()?;
         if self.end == FIRST_FRAME {
-            return Err(self.damaged("its first frame is not what was written"));
+            return Err(self.damaged("invalid first frame"));
         }
         if let Some(later) = self.find_later()? {
-            let what = format!("a frame is not what was written, but the one at {later} is whole");
+            let what = format!("invalid frame, followed by an intact one at byte {later}");
             return Err(self.damaged(&what));
         }
         Ok(())
     }
 
-    /// Checks the length of the file. A shorter file may have lost frames, and zeros in their place
-    /// would hide this. Call it after reading the frames, so that the error can name the last valid
-    /// entry.
+    /// Checks the file length. A truncated file may have lost frames, which zero-filling would
+    /// hide. Call this after reading the frames, so that the error can report the last valid entry.
     fn check_len(&self) -> Result<(), StorageError> {
         let found = self.len;
         let expected = self.header.len;
         if found == expected {
             return Ok(());
         }
-        Err(self.damaged(&format!("the file has {found} bytes, but was made with {expected}")))
+        Err(self.damaged(&format!("the file has {found} bytes, but was created with {expected}")))
     }
 
     /// Reads the frame at `end` into the replay. Returns `false` if no valid frame follows there.
@@ -134,7 +133,7 @@ impl Segment {
         let payload = Bytes::copy_from_slice(payload);
         let replayed = match record::take_all(payload, header.records) {
             Some(records) => replay.frame(records, self.end == FIRST_FRAME),
-            None => Err("a frame holds what this program does not write".to_owned()),
+            None => Err("a frame contains records that this binary cannot decode".to_owned()),
         };
         replayed.map_err(|what| self.damaged(&what))?;
         self.last_frame = self.end;
@@ -158,8 +157,8 @@ impl Segment {
     fn header_at(&mut self, offset: u64) -> Result<Option<FrameHeader>, StorageError> {
         let Self { window, file, path, len, next_frame, end, .. } = self;
         let head = window.get(&**file, offset, FRAME_HEADER).during("read", path)?;
-        // Frames from an earlier use of the file have lower numbers. Between `end` and `offset`,
-        // there is room for one frame in each sector.
+        // Frames from the file's previous use have lower numbers. At most one frame per sector fits
+        // between `end` and `offset`.
         let numbers = *next_frame..=*next_frame + (offset - *end) / SECTOR as u64;
         let header = FrameHeader::decode(head)
             .filter(|header| numbers.contains(&header.number))
@@ -167,9 +166,8 @@ impl Segment {
         Ok(header)
     }
 
-    /// Searches for a complete frame after the first invalid frame. The log writes a frame only
-    /// when the previous frame is durable. So if there is a later frame, the invalid frame is
-    /// damaged and not an interrupted write.
+    /// Searches for an intact frame after the first invalid one. A frame is only written once the
+    /// previous one is durable, so finding one indicates corruption rather than a torn write.
     fn find_later(&mut self) -> Result<Option<u64>, StorageError> {
         let first = self.end + SECTOR as u64;
         let mut checksums = None;
@@ -197,9 +195,8 @@ impl Segment {
 
     /// Prepares the last segment for a sync, and clears the bytes after its frames.
     ///
-    /// This method writes the last frame again. If the frame's sync failed and the previous process
-    /// ended, the frame may exist only in the system's memory, where it counts as written. Then a
-    /// sync alone would do nothing.
+    /// This rewrites the last frame. If its fsync failed and the previous process exited, the frame
+    /// may exist only in the page cache, marked as clean. An fsync alone would then do nothing.
     pub(super) fn rewrite_end(&mut self) -> Result<Option<Cut>, StorageError> {
         let count = usize::try_from(self.end - self.last_frame).expect("a frame fits into memory");
         let Self { window, file, path, .. } = self;
@@ -207,7 +204,7 @@ impl Segment {
         file.write_at(self.last_frame, &frame).during("write", path)?;
         let cut = self.find_cut()?;
         if cut.is_some() {
-            spare::zero(&mut *self.file, self.end, self.len).during("cut", &self.path)?;
+            spare::zero(&mut *self.file, self.end, self.len).during("repair", &self.path)?;
         }
         Ok(cut)
     }
@@ -219,8 +216,7 @@ impl Segment {
         }
         let Self { window, file, path, .. } = self;
         let head = window.get(&**file, self.end, FRAME_HEADER).during("read", path)?;
-        // Either field shows that this was the next frame. An interrupted write hardly destroys
-        // both.
+        // Either field identifies this as the next frame. A torn write is unlikely to destroy both.
         let torn = FrameHeader::fields(head)
             .is_some_and(|head| head.number == self.next_frame || head.previous == self.check);
         Ok(Some(Cut { path: path.clone(), offset: self.end, torn }))
@@ -246,7 +242,7 @@ impl Segment {
     }
 }
 
-/// A part of the file in memory. It saves a system call for each small frame.
+/// A read-ahead buffer, which saves a system call for each small frame.
 #[derive(Default)]
 struct Window {
     start: u64,
@@ -256,7 +252,7 @@ struct Window {
 }
 
 impl Window {
-    /// The bytes from `offset` on. Returns fewer than `count` bytes only at the end of the file.
+    /// The bytes starting at `offset`. Returns fewer than `count` only at the end of the file.
     fn get(&mut self, file: &dyn DiskFile, offset: u64, count: usize) -> io::Result<&[u8]> {
         const AHEAD: usize = 256 << 10;
         let at = match self.position(offset, count) {

@@ -1,9 +1,9 @@
 //! Handles a full disk.
 //!
-//! Each segment is filled with zeros when it is created, so writes into it need no further space.
-//! So the log notices a full disk long before it needs a new segment. Its owner can then stop
-//! accepting requests, keep the rest of the segment for votes and other hard state, and continue
-//! when the disk has space again.
+//! Segments are preallocated, so writing to one takes no extra space. The WAL therefore detects a
+//! full disk long before it needs a new segment. Its owner can then stop accepting requests,
+//! reserve the rest of the segment for votes and other hard state, and resume once space is
+//! available.
 
 use std::sync::Arc;
 
@@ -19,9 +19,9 @@ use crate::error::DiskError;
 const RESERVE_DIVISOR: u64 = 4;
 
 impl Wal {
-    /// Ensures that there is space for these jobs before [`Wal::run`] writes them. If the error [is
-    /// a full disk](DiskError::is_full), the log has written nothing and stays valid, and the
-    /// caller can try again.
+    /// Ensures that there is space for these jobs before [`Wal::run`] writes them. If [the disk is
+    /// full](DiskError::is_full), nothing has been written, the WAL remains valid, and the caller
+    /// can retry.
     pub fn make_room(&mut self, jobs: &[Persist]) -> Result<(), DiskError> {
         // Encoding the jobs is only necessary near the end of a segment.
         if self.has_room(jobs) {
@@ -53,8 +53,8 @@ impl Wal {
         Ok(())
     }
 
-    /// Whether these jobs certainly fit into the current segment. Then [`Wal::run`] needs a single
-    /// write and a single sync.
+    /// Whether these jobs are guaranteed to fit in the active segment, so that [`Wal::run`] needs
+    /// only one write and one fsync.
     pub fn has_room(&self, jobs: &[Persist]) -> bool {
         record::len_at_most(jobs) <= self.room()
     }
@@ -71,13 +71,13 @@ impl Wal {
         self.full && self.spare.is_none() && self.room() <= len / RESERVE_DIVISOR
     }
 
-    /// Whether the disk had no space for another segment. The log does not try again before
+    /// Whether the disk had no space for another segment. The WAL does not retry until
     /// [`Wal::try_again`].
     pub fn is_full(&self) -> bool {
         self.full
     }
 
-    /// Allows the next [`Wal::prepare`] to try again whether the disk has space.
+    /// Allows the next [`Wal::prepare`] to retry after a full disk.
     pub fn try_again(&mut self) {
         self.should_retry = true;
     }
@@ -93,10 +93,10 @@ impl Wal {
             .extend(one_too_many.map(|Spare { path, len, .. }| RetiredSegment { path, len }));
     }
 
-    /// Prepares a spare that takes little time, because the writer has to wait for it. `given` is the
-    /// maximum number of old segments that the job reuses or removes.
+    /// Prepares a spare quickly, because the writer is blocked on it. `given` is the maximum number
+    /// of retired segments to recycle or remove.
     pub(super) fn prepare_inline(&mut self, needed: u64, given: usize) -> PrepareJob {
-        // A job that is under way removes older segments. Its removals have to come first.
+        // An in-flight job is removing older segments, and those must be removed first.
         let given = if self.preparing { 0 } else { given.min(self.retired.len()) };
         PrepareJob {
             disk: Arc::clone(&self.disk),

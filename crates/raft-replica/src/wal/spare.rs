@@ -1,8 +1,9 @@
-//! Prepares segments in advance. They are filled with zeros, because a sync into such a file writes
-//! no metadata and takes half the time. While the frames are large, this saves hardly any time, and
-//! the zeros would take as much of the disk's time as the frames. So their segments only reserve
-//! their space. A spare has no header and no number. It gets both, together with its first frame,
-//! when the log begins to use it.
+//! Segment preallocation and recycling.
+//!
+//! Spares are zero-filled, because an fsync on such a file writes no metadata and takes half as
+//! long. With large frames this saves little, and the zeros would cost as much disk time as the
+//! frames, so the space is only reserved. A spare has no header or number. Both are written with
+//! its first frame, when the WAL starts using it.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,8 +14,8 @@ use super::{QUICK_SEGMENT_BYTES, Wal, recover};
 use crate::disk::{Disk, DiskFile, is_temporary, remove_if_there, sync_parent};
 use crate::error::{DiskError, During as _, is_full};
 
-/// Zeros are written and synced in pieces of this size, so that the log's own syncs never wait for
-/// a whole segment. Filling 64 MiB takes about 50 ms in this way.
+/// Zeros are written and synced in chunks of this size, so that a WAL fsync never waits behind a
+/// whole segment. Filling 64 MiB this way takes about 50 ms.
 const PIECE: u64 = 1 << 20;
 
 /// A file that can become a segment.
@@ -24,19 +25,19 @@ pub(super) struct Spare {
     pub(super) len: u64,
 }
 
-/// A segment that the log no longer needs.
+/// A segment that the WAL no longer needs.
 pub(super) struct RetiredSegment {
     pub(super) path: PathBuf,
     pub(super) len: u64,
 }
 
-/// Work that another thread may do while the log is being written: removing old segments, and
-/// preparing the next segment.
+/// Background work that can run concurrently with WAL writes: removing retired segments and
+/// preallocating the next one.
 pub struct PrepareJob {
     pub(super) disk: Arc<dyn Disk>,
-    /// The segments to remove, with the oldest first.
+    /// The segments to remove, oldest first.
     pub(super) retired: Vec<RetiredSegment>,
-    /// The path of the new spare, if the log needs a spare.
+    /// The path of the new spare, if one is needed.
     pub(super) spare: Option<PathBuf>,
     /// Minimum length of the spare.
     pub(super) len: u64,
@@ -54,15 +55,15 @@ pub struct Prepared {
 }
 
 impl PrepareJob {
-    /// Does the work and blocks. An error is final, like the errors of the log itself. A full disk
-    /// is no error here: the log continues in its current segment, and creates the next one itself
-    /// when it needs it.
+    /// Runs the job, blocking until it is done. An error is fatal, like any WAL error. A full disk
+    /// is not an error here: the WAL continues in its active segment, and creates the next one
+    /// inline when needed.
     pub fn run(self) -> Result<Prepared, DiskError> {
         self.run_slowly(|| ())
     }
 
-    /// Like [`PrepareJob::run`], but calls `pause` after each removal of a segment. `pause` may
-    /// block, so that the log's writer can use the disk.
+    /// Like [`PrepareJob::run`], but calls `pause` after removing each segment. `pause` may block
+    /// to yield the disk to the WAL writer.
     pub fn run_slowly(self, pause: impl FnMut()) -> Result<Prepared, DiskError> {
         let disk = Arc::clone(&self.disk);
         let path = self.spare.clone();
@@ -70,7 +71,7 @@ impl PrepareJob {
             Ok(spare) => Ok(Prepared { spare, full: None }),
             // A full disk is harmless only for the spare itself. A failed removal is an error.
             Err(error) if error.is_full() && path.as_ref() == Some(&error.path) => {
-                // Remove the unfinished spare: its space may be the last that is left for the log.
+                // Remove the unfinished spare, which may be holding the last free space.
                 remove_if_there(&*disk, &error.path)?;
                 sync_parent(&*disk, &error.path)?;
                 Ok(Prepared { spare: None, full: Some(error) })
@@ -79,7 +80,7 @@ impl PrepareJob {
         }
     }
 
-    /// Removes the old segments, and prepares the spare if the log needs a spare.
+    /// Removes the retired segments, and prepares a spare if one is needed.
     pub(super) fn make(self, mut pause: impl FnMut()) -> Result<Option<Spare>, DiskError> {
         let Self { disk, retired, spare: wanted, len, len_max, is_for_large } = self;
         let mut spare = None;
@@ -112,12 +113,13 @@ impl PrepareJob {
 }
 
 impl Wal {
-    /// Removes the files that never became segments, but keeps a spare for reuse, like an old segment. Some disks erase
-    /// freed space at once, and all syncs on them wait for that.
+    /// Removes the files that never became segments, but keeps one spare for recycling. Some disks
+    /// discard freed space immediately, which stalls all fsyncs.
     pub(super) fn take_over_unfinished_files(&mut self) -> Result<(), DiskError> {
-        for name in recover::names(&*self.disk, &self.dir)?.iter().filter(|it| is_temporary(it)) {
+        for name in recover::names(&*self.disk, &self.dir)?.iter().filter(|name| is_temporary(name))
+        {
             let path = self.dir.join(name);
-            let number = name.strip_prefix("spare-").and_then(|it| it.strip_suffix(".tmp"));
+            let number = name.strip_prefix("spare-").and_then(|rest| rest.strip_suffix(".tmp"));
             match number.and_then(|number| number.parse::<u32>().ok()) {
                 Some(number)
                     if self.retired.is_empty() && self.can_reuse(&path).unwrap_or(false) =>
@@ -154,8 +156,8 @@ impl Prepared {
 /// Creates a spare filled with zeros.
 pub(super) fn create(disk: &dyn Disk, path: &Path, len: u64) -> Result<Spare, DiskError> {
     let mut file = disk.create_new(path).during("create", path)?;
-    // The writer waits for a small spare, so fill it with a single sync. Other threads prepare
-    // large spares while the log is being written.
+    // The writer blocks on a small spare, so fill it with a single fsync. Large spares are prepared
+    // in the background.
     let step = if len <= QUICK_SEGMENT_BYTES { len } else { PIECE };
     let mut filled = 0;
     while filled < len {
@@ -163,7 +165,7 @@ pub(super) fn create(disk: &dyn Disk, path: &Path, len: u64) -> Result<Spare, Di
         zero(&mut *file, filled, end).during("fill", path)?;
         file.sync_data().during("sync", path)?;
         filled = end;
-        // The log writes past the cache, and would have to remove these pages itself.
+        // The WAL uses direct I/O, and would otherwise have to invalidate these pages itself.
         file.drop_cache();
     }
     sync_parent(disk, path)?;
@@ -187,9 +189,9 @@ fn reserve(disk: &dyn Disk, path: &Path, len: u64) -> Result<Option<Spare>, Disk
     Ok(Some(Spare { path: path.into(), file, len }))
 }
 
-/// Makes an old segment a spare. The file keeps its old bytes. Their frames are invalid in the new
-/// segment, because the seed of their checksums contains the old number.
-/// Returns `None`, and changes nothing, if the file has a hard link.
+/// Recycles a retired segment as a spare. The old frames remain, but are invalid in the new
+/// segment, because their checksum seed includes the old segment number. Returns `None` and changes
+/// nothing if the file is hard-linked.
 fn recycle(disk: &dyn Disk, old: &RetiredSegment, path: &Path) -> Result<Option<Spare>, DiskError> {
     let file = disk.open(&old.path).during("open", &old.path)?;
     if file.has_other_names().during("read", &old.path)? {
@@ -203,7 +205,7 @@ fn recycle(disk: &dyn Disk, old: &RetiredSegment, path: &Path) -> Result<Option<
 /// Writes zeros from `from` to `to`, without a sync.
 pub(super) fn zero(file: &mut dyn DiskFile, from: u64, to: u64) -> io::Result<()> {
     let len = to.saturating_sub(from).min(PIECE);
-    let zeros = vec![0; usize::try_from(len).expect("a piece fits into memory")];
+    let zeros = vec![0; usize::try_from(len).expect("a chunk fits in memory")];
     let mut at = from;
     while at < to {
         let count = usize::try_from(to - at).map_or(zeros.len(), |n| n.min(zeros.len()));

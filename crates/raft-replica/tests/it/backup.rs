@@ -1,4 +1,4 @@
-//! Backups of a running node, and new clusters from them.
+//! Backing up a running node, and restoring the backup into a new cluster.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -74,8 +74,8 @@ fn snapshots(disk: &MemDisk) -> Vec<String> {
     disk.list(&root().join("snapshots")).unwrap()
 }
 
-/// The backup has every write before the request and no later write, and a new cluster continues
-/// from it. The sessions are in it, too.
+/// The backup contains the sessions and exactly the writes before the request, and a new cluster
+/// continues from it.
 #[test]
 fn a_backup_becomes_a_cluster() {
     let (disk, mut node) = started();
@@ -107,12 +107,12 @@ fn a_backup_becomes_a_cluster() {
     assert_eq!(node.replica.machine(), &lines);
     assert!(![0, found.cluster_id].contains(&node.replica.cluster_id()));
     node.request(once);
-    assert_eq!(node.replica.machine(), &lines, "what was applied once is not applied again");
+    assert_eq!(node.replica.machine(), &lines, "the retry is deduplicated");
     assert_eq!(restore(&disk).unwrap_err().to_string(), "/new already exists");
 }
 
-/// The node keeps the file as long as somebody reads it, although it takes many newer snapshots.
-/// A second backup without a write in between needs no other snapshot.
+/// The file stays pinned while it is being read, even across many newer snapshots. A second backup
+/// with no write in between reuses the snapshot.
 #[test]
 fn the_file_stays_until_it_is_copied() {
     let (disk, mut node) = started();
@@ -156,7 +156,7 @@ fn a_full_disk_refuses_the_backup() {
     node.write("another line");
 }
 
-/// Any damage is noticed before anything is created.
+/// Any corruption is detected before anything is created.
 #[test]
 fn a_damaged_backup_is_refused() {
     let (disk, mut node) = started();
@@ -184,7 +184,7 @@ fn a_damaged_backup_is_refused() {
         }
     }
     let longer = refused([&whole[..], b"more"].concat()).to_string();
-    assert!(longer.contains("it is shorter or longer than its header says"), "{longer}");
+    assert!(longer.contains("the file length does not match the header"), "{longer}");
     assert_eq!(refused(b"a letter".to_vec()).to_string(), "/test.backup is not a backup");
 
     disk.set_bytes(file(), whole);
@@ -193,7 +193,7 @@ fn a_damaged_backup_is_refused() {
     let from = (&disk as &dyn Disk, file());
     let error = restore_backup::<Lines>(from, (&shared, into()), (NodeId(1), same)).unwrap_err();
     let expected =
-        "/test.backup is a backup of cluster `test`, so the new cluster needs another name";
+        "/test.backup is a backup of cluster `test`, so the new cluster needs a different name";
     assert_eq!(error.to_string(), expected);
     restore(&disk).unwrap();
 }
@@ -209,7 +209,7 @@ fn a_large_backup_is_not_overwritten() {
         node.write(&format!("later line {number}"));
         back_up(&mut node);
     }
-    assert_eq!(snapshots(&disk).len(), 3, "the two newest, and that of the backup");
+    assert_eq!(snapshots(&disk).len(), 3, "the two newest, and the backup's");
     disk.set_bytes(file(), read(&mut backup, 1 << 20));
     assert_eq!(inspect_backup::<Lines>(&disk, file()).unwrap().items, 1);
 }

@@ -1,5 +1,5 @@
-//! Replicas compare their states through the log. A replica whose state has diverged reports this
-//! and does nothing more, and the other replicas continue. Nothing else may stop a replica.
+//! Divergence detection. A diverged replica reports this and halts, while the others continue.
+//! Nothing else may halt a replica.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ fn a_follower_that_differs_stops_and_the_others_go_on() {
     let mut cluster = Cluster::new(8, &[2]);
     cluster.elect(1);
     cluster.write_all(1, 20);
-    assert!(cluster.diverged().is_empty(), "it counts well so far");
+    assert!(cluster.diverged().is_empty(), "it has counted correctly so far");
     assert!(Index(16) <= cluster.replica(2).checked());
     cluster.write(1, "break").unwrap();
     cluster.write_all(1, 20);
@@ -31,7 +31,7 @@ fn a_follower_that_differs_stops_and_the_others_go_on() {
     );
 }
 
-/// A stopped replica answers no request, not even from its own state, and neither writes nor sends.
+/// A halted replica does not write, send or serve anything, not even stale reads.
 #[test]
 fn diverged_replica_sends_and_answers_nothing() {
     let mut cluster = Cluster::new(4, &[3]);
@@ -52,8 +52,8 @@ fn diverged_replica_sends_and_answers_nothing() {
     assert_eq!(cluster.replica(3).status(now).applied, applied);
 }
 
-/// A leader with a wrong state does not notice it while it leads. It stops when it applies the
-/// check of the next leader.
+/// A diverged leader cannot detect this while it is leader. It halts when it applies the next
+/// leader's check.
 #[test]
 fn a_leader_that_differs_is_left_alone() {
     let mut cluster = Cluster::new(8, &[2]);
@@ -64,9 +64,8 @@ fn a_leader_that_differs_is_left_alone() {
     assert_eq!(cluster.diverged(), [2]);
 }
 
-/// If a leader with a wrong state continues to lead, the followers stop, so that no node serves
-/// wrong data. If the operator tells them to distrust this leader, they continue without it, and
-/// the leader stops instead.
+/// If a diverged leader stays in office, the followers halt, so that no node serves wrong data.
+/// Once configured to distrust that leader, they continue without it, and it halts instead.
 #[test]
 fn followers_continue_without_a_distrusted_leader() {
     let mut cluster = Cluster::new(8, &[2]);
@@ -79,8 +78,8 @@ fn followers_continue_without_a_distrusted_leader() {
     for id in [1, 2, 3] {
         cluster.stop(id);
     }
-    // The logs of nodes 1 and 3 contain the wrong check. Without further options, the new leader
-    // applies it and stops again.
+    // The logs of nodes 1 and 3 contain the bad check. By default, the new leader applies it and
+    // halts again.
     cluster.start(1);
     cluster.start(3);
     cluster.pass(Duration::from_secs(2));
@@ -96,8 +95,8 @@ fn followers_continue_without_a_distrusted_leader() {
     assert_eq!(cluster.diverged(), [2]);
 }
 
-/// Leaders change, and nodes restart from their logs, from own snapshots and from received
-/// snapshots. This causes no false alarm, and the comparison of states continues.
+/// Leaders change, and nodes restart from their logs and from local and received snapshots. The
+/// checks keep running without false alarms.
 #[test]
 fn restarts_and_elections_cause_no_divergence() {
     for check_entries in [1, 2, 5, 8] {

@@ -1,5 +1,5 @@
-//! A complete data directory. After any damage to any file in it, the node either refuses the
-//! directory or recovers the same data.
+//! Whole data directories. After any corruption in any file, the node either rejects the directory
+//! or recovers the same data.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -55,7 +55,7 @@ fn look(disk: &MemDisk) -> Inspection {
     inspect(&disk, root()).unwrap()
 }
 
-/// The file and offset that an error names.
+/// The file and offset that an error reports.
 fn named(error: &OpenError) -> (&Path, Option<u64>) {
     match error {
         OpenError::Storage(StorageError::Damaged(damage)) => (&damage.path, damage.offset),
@@ -83,13 +83,13 @@ fn inspection_agrees_with_the_opened_directory() {
     let status = node.replica.status(raft_core::Instant::default());
     assert_eq!(status.snapshot, newest.meta.last.index);
     assert_eq!(Some(status.state_hash), newest.state_hash);
-    assert_eq!(contents(&look(&disk)), contents(&before), "an opening changes nothing of it");
+    assert_eq!(contents(&look(&disk)), contents(&before), "opening changes nothing");
 }
 
-/// Flips a bit in every byte of every file. If the node refuses the directory, its error names the
-/// file and an offset before the damage. Otherwise the byte has no meaning, with a single
-/// exception: damage in the last batch looks like an incomplete write. Recovery then removes this
-/// batch, reports it, and keeps all other data.
+/// Flips a bit in every byte of every file. If the node rejects the directory, the error reports
+/// the file and an offset before the corruption. Otherwise the byte is unused, with one exception:
+/// corruption in the last batch looks like a torn write. Recovery then discards and reports that
+/// batch, and keeps everything else.
 #[test]
 fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
     let disk = used();
@@ -117,8 +117,11 @@ fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
                     assert_eq!(file, path, "{context}: {error}");
                     assert!(offset.is_some_and(|o| usize::try_from(o).unwrap() <= at), "{error}");
                     assert!(error.hint().is_some(), "{context}: {error}");
-                    let same = shown.problems.iter().any(|it| it.to_string() == error.to_string());
-                    assert!(same, "{context}: {error}, but shown was {:?}", shown.problems);
+                    let same = shown
+                        .problems
+                        .iter()
+                        .any(|problem| problem.to_string() == error.to_string());
+                    assert!(same, "{context}: {error}, but inspection found {:?}", shown.problems);
                     refused += 1;
                 }
                 Ok(node) if node.report.log.cut.as_ref().is_some_and(|cut| cut.torn) => {
@@ -141,8 +144,7 @@ fn a_flipped_bit_anywhere_is_refused_or_does_no_harm() {
     assert!(refused > 2_000 && harmless > 1_000 && cut > 50, "{refused} {harmless} {cut}");
 }
 
-/// Only a part of the last frame was written. Recovery keeps all entries before it, and the node
-/// continues.
+/// The last frame is torn. Recovery keeps all entries before it, and the node continues.
 #[test]
 fn a_last_write_torn_at_any_byte_is_cut() {
     let disk = used();
@@ -151,7 +153,7 @@ fn a_last_write_torn_at_any_byte_is_cut() {
     let before = contents(&shown);
     let whole = disk.bytes(&segment.path);
     let end = usize::try_from(segment.used).unwrap();
-    // The frame of a single entry has one sector, and begins with its length.
+    // A single-entry frame takes one sector, and starts with its length.
     let start = end - 512;
     assert!((60..488).contains(&(usize::from(whole[start]) | usize::from(whole[start + 1]) << 8)));
     for at in start..end {
@@ -187,12 +189,12 @@ fn a_missing_file_is_noticed() {
         disk.remove(&path).unwrap();
         match Only::open(&disk, root()) {
             Ok(_) if optional(&path) => assert_eq!(contents(&look(&disk)), before),
-            // The documentation describes this exception: the log looks as if the process had
-            // exited before it began the segment.
+            // This exception is documented: the WAL looks as if the process had exited before
+            // starting the segment.
             Ok(node) if Some(&path) == shown.log.segments.last().map(|last| &last.path) => {
                 assert!(node.report.last < shown.log.last().index);
             }
-            Ok(_) => panic!("nobody misses {}", path.display()),
+            Ok(_) => panic!("the loss of {} went undetected", path.display()),
             Err(error) => {
                 assert!(!look(&disk).problems.is_empty());
                 assert!(error.hint().is_some(), "{error}");
@@ -201,7 +203,7 @@ fn a_missing_file_is_noticed() {
     }
 }
 
-/// A directory of another format version is not reported as damaged.
+/// A directory with a different format version is not reported as corrupt.
 #[test]
 fn another_version_is_called_so() {
     let disk = used();
@@ -212,21 +214,20 @@ fn another_version_is_called_so() {
         let mut bytes = disk.bytes(&path);
         let reads = bytes[8];
         bytes[8] = 9;
-        // Another version may have its checksum at a different place, so the checksum must not fit.
+        // Another version may store its checksum elsewhere, so make sure that it does not match.
         bytes[30] ^= 0xFF;
         disk.set_bytes(&path, bytes);
         let error = Only::open(&disk, root()).map(drop).unwrap_err();
         let text = format!(
-            "{} at byte 0: it is in format version 9, and this program reads {reads}",
+            "{} at byte 0: unsupported format version 9: this binary reads version {reads}",
             path.display()
         );
         assert_eq!(error.to_string(), text);
-        assert!(error.hint().unwrap().contains("the version of the program that wrote"));
+        assert!(error.hint().unwrap().contains("the version that wrote"));
     }
 }
 
-/// The node does not accept another snapshot in place of the snapshot that the log names, even if
-/// it belongs to the same log.
+/// The node only accepts the snapshot that the WAL refers to, not even another from the same log.
 #[test]
 fn a_snapshot_that_is_not_the_logs_is_refused() {
     let disk = used();
@@ -234,14 +235,13 @@ fn a_snapshot_that_is_not_the_logs_is_refused() {
     let [older, newest] = shown.snapshots.as_slice() else { panic!("{shown:?}") };
     disk.set_bytes(&newest.path, disk.bytes(&older.path));
     let error = Only::open(&disk, root()).map(drop).unwrap_err().to_string();
-    let what = format!("it is the snapshot of {} under another name", older.meta.last);
+    let what = format!("it is the snapshot at {} under the wrong name", older.meta.last);
     let safe = format!("; the log is intact up to {}", shown.log.last());
-    let text = format!("{} is damaged at byte 0: {what}{safe}", newest.path.display());
+    let text = format!("{} is corrupt at byte 0: {what}{safe}", newest.path.display());
     assert_eq!(error, text);
 }
 
-/// A log without its first segments does not fit the snapshot, even if all its other segments are
-/// intact.
+/// A WAL without its first segments does not connect to the snapshot, even if the rest is intact.
 #[test]
 fn a_log_that_begins_behind_its_snapshot_is_refused() {
     let disk = used();
@@ -288,7 +288,7 @@ fn leftovers_are_shown_and_then_removed() {
     );
 }
 
-/// Damage in a snapshot that the node does not need is reported, but the node starts.
+/// Corruption in an unneeded snapshot is reported, but the node starts.
 #[test]
 fn damage_in_an_unused_snapshot_allows_a_start() {
     let disk = used();
@@ -300,16 +300,13 @@ fn damage_in_an_unused_snapshot_allows_a_start() {
     let shown = look(&disk);
     assert!(shown.problems.is_empty());
     let [StorageError::Damaged(flaw)] = shown.flaws.as_slice() else { panic!("{shown:?}") };
-    assert_eq!(
-        (&flaw.path, flaw.what.as_str()),
-        (&older, "the checksum of what begins here is wrong")
-    );
+    assert_eq!((&flaw.path, flaw.what.as_str()), (&older, "checksum mismatch in the payload"));
     Only::open(&disk, root()).unwrap();
 }
 
-/// If there is no space for a snapshot, the node continues without it. It takes the snapshot later:
-/// after a pause, or when its driver reports that there is space. The node does not wait for new
-/// entries, because a log that fills the disk cannot accept any until a snapshot has made space.
+/// If there is no space for a snapshot, the node continues without it. It retries after a backoff,
+/// or when its driver reports free space. It does not wait for new entries, because a WAL that
+/// fills the disk cannot accept any until a snapshot has freed space.
 #[test]
 fn a_snapshot_without_space_is_taken_later() {
     let by_time = |node: &mut Only| node.wait(Duration::from_secs(2));
@@ -332,7 +329,7 @@ fn a_snapshot_without_space_is_taken_later() {
         for number in 0..5 {
             node.write(&format!("more {number}"));
         }
-        assert_eq!(look(&disk).snapshots.len(), 0, "not at once");
+        assert_eq!(look(&disk).snapshots.len(), 0, "not immediately");
         later(&mut node);
         let shown = look(&disk);
         let newest = shown.snapshots.last();

@@ -83,7 +83,7 @@ fn a_survivor_becomes_a_cluster() {
     assert_eq!(membership.contact(NodeId(1)), b"here"[..]);
     assert_eq!(node.report.incarnation, Incarnation(0xBEEF));
     node.request(once);
-    assert_eq!(node.replica.machine(), &lines, "what was applied once is not applied again");
+    assert_eq!(node.replica.machine(), &lines, "the retry is deduplicated");
     node.write("more");
     drop(node);
     let node = Only::open_with(&disk, into(), new_options()).unwrap().lead();
@@ -117,12 +117,12 @@ fn invalid_forced_recovery_is_refused() {
     bytes[1024] ^= 1;
     damaged.set_bytes(&path, bytes);
     let error = run(&damaged).unwrap_err().to_string();
-    assert!(error.contains("0000000000000001.log is damaged at byte 1024"), "{error}");
+    assert!(error.contains("0000000000000001.log is corrupt at byte 1024"), "{error}");
     assert!(damaged.open(&into().join("IDENTITY")).is_err());
 }
 
-/// The process is killed, or the power fails, at any call. Then the new directory is complete, or
-/// it is refused, or its node is not a member of any cluster. The old directory does not change.
+/// The process is killed, or the power fails, at any call. The new directory is then complete or
+/// rejected, or its node is not a member of any cluster. The old directory is unchanged.
 #[test]
 fn an_interruption_leaves_no_half_cluster() {
     let (disk, mut node) = survivor();
@@ -170,10 +170,9 @@ fn look(disk: &MemDisk, dir: &Path) -> (u64, usize) {
     (found.log.last().index.0, found.snapshots.len())
 }
 
-/// The entry that opened the session of an old client is missing in the surviving node's log, and
-/// the client does not know that the old cluster has ended. The new cluster uses the same log index
-/// to open a session for another client. The new cluster must not answer the old client's write
-/// with the result of the other client's write.
+/// The survivor's log is missing the entry that opened an old client's session, and that client is
+/// unaware that the old cluster is gone. The new cluster opens another client's session at the same
+/// index. It must not respond to the old client's write with the other client's result.
 #[test]
 fn a_lost_session_is_not_taken_for_a_new_one() {
     let (disk, mut node) = survivor();
@@ -193,7 +192,7 @@ fn a_lost_session_is_not_taken_for_a_new_one() {
     assert!(lines.iter().eq(["before", "of the new client"]), "{lines:?}");
 }
 
-/// The new cluster differs from the old cluster in its id, and not only in its name.
+/// The new cluster has a different ID, not just a different name.
 #[test]
 fn a_recovered_cluster_has_an_id_of_its_own() {
     let (disk, mut node) = survivor();

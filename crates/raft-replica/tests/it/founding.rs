@@ -1,4 +1,4 @@
-//! Nodes with empty logs elect a first leader only if no other initial member that runs has data.
+//! Nodes with empty logs only elect a first leader if no other running initial member has data.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use raft_replica::Reachability;
 use crate::replicas::{Cluster, Process};
 
 impl Cluster {
-    /// Tells all running nodes the result of their attempts to connect to n3.
+    /// Reports n3's reachability to all running nodes.
     fn report_n3(&mut self, reachability: Reachability) {
         let reachability_of =
             |id| if id == NodeId(3) { reachability } else { Reachability::Connected };
@@ -34,7 +34,7 @@ impl Cluster {
     }
 }
 
-/// Returns n1 and n2 with new disks, and the process of n3, which has the data and hears nothing.
+/// Returns n1 and n2 with new disks, and n3's process, which has the data but is isolated.
 fn after_the_loss() -> (Cluster, Process) {
     let mut cluster = Cluster::new(0, &[]);
     cluster.elect(1);
@@ -68,7 +68,7 @@ fn a_paused_node_does_not_take_its_own_pause_for_silence() {
     assert!(cluster.has_not_begun());
 }
 
-/// n3 is a cluster of its own, as after a restore. The cluster file of the others lists all three.
+/// n3 is a separate cluster, as after a restore. The others' cluster file lists all three.
 #[test]
 fn nodes_that_never_were_members_form_no_cluster_beside_it() {
     let mut cluster = Cluster::new(0, &[]);
@@ -97,7 +97,7 @@ fn a_first_start_waits_only_for_a_silent_member() {
     }
 }
 
-/// n3 is in the cluster file, but waits to be added. Its answer is no vote.
+/// n3 is in the cluster file, but is waiting to be added. Its response does not count as a vote.
 #[test]
 fn a_node_that_waits_to_join_delays_no_first_start() {
     let mut cluster = Cluster::new(0, &[]);

@@ -1,5 +1,5 @@
-//! A leader whose disk is full makes way for a node that has space, and no full disk keeps clients from
-//! finding the leader.
+//! A leader with a full disk transfers leadership to a node with space, and a full disk never
+//! prevents clients from finding the leader.
 
 use std::time::Duration;
 
@@ -8,13 +8,13 @@ use raft_replica::{Outcome, Refused};
 
 use crate::replicas::Cluster;
 
-/// Tells a node whether its disk is full.
+/// Sets whether a node's disk is full.
 fn fill(cluster: &mut Cluster, id: u64, is_full: bool) {
     let process = cluster.processes.get_mut(&NodeId(id)).unwrap();
     process.replica.set_short_of_space(is_full);
 }
 
-/// Afterwards, the old leader names the new leader to clients, instead of reporting its full disk.
+/// Afterwards, the old leader redirects clients instead of reporting its full disk.
 #[test]
 fn a_leader_without_space_hands_over_at_once() {
     let mut cluster = Cluster::new(8, &[]);
@@ -29,7 +29,8 @@ fn a_leader_without_space_hands_over_at_once() {
     cluster.write_all(leader.0, 3);
 }
 
-/// While all disks are full, the leader stays. The first node with space again becomes leader.
+/// While all disks are full, the leader does not change. The first node to regain space becomes
+/// leader.
 #[test]
 fn a_leader_without_space_waits_for_a_node_that_has_some() {
     let mut cluster = Cluster::new(8, &[]);
@@ -60,9 +61,9 @@ fn a_leader_without_space_waits_for_a_node_that_has_some() {
     cluster.write_all(3, 3);
 }
 
-/// A new leader does not know yet whether the other disks have space. If it transferred leadership
-/// before it had an answer, the next leader would do the same, and each term uses space that is
-/// reserved for votes.
+/// A new leader does not yet know whether the other disks have space. If it transferred leadership
+/// before hearing back, the next leader would do the same, and every term consumes space reserved
+/// for votes.
 #[test]
 fn a_new_leader_without_space_keeps_leading_while_all_disks_are_full() {
     let mut cluster = Cluster::new(8, &[]);
@@ -82,7 +83,7 @@ fn a_new_leader_without_space_keeps_leading_while_all_disks_are_full() {
     }
 }
 
-/// The first heartbeat of the term asks the voters whether their disks have space.
+/// The term's first heartbeat discovers which voters have disk space.
 #[test]
 fn a_new_leader_without_space_transfers_leadership_after_its_first_heartbeat() {
     let mut cluster = Cluster::new(8, &[]);

@@ -19,9 +19,9 @@ use crate::machine::{CLUSTER, Lines, Only, once, options};
 /// The expected content of a stored directory.
 struct Golden {
     name: &'static str,
-    /// The level of the formats that the cluster uses.
+    /// The cluster's format version.
     level: u32,
-    /// The id of the session in the directory.
+    /// The ID of the session in the directory.
     session: u64,
     /// The index of the last log entry.
     last: u64,
@@ -135,7 +135,7 @@ pub(crate) fn copy(from: &Path, to: &Path) {
 fn directories_of_all_versions_open() {
     let mut names: Vec<_> =
         fs::read_dir(golden()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
-    names.retain(|name| name != "kv"); // The directories of the key-value store have their own tests.
+    names.retain(|name| name != "kv"); // The key-value store has separate tests.
     names.sort();
     assert!(names.iter().eq(GOLDEN.iter().map(|known| known.name)), "{names:?}");
     for known in &GOLDEN {
@@ -178,15 +178,15 @@ fn directories_of_all_versions_open() {
         let unknown = Outcome::Refused(Refused::SessionUnknown);
         assert_eq!(of_other, if known.level < 4 { retry } else { unknown }, "{name}");
         node.write("more");
-        assert_eq!(node.replica.level(), known.level, "{name} is not upgraded by itself");
+        assert_eq!(node.replica.level(), known.level, "{name} is not upgraded automatically");
         drop(node);
         let node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         assert_eq!(node.replica.machine().0.len(), 35);
     }
 }
 
-/// An older program founded the cluster. Until the operator upgrades the cluster, the older program
-/// can read everything that this program writes. So an upgrade of the program can be undone.
+/// An older binary bootstrapped the cluster. Until the operator upgrades the cluster, that binary
+/// can read everything that this one writes, so a rollback is possible.
 #[test]
 fn without_an_upgrade_the_formats_stay() {
     let place = tempfile::tempdir().unwrap();
@@ -197,13 +197,13 @@ fn without_an_upgrade_the_formats_stay() {
     for number in 0..30 {
         node.write(&format!("new line {number}"));
     }
-    let opened = session - 1; // The leader's no-op stands before the session.
+    let opened = session - 1; // The leader's no-op precedes the session.
     drop(node);
     assert_eq!(versions(&dir), GOLDEN[0].name);
     for file in fs::read_dir(dir.join("snapshots")).unwrap() {
         assert_eq!(state_version(&file.unwrap().path()), 1);
     }
-    assert_eq!(opened, GOLDEN[0].last + 1, "a session is named after its entry");
+    assert_eq!(opened, GOLDEN[0].last + 1, "the session ID is its entry's index");
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     for entry in &inspect(&disk, &dir).unwrap().log.entries {
         if let Payload::Data(data) = &entry.payload {
@@ -212,7 +212,7 @@ fn without_an_upgrade_the_formats_stay() {
     }
 }
 
-/// A cluster of any version can be raised to the current level, and keeps its data.
+/// A cluster at any format version can be upgraded to the current one, and keeps its data.
 #[test]
 fn every_version_can_be_upgraded() {
     for known in &GOLDEN {
@@ -245,8 +245,8 @@ fn every_version_can_be_upgraded() {
     }
 }
 
-/// Until the upgrade, the entries of a client with a name are those of any other client, so the older
-/// program reads them and the snapshots.
+/// Until the upgrade, a named client's entries are identical to anonymous ones, so the older binary
+/// can read them and the snapshots.
 #[test]
 fn below_level_4_no_name_is_written() {
     for known in GOLDEN.iter().filter(|known| known.level < 4) {
@@ -272,7 +272,8 @@ fn below_level_4_no_name_is_written() {
     }
 }
 
-/// A backup is a copy of a snapshot. That of any version makes a cluster at the current level.
+/// A backup is a copy of a snapshot. Restoring one from any version yields a cluster at the current
+/// format version.
 #[test]
 fn the_backup_of_every_version_can_be_restored() {
     for known in &GOLDEN {
@@ -300,7 +301,7 @@ fn the_backup_of_every_version_can_be_restored() {
     }
 }
 
-/// The format versions in a directory, in the form of the names below `tests/golden/`.
+/// A directory's format versions, written like the names in `tests/golden/`.
 fn versions(dir: &Path) -> String {
     let first = |name: &str| {
         let mut files: Vec<_> =
@@ -322,8 +323,8 @@ fn versions(dir: &Path) -> String {
     }
 }
 
-/// Each new format version needs a stored directory. If it is missing, this test creates it in the
-/// system's directory for temporary files, and prints the command that copies it to its place.
+/// Each new format version needs a golden directory. If it is missing, this test creates it in the
+/// temporary directory, and prints the command to copy it into place.
 #[test]
 fn every_version_has_a_directory() {
     let place = tempfile::tempdir().unwrap();

@@ -31,7 +31,7 @@ fn an_identity_is_read_back() {
 fn a_directory_with_other_files_is_refused() {
     let dir = tempfile::tempdir().unwrap();
     let _lock = RealDisk.lock(dir.path()).unwrap();
-    assert_eq!(Identity::load(&RealDisk, dir.path()).unwrap(), None, "a lock is nobody's data");
+    assert_eq!(Identity::load(&RealDisk, dir.path()).unwrap(), None, "a lock file is not data");
     let wal = dir.path().join("wal");
     std::fs::create_dir_all(wal.join("lost+found")).unwrap();
     assert_eq!(Identity::load(&RealDisk, dir.path()).unwrap(), None, "a disk is mounted there");
@@ -49,8 +49,8 @@ fn a_directory_with_other_files_is_refused() {
     assert!(wal.join("lost+found").is_dir());
 }
 
-/// If the identity of a used directory is deleted or renamed, the node refuses to start. Otherwise
-/// it would replace the log.
+/// If a used directory's identity is deleted or renamed, the node does not start. Otherwise it
+/// would replace the WAL.
 #[test]
 fn a_log_without_its_identity_is_not_a_leftover() {
     let refused = |disk: &MemDisk| match Identity::load(disk, root()).unwrap_err() {
@@ -70,7 +70,7 @@ fn a_log_without_its_identity_is_not_a_leftover() {
     let leftover = fresh();
     leftover.create_dir(&root().join("snapshots")).unwrap();
     leftover.set_bytes(&root().join("wal/spare-0.tmp"), vec![1; 100]);
-    assert_eq!(Identity::load(&leftover, root()).unwrap(), None, "nothing was promised");
+    assert_eq!(Identity::load(&leftover, root()).unwrap(), None, "nothing was persisted");
     identity().create(&leftover, root(), 8 << 10).unwrap();
 
     let written = fresh();
@@ -96,7 +96,7 @@ fn a_log_without_its_identity_is_not_a_leftover() {
     assert_eq!(refused(&snapshot), "snapshots/incoming.part");
 }
 
-/// The directory of a node that waits to join a cluster.
+/// The directory of a node that is waiting to join a cluster.
 fn joining() -> (MemDisk, Identity) {
     let disk = MemDisk::new();
     let waiting = Identity { bootstrap: Membership::default(), ..identity() };

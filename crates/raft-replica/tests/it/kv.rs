@@ -1,4 +1,4 @@
-//! The key-value store in a replica: its rules, its memory and its stored data.
+//! The key-value store in a replica: versioning, memory and stored data.
 
 mod golden;
 mod long_commands;
@@ -31,7 +31,8 @@ impl KvNode {
     }
 }
 
-/// Starts a node that takes snapshots only for backups. A new cluster begins at this level.
+/// Starts a node that only takes snapshots for backups. A new cluster starts at format version
+/// `level`.
 fn start_at(disk: &MemDisk, level: u32) -> KvNode {
     let options = Options {
         segment_bytes: 1 << 20,

@@ -1,5 +1,4 @@
-//! A complete replica of a cluster with a single member, on any disk, with a simple state machine
-//! and driver.
+//! A complete single-node replica on any disk, with a simple state machine and driver.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -25,16 +24,16 @@ pub(crate) const LONG_BYTES: usize = 1 << 20;
 /// A command that removes all lines.
 pub(crate) const CLEAR: &[u8] = b"clear";
 
-/// A command that is invalid if the state has this line already.
+/// A command that is invalid if the state already has this line.
 pub(crate) const UNIQUE: &str = "unique";
 
 thread_local! {
-    /// The version of the rules that the program of the running test knows.
+    /// The latest state machine version that the simulated binary supports.
     pub(crate) static PROGRAM: Cell<u32> = const { Cell::new(1) };
 }
 
-/// A state machine that stores each command except [`CLEAR`] as a line. The number is the version
-/// of its rules. From version 2 on, it marks each new line.
+/// A state machine that stores each command except [`CLEAR`] as a line. The number is its active
+/// version. Since version 2, it marks each new line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Lines(pub(crate) Vec<Bytes>, u32);
 
@@ -128,9 +127,9 @@ pub(crate) struct Only<S: StateMachine = Lines> {
     now: Instant,
     tokens: u64,
     pub(crate) answers: Vec<Answer>,
-    /// The most bytes of results that came in one turn.
+    /// The largest total result size of any turn.
     pub(crate) result_bytes_max: usize,
-    /// Whether jobs on snapshot files never end.
+    /// Whether snapshot jobs never complete.
     pub(crate) holds_jobs: bool,
 }
 
@@ -173,7 +172,7 @@ impl Only {
         Self::open_at(disk, dir, options, LEVEL_MAX)
     }
 
-    /// Opens a directory. If it is new, the cluster begins at this level.
+    /// Opens a directory. If it is new, the cluster starts at format version `level`.
     pub(crate) fn open_at(
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
@@ -220,7 +219,7 @@ impl<S: StateMachine + Default> Only<S> {
             self.replica.tick(self.now);
             self.settle();
         }
-        panic!("it does not get itself elected: {:?}", self.replica.status(self.now));
+        panic!("the node was not elected: {:?}", self.replica.status(self.now));
     }
 
     /// Makes the node leader, but does not let it commit an entry of its term.
@@ -286,14 +285,14 @@ impl<S: StateMachine + Default> Only<S> {
         }
     }
 
-    /// Raises the cluster to this level of formats.
+    /// Upgrades the cluster to format version `level`.
     pub(crate) fn upgrade(&mut self, level: u32) -> Outcome {
         self.tokens += 1;
         self.replica.upgrade(self.now, Token(self.tokens), level);
         self.outcome(Token(self.tokens))
     }
 
-    /// Asks for a backup.
+    /// Requests a backup.
     pub(crate) fn back_up(&mut self) -> (Outcome, Backup) {
         self.tokens += 1;
         let token = Token(self.tokens);
@@ -305,7 +304,7 @@ impl<S: StateMachine + Default> Only<S> {
     fn outcome(&mut self, token: Token) -> Outcome {
         self.settle();
         let position = self.answers.iter().position(|answer| answer.token == token);
-        self.answers.swap_remove(position.expect("alone, it is decided at once")).outcome
+        self.answers.swap_remove(position.expect("a single node responds immediately")).outcome
     }
 
     /// Adds a learner.

@@ -1,4 +1,4 @@
-//! A disk in memory. It loses unsynced data in a crash, and fails on request.
+//! An in-memory disk with fault injection. It loses unsynced data in a crash.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -133,8 +133,7 @@ impl MemDisk {
         }
     }
 
-    /// Starts a new process after the old process has exited. Unsynced data stays in the memory of
-    /// the system.
+    /// Starts a new process after the old one has exited. Unsynced data stays in the page cache.
     pub(crate) fn restart(&self) {
         self.state().fault = Fault::None;
     }
@@ -288,7 +287,7 @@ impl Disk for MemDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
         let mut state = self.state();
         state.call()?;
-        // New directories are durable at once. A crash can only remove files in them.
+        // New directories are durable immediately. A crash can only remove files in them.
         state.dirs.entry(dir.into()).or_default();
         Ok(())
     }

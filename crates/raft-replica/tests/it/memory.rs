@@ -1,4 +1,4 @@
-//! The quota of the state, and the budget for the memory.
+//! The storage quota and the memory budget.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,7 +14,7 @@ fn command(bytes: Bytes) -> RequestKind {
     RequestKind::Command { session: None, command: bytes }
 }
 
-/// Number of applied and of refused requests since the last call.
+/// The numbers of applied and rejected requests since the last call.
 fn outcomes(node: &mut Only) -> (usize, usize) {
     let full = Outcome::Refused(Refused::DiskFull);
     let answers = std::mem::take(&mut node.answers);
@@ -40,7 +40,7 @@ fn the_state_stays_within_its_quota() {
     }
 }
 
-/// Only the growth of the state counts, not the length of the commands before.
+/// Only state growth counts, not the size of the preceding commands.
 #[test]
 fn commands_that_free_space_use_no_quota() {
     let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();
@@ -51,8 +51,8 @@ fn commands_that_free_space_use_no_quota() {
     assert_eq!(outcomes(&mut node), (200, 0));
 }
 
-/// The log usually becomes larger than the last snapshot before the next one. If the budget leaves
-/// too little room for that, the replica takes the next snapshot earlier.
+/// The log usually outgrows the last snapshot before the next is taken. If the budget does not
+/// allow that, the replica snapshots earlier.
 #[test]
 fn a_small_budget_shortens_the_log() {
     let run = |budget: Option<u64>| {
@@ -76,7 +76,8 @@ fn a_small_budget_shortens_the_log() {
     assert!(tight > 50, "{tight} snapshots");
 }
 
-/// By their size, the log would take a million small entries, whose replay needs much longer than loading this state.
+/// Going by size alone, the log would hold a million small entries, which take much longer to
+/// replay than this state takes to load.
 #[test]
 fn the_time_of_a_replay_shortens_the_log() {
     let limits = Options { snapshot_entries: u64::MAX, snapshot_bytes: 1 << 10, ..options() };
@@ -91,16 +92,16 @@ fn the_time_of_a_replay_shortens_the_log() {
         places.push(newest(&node));
     }
     places.dedup();
-    places.retain(|&place| place > 24); // Earlier snapshots lack the large state.
+    places.retain(|&place| place > 24); // Earlier snapshots predate the large state.
     assert!(places.len() > 2, "{places:?}");
     assert!(
-        places.windows(2).all(|it| (100_000..300_000).contains(&(it[1] - it[0]))),
+        places.windows(2).all(|pair| (100_000..300_000).contains(&(pair[1] - pair[0]))),
         "{places:?}"
     );
 }
 
-/// After many failures, the replica waits a minute before its next snapshot, unless it exceeds its
-/// budget: then writes wait for this snapshot.
+/// After many failures, the replica backs off for a minute, unless it is over budget and writes are
+/// waiting for the snapshot.
 #[test]
 fn a_snapshot_that_writes_wait_for_is_repeated_soon() {
     for (budget, is_repeated) in [(u64::MAX, false), (0, true)] {

@@ -1,4 +1,4 @@
-//! The names of clients and of the state machine, which log and snapshots contain from level 4 on.
+//! Client and state machine names, which are recorded since format version 4.
 
 use std::io::{self, Read};
 use std::path::Path;
@@ -57,11 +57,11 @@ fn problems<S: StateMachine>(disk: &Arc<dyn Disk>) -> Vec<String> {
     inspection.problems.iter().map(ToString::to_string).collect()
 }
 
-/// The cluster began at the highest level or was upgraded to it. The name is only in the log, in the log
-/// and in a snapshot, or only in a snapshot.
+/// The cluster started at the latest format version or was upgraded to it. The name is in the log,
+/// in a snapshot, or in both.
 #[test]
 fn no_program_uses_the_data_of_another_state_machine() {
-    let refusal = "the data belongs to the state machine `unnamed`, and this program runs `bank`";
+    let refusal = "the data belongs to the state machine `unnamed`, but this binary runs `bank`";
     for (level, before, after) in
         [(4, 1, 0), (4, 40, 0), (1, 1, 0), (3, 13, 0), (3, 1, 10), (2, 1, 40)]
     {
@@ -88,11 +88,14 @@ fn no_program_uses_the_data_of_another_state_machine() {
         let restored =
             restore_backup::<Bank<true>>((&*disk, &backup), into, (NodeId(1), new_cluster()));
         errors.push(restored.unwrap_err().to_string());
-        assert!(errors.len() == 4 && errors.iter().all(|it| it.ends_with(refusal)), "{errors:#?}");
+        assert!(
+            errors.len() == 4 && errors.iter().all(|error| error.ends_with(refusal)),
+            "{errors:#?}"
+        );
     }
 }
 
-/// Below level 4 the data has no name, so only `restore` can refuse it.
+/// Before format version 4 the data has no name, so only `restore` can reject it.
 #[test]
 fn an_inspection_reads_the_snapshot() {
     let memory = MemDisk::new();
@@ -108,8 +111,8 @@ fn an_inspection_reads_the_snapshot() {
     );
 }
 
-/// The owner survives a restart from the log and from a snapshot. A session from before the upgrade gets
-/// its owner with its next write.
+/// The owner survives a restart from the log or a snapshot. A session from before the upgrade is
+/// claimed by its next writer.
 #[test]
 fn a_session_stays_with_its_client() {
     for level in 1..=LEVEL_MAX {
@@ -128,7 +131,11 @@ fn a_session_stays_with_its_client() {
             node.client = client("web");
             for (session, sequence) in [(old, 1), (old, 3), (unused, 1)] {
                 let outcome = node.request(once(session, sequence, "stolen"));
-                assert_eq!(outcome, Outcome::Refused(Refused::SessionUnknown), "level {level}");
+                assert_eq!(
+                    outcome,
+                    Outcome::Refused(Refused::SessionUnknown),
+                    "format version {level}"
+                );
             }
         }
         node.client = client("admin");

@@ -1,5 +1,5 @@
-//! A follower loses the connection to the leader after it has received the index for a read, but
-//! before it has applied this index.
+//! A follower loses its connection to the leader after receiving a read index, but before applying
+//! it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read, Write};
@@ -99,7 +99,7 @@ fn a_read_that_nothing_can_serve_any_more_is_refused() {
         Body::ReadIndex(id) => Some(id),
         _ => None,
     });
-    let id = asked.expect("the leader is asked");
+    let id = asked.expect("the follower sends ReadIndex");
     let reply = Body::ReadIndexReply { id, index: Index(5) };
     replica.receive(Instant(3), from_leader(reply));
     assert_eq!(replica.take().answers, [], "entry 5 has not arrived");

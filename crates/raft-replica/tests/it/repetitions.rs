@@ -1,4 +1,4 @@
-//! The repetition of a write gets the first answer, even if the leader refuses new writes.
+//! A retried write receives the original response, even if the leader is rejecting new writes.
 
 use raft_replica::{Outcome, Owner, Refused};
 
@@ -34,8 +34,8 @@ fn an_applied_write_is_never_refused() {
     }
 }
 
-/// The first attempt is in the log, but not applied yet. Another command with its sequence number does
-/// not pass the quota.
+/// The first attempt is in the log, but unapplied. A different command with the same sequence
+/// number cannot bypass the quota.
 #[test]
 fn a_write_in_the_log_is_not_refused_at_the_quota() {
     let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();

@@ -1,4 +1,4 @@
-//! Three replicas in a single thread, with disks in memory and messages that arrive at once.
+//! Three replicas on a single thread, with in-memory disks and instant message delivery.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::{self, Read, Write};
@@ -66,15 +66,15 @@ impl Image for Counter {
     }
 }
 
-/// A running process of a node.
+/// A running node.
 pub(crate) struct Process {
     pub(crate) replica: Replica<Counter>,
     wal: Wal,
     snapshots: SnapshotStore,
-    /// The number of the latest writes of the log that are not durable yet, and these writes.
+    /// How many of the latest WAL writes stay unsynced, and those writes.
     pub(crate) syncs_behind: usize,
     unsynced: VecDeque<Persist>,
-    /// Whether the jobs on snapshot files wait, and these jobs.
+    /// Whether snapshot jobs are held back, and those jobs.
     pub(crate) holds_jobs: bool,
     jobs: VecDeque<SnapshotJob<Counter>>,
 }
@@ -201,7 +201,7 @@ impl Cluster {
             }
             self.now = self.now.after(Duration::from_millis(10));
         }
-        panic!("nobody is elected");
+        panic!("no leader was elected");
     }
 
     /// Makes this node the leader.
@@ -215,7 +215,7 @@ impl Cluster {
         assert_eq!(self.leader(), id);
     }
 
-    /// Lets time pass.
+    /// Advances the time.
     pub(crate) fn pass(&mut self, duration: Duration) {
         let end = self.now.after(duration);
         while self.now < end {
@@ -224,7 +224,8 @@ impl Cluster {
         }
     }
 
-    /// Writes a command, and lets all nodes apply it. Returns `None` if the leader does not answer.
+    /// Writes a command, and waits for all nodes to apply it. Returns `None` if the leader does not
+    /// respond.
     pub(crate) fn write(&mut self, leader: u64, command: &'static str) -> Option<Outcome> {
         self.tokens += 1;
         let token = Token(self.tokens);
@@ -234,7 +235,7 @@ impl Cluster {
         let process = self.processes.get_mut(&NodeId(leader)).unwrap();
         process.replica.propose(now, 1_000, vec![Request { token, kind }]);
         self.settle();
-        // The next message of the leader tells the followers that the command is committed.
+        // The leader's next message carries the new commit index.
         self.now = self.now.after(Duration::from_millis(50));
         self.settle();
         self.answers.remove(&token)
@@ -288,7 +289,7 @@ impl Process {
             idle = false;
         }
         for answer in new_answers {
-            assert!(answer.token.0 < 1_000, "its own proposals are nobody's request");
+            assert!(answer.token.0 < 1_000, "internal proposals get no response");
             answers.insert(answer.token, answer.outcome);
         }
         idle

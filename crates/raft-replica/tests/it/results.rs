@@ -8,8 +8,8 @@ use crate::machine::{LONG, LONG_BYTES, Only};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
-/// The results of short requests do not fill the memory: a turn has some of them, in the order of the log, and all
-/// requests are answered.
+/// Large results cannot exhaust memory: each turn returns only some of them, in log order, and
+/// every request gets a response.
 #[test]
 fn a_turn_has_a_limited_amount_of_results() {
     const EACH: usize = 30;

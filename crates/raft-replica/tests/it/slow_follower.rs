@@ -1,4 +1,4 @@
-//! Followers that are slower than the cluster: their own memory, and that of their leader.
+//! Memory usage on slow followers and on their leader.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn snapshot_of(cluster: &Cluster, id: u64) -> Index {
     cluster.replica(id).status(cluster.now).snapshot
 }
 
-/// n1 leads, and the disk of n3 never has the entries that n3 has just applied.
+/// n1 is the leader, and n3's durable index always lags behind its applied index.
 fn with_slow_disk(snapshot_entries: u64) -> Cluster {
     let mut cluster = Cluster::new(0, &[]);
     cluster.snapshot_entries = snapshot_entries;
@@ -31,7 +31,7 @@ fn with_slow_disk(snapshot_entries: u64) -> Cluster {
     cluster
 }
 
-/// n1 leads with a small budget. n3 needs a snapshot, but does not work on it yet.
+/// n1 is the leader, with a small budget. n3 needs a snapshot, but is not processing it yet.
 fn with_transfer() -> Cluster {
     let mut cluster = Cluster::new(0, &[]);
     cluster.elect(1);
@@ -54,7 +54,7 @@ fn a_follower_with_a_slow_disk_takes_snapshots_under_steady_load() {
     for _ in 0..100 {
         cluster.write_all(1, 1);
         let node = cluster.replica(3).node();
-        assert!(node.last().index.0 - node.first_index().0 < 20, "the log grows");
+        assert!(node.last().index.0 - node.first_index().0 < 20, "the log keeps growing");
         assert!(snapshot_of(&cluster, 3) <= node.durable_index());
     }
     // The snapshots are usable after the loss of the unsynced entries.
@@ -77,7 +77,8 @@ fn a_backup_finishes_on_a_follower_with_a_slow_disk() {
     assert!(acknowledged <= snapshot_of(&cluster, 3));
 }
 
-/// After a power loss, the node would otherwise begin with older rights, and its log would not show that.
+/// Otherwise, the node would restart with stale permissions after a power loss, and its log would
+/// not show it.
 #[test]
 fn a_follower_loads_a_snapshot_only_when_its_log_names_it() {
     let mut cluster = with_transfer();
@@ -88,7 +89,7 @@ fn a_follower_loads_a_snapshot_only_when_its_log_names_it() {
     }
     cluster.pass(Duration::from_millis(100));
     assert!(cluster.replica(3).applied() < snapshot_of(&cluster, 3));
-    assert!(!cluster.replica(3).has_more_results(), "the driver would never rest");
+    assert!(!cluster.replica(3).has_more_results(), "the driver would busy-loop");
     process(&mut cluster, 3).syncs_behind = 0;
     cluster.pass(Duration::from_millis(100));
     assert!(snapshot_of(&cluster, 3) <= cluster.replica(3).applied());
@@ -116,7 +117,7 @@ fn the_log_grows_in_step_with_a_transfer() {
     let sent = snapshot_of(&cluster, 1);
     let mut tokens = 500..999;
     while cluster.replica(1).room() != 0 {
-        let token = Token(tokens.next().expect("the room has no end"));
+        let token = Token(tokens.next().expect("backpressure never started"));
         let kind = RequestKind::Command { session: None, command: Bytes::from_static(b"count") };
         process(&mut cluster, 1).replica.propose(now, 1_000, vec![Request { token, kind }]);
         cluster.settle();
@@ -151,7 +152,7 @@ fn a_follower_frees_its_state_before_it_loads_a_snapshot() {
     assert_eq!(Ok(result), cluster.replica(1).machine().query(b""));
 }
 
-/// A log full of uncommitted entries leaves room for the entry that commits or replaces them.
+/// A log full of uncommitted entries still admits the entry that commits or replaces them.
 #[test]
 fn a_log_that_no_snapshot_can_shorten_has_room() {
     let mut cluster = Cluster::new(0, &[]);

@@ -1,4 +1,4 @@
-//! A start on a slow disk does not wait for one sync after the other.
+//! Startup fsyncs run concurrently, so their latencies do not add up on a slow disk.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Condvar, Mutex};
@@ -10,11 +10,10 @@ use crate::machine::Only;
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
-/// What a start has to sync: the end of the log, and the names in the data directory, of the log's segments and
-/// of the snapshots.
+/// What startup must sync: the WAL's tail, and the data, WAL and snapshot directories.
 const SYNCS: u64 = 4;
 
-/// A disk on which each sync blocks until [`SYNCS`] syncs are under way.
+/// A disk on which each sync blocks until [`SYNCS`] syncs are in flight.
 #[derive(Default)]
 struct SyncBarrier {
     is_slow: AtomicBool,
@@ -48,7 +47,7 @@ fn all_syncs_of_a_start_are_under_way_at_the_same_time() {
     drop(node);
     barrier.is_slow.store(true, Ordering::Relaxed);
     let node = Only::open(&disk, root()).unwrap();
-    assert!(!barrier.gave_up.load(Ordering::Relaxed), "a sync waited for another one to end");
+    assert!(!barrier.gave_up.load(Ordering::Relaxed), "the syncs ran sequentially");
     assert_eq!(*barrier.under_way.lock().unwrap(), SYNCS);
     barrier.is_slow.store(false, Ordering::Relaxed);
     assert_eq!(node.lead().replica.machine().0, ["line"]);

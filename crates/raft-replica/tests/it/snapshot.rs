@@ -1,5 +1,5 @@
-//! After a crash, a snapshot file is either complete or missing, both for own snapshots and for
-//! received snapshots.
+//! After a crash, a snapshot file is either complete or absent, whether it was built locally or
+//! received.
 
 use std::io::Read as _;
 use std::sync::Arc;
@@ -37,12 +37,11 @@ fn damaged<T>(result: Result<T, StorageError>) -> String {
     match result {
         Err(StorageError::Damaged(damage)) => damage.what,
         Err(error) => panic!("{error}"),
-        Ok(_) => panic!("damage goes unnoticed"),
+        Ok(_) => panic!("corruption went undetected"),
     }
 }
 
-/// Writes and reads on the real disk: the whole snapshot, chunks of it, and a stream that was
-/// written in small pieces.
+/// On the real disk, writes a snapshot in small chunks, and reads it back whole and in chunks.
 #[test]
 fn snapshot_is_read_back() {
     let dir = tempfile::tempdir().unwrap();
@@ -108,7 +107,7 @@ fn a_snapshot_arrives_in_pieces() {
         let meta = write(&mut leader, 5, len);
         send(&mut leader, &mut follower, &meta);
         assert_eq!(read(&follower, &meta).unwrap(), payload(len));
-        assert_eq!(send(&mut leader, &mut follower, &meta), 1, "it is there already");
+        assert_eq!(send(&mut leader, &mut follower, &meta), 1, "it already exists");
         assert_eq!(read(&store(&there), &meta).unwrap(), payload(len));
     }
 }
@@ -146,11 +145,11 @@ fn a_transfer_goes_on_after_a_restart_and_gives_way_to_another() {
     assert_eq!(stage(&mut follower, &old, 0, &data).unwrap().next_offset, 200);
     assert_eq!(stage(&mut follower, &new, 200, &data).unwrap().next_offset, 0);
     send(&mut leader, &mut follower, &new);
-    assert_eq!(stage(&mut follower, &old, 200, &data).unwrap().next_offset, 0, "it was given up");
+    assert_eq!(stage(&mut follower, &old, 200, &data).unwrap().next_offset, 0, "it was abandoned");
     assert_eq!(read(&follower, &new).unwrap(), payload(400));
 }
 
-/// The follower does not write a chunk with a wrong checksum. Its answer tells how much it has.
+/// The follower does not write a chunk with a bad checksum. Its response reports how much it has.
 #[test]
 fn a_changed_piece_is_not_written() {
     let mut leader = store(&MemDisk::new());
@@ -175,10 +174,7 @@ fn a_wrong_checksum_starts_the_transfer_again() {
     let meta = write(&mut leader, 5, 300);
     let mut data = payload(300);
     data[77] ^= 1;
-    assert_eq!(
-        damaged(stage(&mut follower, &meta, 0, &data)),
-        "the checksum of what begins here is wrong"
-    );
+    assert_eq!(damaged(stage(&mut follower, &meta, 0, &data)), "checksum mismatch in the payload");
     assert!(follower.newest_matching(|_| true).unwrap().is_none());
     send(&mut leader, &mut follower, &meta);
     assert_eq!(read(&follower, &meta).unwrap(), payload(300));
@@ -310,7 +306,7 @@ fn write_large(store: &mut SnapshotStore) -> SnapshotMeta {
     store.write(id(5, 1), &membership, |out| out.write_all(&vec![7; LARGE])).unwrap()
 }
 
-/// The store calls the pace function after each written piece and after each removed part.
+/// The store calls the pace function after writing or freeing each chunk.
 #[test]
 fn a_large_snapshot_is_written_and_removed_in_steps() {
     let disk = MemDisk::new();
@@ -324,7 +320,7 @@ fn a_large_snapshot_is_written_and_removed_in_steps() {
     assert_eq!(steps.swap(0, Relaxed), 36);
     assert!(store.reader(&old).is_ok());
     let new = write(&mut store, 6, 10);
-    assert_eq!(steps.load(Relaxed), 0, "small ones are not held up");
+    assert_eq!(steps.load(Relaxed), 0, "small snapshots are not throttled");
     store.keep_only(&new, &[]).unwrap();
     assert_eq!(steps.load(Relaxed), 2);
     assert_eq!(names(&disk), ["00000001-0000000000000006.snap"]);
@@ -405,7 +401,8 @@ fn a_crash_leaves_no_snapshot_half_overwritten() {
             let written = write_over(&mut first, &old.unwrap(), &new_payload);
             disk.crash(kind, &mut Rng::new(call));
             let second = store(&disk);
-            let found = [5, 6, 7].map(|index| second.newest_matching(|it| it.last == id(index, 1)));
+            let found =
+                [5, 6, 7].map(|index| second.newest_matching(|meta| meta.last == id(index, 1)));
             let found: Vec<_> = found.into_iter().filter_map(Result::unwrap).collect();
             assert_eq!(found.len(), names(&disk).len(), "{context}");
             assert!(found.contains(&newest), "{context}");

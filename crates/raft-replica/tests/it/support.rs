@@ -10,7 +10,7 @@ use raft_core::{
 };
 use raft_replica::{Disk, Recovered, RecoveryReport, StorageError, Wal, WalOptions};
 
-/// Random numbers from a seed, with the algorithm xorshift64*.
+/// A seeded xorshift64* generator.
 pub(crate) struct Rng(u64);
 
 impl Rng {
@@ -106,7 +106,7 @@ pub(crate) fn apply(log: &mut Recovered, job: &Persist) {
     }
     for entry in &job.entries {
         log.entries.retain(|old| old.id.index < entry.id.index);
-        assert_eq!(entry.id.index, last(log).index.next(), "the test makes sense");
+        assert_eq!(entry.id.index, last(log).index.next(), "the test generated a gap");
         log.entries.push(entry.clone());
     }
 }

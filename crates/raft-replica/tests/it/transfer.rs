@@ -1,6 +1,5 @@
-//! Transfers of snapshots that are interrupted at any chunk or call, or whose received data is
-//! damaged. The transfer resumes where possible, and the follower receives exactly the leader's
-//! snapshot.
+//! Snapshot transfers that are interrupted at any chunk or call, or whose staged data is corrupt.
+//! The transfer resumes where possible, and the follower receives exactly the leader's snapshot.
 
 use std::io::{self, Read as _};
 use std::path::PathBuf;
@@ -44,8 +43,8 @@ impl Transfer {
         follower.stage(&self.meta, offset, &data, crc32c::crc32c(&data))
     }
 
-    /// Sends up to `count` chunks, beginning with the first chunk that the follower lacks. Returns
-    /// the progress.
+    /// Sends up to `count` chunks, starting with the first one that the follower is missing.
+    /// Returns the progress.
     fn send(
         &mut self,
         follower: &mut SnapshotStore,
@@ -141,7 +140,7 @@ fn a_kill_at_any_call_costs_nothing_acknowledged() {
         let from = transfer.bring_to_its_end(&mut transfer.follower());
         assert!(
             acknowledged <= from,
-            "call {call}: {acknowledged} acknowledged, goes on at {from}"
+            "call {call}: {acknowledged} acknowledged, resumed at {from}"
         );
         if over {
             break;
@@ -188,8 +187,8 @@ fn a_long_transfer_is_synced_on_the_way() {
     assert!(staged.complete);
 }
 
-/// Either file is truncated at any position or has a flipped bit. The follower keeps the data
-/// before the damage, and the leader sends the rest again.
+/// Either file is truncated at any offset or has a flipped bit. The follower keeps the data before
+/// the corruption, and the leader resends the rest.
 #[test]
 fn a_damaged_staging_file_is_believed_up_to_the_damage() {
     let mut transfer = Transfer::new(450);
@@ -214,8 +213,7 @@ fn a_damaged_staging_file_is_believed_up_to_the_damage() {
     }
 }
 
-/// The follower discards the received part of another snapshot, of another cluster, or of an
-/// unknown origin.
+/// The follower discards staged data from another snapshot, another cluster, or an unknown source.
 #[test]
 fn a_foreign_staging_file_is_given_up() {
     let mut transfer = Transfer::new(450);
@@ -243,9 +241,8 @@ fn a_foreign_staging_file_is_given_up() {
     }
 }
 
-/// While the follower receives a snapshot, the leader sends a newer snapshot. The newer snapshot
-/// replaces the older, and the follower does not accept the end of the older snapshot as the end of
-/// the newer.
+/// The leader sends a newer snapshot in the middle of a transfer. It replaces the older one, and
+/// the follower does not mistake the older one's tail for the newer one's.
 #[test]
 fn a_newer_snapshot_takes_the_place_of_an_older() {
     let mut transfer = Transfer::new(450);
@@ -261,8 +258,8 @@ fn a_newer_snapshot_takes_the_place_of_an_older() {
     assert_eq!(follower.newest_matching(|_| true).unwrap().as_ref(), Some(&transfer.meta));
 }
 
-/// The follower has received the whole snapshot, but the log does not name it yet. The leader does
-/// not send it again.
+/// The follower has received the whole snapshot, but has not recorded it in the WAL yet. The leader
+/// does not resend it.
 #[test]
 fn a_restart_before_the_install_costs_no_bytes() {
     for kind in [None, Some(Crash::Nothing), Some(Crash::Something)] {
@@ -293,7 +290,7 @@ fn a_useless_staging_file_is_removed() {
     assert_eq!(names(&transfer.there), ["00000001-0000000000000005.snap"]);
 }
 
-/// The leader does not send a damaged snapshot, because no follower could ever complete it.
+/// The leader does not send a corrupt snapshot, because no follower could ever complete it.
 #[test]
 fn a_damaged_snapshot_is_not_sent() {
     let disk = MemDisk::new();
@@ -304,14 +301,14 @@ fn a_damaged_snapshot_is_not_sent() {
     disk.set_bytes(&path, bytes);
     match store(&disk, 7).read(&meta, 0, 10) {
         Err(StorageError::Damaged(damage)) => {
-            assert_eq!(damage.what, "the checksum of what begins here is wrong");
+            assert_eq!(damage.what, "checksum mismatch in the payload");
         }
         other => panic!("{other:?}"),
     }
 }
 
-/// On a full disk, a transfer and the creation of a snapshot end with an error that names the
-/// cause. They damage nothing, and both work again when there is space.
+/// On a full disk, receiving or building a snapshot fails with an error that reports the cause.
+/// Nothing is corrupted, and both work again once there is space.
 #[test]
 fn a_full_disk_damages_nothing() {
     let full = |result: Result<(), StorageError>| match result {

@@ -1,4 +1,4 @@
-//! Levels of the formats, and the log's time.
+//! Format versions and log time.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ fn founded() -> (MemDisk, Only) {
     (disk, node)
 }
 
-/// A new cluster has its level and its id before the first request of a client, and keeps both.
+/// A new cluster has its format version and ID before the first client request, and keeps both.
 #[test]
 fn a_new_cluster_begins_at_the_highest_level() {
     let (disk, node) = founded();
@@ -26,7 +26,7 @@ fn a_new_cluster_begins_at_the_highest_level() {
     assert!(id != 0 && node.replica.level() == LEVEL_MAX);
     drop(node);
     let mut node = Only::open(&disk, root()).unwrap();
-    assert_eq!(node.replica.level(), LEVEL_MAX, "also before anything is applied");
+    assert_eq!(node.replica.level(), LEVEL_MAX, "even before anything is applied");
     node = node.lead();
     assert_eq!(node.upgrade(LEVEL_MAX), Outcome::Done);
     assert_eq!((node.replica.cluster_id(), node.replica.level()), (id, LEVEL_MAX));
@@ -34,8 +34,8 @@ fn a_new_cluster_begins_at_the_highest_level() {
     assert!(matches!(refused, Outcome::Refused(Refused::Invalid(_))), "{refused:?}");
 }
 
-/// A new program knows new rules. They apply only to the commands after the upgrade, also when the node
-/// applies the log again after a restart. The old program can no longer read the state.
+/// A new state machine version only applies to commands after the upgrade, even on replay after a
+/// restart. The old binary can no longer read the state.
 #[test]
 fn new_rules_apply_from_the_upgrade_on() {
     let (disk, mut node) = founded();
@@ -65,12 +65,12 @@ fn new_rules_apply_from_the_upgrade_on() {
     drop(node);
     PROGRAM.set(1);
     let error = Only::open(&disk, root()).map(drop).unwrap_err().to_string();
-    let expected =
-        "the cluster uses version 2 of the state machine, and this program knows versions up to 1";
+    let expected = "the cluster uses version 2 of the state machine, but this binary supports versions up to \
+         1";
     assert!(error.ends_with(expected), "{error}");
 }
 
-/// A new cluster begins with the newest rules of its program.
+/// A new cluster starts at its binary's latest state machine version.
 #[test]
 fn a_new_cluster_begins_with_the_newest_rules() {
     PROGRAM.set(3);
@@ -79,9 +79,9 @@ fn a_new_cluster_begins_with_the_newest_rules() {
     assert_eq!((node.replica.rules(), &node.replica.machine().0[0][..]), (3, &b"new line"[..]));
 }
 
-/// Two older programs have founded the cluster, and no client has written yet. The third initial member
-/// starts late with a newer program. It must not take its own rules for those of the cluster, or it
-/// would refuse older peers, and upgrade without a look at their programs.
+/// Two older binaries have bootstrapped the cluster, and no client has written yet. The third
+/// initial member starts late with a newer binary. It must not mistake its state machine version
+/// for the cluster's, or it would reject older peers, and upgrade without checking their versions.
 #[test]
 fn a_late_founder_takes_the_rules_of_the_cluster() {
     let mut cluster = Cluster::new(0, &[]);
@@ -96,7 +96,7 @@ fn a_late_founder_takes_the_rules_of_the_cluster() {
     assert_eq!((cluster.replica(3).rules(), cluster.replica(3).awaits_rules()), (1, false));
 }
 
-/// The state of a follower may be too old to judge a command.
+/// A follower's state may be too stale to validate a command.
 #[test]
 fn a_follower_leaves_the_check_of_a_command_to_the_leader() {
     let mut cluster = Cluster::new(0, &[]);
@@ -117,8 +117,8 @@ fn a_follower_leaves_the_check_of_a_command_to_the_leader() {
     }
 }
 
-/// A node that joins a cluster begins at level 1 and learns the cluster's level from the log,
-/// because the cluster may use an older level.
+/// A joining node starts at format version 1 and learns the actual version from the log, because
+/// the cluster may use an older one.
 #[test]
 fn a_node_that_joins_needs_no_level() {
     let disk = MemDisk::new();
@@ -127,8 +127,8 @@ fn a_node_that_joins_needs_no_level() {
     assert_eq!((node.replica.level(), node.replica.cluster_id()), (1, 0));
 }
 
-/// The wall clock of the leader jumps ahead by hours, or back. This neither ends a session early
-/// nor keeps it for ever.
+/// The leader's wall clock jumps hours forward, or backward. This neither expires a session early
+/// nor keeps it alive indefinitely.
 #[test]
 fn a_wrong_wall_clock_ends_no_session() {
     let (disk, mut node) = founded();
@@ -143,7 +143,7 @@ fn a_wrong_wall_clock_ends_no_session() {
     let mut node = Only::open(&disk, root()).unwrap().lead();
     let repeated = node.request_at(9 * HOUR_MS, once(session, 1, "one"));
     assert!(matches!(repeated, Outcome::Applied { duplicate: true, .. }), "{repeated:?}");
-    // The session lives for a minute of the log's time, which follows the monotonic clock.
+    // The session's TTL is one minute of log time, which follows the monotonic clock.
     node.wait(Duration::from_secs(50));
     node.request_at(0, once(session, 7, "in time"));
     node.wait(Duration::from_secs(50));

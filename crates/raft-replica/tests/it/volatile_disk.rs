@@ -64,7 +64,7 @@ impl FaultInjector for Storm {
     }
 }
 
-/// Creates the disk below with a directory, and a volatile disk on top of it.
+/// Creates an underlying disk with a directory, and a volatile disk on top of it.
 fn disks(storm: &Arc<Storm>) -> (MemDisk, VolatileDisk) {
     let below = MemDisk::new();
     below.create_dir(root()).unwrap();
@@ -95,20 +95,20 @@ fn unsynced_data_is_lost() {
     file.write_at(0, b"durable").unwrap();
     file.sync_data().unwrap();
     assert_eq!(disk.unsynced(), Unsynced { bytes: 0, names: 1 });
-    assert_eq!(over(&below, &storm).list(root()).unwrap(), [""; 0], "bytes are, the name is not");
+    assert_eq!(over(&below, &storm).list(root()).unwrap(), [""; 0], "the name is not durable");
     disk.sync_dir(root()).unwrap();
 
     file.write_at(3, b"XXXXXX").unwrap();
     disk.create_new(&path("b")).unwrap().write_at(0, b"b").unwrap();
     disk.rename(&path("a"), &path("c")).unwrap();
     assert_eq!(disk.list(root()).unwrap(), ["b", "c"]);
-    assert_eq!(content(&disk, &path("c")), b"durXXXXXX", "the process sees what it did");
+    assert_eq!(content(&disk, &path("c")), b"durXXXXXX", "the process reads its own writes");
     assert_eq!(disk.unsynced(), Unsynced { bytes: 10, names: 2 });
     drop((file, disk));
 
     let disk = over(&below, &storm);
     drop(disk.lock(root()).unwrap());
-    assert_eq!(below.list(root()).unwrap(), ["a"], "what has no name is swept away");
+    assert_eq!(below.list(root()).unwrap(), ["a"], "unnamed files are removed");
     assert_eq!(content(&disk, &path("a")), b"durable");
 }
 
@@ -125,7 +125,7 @@ fn a_failed_sync_makes_nothing_durable_ever() {
     file.write_at(0, &[2; SECTOR]).unwrap();
     storm.syncs.store(0, Ordering::Relaxed);
     assert_eq!(file.sync_data().unwrap_err().raw_os_error(), Some(5));
-    assert_eq!(disk.unsynced().bytes, 0, "it is taken for written");
+    assert_eq!(disk.unsynced().bytes, 0, "it is marked as clean");
     storm.syncs.store(u64::MAX, Ordering::Relaxed);
     file.write_at(1024, &[3; 8]).unwrap();
     file.sync_data().unwrap();
@@ -218,7 +218,7 @@ impl Content {
         }
     }
 
-    /// Whether a power loss may leave these bytes. Each sector must have a former content, or be
+    /// Whether a power loss may leave these bytes. Each sector must hold an earlier value or be
     /// missing.
     fn allows(&self, found: &[u8]) -> bool {
         found.chunks(SECTOR).enumerate().all(|(number, sector)| {
@@ -281,7 +281,7 @@ impl Model {
             (5, _, Some(at)) => drop(open.swap_remove(at)),
             (6, _, Some(at)) => {
                 let (file, handle) = &mut open[at];
-                let has_name = self.live.values().any(|it| it == file);
+                let has_name = self.live.values().any(|named| named == file);
                 assert_eq!(handle.sync_data().is_ok(), has_name);
                 let content = &mut self.files[*file];
                 *content = Content {
@@ -352,7 +352,7 @@ impl Model {
             }
             let bytes = content(below, &path(name));
             let one = possible.into_iter().flatten().any(|file| self.files[file].allows(&bytes));
-            assert!(one, "{name} holds what nobody wrote there");
+            assert!(one, "{name} holds data that was never written");
         }
     }
 }
@@ -378,7 +378,7 @@ fn a_power_loss_leaves_what_it_may() {
             drop(disk.lock(root()).unwrap());
             if writes_back == 0 {
                 model.check_exact(&below);
-                // The next round begins with the surviving data.
+                // The next round starts with the surviving data.
                 model = begin(&below);
             } else {
                 model.check_possible(&below);
@@ -401,8 +401,8 @@ fn begin(below: &MemDisk) -> Model {
     model
 }
 
-/// The power fails at any time. The log keeps all data that it reported as durable, and at most the
-/// batch that was being written in addition.
+/// The power fails at any time. The WAL keeps everything that it reported as durable, plus at most
+/// the in-flight batch.
 #[test]
 fn the_log_survives_power_losses() {
     let mut cut_short = 0;
@@ -422,7 +422,7 @@ fn the_log_survives_power_losses() {
                 possible = sure.clone();
                 apply(&mut possible, &job);
                 let prepared = match wal.prepare() {
-                    Some(job) => job.run().map(|it| wal.prepared(it)),
+                    Some(job) => job.run().map(|result| wal.prepared(result)),
                     None => Ok(()),
                 };
                 if prepared.is_err() || wal.run(vec![job]).is_err() {

@@ -1,5 +1,5 @@
-//! The log without faults: it returns the entries that were written, with the expected number of
-//! writes and files.
+//! The fault-free WAL: it returns the entries that were written, with the expected number of writes
+//! and files.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -43,7 +43,7 @@ fn log_after(jobs: &[Persist]) -> Recovered {
     log
 }
 
-/// Uses the real disk, and opens the log again after every job.
+/// Uses the real disk, and reopens the WAL after every job.
 #[test]
 fn log_is_read_back_after_each_job() {
     let dir = tempfile::tempdir().unwrap();
@@ -126,10 +126,10 @@ fn a_full_segment_is_followed_by_another() {
     let mut wal = create(&disk);
     fill(&mut wal, 1, 20);
     assert_eq!((wal.stats().rolls, wal.stats().rolls_inline), (4, 4));
-    assert!(wal.prepare().is_none(), "there is time for an older one to become free");
+    assert!(wal.prepare().is_none(), "a segment may still be retired in time");
     fill(&mut wal, 21, 22);
     let job = wal.prepare().unwrap();
-    assert!(wal.prepare().is_none(), "one is under way");
+    assert!(wal.prepare().is_none(), "a job is in flight");
     wal.prepared(job.run().unwrap());
     assert!(wal.prepare().is_none(), "there is nothing to do");
     fill(&mut wal, 23, 25);
@@ -138,8 +138,7 @@ fn a_full_segment_is_followed_by_another() {
     assert_eq!((found.entries.len(), report.segments), (25, 6));
 }
 
-/// A batch larger than a segment gets a segment of its own, and the log continues in the next
-/// segment.
+/// An oversized batch gets a dedicated segment, and the WAL continues in the next one.
 #[test]
 fn a_batch_larger_than_a_segment_is_written_whole() {
     let disk = MemDisk::new();
@@ -155,8 +154,8 @@ fn a_batch_larger_than_a_segment_is_written_whole() {
     assert_eq!((found.entries.len(), report.segments), (33, 3));
 }
 
-/// Large frames get segments of full length that are not filled with zeros. If there is no space for
-/// such a segment, a short segment is enough.
+/// Large frames get segments of full length that are not filled with zeros. If there is no space
+/// for such a segment, a short segment is enough.
 #[test]
 fn large_frames_get_long_segments() {
     const LONG: u64 = 8 << 20;
@@ -180,8 +179,8 @@ fn large_frames_get_long_segments() {
     }
 }
 
-/// In a long segment, zeros follow a frame up to the end of a page. They destroy no frame, and after a
-/// crash the log has every durable entry.
+/// In a long segment, frames are zero-padded to the end of a page. This does not overwrite any
+/// frame, and every durable entry survives a crash.
 #[test]
 fn frames_in_long_segments_survive_a_crash() {
     let options = WalOptions { segment_bytes: (4 << 20) + 512, ..options() };
@@ -191,7 +190,7 @@ fn frames_in_long_segments_survive_a_crash() {
         let open = || Wal::open(Arc::new(disk.clone()), Path::new("/data"), &options).unwrap();
         let (mut wal, ..) = open();
         let mut jobs = Vec::new();
-        // The second entry begins the long segment. The last frames end at the end of that file.
+        // The second entry starts the long segment. The last frames reach the end of that file.
         let sizes = [(4 << 20) - 9000, (4 << 20) - 9000, 10, 3000, 10, 10, 2500, 10, 10];
         for (index, size) in (1..).zip(sizes) {
             if index == 3 {
@@ -216,9 +215,8 @@ fn frames_in_long_segments_survive_a_crash() {
     }
 }
 
-/// If there is no space for a spare segment, the log continues in its current segment. It tries to
-/// create the spare again after it has found space for a segment itself. If it finds no space for a
-/// segment, the log ends.
+/// If there is no space for a spare, the WAL continues in its active segment. It retries the spare
+/// after it has created a segment inline. If there is no space for that either, the WAL fails.
 #[test]
 fn a_full_disk_ends_the_log_only_when_it_needs_space() {
     let disk = MemDisk::new();
@@ -230,7 +228,7 @@ fn a_full_disk_ends_the_log_only_when_it_needs_space() {
     assert!(error.is_full() && error.path.ends_with("spare-1.tmp"), "{error}");
     wal.prepared(prepared);
     assert_eq!(names(&disk), ["0000000000000001.log"], "nothing is left of it");
-    assert!(wal.prepare().is_none(), "it is not tried again at once");
+    assert!(wal.prepare().is_none(), "it is not retried immediately");
     fill(&mut wal, 4, 4);
     assert!(wal.prepare().is_none());
 
@@ -264,8 +262,8 @@ fn a_full_disk_ends_the_log_only_when_it_needs_space() {
     assert_eq!(open(&disk).unwrap().1.entries.len() as u64, seq - 1);
 }
 
-/// The log reuses a segment whose entries a snapshot covers, or removes it to make space, even on a
-/// full disk.
+/// Even on a full disk, the WAL recycles a segment covered by a snapshot, or removes it to free
+/// space.
 #[test]
 fn a_full_disk_goes_on_with_covered_segments() {
     let disk = MemDisk::new();
@@ -289,8 +287,8 @@ fn a_full_disk_goes_on_with_covered_segments() {
     assert_eq!(open(&disk).unwrap().1.entries.len(), 5);
 }
 
-/// A restart frees no space and needs none. But a new spare may not be durable, and a copy of the running log can
-/// have a spare with later frames.
+/// A restart neither frees nor needs space. However, a new spare may not be durable, and a copy of
+/// a live WAL can have a spare with later frames.
 #[test]
 fn restart_reuses_only_a_spare_that_was_an_earlier_segment() {
     let disk = MemDisk::new();
@@ -319,8 +317,8 @@ fn restart_reuses_only_a_spare_that_was_an_earlier_segment() {
     }
 }
 
-/// The log reuses the oldest segment whose entries are no longer needed, and does not read the old
-/// entries in it. It keeps two more such segments for later.
+/// The WAL recycles the oldest retired segment, and ignores the old entries in it. It keeps two
+/// more retired segments for later.
 #[test]
 fn covered_segments_are_recycled_and_their_old_frames_ignored() {
     let disk = MemDisk::new();
@@ -344,10 +342,10 @@ fn covered_segments_are_recycled_and_their_old_frames_ignored() {
     }
     assert_eq!(wal.stats().rolls_inline, 3);
     let tail = disk.bytes(&segment(5)).split_off(5120);
-    assert!(tail.iter().any(|&byte| byte != 0), "old frames are there: the test shows something");
+    assert!(tail.iter().any(|&byte| byte != 0), "the test needs leftover frames");
     let (mut wal, found, report) = open(&disk).unwrap();
     assert_eq!((found.base, found.entries.len()), (id(15, 1), 6));
-    let cut = report.cut.expect("what was behind is wiped");
+    let cut = report.cut.expect("the leftover frames are zeroed");
     assert_eq!((cut.path, cut.torn), (segment(5), false));
     wal.run(vec![Persist { seq: 1, entries: vec![entry(22, 1, 1)].into(), ..Persist::default() }])
         .unwrap();
@@ -377,8 +375,7 @@ fn a_segment_with_a_hard_link_is_not_recycled() {
     assert!(std::fs::read(&link).unwrap() == before);
 }
 
-/// A log that is regularly covered by snapshots reuses the same few files and never fills a new
-/// file with zeros.
+/// With regular snapshots, the WAL recycles the same few files and never zero-fills a new one.
 #[test]
 fn a_log_that_keeps_up_uses_its_files_again() {
     let disk = MemDisk::new();
@@ -394,7 +391,7 @@ fn a_log_that_keeps_up_uses_its_files_again() {
             let entries = vec![entry(seq + 1 - round, 1, 1000)];
             wal.run(vec![Persist { seq, entries: entries.into(), ..Persist::default() }]).unwrap();
         }
-        assert!(wal.prepare().is_none(), "it waits for the segment before");
+        assert!(wal.prepare().is_none(), "it waits for the previous segment");
         seq += 1;
         compact(&mut wal, seq, seq - round);
         let job = wal.prepare().unwrap();
@@ -405,7 +402,7 @@ fn a_log_that_keeps_up_uses_its_files_again() {
     assert_eq!((files, wal.stats().rolls_inline), (2, 0));
 }
 
-/// If each snapshot covers several segments, the log reuses all of them.
+/// If each snapshot covers several segments, the WAL recycles all of them.
 #[test]
 fn a_log_with_rare_snapshots_uses_its_files_again() {
     let disk = MemDisk::new();
@@ -430,10 +427,10 @@ fn a_log_with_rare_snapshots_uses_its_files_again() {
         compact(&mut wal, seq, last);
         runs += 1;
     }
-    assert_eq!(disk.writes_and_syncs().0, runs, "the log fills no file with zeros");
+    assert_eq!(disk.writes_and_syncs().0, runs, "no file is zero-filled");
 }
 
-/// If `prepare` is never called, the log removes covered segments when it starts a new segment.
+/// If `prepare` is never called, the WAL removes covered segments when it starts a new one.
 #[test]
 fn covered_segments_go_even_if_nobody_prepares() {
     let disk = MemDisk::new();
@@ -455,8 +452,7 @@ fn covered_segments_go_even_if_nobody_prepares() {
         seq += 1;
         compact(&mut wal, seq, round * 20 + 18);
     }
-    // The log has filled 42 segments. The next new segment will remove those that the last snapshot
-    // covered.
+    // The WAL has filled 42 segments. The next roll will remove those covered by the last snapshot.
     assert!(names(&disk).len() <= 8, "{:?}", names(&disk));
     assert_eq!(open(&disk).unwrap().1.entries.len(), 2);
 }
@@ -479,16 +475,12 @@ fn void_entries_do_not_count() {
     wal.run(vec![Persist { seq: 24, compact: Some(compact), ..Persist::default() }]).unwrap();
     let job = wal.prepare().unwrap();
     wal.prepared(job.run().unwrap());
-    assert_eq!(
-        open(&disk).unwrap().2.segments,
-        4,
-        "the last, and three that are kept to be used again"
-    );
+    assert_eq!(open(&disk).unwrap().2.segments, 4, "the last, and three kept for recycling");
     let (_, found, _) = open(&disk).unwrap();
     assert_eq!((found.base, found.entries), (id(2, 1), vec![entry(3, 2, 10), entry(4, 2, 10)]));
 }
 
-/// The log refuses entries that do not continue it, and writes nothing.
+/// The WAL rejects non-contiguous entries, and writes nothing.
 #[test]
 #[should_panic(expected = "does not continue")]
 fn a_gap_is_refused() {

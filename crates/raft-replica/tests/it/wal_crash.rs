@@ -23,7 +23,7 @@ impl ExpectedLog {
     fn check(&self, found: &Recovered, context: &str) {
         assert!(
             *found == self.acknowledged || *found == self.under_way,
-            "{context}: found {}, acknowledged {}, under way {}",
+            "{context}: found {}, acknowledged {}, in flight {}",
             summary(found),
             summary(&self.acknowledged),
             summary(&self.under_way)
@@ -54,7 +54,7 @@ fn drive(wal: &mut Wal, log: Recovered, rng: &mut Rng, steps: u64) -> (ExpectedL
         match wal.run(jobs) {
             Ok(durable) => assert_eq!(durable.seq, seq),
             Err(_) => {
-                assert!(wal.run(Vec::new()).is_err(), "a poisoned log says nothing more");
+                assert!(wal.run(Vec::new()).is_err(), "a poisoned WAL stays poisoned");
                 return (expected, true);
             }
         }
@@ -92,7 +92,7 @@ fn a_crash_at_any_call_loses_nothing_acknowledged() {
                 let (mut wal, found, _) = open(&disk).expect(&context);
                 expected.check(&found, &context);
                 let (expected, failed) = drive(&mut wal, found, &mut rng, 8);
-                assert!(!failed, "{context}: nothing is in the way now");
+                assert!(!failed, "{context}: failed without a fault");
                 let (_, found, _) = open(&disk).expect(&context);
                 expected.check(&found, &context);
                 if !died {
@@ -103,7 +103,7 @@ fn a_crash_at_any_call_loses_nothing_acknowledged() {
     }
 }
 
-/// Crashes the same disk repeatedly, also during recovery.
+/// Crashes the same disk repeatedly, even during recovery.
 #[test]
 fn a_log_survives_many_crashes() {
     for seed in 0..200 {
@@ -130,9 +130,9 @@ fn a_log_survives_many_crashes() {
     }
 }
 
-/// A single write or sync fails. Then the log acknowledges nothing more. The next process recovers
-/// all acknowledged entries, and makes them durable even if the system wrongly considers them
-/// written.
+/// After a single failed write or fsync, the WAL acknowledges nothing more. The next process
+/// recovers all acknowledged entries, and makes them durable even if the kernel has wrongly marked
+/// them as clean.
 #[test]
 fn a_failed_write_or_sync_is_final() {
     for seed in 0..6 {

@@ -1,4 +1,4 @@
-//! Recovery removes an incomplete write at the end of the log. It refuses any other damage, with a
+//! Recovery discards a torn write at the end of the WAL. It rejects any other corruption with a
 //! useful message.
 
 use std::sync::Arc;
@@ -26,7 +26,7 @@ fn frames(bytes: &[u8]) -> Vec<(usize, usize)> {
     }
 }
 
-/// Creates a log of entries with 600 bytes, each in its own batch.
+/// Creates a WAL of 600-byte entries, one per batch.
 fn log(count: u64) -> MemDisk {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
@@ -47,7 +47,7 @@ fn log(count: u64) -> MemDisk {
 fn damage(disk: &MemDisk) -> Damage {
     match open(disk).map(|(_, found, _)| found) {
         Err(StorageError::Damaged(damage)) => *damage,
-        other => panic!("damage goes unnoticed: {other:?}"),
+        other => panic!("corruption went undetected: {other:?}"),
     }
 }
 
@@ -83,8 +83,8 @@ fn a_last_frame_torn_at_any_byte_is_cut() {
     assert!(uncut < 2, "the last byte of an entry may be zero, the others are not");
 }
 
-/// A segment with a wrong length is damaged, wherever the file ends: an incomplete write cannot
-/// change the length, and the missing part may have contained acknowledged entries.
+/// A segment with the wrong length is corrupt, wherever the file ends: a torn write cannot change
+/// the length, and the missing bytes may have held acknowledged entries.
 #[test]
 fn a_file_of_another_length_is_refused() {
     let disk = log(4);
@@ -95,7 +95,7 @@ fn a_file_of_another_length_is_refused() {
         disk.set_bytes(&segment(1), longer[..len].to_vec());
         let damage = damage(&disk);
         assert_eq!(damage.path, segment(1));
-        let what = format!("the file has {len} bytes, but was made with {}", whole.len());
+        let what = format!("the file has {len} bytes, but was created with {}", whole.len());
         assert_eq!(damage.what, what);
         // The first frame is the segment header, which contains no entry. The padding belongs to a
         // frame.
@@ -110,14 +110,14 @@ fn a_file_of_another_length_is_refused() {
     }
 }
 
-/// A full segment with a missing end is refused, although its remaining frames are intact.
+/// A truncated sealed segment is rejected, even though its remaining frames are intact.
 #[test]
 fn a_sealed_file_of_another_length_is_refused() {
     let disk = log(14);
     let whole = disk.bytes(&segment(1));
     for len in [whole.len() - 512, whole.len() / 2, 1000] {
         disk.set_bytes(&segment(1), whole[..len].to_vec());
-        let what = format!("the file has {len} bytes, but was made with {}", whole.len());
+        let what = format!("the file has {len} bytes, but was created with {}", whole.len());
         assert_eq!(damage(&disk).what, what);
     }
 }
@@ -163,7 +163,7 @@ fn a_sealed_segment_is_never_cut() {
     }
     disk.set_bytes(&segment(1), whole[..from].to_vec());
     let text = damage(&disk).to_string();
-    assert!(text.starts_with("/data/wal/0000000000000001.log is damaged at byte"), "{text}");
+    assert!(text.starts_with("/data/wal/0000000000000001.log is corrupt at byte"), "{text}");
     assert!(text.contains("the log is intact up to "), "{text}");
 }
 
@@ -204,8 +204,8 @@ fn a_frame_of_another_history_is_refused() {
     assert_eq!(damage(&disk).offset, Some(from as u64));
 }
 
-/// The successor of a full segment knows how the segment must end. Another valid segment does not
-/// fit.
+/// A sealed segment's successor records how it must end, so a different valid segment does not
+/// match.
 #[test]
 fn a_segment_of_another_history_is_refused() {
     let disk = log(14);
@@ -225,14 +225,14 @@ fn a_missing_segment_is_noticed() {
     assert_eq!(
         without(2).to_string(),
         format!(
-            "{} is damaged: this segment is missing; the log is intact up to 7@1",
+            "{} is corrupt: this segment is missing; the log is intact up to 7@1",
             segment(2).display()
         )
     );
     assert!(without(1).what.contains("in none of the segments"), "the oldest");
     let empty = log(1);
     empty.remove(&segment(1)).unwrap();
-    assert!(damage(&empty).what.contains("the log is gone"));
+    assert!(damage(&empty).what.contains("the WAL is missing"));
 }
 
 #[test]
@@ -243,7 +243,7 @@ fn a_segment_of_somebody_else_is_refused() {
     other.incarnation.0 += 1;
     Wal::create(&theirs, root(), &other).unwrap();
     ours.set_bytes(&segment(2), theirs.bytes(&segment(1)));
-    let Err(error) = open(&ours) else { panic!("a foreign segment goes unnoticed") };
+    let Err(error) = open(&ours) else { panic!("a foreign segment went undetected") };
     assert!(matches!(error, StorageError::Foreign { .. }), "{error}");
     assert_eq!(
         error.to_string(),
@@ -256,10 +256,10 @@ fn a_segment_of_somebody_else_is_refused() {
 fn a_segment_under_another_name_is_refused() {
     let disk = log(14);
     disk.set_bytes(&segment(3), disk.bytes(&segment(2)));
-    assert_eq!(damage(&disk).what, "it is segment 2 under another name");
+    assert_eq!(damage(&disk).what, "it is segment 2 under the wrong name");
 }
 
-/// The log ignores files with other names.
+/// The WAL ignores files with other names.
 #[test]
 fn other_files_do_not_matter() {
     let disk = log(3);
@@ -309,8 +309,8 @@ fn put_decoys(bytes: &mut [u8], range: std::ops::Range<usize>) {
     }
 }
 
-/// A recycled segment contains old bytes, and clients determine these bytes. Recovery must search
-/// them for a valid frame, in a time that depends only on the size of the segment.
+/// A recycled segment contains old, client-controlled bytes. The time that recovery takes to search
+/// them for a valid frame must depend only on the segment size.
 #[test]
 fn old_bytes_that_look_like_frames_cost_a_start_little() {
     let (disk, used) = long_log();
@@ -326,7 +326,7 @@ fn old_bytes_that_look_like_frames_cost_a_start_little() {
     assert!(read <= 5 * len as u64, "{read} bytes were read to open a log of {len} bytes");
 }
 
-/// If the same bytes follow a damaged entry, recovery still finds the valid frame after them.
+/// If the same bytes follow a corrupt entry, recovery still finds the valid frame after them.
 #[test]
 fn damage_is_found_behind_bytes_that_look_like_frames() {
     let (disk, used) = long_log();
@@ -350,6 +350,6 @@ fn damage_is_found_behind_bytes_that_look_like_frames() {
             assert_eq!(damage.offset, Some(used as u64));
             assert!(damage.what.contains(&end.to_string()), "{}", damage.what);
         }
-        other => panic!("damage goes unnoticed: {:?}", other.map(|(_, found, _)| found)),
+        other => panic!("corruption went undetected: {:?}", other.map(|(_, found, _)| found)),
     }
 }

@@ -1,4 +1,4 @@
-//! The log on a disk without space for another segment.
+//! The WAL on a disk without space for another segment.
 
 use raft_core::{Entry, Persist};
 use raft_replica::Wal;
@@ -11,15 +11,15 @@ fn job(seq: u64, entries: Vec<Entry>) -> Vec<Persist> {
     vec![Persist { seq, hard_state, entries: entries.into(), ..Persist::default() }]
 }
 
-/// Runs all preparations that the log has.
+/// Runs all of the WAL's pending background jobs.
 fn prepare(wal: &mut Wal) {
     while let Some(job) = wal.prepare() {
         wal.prepared(job.run().unwrap());
     }
 }
 
-/// The log reports that space is short before the disk is full. It does not start a batch for which
-/// there is no space, and writes the batch when there is space again.
+/// The WAL reports low space before it runs out. It does not start a batch that does not fit, and
+/// writes it once space is available.
 #[test]
 fn a_full_disk_is_waited_for() {
     let disk = MemDisk::new();
@@ -44,14 +44,14 @@ fn a_full_disk_is_waited_for() {
     for _ in 0..3 {
         assert!(wal.make_room(&jobs).unwrap_err().is_full());
         wal.try_again();
-        assert!(wal.is_full() && wal.is_short_of_space(), "looking for space finds none yet");
+        assert!(wal.is_full() && wal.is_short_of_space(), "still full before the retry");
         let retry = wal.prepare().expect("there may be space by now");
-        assert!(wal.is_full() && wal.is_short_of_space(), "nor before it is done");
+        assert!(wal.is_full() && wal.is_short_of_space(), "still full during the retry");
         wal.prepared(retry.run().unwrap());
         prepare(&mut wal);
         assert!(wal.is_full() && wal.is_short_of_space());
     }
-    assert_eq!(open(&disk.copy()).unwrap().1.entries.len() as u64, seq - 1, "nothing was begun");
+    assert_eq!(open(&disk.copy()).unwrap().1.entries.len() as u64, seq - 1, "nothing was written");
 
     disk.leave_space(None);
     wal.make_room(&jobs).unwrap();
@@ -68,8 +68,8 @@ fn a_full_disk_is_waited_for() {
     assert_eq!(open(&disk).unwrap().1.entries.len(), 99);
 }
 
-/// After `make_room` has succeeded, the log has enough space for the batch, whatever its size. No
-/// spare segment is left over on the disk.
+/// Once `make_room` has succeeded, the WAL has space for the batch, whatever its size. No spare
+/// segment is leaked.
 #[test]
 fn make_room_reserves_space_for_any_batch() {
     let disk = MemDisk::new();

@@ -1,4 +1,4 @@
-//! The content of a file: the part on the disk below, and the unsynced part in memory.
+//! File contents: unsynced sectors in memory, overlaid on the underlying disk.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -6,7 +6,7 @@ use std::io;
 use super::super::DiskFile;
 use super::FaultInjector;
 
-/// A power loss writes a sector either completely or not at all.
+/// Sector writes are atomic across a power loss.
 const SECTOR: u64 = 512;
 const SECTOR_BYTES: usize = 512;
 
@@ -17,11 +17,11 @@ pub(super) struct Bytes {
     /// Unsynced sectors by their number. If the file ends within a sector, the rest of the sector
     /// is zero.
     unsynced: Sectors,
-    /// Sectors that a failed sync marked as written.
+    /// Sectors that a failed sync marked as clean.
     forgotten: Sectors,
     /// The current length of the file.
     len: u64,
-    /// Length of the valid content on the disk below. Everything after it was truncated.
+    /// The length of the valid content on the underlying disk. Everything after it was truncated.
     valid_len: u64,
     /// Whether the next sync must write the length.
     len_changed: bool,
@@ -57,7 +57,7 @@ impl Bytes {
         }
     }
 
-    /// Whether the disk below has the whole content.
+    /// Whether all content has reached the underlying disk.
     pub(super) fn is_clean(&self) -> bool {
         self.unsynced.is_empty() && self.forgotten.is_empty() && !self.len_changed
     }
@@ -148,14 +148,14 @@ impl Bytes {
         self.below.sync_data()
     }
 
-    /// Marks all data as written after a failed sync.
+    /// Marks all data as clean after a failed sync.
     pub(super) fn forget(&mut self) {
         self.forgotten.append(&mut self.unsynced);
         self.len_changed = false;
     }
 
-    /// Randomly writes a part of the last write to the disk below at once: any of its sectors, its
-    /// beginning, or all of it.
+    /// Simulates a torn write by immediately writing back a random portion of the last write:
+    /// arbitrary sectors, a prefix, or all of it.
     pub(super) fn write_back(
         &mut self,
         offset: u64,
@@ -188,7 +188,7 @@ impl Bytes {
         Ok(())
     }
 
-    /// Writes sectors to the disk below, up to the end of the file.
+    /// Writes sectors to the underlying disk, up to the end of the file.
     fn put(&mut self, position: u64, data: &[u8]) -> io::Result<()> {
         let room = usize::try_from(self.len.saturating_sub(position)).unwrap_or(usize::MAX);
         let Some(data) = data.get(..room.min(data.len())).filter(|data| !data.is_empty()) else {
@@ -200,7 +200,7 @@ impl Bytes {
         Ok(())
     }
 
-    /// Truncates the file on the disk below to its valid content.
+    /// Truncates the underlying file to its valid content.
     fn cut(&mut self) -> io::Result<()> {
         if self.valid_len < self.below.len()? {
             self.below.set_len(self.valid_len)?;
@@ -216,7 +216,7 @@ impl Bytes {
     }
 }
 
-/// Maximum number of bytes in one write to the disk below.
+/// The maximum size of a write to the underlying disk, in bytes.
 const RUN_MAX: usize = 1 << 20;
 
 /// Copies the overlap of `data` into `target`. `from` and `at` are their positions in the file.

@@ -1,4 +1,4 @@
-//! The names of files: those on the disk below, and the unsynced changes in memory.
+//! Directory entries: unsynced changes in memory, overlaid on the underlying disk.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -12,7 +12,7 @@ use super::{DiskState, FileLocation, Inode, guard};
 
 #[derive(Default)]
 pub(super) struct Names {
-    /// Directories with open files, or with names that differ from the disk below.
+    /// Directories with open files, or with entries that differ from the underlying disk.
     dirs: BTreeMap<PathBuf, Directory>,
 }
 
@@ -20,10 +20,10 @@ pub(super) struct Names {
 struct Directory {
     /// The current names. `None` means that the file was deleted.
     live: BTreeMap<String, Option<Arc<Inode>>>,
-    /// The unsynced changes in their order.
+    /// The unsynced changes, in order.
     unsynced: Vec<Change>,
-    /// Whether a sync has failed. The names of its changes then stay visible for ever, although
-    /// they are not durable.
+    /// Whether a sync has failed. Its changes then stay visible indefinitely, although they are not
+    /// durable.
     has_failed_sync: bool,
 }
 
@@ -33,8 +33,8 @@ enum Change {
     Rename(String, String, Arc<Inode>),
 }
 
-/// Files without a durable name have names of this form on the disk below. Recovery removes them
-/// like any other temporary file.
+/// The underlying name of a file that has no durable name yet. Recovery removes it like any other
+/// temporary file.
 const NAMELESS: &str = "unnamed-";
 const NAMELESS_END: &str = ".tmp";
 
@@ -55,7 +55,7 @@ impl Names {
         self.dirs.get(dir)?.live.get(name)
     }
 
-    /// Drops entries that are the same on the disk below.
+    /// Drops entries that match the underlying disk.
     fn prune(&mut self) {
         for (path, directory) in &mut self.dirs {
             if directory.has_failed_sync || !directory.unsynced.is_empty() {
@@ -74,7 +74,7 @@ impl Names {
 }
 
 impl Directory {
-    /// Records an unsynced change. A random earlier or current change may become durable at once.
+    /// Records an unsynced change. It, or a random earlier one, may become durable immediately.
     fn change(&mut self, shared: &DiskState, dir: &Path, change: Change) -> io::Result<()> {
         self.unsynced.push(change);
         let before = self.unsynced.len();
@@ -88,7 +88,7 @@ impl Directory {
         Ok(())
     }
 
-    /// Makes a random change durable, together with all earlier changes of the same names.
+    /// Makes a random change durable, along with all earlier changes to the same names.
     fn write_back(&mut self, shared: &DiskState, dir: &Path) -> io::Result<()> {
         let count = self.unsynced.len();
         let chosen = usize::try_from(shared.injector.draw(count as u64)).unwrap_or(0);
@@ -216,7 +216,7 @@ pub(super) fn remove(shared: &Arc<DiskState>, path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Makes the names in a directory durable.
+/// Makes a directory's entries durable.
 pub(super) fn sync(shared: &DiskState, dir: &Path) -> io::Result<()> {
     let mut names = shared.names();
     if let Some(directory) = names.dirs.get_mut(dir) {
@@ -245,7 +245,7 @@ pub(super) fn forget(shared: &DiskState, dir: &Path) {
 
 /// Removes files that an earlier process left under a temporary name.
 pub(super) fn sweep(below: &dyn Disk, dir: &Path) {
-    // A path that is not a directory has no names. If a file cannot be removed, it stays invisible.
+    // A non-directory has no entries. A file that cannot be removed stays invisible.
     for name in below.list(dir).unwrap_or_default() {
         let path = dir.join(&name);
         if is_nameless(&name) {
@@ -264,7 +264,7 @@ fn inode(shared: &Arc<DiskState>, bytes: Bytes, location: FileLocation) -> Arc<I
     })
 }
 
-/// Creates a file on the disk below under a temporary name, which `list` does not show.
+/// Creates a file on the underlying disk under a temporary name, which `list` hides.
 fn nameless(
     below: &dyn Disk,
     dir: &Path,

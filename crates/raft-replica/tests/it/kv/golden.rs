@@ -1,7 +1,8 @@
 //! Data directories of the key-value store, in `tests/golden/kv/`.
 //!
-//! A released program wrote those with version 1 of the rules. They have the keys `key 1` to `key 30`,
-//! with the values `value 1` to `value 30`. A snapshot has the first keys, and the log has the others.
+//! Those at state machine version 1 were written by a released binary. They contain the keys
+//! `key 1` to `key 30`, with the values `value 1` to `value 30`. The first keys are in a snapshot,
+//! and the rest in the log.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -55,7 +56,7 @@ fn newest_snapshot(dir: &Path) -> PathBuf {
 /// The image of the store in the newest snapshot.
 fn image(dir: &Path) -> Vec<u8> {
     let bytes = fs::read(newest_snapshot(dir)).unwrap();
-    let start = bytes.windows(6).position(|it| it == b"raftkv").unwrap();
+    let start = bytes.windows(6).position(|window| window == b"raftkv").unwrap();
     bytes[start..].to_vec()
 }
 
@@ -66,7 +67,7 @@ fn assert_old_keys(node: &KvNode) {
     }
 }
 
-/// Applies each kind of request, in such a way that each part of the image has content.
+/// Applies every request type, so that every section of the image is populated.
 fn run_all_requests(node: &mut KvNode, lease: i64) {
     node.run(&grant(lease));
     node.run(&grant(-lease));
@@ -84,7 +85,7 @@ fn run_all_requests(node: &mut KvNode, lease: i64) {
     node.run(&Request::DeleteRange(DeleteRangeRequest { key, range_end, prev_kv: true }));
 }
 
-/// Until the upgrade, the older program can read what this program writes, and has the same digest.
+/// Until the upgrade, the older binary can read what this one writes, and has the same digest.
 #[test]
 fn released_data_keeps_its_rules_without_an_upgrade() {
     for name in RELEASED {
@@ -126,7 +127,7 @@ fn released_data_is_upgraded() {
     }
 }
 
-/// Until the upgrade, the program that wrote the directory has the same hash and the same digest.
+/// Until the upgrade, the hash and digest match those of the binary that wrote the directory.
 #[test]
 fn rules_2_are_unchanged_and_can_be_upgraded() {
     let dir = copy_of(WITHOUT_USERS);
@@ -152,7 +153,7 @@ fn rules_2_are_unchanged_and_can_be_upgraded() {
     assert_eq!(start(dir.path()).store(), &expected);
 }
 
-/// Gives each part of the users' image some content, and leaves authentication disabled.
+/// Populates every section of the auth image, and leaves authentication disabled.
 fn add_users(node: &mut KvNode) {
     use ChangeKind::{
         AddRole, AddTokenKey, AddUser, Disable, GrantPermission, GrantRole, SetUpRoot,
@@ -184,8 +185,8 @@ fn add_users(node: &mut KvNode) {
     assert_eq!(node.store().auth().revision(), 7);
 }
 
-/// The same requests still give the stored image, and the same hash of all responses. If the directory is
-/// missing, this test prints the command that stores it.
+/// The same requests still give the stored image, and the same hash of all responses. If the
+/// directory is missing, this test prints the command that stores it.
 #[test]
 fn rules_3_are_unchanged() {
     let new = tempdir().unwrap();

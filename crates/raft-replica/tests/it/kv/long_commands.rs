@@ -1,4 +1,5 @@
-//! Commands whose time depends on the size of the store take several turns, so heartbeats leave in time.
+//! Commands whose cost depends on the store's size span several turns, so heartbeats are sent on
+//! time.
 
 use raft_core::Token;
 use raft_kv::messages::request_op::Request as Op;
@@ -23,7 +24,7 @@ fn txn_of(ops: impl IntoIterator<Item = Op>) -> Request {
     Request::Txn(TxnRequest { success, ..TxnRequest::default() })
 }
 
-/// Commits these requests together. Returns the number of answers and of keys after each further turn.
+/// Commits these requests together. Returns the response and key counts after each subsequent turn.
 fn turns(node: &mut KvNode, requests: &[Request]) -> Vec<(usize, usize)> {
     let tokens = (1 << 32..).map(Token);
     let requests = tokens.zip(requests.iter().map(command));
@@ -57,7 +58,7 @@ fn large_deletion_takes_several_turns_and_appears_at_once() {
     }
 }
 
-/// In parts, the deletion would need the old tree beside the new one.
+/// An incremental deletion would need both the old and the new tree in memory.
 #[test]
 fn deletion_takes_one_turn_if_memory_is_short() {
     let mut node = full_leader();

@@ -22,7 +22,7 @@ fn refusals(node: &KvNode) -> usize {
     node.answers.iter().filter(|answer| answer.outcome == FULL).count()
 }
 
-/// Each transaction has less than 2 KB, and needs 32 KB for its keys and their links to a lease.
+/// Each transaction is under 2 KB, but needs 32 KB for its keys and their links to a lease.
 #[test]
 fn short_transactions_cannot_exceed_the_quota_together() {
     let requests: Vec<_> = (0..10).map(|prefix| txn(prefix, 100, 1)).collect();
@@ -60,8 +60,8 @@ fn inherited_transactions_count_in_the_quota() {
     assert_eq!(node.store().len(), 700);
 }
 
-/// Compared with the old state, each inherited write of the key would add a key. Clients do not repeat
-/// a write that the quota has refused.
+/// Against the stale state, each inherited write would appear to add a key. Clients do not retry a
+/// write that exceeded the quota.
 #[test]
 fn new_leader_reports_no_full_quota_before_it_has_applied_its_log() {
     for has_snapshot in [false, true] {
@@ -82,7 +82,7 @@ fn new_leader_reports_no_full_quota_before_it_has_applied_its_log() {
     }
 }
 
-/// The old state still has the first key, so a write of it seems to need no space.
+/// The stale state still has the first key, so writing it appears to take no space.
 #[test]
 fn new_leader_does_not_use_the_space_of_a_deleted_key_twice() {
     let disk = MemDisk::new();
@@ -155,7 +155,7 @@ fn snapshot_has_the_saved_history() {
     }
 }
 
-/// While a snapshot is written, a short transaction copies many nodes of the tree.
+/// While a snapshot is being written, a short transaction copies many tree nodes.
 #[test]
 fn transaction_during_a_snapshot_counts_its_copies() {
     let mut node = new_leader();
@@ -234,12 +234,12 @@ fn reload_moves_the_state_once_and_changes_nothing() {
     assert_eq!(address(&node), second);
 }
 
-/// The driver reads the state when it takes the answer.
+/// The driver reads the state when it takes the response.
 #[test]
 fn turn_that_begins_a_reload_answers_no_read() {
     let mut node = new_leader();
     node.run(&put("key", 100));
-    // After the first reload, the snapshot has the present state, so the second begins at once.
+    // After the first reload, the snapshot is current, so the second starts immediately.
     for relief in [Relief::Reload, Relief::None] {
         node.replica.set_relief(relief);
         (0..5).for_each(|_| node.settle());

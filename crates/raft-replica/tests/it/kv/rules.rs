@@ -1,4 +1,4 @@
-//! When a cluster gets version 2 of the rules.
+//! When a cluster reaches state machine version 2.
 
 use raft_kv::request::StoreError;
 use raft_replica::{LEVEL_MAX, Outcome, Refused};
@@ -22,7 +22,7 @@ fn new_cluster_never_asks_for_an_upgrade() {
     }
 }
 
-/// Below level 3, the rules have no version.
+/// Before format version 3, the state machine is unversioned.
 #[test]
 fn cluster_founded_at_an_old_level_needs_an_upgrade() {
     for level in 1..=LEVEL_MAX {
