@@ -1,5 +1,5 @@
-//! The trait for a state machine with serde types. Servers and clients share it, and both export it.
-//! [`Typed`] begins with an example.
+//! The trait for a state machine with serde types. Servers and clients share it, and both re-export
+//! it. See [`Typed`] for an example.
 
 #[doc(hidden)]
 pub mod message;
@@ -38,28 +38,32 @@ use serde::de::DeserializeOwned;
 /// }
 /// ```
 ///
-/// The type itself is the state, and a new cluster begins with its default value. For each snapshot, the node clones the
-/// state and serves no request meanwhile. So keep large data in collections that share their nodes, such as those of
-/// the crate `imbl`.
+/// The type itself is the state, and a new cluster starts with its default value. The node clones
+/// the state for each snapshot, and does not serve requests while doing so. Keep large data in
+/// persistent collections with structural sharing, such as those in the `imbl` crate.
 ///
 /// # Determinism
 ///
-/// All nodes must compute the same state and the same replies from the same commands. So [`Typed::apply`] must not read
-/// the machine's clock or use random numbers, and the state and the replies must not contain a `HashMap` or a `HashSet`, whose order
-/// differs between nodes. [`Typed::set_time`] gives a time on which all nodes agree.
+/// All nodes must compute the same state and replies from the same commands. [`Typed::apply`]
+/// therefore must not read the system clock or use random numbers. The state and replies must not
+/// contain a `HashMap` or `HashSet`, whose iteration order differs between nodes.
+/// [`Typed::set_time`] provides a time that all nodes agree on.
 ///
 /// # Encoding
 ///
-/// Commands, replies, queries and answers are JSON, so their maps need strings or integers as keys. Snapshots are
-/// `MessagePack`, which allows any key. Both contain the names of fields and variants. `docs/reference/state-machine.md` lists the
-/// types that these encodings do not keep, and the changes of a type that are safe.
+/// Commands, queries and their results are JSON, so their map keys must be strings or integers.
+/// Snapshots are `MessagePack`, which allows any key. Both include field and variant names.
+/// `docs/reference/state-machine.md` lists the types that do not round-trip, and the type changes
+/// that are safe.
 pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static {
-    /// The name of the state machine, which must not be empty. The data contains it, and a program refuses the data and
-    /// the nodes of a state machine with another name. So the name cannot change while a cluster exists.
+    /// The state machine's name, which must not be empty. It is stored with the data, and a node
+    /// rejects data and peers with a different name. It therefore cannot change during a cluster's
+    /// lifetime.
     const NAME: &'static str;
 
-    /// The newest version of the rules that this program knows. A new cluster begins with it. An existing cluster keeps
-    /// its version until all nodes know a newer one, and the operator runs `raft-client upgrade`.
+    /// The latest state machine version that this binary supports. A new cluster starts at this
+    /// version. An existing cluster keeps its version until all nodes support a newer one and the
+    /// operator runs `raft-client upgrade`.
     const VERSION: u32 = 1;
 
     /// A write.
@@ -71,37 +75,39 @@ pub trait Typed: Clone + Default + Serialize + DeserializeOwned + Send + 'static
     /// The result of a query.
     type Answer: Serialize + DeserializeOwned;
 
-    /// Applies a committed command by this `version` of the rules. The cluster applies each command once, however often
-    /// a client has to send it.
+    /// Applies a committed command at the given state machine `version`. Each command is applied
+    /// exactly once, however often the client retries it.
     ///
-    /// The method must not panic. The command is in the log of every node, so every node would exit, also after a
-    /// restart, until its program is corrected.
+    /// This method must not panic. The command is in every node's log, so every node would crash,
+    /// even after a restart, until its binary is fixed.
     fn apply(&mut self, command: Self::Command, version: u32) -> Self::Reply;
 
-    /// Tells the state the time of the command that it applies next. Keep the time in a field to read it in
-    /// [`Typed::apply`], or let timeouts end here. The rules of `apply` hold for this method too.
+    /// Provides the timestamp of the next command. Store it in a field to read it in
+    /// [`Typed::apply`], or expire timeouts here. The requirements for `apply` also hold for this
+    /// method.
     ///
-    /// This is the time of the log, so it is the same on every node, and never goes back. It begins with the wall clock
-    /// of the first leader, and stops while no node runs. So use it for durations, and not for dates.
+    /// This is log time, so it is monotonic and the same on every node. It starts from the first
+    /// leader's wall clock, and stops while no node is running. Use it for durations, not dates.
     fn set_time(&mut self, now: SystemTime, version: u32) {
         let _ = (now, version);
     }
 
-    /// Answers a query from the current state. A panic ends the node.
+    /// Runs a query against the current state. A panic terminates the node.
     fn query(&self, query: Self::Query) -> Self::Answer;
 
-    /// Checks a command before the leader appends it to the log. The client gets the error's text.
+    /// Validates a command before the leader appends it to the log. The error message is returned
+    /// to the client.
     ///
-    /// The method must refuse a kind of command that is newer than this `version` of the rules, because nodes with the
-    /// older program cannot decode it. Checks of the state belong in [`Typed::apply`].
+    /// This method must reject command types newer than `version`, because nodes running the older
+    /// binary cannot decode them. Checks against the state belong in [`Typed::apply`].
     fn validate(command: &Self::Command, version: u32) -> Result<(), String> {
         let _ = (command, version);
         Ok(())
     }
 
-    /// A hash of the state, for the divergence check. Without it, the nodes compare only commands and replies. The
-    /// node calls this method often, so keep a running hash. All programs must return the same number for the same
-    /// state.
+    /// A hash of the state, for the divergence check. Without it, nodes compare only commands and
+    /// replies. This is called often, so keep a running hash. All application versions must return
+    /// the same number for the same state.
     fn digest(&self) -> Option<u64> {
         None
     }

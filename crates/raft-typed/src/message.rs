@@ -1,9 +1,10 @@
-//! The encoding of commands, replies, queries and answers. Internal.
+//! The JSON encoding of commands, queries and their results. Internal.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The result of a command whose reply has no encoding. It is not JSON, so no client takes it for a reply.
+/// The result of a command whose reply cannot be encoded. It is not JSON, so a client cannot
+/// mistake it for a reply.
 pub const UNENCODABLE_REPLY: &[u8] =
     b"the command was applied, but JSON cannot represent its reply";
 
@@ -14,13 +15,13 @@ pub fn encode(message: &impl Serialize) -> Result<Vec<u8>, String> {
     serde_json::to_vec(message).map_err(|error| error.to_string())
 }
 
-/// Decodes a message, and skips the fields that the type does not have.
+/// Decodes a message, ignoring unknown fields.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     serde_json::from_slice(bytes).map_err(|error| error.to_string())
 }
 
-/// Decodes a request, and refuses a field that the type does not have. Its client relies on that field, and a later
-/// program would apply the logged command in another way.
+/// Decodes a request, rejecting unknown fields. The client relies on such a field, and a later
+/// version would apply the logged command differently.
 pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     let mut unknown = None;
     let mut json = serde_json::Deserializer::from_slice(bytes);
@@ -36,14 +37,14 @@ pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
         (Some(field), _) => format!("unknown field `{field}`"),
         // A syntax error at the very beginning suggests a bare word.
         (None, Err(error)) if error.is_syntax() && error.column() <= 2 => {
-            r#"the request is not JSON, in which a word needs quotes: '"Word"'"#.to_owned()
+            r#"the request is not JSON; a bare word must be quoted: '"Word"'"#.to_owned()
         }
         (None, Err(error)) => error.to_string(),
     };
-    // The text quotes the request, which may be long and may contain control characters.
+    // The message quotes the request, which may be long or contain control characters.
     Err(refusal
         .chars()
         .take(REFUSAL_CHARS_MAX)
-        .map(|it| if it.is_control() { '\u{fffd}' } else { it })
+        .map(|character| if character.is_control() { '\u{fffd}' } else { character })
         .collect())
 }
