@@ -77,7 +77,7 @@ impl Backup {
 
 impl BackupRequest {
     /// Whether the requester has cancelled or finished copying.
-    pub(crate) fn is_over(&self) -> bool {
+    pub(crate) fn is_finished(&self) -> bool {
         self.0.strong_count() == 0
     }
 
@@ -123,7 +123,7 @@ impl BackupFile {
         if rest == 0 && self.payload_checksum != meta.checksum {
             let start = head.len() as u64;
             let what = "checksum mismatch in the payload";
-            return Err(StorageError::damaged(path, Some(start), what));
+            return Err(StorageError::corrupt(path, Some(start), what));
         }
         let is_head = self.position == 0;
         let data = if is_head {
@@ -133,7 +133,7 @@ impl BackupFile {
             let count = file.read_at(self.position, &mut data).during("read", path)?;
             if count < data.len() {
                 let end = self.position + count as u64;
-                return Err(StorageError::damaged(path, Some(end), "unexpected end of file"));
+                return Err(StorageError::corrupt(path, Some(end), "unexpected end of file"));
             }
             data.into()
         };

@@ -7,7 +7,7 @@ use raft_core::{Index, LogId, Term};
 
 /// Strings are read in chunks of this size, so that a corrupt length cannot cause a huge
 /// allocation.
-const PIECE: u64 = 1 << 20;
+const CHUNK: u64 = 1 << 20;
 
 pub(crate) fn put_u64(sink: &mut dyn Write, number: u64) -> io::Result<()> {
     sink.write_all(&number.to_le_bytes())
@@ -37,13 +37,13 @@ pub(crate) fn get_bytes(source: &mut dyn Read) -> io::Result<Bytes> {
     let mut left = get_u64(source)?;
     let mut bytes = Vec::new();
     while left > 0 {
-        let piece = left.min(PIECE);
+        let chunk = left.min(CHUNK);
         let before = bytes.len() as u64;
-        (&mut *source).take(piece).read_to_end(&mut bytes)?;
-        if bytes.len() as u64 != before + piece {
+        (&mut *source).take(chunk).read_to_end(&mut bytes)?;
+        if bytes.len() as u64 != before + chunk {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
-        left -= piece;
+        left -= chunk;
     }
     Ok(bytes.into())
 }

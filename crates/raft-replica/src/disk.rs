@@ -40,7 +40,7 @@ const DIR_MODE: u32 = 0o700;
 const FILE_MODE: u32 = 0o600;
 
 /// The maximum number of files that [`Disk::sync_files`] syncs concurrently.
-const SYNCS_AT_ONCE: usize = 16;
+const CONCURRENT_SYNCS_MAX: usize = 16;
 
 /// Directory operations. A change is only guaranteed to survive a crash after [`Disk::sync_dir`] on
 /// the parent directory.
@@ -376,7 +376,7 @@ fn sync_in_threads(disk: &dyn Disk, dirs: &[PathBuf], work: &mut dyn FnMut()) ->
 
 /// [`Disk::sync_files`], with a thread for each file.
 fn sync_files_in_threads(files: &mut [&mut dyn DiskFile]) -> Result<(), (usize, io::Error)> {
-    for (group, files) in files.chunks_mut(SYNCS_AT_ONCE).enumerate() {
+    for (group, files) in files.chunks_mut(CONCURRENT_SYNCS_MAX).enumerate() {
         let results: Vec<_> = thread::scope(|scope| {
             let syncs: Vec<_> =
                 files.iter_mut().map(|file| scope.spawn(move || file.sync_data())).collect();
@@ -386,7 +386,7 @@ fn sync_files_in_threads(files: &mut [&mut dyn DiskFile]) -> Result<(), (usize, 
                 .collect()
         });
         for (position, result) in results.into_iter().enumerate() {
-            result.map_err(|error| (group * SYNCS_AT_ONCE + position, error))?;
+            result.map_err(|error| (group * CONCURRENT_SYNCS_MAX + position, error))?;
         }
     }
     Ok(())
@@ -425,7 +425,7 @@ pub(crate) fn is_temporary(name: &str) -> bool {
 }
 
 /// Removes a file if it exists. Does not sync the directory.
-pub(crate) fn remove_if_there(disk: &dyn Disk, path: &Path) -> Result<(), DiskError> {
+pub(crate) fn remove_if_exists(disk: &dyn Disk, path: &Path) -> Result<(), DiskError> {
     match disk.remove(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
         result => result.during("remove", path),
@@ -454,7 +454,7 @@ mod tests {
 
     /// This happens if a data directory is a link to a disk that is not mounted yet.
     #[test]
-    fn a_link_to_nowhere_is_named() {
+    fn a_dangling_symlink_is_reported() {
         let dir = tempfile::tempdir().unwrap();
         let link = dir.path().join("n1");
         std::os::unix::fs::symlink("/mnt/not-mounted", &link).unwrap();

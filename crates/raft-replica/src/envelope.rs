@@ -249,7 +249,7 @@ mod tests {
         }
 
         #[test]
-        fn garbage_is_refused_or_read_never_a_panic(
+        fn garbage_is_rejected_or_read_never_a_panic(
             bytes in proptest::collection::vec(prop_oneof![9 => Just(0), 3 => 0..7_u8, 1 => any::<u8>()], 0..60),
         ) {
             if let Some(envelope) = Envelope::decode(bytes.clone().into()) {

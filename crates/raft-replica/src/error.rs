@@ -195,7 +195,7 @@ impl StorageError {
         }
     }
 
-    pub(crate) fn damaged(path: &Path, offset: Option<u64>, what: impl Into<String>) -> Self {
+    pub(crate) fn corrupt(path: &Path, offset: Option<u64>, what: impl Into<String>) -> Self {
         let damage = Damage { path: path.into(), offset, what: what.into(), last_good: None };
         Self::Damaged(Box::new(damage))
     }
@@ -210,7 +210,7 @@ pub(crate) enum Unreadable {
     /// The format version is unsupported.
     Version { found: u32, reads: u32 },
     /// The content is corrupt.
-    Wrong(&'static str),
+    Corrupt(&'static str),
 }
 
 impl Unreadable {
@@ -218,7 +218,7 @@ impl Unreadable {
     /// checksum only matches with version `reads`, the version field itself is corrupt. A bit flip
     /// there is therefore reported as corruption, not as an unknown version.
     pub(crate) fn verify(bytes: &[u8], check: u32, reads: u32) -> Result<(), Self> {
-        const SHORT: Unreadable = Unreadable::Wrong("unexpected end of file");
+        const SHORT: Unreadable = Unreadable::Corrupt("unexpected end of file");
         let (before, from_version) = bytes.split_at_checked(VERSION_AT).ok_or(SHORT)?;
         let (version, rest) = from_version.split_first_chunk().ok_or(SHORT)?;
         let found = u32::from_le_bytes(*version);
@@ -226,8 +226,8 @@ impl Unreadable {
         let fits = crc32c::crc32c_append(as_ours, rest) == check;
         match (found == reads, fits) {
             (true, true) => Ok(()),
-            (true, false) => Err(Self::Wrong("checksum mismatch")),
-            (false, true) => Err(Self::Wrong("the format version does not match the checksum")),
+            (true, false) => Err(Self::Corrupt("checksum mismatch")),
+            (false, true) => Err(Self::Corrupt("the format version does not match the checksum")),
             (false, false) => Err(Self::Version { found, reads }),
         }
     }
@@ -241,7 +241,7 @@ impl Unreadable {
                 );
                 StorageError::Version { path: path.into(), offset, what }
             }
-            Self::Wrong(what) => StorageError::damaged(path, Some(offset), what),
+            Self::Corrupt(what) => StorageError::corrupt(path, Some(offset), what),
         }
     }
 }

@@ -150,7 +150,7 @@ impl Identity {
         write()?;
         match Self::load_with_level(disk, dir)? {
             Some((stored, stored_level)) if stored == *self && stored_level == level => Ok(()),
-            _ => Err(StorageError::damaged(&path, Some(0), "read-back verification failed")),
+            _ => Err(StorageError::corrupt(&path, Some(0), "read-back verification failed")),
         }
     }
 
@@ -158,7 +158,7 @@ impl Identity {
     pub(crate) fn replace(&self, disk: &dyn Disk, dir: &Path, level: u32) -> Result<(), DiskError> {
         let path = dir.join(FILE);
         let temporary = disk::temporary(&path);
-        disk::remove_if_there(disk, &temporary)?;
+        disk::remove_if_exists(disk, &temporary)?;
         let mut file = disk.create_new(&temporary).during("create", &temporary)?;
         file.write_at(0, &self.encode(level)).during("write", &temporary)?;
         file.sync_data().during("sync", &temporary)?;
@@ -193,12 +193,12 @@ impl Identity {
     }
 
     fn decode(bytes: &Bytes) -> Result<(Self, u32), Unreadable> {
-        const SHORT: Unreadable = Unreadable::Wrong("unexpected end of file");
+        const SHORT: Unreadable = Unreadable::Corrupt("unexpected end of file");
         let checksum_at = bytes.len().checked_sub(4).ok_or(SHORT)?;
         let checksum = bytes.slice(checksum_at..).get_u32_le();
         let mut input = bytes.slice(..checksum_at);
         if !input.starts_with(&MAGIC) {
-            return Err(Unreadable::Wrong("invalid magic number for an identity file"));
+            return Err(Unreadable::Corrupt("invalid magic number for an identity file"));
         }
         let version = verify(&input, checksum)?;
 
@@ -227,10 +227,10 @@ fn verify(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
             match Unreadable::verify(bytes, check, VERSION) {
                 Ok(()) => Ok(VERSION),
                 Err(Unreadable::Version { .. }) => Err(unknown),
-                Err(damaged) => Err(damaged),
+                Err(corrupt) => Err(corrupt),
             }
         }
-        Err(damaged) => Err(damaged),
+        Err(corrupt) => Err(corrupt),
     }
 }
 

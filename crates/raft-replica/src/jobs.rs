@@ -87,7 +87,7 @@ pub(crate) enum Done<S: StateMachine> {
     /// `response` is the input for the node.
     Full {
         error: DiskError,
-        answer: Option<Input>,
+        response: Option<Input>,
     },
 }
 
@@ -115,7 +115,7 @@ impl SnapshotStore {
                 let last = image.applied();
                 let old = match retained {
                     Some(RetainedSnapshots { newest, needed }) => {
-                        self.superfluous(&newest, &needed)?
+                        self.newest_obsolete(&newest, &needed)?
                     }
                     None => None,
                 };
@@ -124,8 +124,8 @@ impl SnapshotStore {
                 match written {
                     Ok(meta) => Done::Built(meta),
                     Err(StorageError::Disk(error)) if error.is_full() => {
-                        self.give_up(last)?;
-                        Done::Full { error, answer: None }
+                        self.remove_unfinished(last)?;
+                        Done::Full { error, response: None }
                     }
                     Err(error) => return Err(error),
                 }
@@ -190,9 +190,9 @@ impl SnapshotStore {
                     Err(StorageError::Disk(error)) if error.is_full() => {
                         let partial = self.staged()?.filter(|(staged, _)| *staged == meta);
                         let next_offset = partial.map_or(0, |(_, end)| end);
-                        let answer =
+                        let response =
                             Some(Input::SnapshotStaged { meta, next_offset, complete: false });
-                        return Ok(Done::Full { error, answer });
+                        return Ok(Done::Full { error, response });
                     }
                     Err(error) => return Err(error),
                 };
@@ -211,18 +211,18 @@ pub(crate) fn read_state<S: StateMachine>(
     let offset = payload.position();
     // The checksum matches, so the file is intact. A different application or version wrote the
     // state.
-    let of_other_program = |what| StorageError::Version { path: path.into(), offset, what };
+    let version_error = |what| StorageError::Version { path: path.into(), offset, what };
     let state = State::restore(payload).map_err(|error| match error.kind() {
         _ if error.raw_os_error().is_some() => DiskError::new("read", path, error).into(),
         _ if machine_name::is_mismatch(&error) => DiskError::new("use", path, error).into(),
-        io::ErrorKind::Unsupported => of_other_program(error.to_string()),
-        _ => of_other_program(format!(
+        io::ErrorKind::Unsupported => version_error(error.to_string()),
+        _ => version_error(format!(
             "the file is intact, but this binary cannot read its state: {error}"
         )),
     })?;
     if state.applied != last {
         let what = format!("it holds the state at {}, not at {last}", state.applied);
-        return Err(StorageError::damaged(path, Some(offset), what));
+        return Err(StorageError::corrupt(path, Some(offset), what));
     }
     Ok(state)
 }

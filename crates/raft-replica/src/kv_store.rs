@@ -28,7 +28,7 @@ pub struct KvStore {
 const KEY_OVERHEAD: u64 = 160;
 
 /// Keys are deleted in batches of this size.
-const DELETED_AT_ONCE: usize = 256;
+const DELETE_BATCH_KEYS: usize = 256;
 
 /// The revision bump after a restore or recovery. Clients may have seen revisions newer than the
 /// restored data, and those must not be reused for different changes.
@@ -60,7 +60,7 @@ impl StateMachine for KvStore {
             self.long_commands.abandon();
             return 0;
         }
-        self.long_commands.prepare(&self.store, command, DELETED_AT_ONCE)
+        self.long_commands.prepare(&self.store, command, DELETE_BATCH_KEYS)
     }
 
     fn apply(&mut self, command: &Bytes) -> Bytes {

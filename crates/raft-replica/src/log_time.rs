@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_leader_goes_on_from_what_the_log_says() {
+    fn a_leader_continues_from_the_logged_time() {
         let seconds = |count| Instant::default().after(Duration::from_secs(count));
         let mut time = LogTime::default();
         assert_eq!(time.now(seconds(5)), None);

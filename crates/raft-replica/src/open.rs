@@ -183,7 +183,7 @@ pub fn open_at_level<S: StateMachine>(
 ) -> Result<Opened<S>, OpenError> {
     create_dir_all(&**disk, dir).map_err(StorageError::Disk)?;
     let lock = disk.lock(dir)?;
-    let (identity, founded_at, created) = identify(&**disk, dir, &options, level)?;
+    let (identity, bootstrap_level, created) = identify(&**disk, dir, &options, level)?;
     let Contents { wal, recovered, recovery_report, snapshots, state } =
         read(disk, dir, &identity, options.segment_bytes, empty)?;
     let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
@@ -215,7 +215,7 @@ pub fn open_at_level<S: StateMachine>(
         session_ttl_ms: options.session_ttl_ms,
         check: CheckPolicy { entries: options.check_entries, distrust: options.distrust },
     };
-    let replica = Replica::new(node, state, policy, founded_at, random);
+    let replica = Replica::new(node, state, policy, bootstrap_level, random);
     Ok(Opened { replica, wal, snapshots, lock, report })
 }
 
@@ -291,7 +291,7 @@ fn identify(
     options: &Options,
     level: u32,
 ) -> Result<(Identity, u32, bool), OpenError> {
-    let Some((found, founded_at)) = Identity::find(disk, dir)? else {
+    let Some((found, bootstrap_level)) = Identity::find(disk, dir)? else {
         let identity = Identity {
             cluster_name: options.cluster_name.clone(),
             cluster: options.cluster,
@@ -318,5 +318,5 @@ fn identify(
             expected: options.id.0,
         });
     }
-    Ok((found, founded_at, false))
+    Ok((found, bootstrap_level, false))
 }

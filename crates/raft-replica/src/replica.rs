@@ -34,14 +34,14 @@ use raft_core::{
 
 use self::backups::Backups;
 use self::catch_up::CatchUp;
-use self::founding::Founding;
+use self::founding::BootstrapGuard;
 pub use self::founding::{Reachability, is_founding_question};
 use self::leading::UnappliedLog;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
-use self::pending_reads::{PendingReads, Reading};
+use self::pending_reads::{PendingReads, ReadKind};
 use self::quota::Quota;
-use self::rights::RightsChanges;
+use self::rights::PermissionChanges;
 use self::snapshot_markers::SnapshotMarkers;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
@@ -97,12 +97,12 @@ pub struct Replica<S: StateMachine> {
     state: State<S>,
     policy: Policy,
     /// The format version at which this node bootstrapped the cluster; 1 if it joined.
-    founded_at: u32,
+    bootstrap_level: u32,
     /// The state machine version with which this node is bootstrapping a cluster; 1 if the cluster
     /// already has data.
-    founds_with: u32,
+    bootstrap_rules: u32,
     /// `Some` while the first election of a cluster may have to wait.
-    founding: Option<Founding>,
+    bootstrap_guard: Option<BootstrapGuard>,
     random: Random,
     log_time: LogTime,
     /// The leader's summary of its unapplied entries.
@@ -122,7 +122,7 @@ pub struct Replica<S: StateMachine> {
     markers: SnapshotMarkers,
     space: Space,
     failed_snapshots: FailedSnapshots,
-    rights_changes: RightsChanges,
+    rights_changes: PermissionChanges,
     /// The number of deduplicated writes.
     duplicates: u64,
     /// The arena for this replica's proposals.
@@ -137,7 +137,7 @@ impl<S: StateMachine> Replica<S> {
         node: Recorded<RecordSink>,
         mut state: State<S>,
         policy: Policy,
-        founded_at: u32,
+        bootstrap_level: u32,
         random: Random,
     ) -> Self {
         state.checks = Checks::new(policy.check.clone());
@@ -145,15 +145,15 @@ impl<S: StateMachine> Replica<S> {
         let mut log_time = LogTime::default();
         log_time.follow(node.now(), state.sessions.clock_ms());
         let markers = SnapshotMarkers::new(node.snapshot().cloned());
-        let founds = founded_at >= LEVEL_OF_RULES && !leading::has_data(&node);
-        let founds_with = if founds { state.machine.version() } else { 1 };
+        let is_bootstrapping = bootstrap_level >= LEVEL_OF_RULES && !leading::has_data(&node);
+        let bootstrap_rules = if is_bootstrapping { state.machine.version() } else { 1 };
         Self {
-            founding: Founding::of(&node),
+            bootstrap_guard: BootstrapGuard::of(&node),
             node,
             state,
             policy,
-            founded_at,
-            founds_with,
+            bootstrap_level,
+            bootstrap_rules,
             random,
             log_time,
             unapplied: UnappliedLog::default(),
@@ -169,7 +169,7 @@ impl<S: StateMachine> Replica<S> {
             markers,
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
-            rights_changes: RightsChanges::default(),
+            rights_changes: PermissionChanges::default(),
             duplicates: 0,
             packer: BytesArena::default(),
             turn: Turn::default(),
@@ -190,14 +190,14 @@ impl<S: StateMachine> Replica<S> {
 
     /// Starts a client query.
     pub fn query(&mut self, now: Instant, token: Token, query: Bytes, consistency: Consistency) {
-        self.read(now, token, Reading::Query(query), consistency);
+        self.read(now, token, ReadKind::Query(query), consistency);
     }
 
     /// Like [`Replica::query`], for a driver that reads [`Replica::machine`] directly. It must do
     /// so when it takes the response, whose result is empty. Internal.
     #[doc(hidden)]
     pub fn await_machine(&mut self, now: Instant, token: Token, consistency: Consistency) {
-        self.read(now, token, Reading::Machine, consistency);
+        self.read(now, token, ReadKind::Machine, consistency);
     }
 
     /// Passes on the commit index reported by a node in `term`. The response carries the applied
@@ -205,10 +205,10 @@ impl<S: StateMachine> Replica<S> {
     #[doc(hidden)]
     pub fn learn_commit(&mut self, now: Instant, token: Token, index: Index, term: Term) {
         self.node.learn_commit(index, term);
-        self.read(now, token, Reading::Applied, Consistency::Stale);
+        self.read(now, token, ReadKind::Applied, Consistency::Stale);
     }
 
-    fn read(&mut self, now: Instant, token: Token, reading: Reading, consistency: Consistency) {
+    fn read(&mut self, now: Instant, token: Token, reading: ReadKind, consistency: Consistency) {
         match consistency {
             Consistency::Stale => self.reads.add_stale(token, reading),
             Consistency::Linearizable => {
@@ -220,11 +220,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// Starts a membership change requested by an operator.
     pub fn change_membership(&mut self, now: Instant, change: MembershipChange) {
-        if self.refuses_for_space() {
+        if self.rejects_for_disk_full() {
             self.answer(change.token, Outcome::Refused(Refused::DiskFull));
             return;
         }
-        self.begin_to_lead(now);
+        self.prepare_to_lead(now);
         self.node.step(now, Input::ChangeMembership(change));
     }
 
@@ -259,7 +259,7 @@ impl<S: StateMachine> Replica<S> {
     /// Handles the result of a snapshot job.
     pub fn snapshot_done(&mut self, now: Instant, done: SnapshotDone<S>) {
         match done.0 {
-            Done::Input(input) | Done::Full { error: _, answer: Some(input) } => {
+            Done::Input(input) | Done::Full { error: _, response: Some(input) } => {
                 self.node.step(now, input);
             }
             Done::Built(meta) => {
@@ -282,9 +282,9 @@ impl<S: StateMachine> Replica<S> {
             }
             Done::Opened(token) => self.answer(token, Outcome::Done),
             Done::Nothing => (),
-            Done::Full { error: _, answer: None } => {
+            Done::Full { error: _, response: None } => {
                 self.thaw();
-                self.refuse_backups();
+                self.reject_backups();
                 self.failed_snapshots.add(now);
                 self.make_space_for_snapshot();
             }
@@ -306,17 +306,17 @@ impl<S: StateMachine> Replica<S> {
     /// state has diverged.
     pub fn take(&mut self) -> Turn<S> {
         // The replica's own inputs come first, so that this turn contains their effects.
-        let questions = self.advance_founding();
-        self.begin_to_lead(self.node.now());
+        let probes = self.advance_bootstrap();
+        self.prepare_to_lead(self.node.now());
         self.propose_check();
-        self.hand_over_if_disk_unfit();
+        self.transfer_if_disk_unfit();
         let Effects { send, persist, apply, reads, done, refused, snapshots, events } =
             self.node.take_effects();
 
         // Pass on the messages and the write.
         self.announcer.note_sent(&send);
         self.turn.send = send;
-        self.turn.send.extend(questions);
+        self.turn.send.extend(probes);
         if let Some(persist) = &persist {
             self.markers.note_write(persist);
         }
@@ -337,8 +337,8 @@ impl<S: StateMachine> Replica<S> {
 
         // Respond to reads, and to requests that the core has completed or rejected.
         self.reads.note_read_indexes(reads);
-        self.answer_ready();
-        self.refuse_stranded();
+        self.serve_ready_reads();
+        self.reject_stranded_reads();
         for token in done.into_iter().filter(|token| *token != OWN_TOKEN) {
             self.answer(token, Outcome::Done);
         }
@@ -381,7 +381,7 @@ impl<S: StateMachine> Replica<S> {
         if self.has_more_results() || must_propose_check {
             return Instant::default(); // Immediately.
         }
-        self.node.next_deadline().min(self.founding_deadline())
+        self.node.next_deadline().min(self.bootstrap_deadline())
     }
 
     /// The applied index. 0 if the replica started without a snapshot and has applied nothing
@@ -399,7 +399,7 @@ impl<S: StateMachine> Replica<S> {
             items: self.state.machine.len(),
             sessions: self.state.sessions.len(),
             duplicates: self.duplicates,
-            ..Status::of_node(&self.node, now)
+            ..Status::from_node(&self.node, now)
         }
     }
 
@@ -427,8 +427,8 @@ impl<S: StateMachine> Replica<S> {
     fn apply(&mut self, item: Apply) {
         match item {
             Apply::Install(meta) => {
-                self.give_up_next_snapshot();
-                self.make_memory_for_loading();
+                self.abandon_next_snapshot();
+                self.free_memory_for_loading();
                 self.turn.snapshots.push(SnapshotJob(Job::Load(meta.clone())));
                 self.loading = Some(meta);
             }
@@ -477,7 +477,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Rejects reads that are waiting for an uncommitted index while no leader is known. A
     /// partitioned node or a removed member may never learn that the index is committed.
-    fn refuse_stranded(&mut self) {
+    fn reject_stranded_reads(&mut self) {
         if self.node.leader().is_some() {
             return;
         }

@@ -32,11 +32,11 @@ use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
 use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
 
-/// The maximum number of sessions. Opening another evicts one; see [`Table::displaced_by`].
+/// The maximum number of sessions. Opening another evicts one; see [`Table::eviction_candidate`].
 const SESSIONS_MAX: usize = 16_384;
 
 /// The maximum number of unacknowledged responses per session. A client that needs more has a bug.
-const ANSWERS_MAX: usize = 16_384;
+const RESPONSES_MAX: usize = 16_384;
 
 /// The interval between sweeps for expired sessions, in log time.
 const SWEEP_MS: u64 = 1_000;
@@ -86,7 +86,7 @@ struct Session {
 
 /// The outcome of a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Fate {
+struct CachedResponse {
     /// The entry that applied the write.
     at: LogId,
     /// The result. `None` if it has been evicted.
@@ -145,7 +145,8 @@ impl Sessions {
     pub(crate) fn open(&mut self, owner: &Owner, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
         let table = &mut self.table;
         if table.open.len() >= SESSIONS_MAX
-            && let Some(ended) = table.displaced_by(owner).and_then(|id| table.open.remove(&id))
+            && let Some(ended) =
+                table.eviction_candidate(owner).and_then(|id| table.open.remove(&id))
         {
             self.totals.end(&ended);
         }
@@ -196,7 +197,7 @@ impl Sessions {
             return verdict;
         }
         let is_crowded = self.table.is_limited && self.totals.is_crowded(session.answers.len());
-        if session.answers.len() >= ANSWERS_MAX || is_crowded {
+        if session.answers.len() >= RESPONSES_MAX || is_crowded {
             return Verdict::Refused(Refused::Overloaded);
         }
         Verdict::New
@@ -215,7 +216,7 @@ impl Sessions {
         let session = Arc::make_mut(session);
         let fits = !self.table.is_limited
             || kept::fits(session.long_bytes, result.len(), self.has_raised_limit);
-        let fate = Fate { at, result: fits.then_some(result) };
+        let fate = CachedResponse { at, result: fits.then_some(result) };
         session.long_bytes += self.totals.add(header, &fate);
         session.answers.insert(header.sequence, fate);
         if self.table.is_limited {
@@ -251,9 +252,9 @@ impl Session {
             return Some(Verdict::Refused(Refused::SessionStale));
         }
         Some(match self.answers.get(header.sequence)? {
-            Fate { at, result: Some(result) } => Verdict::Repeat(*at, result.clone()),
+            CachedResponse { at, result: Some(result) } => Verdict::Repeat(*at, result.clone()),
             // The write was applied or rejected, but its result has been evicted.
-            Fate { result: None, .. } => Verdict::Refused(Refused::SessionStale),
+            CachedResponse { result: None, .. } => Verdict::Refused(Refused::SessionStale),
         })
     }
 }
@@ -262,7 +263,7 @@ impl Table {
     /// The session to evict if `client` opens one while the table is full: the least recently used
     /// among the owners with the most sessions, counting the new one. A client can therefore only
     /// evict its own sessions, or those of a client with at least as many.
-    fn displaced_by(&self, client: &Owner) -> Option<u64> {
+    fn eviction_candidate(&self, client: &Owner) -> Option<u64> {
         // Each owner's session count and least recently used session. Sessions may share a
         // timestamp, so the index distinguishes them.
         let mut owners = BTreeMap::new();
@@ -295,7 +296,7 @@ impl Table {
             }
             put_u64(sink, session.first_outstanding)?;
             put_u64(sink, session.answers.len() as u64)?;
-            for (sequence, Fate { at, result }) in session.answers.iter() {
+            for (sequence, CachedResponse { at, result }) in session.answers.iter() {
                 put_u64(sink, sequence)?;
                 put_log_id(sink, *at)?;
                 match result {
@@ -330,7 +331,7 @@ impl Sessions {
             for _ in 0..get_u64(source)? {
                 let sequence = get_u64(source)?;
                 let at = get_log_id(source)?;
-                let fate = Fate { at, result: get_result(source, is_limited)? };
+                let fate = CachedResponse { at, result: get_result(source, is_limited)? };
                 let header = SessionHeader { id, sequence, first_outstanding: 0 };
                 session.long_bytes += sessions.totals.add(&header, &fate);
                 session.answers.insert(sequence, fate);

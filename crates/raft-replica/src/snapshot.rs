@@ -50,7 +50,7 @@ pub struct SnapshotStore {
 }
 
 /// The maximum number of bytes freed in one truncation step.
-const REMOVED_AT_ONCE: u64 = 16 << 20;
+const TRUNCATE_STEP_BYTES: u64 = 16 << 20;
 
 /// The progress of a snapshot that is being received.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,7 +148,7 @@ impl SnapshotStore {
         let mut meta = SnapshotMeta { last, membership, size: 0, checksum: 0 };
         let path = self.path(last);
         let temporary = disk::temporary(&path);
-        disk::remove_if_there(&*self.disk, &temporary)?;
+        disk::remove_if_exists(&*self.disk, &temporary)?;
         let reused = match old {
             Some(old) => self.retire(old, &temporary, 0)?,
             None => None,
@@ -178,8 +178,8 @@ impl SnapshotStore {
 
     /// Removes the temporary file of a snapshot that could not be written, because it may occupy
     /// the last free space.
-    pub(crate) fn give_up(&self, last: LogId) -> Result<(), StorageError> {
-        Ok(disk::remove_if_there(&*self.disk, &disk::temporary(&self.path(last)))?)
+    pub(crate) fn remove_unfinished(&self, last: LogId) -> Result<(), StorageError> {
+        Ok(disk::remove_if_exists(&*self.disk, &disk::temporary(&self.path(last)))?)
     }
 
     /// Reads a chunk of a snapshot's payload. The last chunk may be shorter than `len`. The whole
@@ -209,7 +209,7 @@ impl SnapshotStore {
         let count = file.read_at(start.saturating_add(offset), &mut bytes).during("read", &path)?;
         if count < bytes.len() {
             let end = start.saturating_add(offset).saturating_add(count as u64);
-            return Err(StorageError::damaged(&path, Some(end), "unexpected end of file"));
+            return Err(StorageError::corrupt(&path, Some(end), "unexpected end of file"));
         }
         Ok(bytes.into())
     }
@@ -242,7 +242,7 @@ impl SnapshotStore {
         let path = self.path(meta.last);
         if let Err((offset, what)) = staging.finish(&*self.disk, &path)? {
             staging::remove(&*self.disk, &self.dir)?;
-            return Err(StorageError::damaged(&path, Some(offset), what));
+            return Err(StorageError::corrupt(&path, Some(offset), what));
         }
         Ok(whole)
     }
@@ -252,7 +252,7 @@ impl SnapshotStore {
         let file = self.open_verified(meta).map_err(|error| match error {
             StorageError::Disk(error) if error.source.kind() == io::ErrorKind::NotFound => {
                 let path = self.path(meta.last);
-                StorageError::damaged(&path, None, "this snapshot is missing")
+                StorageError::corrupt(&path, None, "this snapshot is missing")
             }
             error => error,
         })?;
@@ -292,10 +292,10 @@ impl SnapshotStore {
     fn remove(&mut self, last: LogId) -> Result<(), StorageError> {
         let path = self.path(last);
         let temporary = disk::temporary(&path);
-        let Some(mut file) = self.retire(last, &temporary, REMOVED_AT_ONCE)? else {
+        let Some(mut file) = self.retire(last, &temporary, TRUNCATE_STEP_BYTES)? else {
             return Ok(self.disk.remove(&path).during("remove", &path)?);
         };
-        self.shorten(&mut *file, &temporary, REMOVED_AT_ONCE)?;
+        self.shorten(&mut *file, &temporary, TRUNCATE_STEP_BYTES)?;
         Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
     }
 
@@ -330,7 +330,7 @@ impl SnapshotStore {
     ) -> Result<(), StorageError> {
         let mut len = file.len().during("read", path)?;
         while wanted < len {
-            len = wanted.max(len.saturating_sub(REMOVED_AT_ONCE));
+            len = wanted.max(len.saturating_sub(TRUNCATE_STEP_BYTES));
             file.set_len(len).during("truncate", path)?;
             self.pace.step();
         }
@@ -338,7 +338,7 @@ impl SnapshotStore {
     }
 
     /// The newest snapshot that [`SnapshotStore::keep_only`] would remove.
-    pub(crate) fn superfluous(
+    pub(crate) fn newest_obsolete(
         &self,
         newest: &SnapshotMeta,
         needed: &[LogId],
@@ -384,7 +384,7 @@ impl SnapshotStore {
         let (found, _len) = self.header(meta.last)?;
         if found != *meta {
             let what = "it is not the snapshot that the WAL refers to";
-            return Err(StorageError::damaged(&path, Some(0), what));
+            return Err(StorageError::corrupt(&path, Some(0), what));
         }
         Ok(self.disk.open(&path).during("open", &path)?)
     }
@@ -403,7 +403,7 @@ impl SnapshotStore {
         }
         if meta.last != last {
             let what = format!("it is the snapshot at {} under the wrong name", meta.last);
-            return Err(StorageError::damaged(&path, Some(0), what));
+            return Err(StorageError::corrupt(&path, Some(0), what));
         }
         Ok((meta, len))
     }
@@ -428,7 +428,7 @@ impl SnapshotStore {
         let start = header::encode(self.cluster, meta).len() as u64;
         match stream::verify(&*file, start, meta).during("read", &path)? {
             Ok(()) => Ok(file),
-            Err((offset, what)) => Err(StorageError::damaged(&path, Some(offset), what)),
+            Err((offset, what)) => Err(StorageError::corrupt(&path, Some(offset), what)),
         }
     }
 
@@ -475,7 +475,7 @@ pub(crate) fn open_copy(
     path: &Path,
 ) -> Result<Option<(ClusterId, SnapshotMeta, SnapshotReader)>, StorageError> {
     let file = disk.open(path).during("open", path)?;
-    if !header::is_there(&*file).during("read", path)? {
+    if !header::has_magic(&*file).during("read", path)? {
         return Ok(None);
     }
     let found = header::read(&*file).during("read", path)?;
@@ -486,7 +486,7 @@ pub(crate) fn open_copy(
             let payload = SnapshotReader::new(file, start, meta.size);
             Ok(Some((cluster, meta, payload)))
         }
-        Err((offset, what)) => Err(StorageError::damaged(path, Some(offset), what)),
+        Err((offset, what)) => Err(StorageError::corrupt(path, Some(offset), what)),
     }
 }
 

@@ -21,13 +21,13 @@ pub(crate) fn distance(interval: u64, last: Index, rank: u64, members: u64) -> u
     let Some(beyond) = last.0.checked_add(interval).and_then(|end| end.checked_sub(own)) else {
         return interval;
     };
-    let to_place = interval - beyond.checked_rem(interval).unwrap_or(0);
-    if to_place < interval / 4 {
+    let to_slot = interval - beyond.checked_rem(interval).unwrap_or(0);
+    if to_slot < interval / 4 {
         // The next slot is so close that a snapshot would barely shorten the log. Take it halfway
         // to the following slot instead.
-        to_place.midpoint(interval)
+        to_slot.midpoint(interval)
     } else {
-        to_place
+        to_slot
     }
 }
 
@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     /// The snapshot indexes of a member whose last snapshot was at `start`.
-    fn places(interval: u64, rank: u64, members: u64, start: u64) -> Vec<u64> {
+    fn slots(interval: u64, rank: u64, members: u64, start: u64) -> Vec<u64> {
         let next = |last: &u64| Some(last + distance(interval, Index(*last), rank, members));
         std::iter::successors(Some(start), next).skip(1).take(50).collect()
     }
@@ -55,17 +55,17 @@ mod tests {
     /// Members whose last snapshots were at the same index are evenly staggered after one or two
     /// snapshots. No distance exceeds `interval`.
     #[test]
-    fn members_take_turns() {
+    fn snapshots_are_staggered() {
         for members in 2..=7 {
             for start in [0, 1, 123, 999, 1000, 54_321] {
                 let mut settled = Vec::new();
                 for rank in 0..members {
-                    let places = places(1000, rank, members, start);
-                    let steps: Vec<u64> = places.windows(2).map(|pair| pair[1] - pair[0]).collect();
-                    assert!(places[0] - start <= 1000 && places[0] - start >= 250, "{places:?}");
+                    let slots = slots(1000, rank, members, start);
+                    let steps: Vec<u64> = slots.windows(2).map(|pair| pair[1] - pair[0]).collect();
+                    assert!(slots[0] - start <= 1000 && slots[0] - start >= 250, "{slots:?}");
                     assert!(steps.iter().all(|step| (250..=1000).contains(step)), "{steps:?}");
                     assert!(steps[2..].iter().all(|&step| step == 1000), "{steps:?}");
-                    settled.push(places[10] % 1000);
+                    settled.push(slots[10] % 1000);
                 }
                 settled.sort_unstable();
                 let expected: Vec<u64> = (0..members).map(|rank| 1000 * rank / members).collect();
@@ -77,9 +77,9 @@ mod tests {
     /// Even the first snapshots of a new three-member cluster are staggered. A single member uses
     /// `interval` unchanged.
     #[test]
-    fn a_new_cluster_begins_apart() {
-        assert_eq!([0, 1, 2].map(|rank| places(900, rank, 3, 0)[0]), [900, 300, 600]);
-        assert_eq!(places(900, 0, 1, 0)[..2], [900, 1800]);
+    fn a_new_cluster_starts_staggered() {
+        assert_eq!([0, 1, 2].map(|rank| slots(900, rank, 3, 0)[0]), [900, 300, 600]);
+        assert_eq!(slots(900, 0, 1, 0)[..2], [900, 1800]);
     }
 
     /// The functions also work with the smallest and the largest interval.

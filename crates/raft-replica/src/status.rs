@@ -66,7 +66,7 @@ pub struct PeerStatus {
 
 impl Status {
     /// Fills in the consensus fields, and leaves the state machine fields at zero.
-    pub(crate) fn of_node(node: &Node, now: Instant) -> Self {
+    pub(crate) fn from_node(node: &Node, now: Instant) -> Self {
         let membership = node.membership().clone();
         let heard_ms = |heard| u64::try_from(now.since(heard).as_millis()).unwrap_or(u64::MAX);
         let peers = node.peers().into_iter().map(|peer| PeerStatus {

@@ -134,9 +134,11 @@ impl<T: Typed> StateMachine for T {
     }
 
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
-        let answer = Typed::query(self, message::decode_request(query).map_err(Invalid)?);
-        let answer = message::encode(&answer);
-        answer.map(Bytes::from).map_err(|why| Invalid(format!("cannot encode the response: {why}")))
+        let response = Typed::query(self, message::decode_request(query).map_err(Invalid)?);
+        let response = message::encode(&response);
+        response
+            .map(Bytes::from)
+            .map_err(|why| Invalid(format!("cannot encode the response: {why}")))
     }
 
     fn image(&self) -> TypedImage<T> {

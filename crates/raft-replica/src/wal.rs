@@ -29,7 +29,7 @@ use std::sync::Arc;
 use raft_core::{ClusterId, Entry, HardState, Incarnation, Index, LogId, Message, NodeId};
 use raft_core::{Persist, SnapshotMeta};
 
-use crate::disk::{Disk, create_dir_all, is_temporary, list_ours, remove_if_there};
+use crate::disk::{Disk, create_dir_all, is_temporary, list_ours, remove_if_exists};
 use crate::error::{DiskError, During as _, StorageError};
 use active::{ActiveSegment, begin_segment};
 use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
@@ -180,7 +180,7 @@ impl Wal {
         let dir = root.join("wal");
         create_dir_all(disk, &dir)?;
         for name in list_ours(disk, &dir).during("read", &dir)? {
-            remove_if_there(disk, &dir.join(name))?;
+            remove_if_exists(disk, &dir.join(name))?;
         }
         disk.sync_dir(&dir).during("sync", &dir)?;
         let len = segment_len(options.segment_bytes).min(QUICK_SEGMENT_BYTES);

@@ -13,7 +13,7 @@ use crate::disk::Unsynced;
 use crate::{directory, put};
 
 /// The replica, and the session of its client.
-pub(crate) struct Alone {
+pub(crate) struct SingleNode {
     replica: Replica<KvStore>,
     wal: Wal,
     snapshots: SnapshotStore,
@@ -24,7 +24,7 @@ pub(crate) struct Alone {
     _dir: tempfile::TempDir,
 }
 
-impl Alone {
+impl SingleNode {
     pub(crate) fn new() -> Self {
         let dir = directory();
         let disk: Arc<dyn Disk> = Arc::new(Unsynced);

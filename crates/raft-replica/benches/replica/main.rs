@@ -20,7 +20,7 @@ use raft_core::{
 use raft_kv::{Command, Store};
 use raft_replica::{Disk, RealDisk, Wal, WalOptions};
 
-use alone::Alone;
+use alone::SingleNode;
 use disk::Unsynced;
 
 /// Size of a value in bytes.
@@ -124,7 +124,7 @@ fn apply(criterion: &mut Criterion) {
         });
     });
     for count in [1, 16, 256] {
-        let mut alone = Alone::new();
+        let mut alone = SingleNode::new();
         group.throughput(Throughput::Elements(count));
         let id = BenchmarkId::new("a replica, in a session, unsynced", count);
         group.bench_function(id, |bencher| {

@@ -15,16 +15,16 @@ use rustix::fs::{OFlags, fcntl_setfl};
 const BLOCK: usize = 4 << 10;
 
 /// The maximum length of a write.
-const PIECE: usize = 2 << 20;
+const CHUNK: usize = 2 << 20;
 
 /// A file that switches lazily between direct and buffered I/O, because each switch costs a system
 /// call.
-pub(super) struct TwoModeFile {
+pub(super) struct DualModeFile {
     file: File,
     flags: Cell<OFlags>,
 }
 
-impl TwoModeFile {
+impl DualModeFile {
     pub(super) fn new(file: File) -> Self {
         Self { file, flags: Cell::new(OFlags::empty()) }
     }
@@ -61,9 +61,9 @@ pub(super) struct BlockWriter {
 
 impl BlockWriter {
     /// Prepares to append at `end`.
-    pub(super) fn at(file: &TwoModeFile, end: u64) -> io::Result<Self> {
+    pub(super) fn at(file: &DualModeFile, end: u64) -> io::Result<Self> {
         let file = file.cached()?;
-        let buffer = vec![0; PIECE + BLOCK];
+        let buffer = vec![0; CHUNK + BLOCK];
         let file_len = file.metadata()?.len();
         let mut writer = Self { buffer, end, file_len, is_direct: true };
         file.read_exact_at(
@@ -79,17 +79,18 @@ impl BlockWriter {
     }
 
     /// Writes `data` at the current end.
-    pub(super) fn append(&mut self, file: &TwoModeFile, mut data: &[u8]) -> io::Result<()> {
-        let piece = aligned(&mut self.buffer);
+    pub(super) fn append(&mut self, file: &DualModeFile, mut data: &[u8]) -> io::Result<()> {
+        let chunk = aligned(&mut self.buffer);
         while !data.is_empty() {
             let start = block_start(self.end);
             let kept = offset_in_block(self.end);
-            let (new, rest) = data.split_at(data.len().min(PIECE - kept));
+            let (new, rest) = data.split_at(data.len().min(CHUNK - kept));
             let used = kept + new.len();
-            let room = usize::try_from(self.file_len.saturating_sub(start)).unwrap_or(usize::MAX);
+            let remaining =
+                usize::try_from(self.file_len.saturating_sub(start)).unwrap_or(usize::MAX);
             // Pad to a whole block, but not beyond the end of the file.
-            let padded_len = used.next_multiple_of(BLOCK).min(room).max(used);
-            let blocks = &mut piece[..padded_len];
+            let padded_len = used.next_multiple_of(BLOCK).min(remaining).max(used);
+            let blocks = &mut chunk[..padded_len];
             blocks[kept..used].copy_from_slice(new);
             blocks[used..].fill(0);
             if self.is_direct {
@@ -100,14 +101,14 @@ impl BlockWriter {
             }
             self.end = start + used as u64;
             data = rest;
-            piece.copy_within(used - offset_in_block(self.end)..used, 0);
+            chunk.copy_within(used - offset_in_block(self.end)..used, 0);
         }
         Ok(())
     }
 }
 
 /// Writes with direct I/O. Returns false if the file system does not support it for these blocks.
-fn write_direct(file: &TwoModeFile, blocks: &[u8], offset: u64) -> io::Result<bool> {
+fn write_direct(file: &DualModeFile, blocks: &[u8], offset: u64) -> io::Result<bool> {
     let Ok(file) = file.with_flags(OFlags::DIRECT) else { return Ok(false) };
     match file.write_all_at(blocks, offset) {
         Err(error) if error.kind() == io::ErrorKind::InvalidInput => Ok(false),
@@ -117,7 +118,7 @@ fn write_direct(file: &TwoModeFile, blocks: &[u8], offset: u64) -> io::Result<bo
 
 fn aligned(buffer: &mut [u8]) -> &mut [u8] {
     let start = buffer.as_ptr().addr().wrapping_neg() % BLOCK;
-    &mut buffer[start..start + PIECE]
+    &mut buffer[start..start + CHUNK]
 }
 
 /// The number of bytes before this position in its block.
@@ -137,9 +138,9 @@ mod tests {
     /// a disk with large sectors, which also exercises the fallback to buffered I/O.
     #[test]
     fn appends_keep_the_earlier_bytes_and_the_length_of_the_file() {
-        let lengths = [512, 512, 1536, BLOCK, 1, 3 * BLOCK + 77, PIECE + BLOCK, 300];
+        let lengths = [512, 512, 1536, BLOCK, 1, 3 * BLOCK + 77, CHUNK + BLOCK, 300];
         for (is_direct, start) in [(true, 512), (true, BLOCK), (false, 1024)] {
-            let file = TwoModeFile::new(tempfile::tempfile().unwrap());
+            let file = DualModeFile::new(tempfile::tempfile().unwrap());
             let mut expected = vec![0xee; start + lengths.iter().sum::<usize>()];
             file.cached().unwrap().write_all_at(&expected, 0).unwrap();
             let mut writer = BlockWriter::at(&file, start as u64).unwrap();

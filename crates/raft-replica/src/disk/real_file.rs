@@ -8,17 +8,17 @@ use rustix::fs::{Advice, AtFlags, FallocateFlags, StatxFlags, fadvise, fallocate
 use rustix::io::retry_on_intr;
 
 use super::DiskFile;
-use super::blocks::{BlockWriter, TwoModeFile};
+use super::blocks::{BlockWriter, DualModeFile};
 
 pub(super) struct RealFile {
-    file: TwoModeFile,
+    file: DualModeFile,
     /// Created on the first append.
     writer: Option<BlockWriter>,
 }
 
 impl RealFile {
     pub(super) fn new(file: File) -> Self {
-        Self { file: TwoModeFile::new(file), writer: None }
+        Self { file: DualModeFile::new(file), writer: None }
     }
 }
 

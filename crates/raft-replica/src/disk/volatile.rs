@@ -120,9 +120,9 @@ struct FileLocation {
 
 struct OpenFile(Arc<Inode>);
 
-/// The error numbers EIO and ENOSPC.
-const INPUT_OUTPUT: i32 = 5;
-const NO_SPACE: i32 = 28;
+/// The injected `errno` values.
+const EIO: i32 = 5;
+const ENOSPC: i32 = 28;
 
 impl VolatileDisk {
     /// Creates a disk on top of `below`, with faults for everything in `root`.
@@ -155,8 +155,8 @@ impl DiskState {
         self.injector.told(self.unsynced.now());
     }
 
-    fn room(&self) -> io::Result<()> {
-        if self.injector.has_room() { Ok(()) } else { Err(io::Error::from_raw_os_error(NO_SPACE)) }
+    fn check_space(&self) -> io::Result<()> {
+        if self.injector.has_room() { Ok(()) } else { Err(io::Error::from_raw_os_error(ENOSPC)) }
     }
 }
 
@@ -221,7 +221,7 @@ impl DiskFile for OpenFile {
         let disk = &self.0.disk;
         inode.with(|bytes| {
             if bytes.len() < offset.saturating_add(data.len() as u64) {
-                disk.room()?;
+                disk.check_space()?;
             }
             bytes.write_at(offset, data)?;
             bytes.write_back(offset, data.len() as u64, &*disk.injector)
@@ -234,7 +234,7 @@ impl DiskFile for OpenFile {
             SyncFate::Lies => return Ok(()),
             SyncFate::Fails => {
                 self.0.with(Bytes::forget);
-                return Err(io::Error::from_raw_os_error(INPUT_OUTPUT));
+                return Err(io::Error::from_raw_os_error(EIO));
             }
             SyncFate::Done => {
                 let synced = self.0.with(Bytes::sync);
@@ -262,7 +262,7 @@ impl DiskFile for OpenFile {
         let disk = &self.0.disk;
         inode.with(|bytes| {
             if bytes.len() < len {
-                disk.room()?;
+                disk.check_space()?;
             }
             bytes.set_len(len)
         })
@@ -271,7 +271,7 @@ impl DiskFile for OpenFile {
 
 impl Disk for VolatileDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
-        self.0.room()?;
+        self.0.check_space()?;
         self.0.below.create_dir(dir)
     }
 
@@ -283,7 +283,7 @@ impl Disk for VolatileDisk {
     }
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        self.0.room()?;
+        self.0.check_space()?;
         if self.is_outside(path) {
             return self.0.below.create_new(path);
         }
@@ -320,7 +320,7 @@ impl Disk for VolatileDisk {
             SyncFate::Lies => Ok(()),
             SyncFate::Fails => {
                 names::forget(&self.0, dir);
-                Err(io::Error::from_raw_os_error(INPUT_OUTPUT))
+                Err(io::Error::from_raw_os_error(EIO))
             }
             SyncFate::Done => {
                 let synced = names::sync(&self.0, dir);

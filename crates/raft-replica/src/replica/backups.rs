@@ -29,7 +29,7 @@ struct WaitingBackup {
 impl Backups {
     /// The snapshots that are being copied.
     pub(super) fn snapshots(&mut self) -> impl Iterator<Item = LogId> + '_ {
-        self.being_copied.retain(|(_, request)| !request.is_over());
+        self.being_copied.retain(|(_, request)| !request.is_finished());
         self.being_copied.iter().map(|(last, _)| *last)
     }
 
@@ -44,7 +44,7 @@ impl<S: StateMachine> Replica<S> {
     /// acknowledged before this call. After [`Outcome::Done`], [`Backup::into_file`] returns the
     /// file. If the disk has no space for the snapshot, the outcome is [`Refused::DiskFull`].
     pub fn back_up(&mut self, now: Instant, token: Token, backup: &Backup) {
-        self.reads.add_linearizable(token, super::Reading::Backup(backup.request()));
+        self.reads.add_linearizable(token, super::ReadKind::Backup(backup.request()));
         self.node.step(now, Input::Read(token));
     }
 
@@ -63,7 +63,7 @@ impl<S: StateMachine> Replica<S> {
         let newest = self.node.snapshot().cloned();
         for waiting in std::mem::take(&mut self.backups.waiting) {
             let WaitingBackup { token, index, ref request } = waiting;
-            if request.is_over() {
+            if request.is_finished() {
                 // Nobody reads this response, but every request must get one.
                 self.answer(token, Outcome::Done);
             } else if let Some(meta) = newest.as_ref().filter(|meta| index <= meta.last.index) {
@@ -77,7 +77,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Rejects the backups that need a new snapshot, because the disk is full.
-    pub(super) fn refuse_backups(&mut self) {
+    pub(super) fn reject_backups(&mut self) {
         for WaitingBackup { token, .. } in std::mem::take(&mut self.backups.waiting) {
             self.answer(token, Outcome::Refused(Refused::DiskFull));
         }

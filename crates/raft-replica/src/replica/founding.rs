@@ -20,17 +20,17 @@ use super::Replica;
 use crate::state_machine::StateMachine;
 
 /// The interval between probes to a peer.
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const PROBE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A peer is considered absent after this many probes without a sign of life, which takes 5 s. The
 /// node counts probes rather than time, because its own process may have been paused.
 const UNANSWERED_MAX: u32 = 50;
 
 /// The lowest term of a probe. The core accepts terms up to twice this.
-const QUESTION_TERM_MIN: u64 = 1 << 61;
+const PROBE_TERM_MIN: u64 = 1 << 61;
 
 /// A membership entry later than that of any data directory.
-const EVERY_DISK: LogId = LogId { term: Term(QUESTION_TERM_MIN), index: Index(QUESTION_TERM_MIN) };
+const EVERY_DISK: LogId = LogId { term: Term(PROBE_TERM_MIN), index: Index(PROBE_TERM_MIN) };
 
 /// The result of a driver's last attempt to connect to a peer. Internal: for the server and the
 /// simulator.
@@ -50,17 +50,17 @@ pub enum Reachability {
 
 /// The state of an initial member with an empty log.
 #[derive(Debug)]
-pub(super) struct Founding {
+pub(super) struct BootstrapGuard {
     /// The other initial members that have not confirmed that their log is empty.
-    founders: BTreeMap<NodeId, Founder>,
+    unconfirmed: BTreeMap<NodeId, InitialMember>,
     /// When the next probes are due.
-    ask_at: Instant,
+    probe_at: Instant,
     /// Each peer's latest message that would advance the first election.
     delayed_messages: BTreeMap<NodeId, Message>,
 }
 
 #[derive(Debug, Default)]
-struct Founder {
+struct InitialMember {
     reachability: Reachability,
     /// Whether the peer has ever shown a sign of life. If its port later refuses connections, it
     /// may be restarting, or a firewall may be blocking one direction.
@@ -69,7 +69,7 @@ struct Founder {
     unanswered: u32,
 }
 
-impl Founder {
+impl InitialMember {
     fn note_running(&mut self) {
         self.has_run = true;
         self.unanswered = 0;
@@ -84,44 +84,44 @@ impl Founder {
     }
 }
 
-impl Founding {
+impl BootstrapGuard {
     /// The initial state, if the node could help to elect a first leader.
     pub(super) fn of(node: &Node) -> Option<Self> {
         let others = node.membership().members().into_iter().filter(|&id| id != node.id());
-        let founders: BTreeMap<_, _> = others.map(|id| (id, Founder::default())).collect();
-        let founding = Self { founders, ask_at: node.now(), delayed_messages: BTreeMap::new() };
-        (!founding.is_over(node)).then_some(founding)
+        let unconfirmed: BTreeMap<_, _> = others.map(|id| (id, InitialMember::default())).collect();
+        let guard = Self { unconfirmed, probe_at: node.now(), delayed_messages: BTreeMap::new() };
+        (!guard.is_finished(node)).then_some(guard)
     }
 
     /// Whether the check is complete: the cluster has started, the core knows that this data
     /// directory is not an initial member, or all logs are empty.
-    fn is_over(&self, node: &Node) -> bool {
-        node.last() != LogId::ZERO || !node.is_own_member() || self.founders.is_empty()
+    fn is_finished(&self, node: &Node) -> bool {
+        node.last() != LogId::ZERO || !node.is_own_member() || self.unconfirmed.is_empty()
     }
 
     /// Whether the node may take part in the first election. If a peer has reported that the node
     /// was removed, a cluster already exists, even if that peer is now absent.
     fn may_elect(&self, node: &Node) -> bool {
-        !node.is_removed() && self.founders.values().all(Founder::is_absent)
+        !node.is_removed() && self.unconfirmed.values().all(InitialMember::is_absent)
     }
 
     /// Returns the probes that are due. Absent peers are probed too, because they may come back.
-    fn ask(&mut self, node: &Node) -> Vec<Message> {
-        if node.now() < self.ask_at {
+    fn due_probes(&mut self, node: &Node) -> Vec<Message> {
+        if node.now() < self.probe_at {
             return Vec::new();
         }
-        self.ask_at = node.now().after(ASK_EVERY);
+        self.probe_at = node.now().after(PROBE_INTERVAL);
         if node.is_removed() {
             return Vec::new();
         }
-        let mut questions = Vec::new();
-        for (&to, founder) in &mut self.founders {
-            if !founder.is_not_started() {
-                founder.unanswered = founder.unanswered.saturating_add(1);
-                questions.push(question(node, to));
+        let mut probes = Vec::new();
+        for (&to, member) in &mut self.unconfirmed {
+            if !member.is_not_started() {
+                member.unanswered = member.unanswered.saturating_add(1);
+                probes.push(probe(node, to));
             }
         }
-        questions
+        probes
     }
 }
 
@@ -129,7 +129,7 @@ impl<S: StateMachine> Replica<S> {
     /// Whether the node is still probing the other initial members for empty logs. Internal.
     #[doc(hidden)]
     pub fn is_founding(&self) -> bool {
-        self.founding.is_some()
+        self.bootstrap_guard.is_some()
     }
 
     /// The initial members that the first election is waiting for. Internal.
@@ -138,18 +138,20 @@ impl<S: StateMachine> Replica<S> {
         if self.node.is_removed() {
             return Vec::new();
         }
-        let founders = self.founding.iter().flat_map(|guard| &guard.founders);
-        founders.filter(|(_, founder)| !founder.is_absent()).map(|(&id, _)| id).collect()
+        let unconfirmed = self.bootstrap_guard.iter().flat_map(|guard| &guard.unconfirmed);
+        unconfirmed.filter(|(_, member)| !member.is_absent()).map(|(&id, _)| id).collect()
     }
 
     /// Reports the state of the driver's connections before a turn. Without it, the first election
     /// waits 5 s for every silent member. Internal.
     #[doc(hidden)]
     pub fn note_reachability(&mut self, reachability_of: impl Fn(NodeId) -> Reachability) {
-        for (&id, founder) in self.founding.iter_mut().flat_map(|guard| &mut guard.founders) {
-            founder.reachability = reachability_of(id);
-            if matches!(founder.reachability, Reachability::Connected | Reachability::Silent) {
-                founder.note_running();
+        for (&id, member) in
+            self.bootstrap_guard.iter_mut().flat_map(|guard| &mut guard.unconfirmed)
+        {
+            member.reachability = reachability_of(id);
+            if matches!(member.reachability, Reachability::Connected | Reachability::Silent) {
+                member.note_running();
             }
         }
     }
@@ -157,28 +159,28 @@ impl<S: StateMachine> Replica<S> {
     /// Returns the message if it may be delivered to the core now. Consumes probe responses, and
     /// holds back messages that would advance the first election too early.
     pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
-        let answer = match &message.body {
-            Body::PreVoteReply(reply) if reply.asked.0 >= QUESTION_TERM_MIN => Some(reply),
+        let response = match &message.body {
+            Body::PreVoteReply(reply) if reply.asked.0 >= PROBE_TERM_MIN => Some(reply),
             _ => None,
         };
         let node = &*self.node;
         let is_ours = message.cluster == node.cluster() && message.to == node.id();
-        let founding = match &mut self.founding {
-            Some(founding) if is_ours => founding,
-            _ if answer.is_some() => return None,
+        let guard = match &mut self.bootstrap_guard {
+            Some(guard) if is_ours => guard,
+            _ if response.is_some() => return None,
             _ => return Some(message),
         };
 
         // A vote request from an empty log does not count as a sign of life. Its sender may be
         // unable to receive probes, and would then block the election indefinitely.
         if !is_from_empty_log(&message.body)
-            && let Some(founder) = founding.founders.get_mut(&message.from)
+            && let Some(member) = guard.unconfirmed.get_mut(&message.from)
         {
-            founder.note_running();
+            member.note_running();
         }
-        if let Some(answer) = answer {
-            if answer.granted && answer.asked == question_term(node) {
-                founding.founders.remove(&message.from);
+        if let Some(response) = response {
+            if response.granted && response.asked == probe_term(node) {
+                guard.unconfirmed.remove(&message.from);
             }
             return None;
         }
@@ -188,47 +190,47 @@ impl<S: StateMachine> Replica<S> {
             Body::Vote(request) => request.last == LogId::ZERO,
             _ => false,
         };
-        if !advances_election || node.last() != LogId::ZERO || founding.may_elect(node) {
+        if !advances_election || node.last() != LogId::ZERO || guard.may_elect(node) {
             return Some(message);
         }
         if node.membership().contains(message.from) {
-            founding.delayed_messages.insert(message.from, message);
+            guard.delayed_messages.insert(message.from, message);
         }
         None
     }
 
     /// Delivers the delayed messages that no longer need to wait. Returns the probes to send.
-    pub(super) fn advance_founding(&mut self) -> Vec<Message> {
-        let Some(founding) = &mut self.founding else { return Vec::new() };
-        if founding.may_elect(&self.node) {
+    pub(super) fn advance_bootstrap(&mut self) -> Vec<Message> {
+        let Some(guard) = &mut self.bootstrap_guard else { return Vec::new() };
+        if guard.may_elect(&self.node) {
             let now = self.node.now();
-            for message in std::mem::take(&mut founding.delayed_messages).into_values() {
+            for message in std::mem::take(&mut guard.delayed_messages).into_values() {
                 self.node.step(now, Input::Message(message));
             }
         }
-        if founding.is_over(&self.node) {
-            self.founding = None;
+        if guard.is_finished(&self.node) {
+            self.bootstrap_guard = None;
             return Vec::new();
         }
-        founding.ask(&self.node)
+        guard.due_probes(&self.node)
     }
 
     /// When the next probes are due.
-    pub(super) fn founding_deadline(&self) -> Instant {
-        self.founding.as_ref().map_or(Instant(u64::MAX), |founding| founding.ask_at)
+    pub(super) fn bootstrap_deadline(&self) -> Instant {
+        self.bootstrap_guard.as_ref().map_or(Instant(u64::MAX), |guard| guard.probe_at)
     }
 }
 
 /// Whether a message is a bootstrap probe or its response, rather than a real PreVote. Internal.
 pub fn is_founding_question(message: &Message) -> bool {
     match &message.body {
-        Body::PreVote(_) => message.term.0 >= QUESTION_TERM_MIN,
-        Body::PreVoteReply(reply) => reply.asked.0 >= QUESTION_TERM_MIN,
+        Body::PreVote(_) => message.term.0 >= PROBE_TERM_MIN,
+        Body::PreVoteReply(reply) => reply.asked.0 >= PROBE_TERM_MIN,
         _ => false,
     }
 }
 
-fn question(node: &Node, to: NodeId) -> Message {
+fn probe(node: &Node, to: NodeId) -> Message {
     let request = VoteRequest {
         last: LogId::ZERO,
         since: LogId::ZERO,
@@ -240,15 +242,15 @@ fn question(node: &Node, to: NodeId) -> Message {
         from: node.id(),
         incarnation: node.incarnation(),
         to,
-        term: question_term(node),
+        term: probe_term(node),
         body: Body::PreVote(request),
     }
 }
 
 /// The probe term for this incarnation. A late response to an earlier incarnation has a different
 /// term.
-fn question_term(node: &Node) -> Term {
-    Term(QUESTION_TERM_MIN | (node.incarnation().0 % QUESTION_TERM_MIN))
+fn probe_term(node: &Node) -> Term {
+    Term(PROBE_TERM_MIN | (node.incarnation().0 % PROBE_TERM_MIN))
 }
 
 fn is_from_empty_log(body: &Body) -> bool {

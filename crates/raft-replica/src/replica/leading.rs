@@ -20,7 +20,7 @@ pub(super) struct UnappliedLog {
     level: u32,
     rules: u32,
     /// Whether the log contains a client entry or an upgrade entry.
-    has_begun: bool,
+    has_started: bool,
     /// The latest time in the log, in milliseconds.
     clock_ms: u64,
 }
@@ -34,7 +34,7 @@ impl UnappliedLog {
             else {
                 continue;
             };
-            unapplied.has_begun = true;
+            unapplied.has_started = true;
             if let Some(Envelope { clock_ms, content }) = Envelope::decode(data.clone()) {
                 unapplied.clock_ms = unapplied.clock_ms.max(clock_ms);
                 if let Content::Upgrade(Upgrade { level, rules, .. }) = content {
@@ -87,8 +87,8 @@ impl<S: StateMachine> Replica<S> {
     pub fn level(&self) -> u32 {
         let leads = self.is_leader() && self.unapplied.term == self.node.term();
         let level = if leads { self.level_of_log() } else { self.state.level };
-        let has_begun = self.state.sessions.has_seen_client_entry();
-        if has_begun { level } else { level.max(self.founded_at) }
+        let has_started = self.state.sessions.has_seen_client_entry();
+        if has_started { level } else { level.max(self.bootstrap_level) }
     }
 
     /// The state machine version that a binary must support to be a member of this cluster; see
@@ -100,8 +100,9 @@ impl<S: StateMachine> Replica<S> {
         // If the cluster is already at this node's format version, the node will not choose the
         // state machine version.
         let level = if leads { self.level_of_log() } else { self.state.level };
-        let has_begun = self.state.sessions.has_seen_client_entry() || self.founded_at <= level;
-        if has_begun { rules } else { rules.max(self.founds_with) }
+        let has_started =
+            self.state.sessions.has_seen_client_entry() || self.bootstrap_level <= level;
+        if has_started { rules } else { rules.max(self.bootstrap_rules) }
     }
 
     /// Whether the state machine version is about to increase without operator action: the cluster
@@ -155,17 +156,17 @@ impl<S: StateMachine> Replica<S> {
             self.answer(token, Outcome::Refused(Refused::Invalid(text)));
             return;
         }
-        if self.refuses_for_space() {
+        if self.rejects_for_disk_full() {
             self.answer(token, Outcome::Refused(Refused::DiskFull));
             return;
         }
-        self.begin_to_lead(now);
+        self.prepare_to_lead(now);
         self.propose_level(now, token, level);
     }
 
     /// Prepares a new leader to accept client requests: scans the unapplied entries, and sets a new
     /// cluster's format version.
-    pub(super) fn begin_to_lead(&mut self, now: Instant) {
+    pub(super) fn prepare_to_lead(&mut self, now: Instant) {
         if !self.is_leader() {
             return;
         }
@@ -174,9 +175,9 @@ impl<S: StateMachine> Replica<S> {
             self.log_time.reach(now, self.unapplied.clock_ms);
             self.note_inherited_entries();
         }
-        let has_begun = self.unapplied.has_begun || self.state.sessions.has_seen_client_entry();
-        if !has_begun && self.level_of_log() < self.founded_at {
-            self.propose_level(now, OWN_TOKEN, self.founded_at);
+        let has_started = self.unapplied.has_started || self.state.sessions.has_seen_client_entry();
+        if !has_started && self.level_of_log() < self.bootstrap_level {
+            self.propose_level(now, OWN_TOKEN, self.bootstrap_level);
         }
     }
 
@@ -212,7 +213,7 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::Propose(vec![Proposal { token, data }]));
         if self.node.last() != before {
             self.unapplied.level = level;
-            self.unapplied.has_begun = true;
+            self.unapplied.has_started = true;
             if rules.is_some() {
                 self.unapplied.rules = self.newest_rules();
             }
@@ -220,7 +221,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// The timestamp for a new entry. The wall clock is only used if no entry has carried one yet.
-    pub(super) fn time_of_log(&mut self, now: Instant, wall_ms: u64) -> u64 {
+    pub(super) fn entry_timestamp(&mut self, now: Instant, wall_ms: u64) -> u64 {
         if self.log_time.now(now).is_none() {
             self.log_time.reach(now, wall_ms.max(1));
         }

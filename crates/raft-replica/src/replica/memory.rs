@@ -96,7 +96,7 @@ struct FrozenState {
     /// The size of the history that the snapshot includes.
     history: u64,
     /// The number of items written since the freeze, in excess of one per command.
-    further_items: u64,
+    extra_items: u64,
 }
 
 /// The memory for an entry's slot in the log, on top of [`raft_core::Entry::size`].
@@ -190,7 +190,7 @@ impl<S: StateMachine> Replica<S> {
             // Each byte written since the freeze has either grown the state, or replaced old data
             // that the snapshot still pins.
             let copied = COPIED_ITEMS * self.state.machine.item_overhead();
-            let added = self.log_bytes_with(frozen.applied, copied) + frozen.further_items * copied;
+            let added = self.log_bytes_with(frozen.applied, copied) + frozen.extra_items * copied;
             let replaced = (frozen.bytes + added).saturating_sub(state);
             // The snapshot needs at most the whole frozen state, and always its history.
             replaced.min(frozen.bytes) + frozen.history
@@ -294,9 +294,9 @@ impl<S: StateMachine> Replica<S> {
         if Relief::ShortenLog <= self.memory.relief {
             return self.memory.budget / SHORTENED_LOG_BUDGET_DIVISOR;
         }
-        let present = self.state_bytes() + self.state.machine.history_bytes();
+        let current = self.state_bytes() + self.state.machine.history_bytes();
         let reserved =
-            if self.is_loading() { u64::MAX } else { present.max(self.memory.state_peak) };
+            if self.is_loading() { u64::MAX } else { current.max(self.memory.state_peak) };
         self.memory.budget.saturating_sub(reserved).max(self.memory.budget / MIN_LOG_BUDGET_DIVISOR)
     }
 
@@ -321,7 +321,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Frees the state, because a snapshot will replace it.
-    pub(super) fn make_memory_for_loading(&mut self) {
+    pub(super) fn free_memory_for_loading(&mut self) {
         let Some(empty) = self.memory.empty else { return };
         let old = std::mem::replace(&mut self.state.machine, empty());
         self.discard(old);
@@ -337,7 +337,7 @@ impl<S: StateMachine> Replica<S> {
         let applied = self.state.applied.index;
         let bytes = self.state_bytes();
         let history = self.state.machine.history_bytes().min(self.memory.history_saved);
-        let frozen = FrozenState { applied, bytes, state_peak: bytes, history, further_items: 0 };
+        let frozen = FrozenState { applied, bytes, state_peak: bytes, history, extra_items: 0 };
         self.memory.frozen = Some(frozen);
     }
 
@@ -346,8 +346,7 @@ impl<S: StateMachine> Replica<S> {
         if let Some(frozen) = &mut self.memory.frozen
             && let Some(command) = command_of(entry)
         {
-            frozen.further_items +=
-                self.state.machine.items_written_max(&command).saturating_sub(1);
+            frozen.extra_items += self.state.machine.items_written_max(&command).saturating_sub(1);
         }
     }
 

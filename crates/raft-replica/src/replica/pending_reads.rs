@@ -21,7 +21,7 @@ use crate::backup::BackupRequest;
 
 /// What a read does once the state is recent enough.
 #[derive(Debug)]
-pub(super) enum Reading {
+pub(super) enum ReadKind {
     Query(Bytes),
     Backup(BackupRequest),
     /// The driver reads the state machine itself.
@@ -33,7 +33,7 @@ pub(super) enum Reading {
 #[derive(Debug, Default)]
 pub(super) struct PendingReads {
     /// All reads, at any stage.
-    all: BTreeMap<Token, Reading>,
+    all: BTreeMap<Token, ReadKind>,
     /// The ready reads with their read indexes, in the order in which the core reported them.
     ready: VecDeque<(Index, Token)>,
     due: VecDeque<Token>,
@@ -41,12 +41,12 @@ pub(super) struct PendingReads {
 
 impl PendingReads {
     /// Adds a read that needs a read index. The caller must request one from the core.
-    pub(super) fn add_linearizable(&mut self, token: Token, reading: Reading) {
+    pub(super) fn add_linearizable(&mut self, token: Token, reading: ReadKind) {
         self.all.insert(token, reading);
     }
 
     /// Adds a read that is due immediately.
-    pub(super) fn add_stale(&mut self, token: Token, reading: Reading) {
+    pub(super) fn add_stale(&mut self, token: Token, reading: ReadKind) {
         self.all.insert(token, reading);
         self.due.push_back(token);
     }
@@ -67,7 +67,7 @@ impl PendingReads {
     }
 
     /// Removes and returns the read that has been due longest.
-    pub(super) fn pop_due(&mut self) -> Option<(Token, Reading)> {
+    pub(super) fn pop_due(&mut self) -> Option<(Token, ReadKind)> {
         while let Some(token) = self.due.pop_front() {
             if let Some(reading) = self.all.remove(&token) {
                 return Some((token, reading));
@@ -104,7 +104,7 @@ mod tests {
         let mut reads = PendingReads::default();
         for &index in indexes {
             let token = Token(index);
-            reads.add_linearizable(token, Reading::Applied);
+            reads.add_linearizable(token, ReadKind::Applied);
             reads.note_read_indexes(vec![ReadReady { token, index: Index(index) }]);
         }
         reads
@@ -118,8 +118,8 @@ mod tests {
     #[test]
     fn only_a_stale_read_is_due_without_an_applied_read_index() {
         let mut reads = ready_at(&[5, 6]);
-        reads.add_linearizable(Token(1), Reading::Applied);
-        reads.add_stale(Token(2), Reading::Applied);
+        reads.add_linearizable(Token(1), ReadKind::Applied);
+        reads.add_stale(Token(2), ReadKind::Applied);
         assert_eq!(due_after(&mut reads, 4), [2]);
         assert_eq!(due_after(&mut reads, 5), [5]);
         assert_eq!(due_after(&mut reads, 9), [6]);

@@ -124,7 +124,7 @@ mod tests {
 
     /// Another leader has overwritten this node's entries, and the log is now shorter.
     #[test]
-    fn new_leader_counts_only_its_present_log() {
+    fn new_leader_counts_only_its_current_log() {
         let mut quota = three_batches();
         quota.replace_batches(vec![(Index(2), 40), (Index(3), 5)]);
         assert_eq!(bounds_after(&quota, [1, 2, 3]), [45, 5, 0]);

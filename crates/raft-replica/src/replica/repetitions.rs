@@ -18,7 +18,7 @@ use crate::state_machine::StateMachine;
 impl<S: StateMachine> Replica<S> {
     /// Rejects these requests, unless they are retries. If the first attempt is in the log but
     /// unapplied, its response is not known yet, so the retry is appended too.
-    pub(super) fn refuse_new_writes(
+    pub(super) fn reject_new_writes(
         &mut self,
         now: Instant,
         clock_ms: u64,
@@ -36,7 +36,7 @@ impl<S: StateMachine> Replica<S> {
             {
                 repetitions.push(self.proposal(clock_ms, client, request));
             } else {
-                self.refuse_write(&client, &request, why);
+                self.reject_write(&client, &request, why);
             }
         }
         if !repetitions.is_empty() {
@@ -45,7 +45,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Rejects a request, unless its session has a cached response for it.
-    pub(super) fn refuse_write(&mut self, client: &Owner, request: &Request, why: Refused) {
+    pub(super) fn reject_write(&mut self, client: &Owner, request: &Request, why: Refused) {
         let earlier = match &request.kind {
             RequestKind::Command { session: Some(header), .. } => {
                 self.state.sessions.recall(client, header)

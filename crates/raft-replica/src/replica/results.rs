@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use raft_core::{Apply, Committed, Index, Token};
 
-use super::{Reading, Replica};
+use super::{ReadKind, Replica};
 use crate::envelope::Envelope;
 use crate::request::{Answer, Outcome, Refused};
 use crate::state_machine::{Invalid, StateMachine};
@@ -56,28 +56,28 @@ impl<S: StateMachine> Replica<S> {
 
     /// Serves reads whose index is applied, until the turn is full. Reads wait while a snapshot is
     /// loading.
-    pub(super) fn answer_ready(&mut self) {
+    pub(super) fn serve_ready_reads(&mut self) {
         let applied = self.state.applied.index;
         self.reads.note_applied(applied);
         while self.loading.is_none()
-            && self.turn_limits.has_room_for_result()
+            && self.turn_limits.has_result_budget()
             && let Some((token, reading)) = self.reads.pop_due()
         {
             match reading {
-                Reading::Query(query) => self.answer_query(token, &query),
-                Reading::Backup(request) => self.await_snapshot(token, request),
-                Reading::Machine => {
+                ReadKind::Query(query) => self.serve_query(token, &query),
+                ReadKind::Backup(request) => self.await_snapshot(token, request),
+                ReadKind::Machine => {
                     self.turn_limits.count_machine_read();
                     self.answer(token, Outcome::Read { applied, result: Bytes::new() });
                 }
-                Reading::Applied => {
+                ReadKind::Applied => {
                     self.answer(token, Outcome::Read { applied, result: Bytes::new() });
                 }
             }
         }
     }
 
-    fn answer_query(&mut self, token: Token, query: &[u8]) {
+    fn serve_query(&mut self, token: Token, query: &[u8]) {
         let applied = self.state.applied.index;
         let outcome = match self.state.machine.query(query) {
             Ok(result) => Outcome::Read { applied, result },

@@ -15,14 +15,14 @@ use crate::state_machine::StateMachine;
 
 /// The applied commands that may have changed permissions, each with its index and result.
 #[derive(Debug, Default)]
-pub(super) struct RightsChanges {
+pub(super) struct PermissionChanges {
     new: Vec<(Index, Bytes, Bytes)>,
-    of_last_turn: Vec<(Index, Bytes, Bytes)>,
+    last_turn: Vec<(Index, Bytes, Bytes)>,
 }
 
-impl RightsChanges {
+impl PermissionChanges {
     pub(super) fn note<S: StateMachine>(&mut self, envelope: Option<&Envelope>, outcome: &Outcome) {
-        if let Some(command) = change_of_rights::<S>(envelope)
+        if let Some(command) = permission_change::<S>(envelope)
             && let Outcome::Applied { id, result, duplicate: false } = outcome
         {
             self.new.push((id.index, command.clone(), result.clone()));
@@ -30,7 +30,7 @@ impl RightsChanges {
     }
 
     pub(super) fn end_turn(&mut self) {
-        self.of_last_turn = std::mem::take(&mut self.new);
+        self.last_turn = std::mem::take(&mut self.new);
     }
 }
 
@@ -38,7 +38,7 @@ impl<S: StateMachine> Replica<S> {
     /// The index, command and result of each permission change in the last turn. Internal.
     #[doc(hidden)]
     pub fn rights_changes(&self) -> &[(Index, Bytes, Bytes)] {
-        &self.rights_changes.of_last_turn
+        &self.rights_changes.last_turn
     }
 
     /// Whether the log has an unapplied permission change. If it does at startup, the driver must
@@ -48,7 +48,7 @@ impl<S: StateMachine> Replica<S> {
     pub fn has_unapplied_rights(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;
         let mut entries = unapplied.filter_map(|index| self.node.entry(Index(index)));
-        entries.any(|entry| change_of_rights::<S>(Envelope::of(entry).as_ref()).is_some())
+        entries.any(|entry| permission_change::<S>(Envelope::of(entry).as_ref()).is_some())
     }
 
     /// Whether the next item of the backlog must become durable first.
@@ -64,12 +64,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     pub(super) fn awaits_disk(&self, entry: &Entry, envelope: Option<&Envelope>) -> bool {
-        change_of_rights::<S>(envelope).is_some() && self.node.durable_index() < entry.id.index
+        permission_change::<S>(envelope).is_some() && self.node.durable_index() < entry.id.index
     }
 }
 
 /// An entry's command, if it may change permissions.
-fn change_of_rights<S: StateMachine>(envelope: Option<&Envelope>) -> Option<&Bytes> {
+fn permission_change<S: StateMachine>(envelope: Option<&Envelope>) -> Option<&Bytes> {
     let Content::Command { command, .. } = &envelope?.content else { return None };
     S::changes_rights(command).then_some(command)
 }

@@ -12,11 +12,11 @@ use crate::state_machine::StateMachine;
 
 /// The initial backoff after a snapshot fails on a full disk. It doubles with each failure, up to
 /// `DOUBLINGS_MAX` times.
-const SPACE_PAUSE: Duration = Duration::from_secs(1);
-const DOUBLED_MAX: u32 = 6;
+const INITIAL_BACKOFF: Duration = Duration::from_secs(1);
+const DOUBLINGS_MAX: u32 = 6;
 
 /// The maximum backoff while a backup or writes are waiting for the snapshot.
-const AWAITED_PAUSE: Duration = Duration::from_secs(2);
+const AWAITED_BACKOFF_MAX: Duration = Duration::from_secs(2);
 
 /// After a restart, replaying the log should not take longer than loading the snapshot. Both were
 /// measured at about a nanosecond per byte, plus these costs per loaded item and per replayed
@@ -58,29 +58,29 @@ impl<S: StateMachine> std::fmt::Debug for NextSnapshot<S> {
 pub(super) struct FailedSnapshots {
     count: u32,
     /// The start and duration of the last backoff.
-    pause: Option<(Instant, Duration)>,
+    backoff: Option<(Instant, Duration)>,
 }
 
 impl FailedSnapshots {
     /// Records a failure and starts a backoff.
     pub(super) fn add(&mut self, now: Instant) {
-        self.pause = Some((now, SPACE_PAUSE * (1 << self.count.min(DOUBLED_MAX))));
+        self.backoff = Some((now, INITIAL_BACKOFF * (1 << self.count.min(DOUBLINGS_MAX))));
         self.count = self.count.saturating_add(1);
     }
 
     /// Allows the next attempt now.
-    pub(super) fn end_pause(&mut self) {
-        self.pause = None;
+    pub(super) fn end_backoff(&mut self) {
+        self.backoff = None;
     }
 }
 
 impl<S: StateMachine> Replica<S> {
     /// Whether the replica is backing off after a failed snapshot. It is not always notified when
     /// space is freed, so the backoff is capped while clients are waiting.
-    fn pauses_for_space(&self) -> bool {
-        let Some((since, length)) = self.failed_snapshots.pause else { return false };
+    fn is_backing_off(&self) -> bool {
+        let Some((since, length)) = self.failed_snapshots.backoff else { return false };
         let is_awaited = self.backups.need_snapshot() || self.must_shorten_log();
-        let length = if is_awaited { length.min(AWAITED_PAUSE) } else { length };
+        let length = if is_awaited { length.min(AWAITED_BACKOFF_MAX) } else { length };
         self.node.now() < since.after(length)
     }
 
@@ -107,7 +107,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// The distance from the last snapshot to the next snapshot, in entries and in bytes of
     /// entries. `last` and `size` describe the last snapshot.
-    fn distance_of_snapshots(&self, last: Index, size: u64) -> (u64, u64) {
+    fn snapshot_distance(&self, last: Index, size: u64) -> (u64, u64) {
         let voters = &self.node.membership().voters;
         let rank = voters.iter().take_while(|&&voter| voter < self.node.id()).count();
         let bytes = self.log_bytes_between_snapshots(size);
@@ -152,7 +152,7 @@ impl<S: StateMachine> Replica<S> {
             return true;
         }
         let (last, size) = self.newest_snapshot();
-        let (distance, bytes) = self.distance_of_snapshots(last, size);
+        let (distance, bytes) = self.snapshot_distance(last, size);
         // Reading and sending a snapshot competes with writing the next one. The peer also needs
         // the log since its snapshot, so a new snapshot would not make the log shorter yet.
         let factor = if self.node.sends_snapshot() { 2 } else { 1 };
@@ -171,7 +171,7 @@ impl<S: StateMachine> Replica<S> {
         if matches!(self.next_snapshot, NextSnapshot::NotDue)
             && !self.is_frozen()
             && !self.is_loading()
-            && !self.pauses_for_space()
+            && !self.is_backing_off()
             && self.has_new_state()
             && self.is_snapshot_due()
         {
@@ -195,7 +195,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Abandons a snapshot that has not been started yet, because the leader has sent a newer one.
-    pub(super) fn give_up_next_snapshot(&mut self) {
+    pub(super) fn abandon_next_snapshot(&mut self) {
         let next = std::mem::replace(&mut self.next_snapshot, NextSnapshot::NotDue);
         if matches!(next, NextSnapshot::Frozen(..)) {
             self.thaw();

@@ -10,7 +10,7 @@ use super::{OWN_TOKEN, Replica};
 use crate::state_machine::StateMachine;
 
 /// The retry interval for the leadership transfer, which may fail if its target has exited.
-const HAND_OVER_AGAIN: Duration = Duration::from_millis(100);
+const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The WAL space, as last reported by the driver.
 #[derive(Debug, Default)]
@@ -18,7 +18,7 @@ pub(super) struct Space {
     is_short: bool,
     have_snapshots_stalled: bool,
     /// Earliest time of the next attempt to transfer leadership.
-    hand_over_at: Instant,
+    transfer_at: Instant,
 }
 
 impl Space {
@@ -35,10 +35,10 @@ impl<S: StateMachine> Replica<S> {
         if self.space.is_short && !short {
             // Build a snapshot now, before the log fills the disk again: the snapshot allows the
             // log to free space.
-            self.failed_snapshots.end_pause();
+            self.failed_snapshots.end_backoff();
         }
         self.space.is_short = short;
-        self.space.hand_over_at = Instant::default();
+        self.space.transfer_at = Instant::default();
     }
 
     /// Sets whether the snapshot disk has stalled, which blocks log compaction. Internal.
@@ -49,20 +49,20 @@ impl<S: StateMachine> Replica<S> {
 
     /// Whether to reject a new entry because the disk is full. Followers, and leaders that are
     /// transferring leadership, redirect to the leader instead.
-    pub(super) fn refuses_for_space(&self) -> bool {
+    pub(super) fn rejects_for_disk_full(&self) -> bool {
         self.space.is_short && self.is_leader() && self.node.successor().is_none()
     }
 
     /// Transfers leadership if this replica's disk prevents it from leading, and a voter has
     /// reported in this term that its own disk is neither slow nor full.
-    pub(super) fn hand_over_if_disk_unfit(&mut self) {
+    pub(super) fn transfer_if_disk_unfit(&mut self) {
         let now = self.node.now();
         if self.space.prevents_leading()
             && self.node.successor().is_none()
-            && self.space.hand_over_at <= now
+            && self.space.transfer_at <= now
             && let Some(to) = self.node.successor_with_space()
         {
-            self.space.hand_over_at = now.after(HAND_OVER_AGAIN);
+            self.space.transfer_at = now.after(TRANSFER_RETRY_INTERVAL);
             self.node.step(now, Input::Transfer { token: OWN_TOKEN, to: Some(to) });
         }
     }

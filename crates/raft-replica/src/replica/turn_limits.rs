@@ -39,12 +39,12 @@ impl TurnLimits {
         self.result_bytes_max = bytes;
     }
 
-    pub(super) fn has_room_for_result(&self) -> bool {
+    pub(super) fn has_result_budget(&self) -> bool {
         self.result_bytes <= self.result_bytes_max
     }
 
     pub(super) fn may_apply(&self) -> bool {
-        self.has_room_for_result() && self.cost < COST_MAX
+        self.has_result_budget() && self.cost < COST_MAX
     }
 
     pub(super) fn count_result(&mut self, bytes: usize) {
@@ -77,7 +77,7 @@ mod tests {
         limits.count_result(10);
         assert!(limits.may_apply());
         limits.count_result(1000);
-        assert!(!limits.has_room_for_result());
+        assert!(!limits.has_result_budget());
         assert!(!limits.may_apply());
         limits.end_turn();
         assert!(limits.may_apply());
@@ -88,7 +88,7 @@ mod tests {
         let mut limits = TurnLimits::default();
         limits.count_cost(2 * COST_MAX);
         limits.end_turn();
-        assert!(limits.has_room_for_result());
+        assert!(limits.has_result_budget());
         assert!(!limits.may_apply());
         limits.end_turn();
         assert!(limits.may_apply());

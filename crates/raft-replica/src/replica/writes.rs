@@ -31,22 +31,22 @@ impl<S: StateMachine> Replica<S> {
     /// Like [`Replica::propose`], with the authenticated client for each request. Internal.
     #[doc(hidden)]
     pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
-        if let Some(refused) = self.reason_to_refuse_all() {
+        if let Some(refused) = self.reason_to_reject_all() {
             for (client, request) in requests {
-                self.refuse_write(&client, &request, refused.clone());
+                self.reject_write(&client, &request, refused.clone());
             }
             return;
         }
-        self.begin_to_lead(now);
-        let clock_ms = self.time_of_log(now, clock_ms);
+        self.prepare_to_lead(now);
+        let clock_ms = self.entry_timestamp(now, clock_ms);
 
         let mut proposals = Vec::with_capacity(requests.len());
         let mut refused = Vec::new();
         let mut growth_max =
             requests.iter().map(|(_, request)| self.growth_max(&request.kind)).sum();
-        let mut growth = self.growth_of_log_if_near_quota(growth_max);
+        let mut growth = self.unapplied_growth_if_near_quota(growth_max);
         for (client, request) in requests {
-            match self.reason_to_refuse(&request.kind, growth.as_mut()) {
+            match self.reason_to_reject(&request.kind, growth.as_mut()) {
                 None => proposals.push(self.proposal(clock_ms, client, request)),
                 Some(why) => {
                     growth_max -= self.growth_max(&request.kind);
@@ -58,12 +58,12 @@ impl<S: StateMachine> Replica<S> {
         let before = self.node.last().index;
         self.node.step(now, Input::Propose(proposals));
         self.note_appended(before, growth_max);
-        self.refuse_new_writes(now, clock_ms, refused);
+        self.reject_new_writes(now, clock_ms, refused);
     }
 
     /// Why this leader must reject every request, if it must.
-    fn reason_to_refuse_all(&self) -> Option<Refused> {
-        if self.refuses_for_space() {
+    fn reason_to_reject_all(&self) -> Option<Refused> {
+        if self.rejects_for_disk_full() {
             Some(Refused::DiskFull)
         } else if self.is_loading() && self.is_leader() {
             // Without its state, a leader can check neither the commands nor the quota.
@@ -95,7 +95,7 @@ impl<S: StateMachine> Replica<S> {
     /// Why a request must not be appended, unless it is a retry. `growth` is the growth from the
     /// log and the requests accepted so far, or `None` if all requests are certain to fit within
     /// the quota.
-    fn reason_to_refuse(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
+    fn reason_to_reject(&self, kind: &RequestKind, growth: Option<&mut u64>) -> Option<Refused> {
         let RequestKind::Command { command, .. } = kind else { return None };
         // A follower's state may be too stale to validate the command. The core will reject the
         // request with a leader hint.
@@ -152,12 +152,12 @@ impl<S: StateMachine> Replica<S> {
     /// An upper bound on how many bytes a request can add to any state.
     fn growth_max(&self, request: &RequestKind) -> u64 {
         match request {
-            RequestKind::Command { command, .. } => self.growth_max_of_command(command),
+            RequestKind::Command { command, .. } => self.command_growth_max(command),
             RequestKind::OpenSession => 0,
         }
     }
 
-    fn growth_max_of_command(&self, command: &Bytes) -> u64 {
+    fn command_growth_max(&self, command: &Bytes) -> u64 {
         let machine = &self.state.machine;
         command.len() as u64 + machine.item_overhead() * machine.items_written_max(command)
     }
@@ -174,26 +174,25 @@ impl<S: StateMachine> Replica<S> {
     /// Records a new leader's unapplied entries. Each is a separate batch, because the replica may
     /// apply them in many steps.
     pub(super) fn note_inherited_entries(&mut self) {
-        let batch =
-            |(index, command): (Index, Bytes)| (index, self.growth_max_of_command(&command));
+        let batch = |(index, command): (Index, Bytes)| (index, self.command_growth_max(&command));
         let batches: Vec<_> = self.unapplied_commands().map(batch).collect();
         self.quota.replace_batches(batches);
     }
 
     /// The growth from the unapplied entries, if this node is the leader and another `growth_max`
     /// bytes could exceed the quota. `None` if the requests do not need a quota check.
-    fn growth_of_log_if_near_quota(&self, growth_max: u64) -> Option<u64> {
-        (self.is_leader() && !self.surely_fits(growth_max)).then(|| self.growth_of_log())
+    fn unapplied_growth_if_near_quota(&self, growth_max: u64) -> Option<u64> {
+        (self.is_leader() && !self.surely_fits(growth_max)).then(|| self.unapplied_growth())
     }
 
     /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read
     /// the log.
     fn may_exceed_quota(&self, command: &Bytes) -> bool {
-        !self.surely_fits(self.growth_max_of_command(command))
+        !self.surely_fits(self.command_growth_max(command))
     }
 
     fn surely_fits(&self, growth_max: u64) -> bool {
-        self.quota.allows(self.state_bytes() + self.growth_max_of_log() + growth_max)
+        self.quota.allows(self.state_bytes() + self.unapplied_growth_max() + growth_max)
     }
 
     /// Whether a command would exceed the quota after the state has grown by `growth`. If the
@@ -213,16 +212,16 @@ impl<S: StateMachine> Replica<S> {
     /// How many bytes the unapplied entries can add to the state. Each is evaluated against the
     /// current state, so the sum bounds the growth after any of them, even if some first shrink a
     /// value.
-    fn growth_of_log(&self) -> u64 {
+    fn unapplied_growth(&self) -> u64 {
         let unapplied = self.node.last().index.0.saturating_sub(self.state.applied.index.0);
         // At its old version, the state machine cannot compute the growth from a new command.
         if unapplied > COUNTED_MAX || self.awaits_rules() {
-            return self.growth_max_of_log();
+            return self.unapplied_growth_max();
         }
         self.unapplied_commands().map(|(_, command)| self.state.machine.growth(&command)).sum()
     }
 
-    fn growth_max_of_log(&self) -> u64 {
+    fn unapplied_growth_max(&self) -> u64 {
         self.quota.growth_max_after(self.state.applied.index)
     }
 

@@ -5,46 +5,46 @@
 
 use std::collections::VecDeque;
 
-use super::Fate;
+use super::CachedResponse;
 
 /// Write outcomes, sorted by sequence number.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Answers(VecDeque<(u64, Fate)>);
+pub(super) struct Answers(VecDeque<(u64, CachedResponse)>);
 
 impl Answers {
     pub(super) fn len(&self) -> usize {
         self.0.len()
     }
 
-    pub(super) fn get(&self, sequence: u64) -> Option<&Fate> {
-        let place = self.place(sequence).ok()?;
-        self.0.get(place).map(|(_, fate)| fate)
+    pub(super) fn get(&self, sequence: u64) -> Option<&CachedResponse> {
+        let position = self.position(sequence).ok()?;
+        self.0.get(position).map(|(_, fate)| fate)
     }
 
-    pub(super) fn get_mut(&mut self, sequence: u64) -> Option<&mut Fate> {
-        let place = self.place(sequence).ok()?;
-        self.0.get_mut(place).map(|(_, fate)| fate)
+    pub(super) fn get_mut(&mut self, sequence: u64) -> Option<&mut CachedResponse> {
+        let position = self.position(sequence).ok()?;
+        self.0.get_mut(position).map(|(_, fate)| fate)
     }
 
     /// Inserts a response, replacing any with the same sequence number.
-    pub(super) fn insert(&mut self, sequence: u64, fate: Fate) {
-        match self.place(sequence) {
-            Ok(place) => self.0[place] = (sequence, fate),
-            Err(place) => self.0.insert(place, (sequence, fate)),
+    pub(super) fn insert(&mut self, sequence: u64, fate: CachedResponse) {
+        match self.position(sequence) {
+            Ok(position) => self.0[position] = (sequence, fate),
+            Err(position) => self.0.insert(position, (sequence, fate)),
         }
     }
 
     /// Removes the first response if its sequence number is less than `sequence`.
-    pub(super) fn pop_before(&mut self, sequence: u64) -> Option<Fate> {
+    pub(super) fn pop_before(&mut self, sequence: u64) -> Option<CachedResponse> {
         self.0.pop_front_if(|(first, _)| *first < sequence).map(|(_, fate)| fate)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (u64, &Fate)> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (u64, &CachedResponse)> {
         self.0.iter().map(|(sequence, fate)| (*sequence, fate))
     }
 
     /// The position of a response, or else its insertion point.
-    fn place(&self, sequence: u64) -> Result<usize, usize> {
+    fn position(&self, sequence: u64) -> Result<usize, usize> {
         match self.0.back() {
             Some((last, _)) if sequence <= *last => {
                 self.0.binary_search_by_key(&sequence, |(sequence, _)| *sequence)
@@ -63,8 +63,10 @@ mod tests {
 
     #[test]
     fn keeps_the_order_of_the_sequence_numbers() {
-        let fate =
-            |index| Fate { at: LogId::new(Term(1), Index(index)), result: Some(Bytes::new()) };
+        let fate = |index| CachedResponse {
+            at: LogId::new(Term(1), Index(index)),
+            result: Some(Bytes::new()),
+        };
         let mut answers = Answers::default();
         for (index, sequence) in (1..).zip([4, 2, 9, 7, 2]) {
             answers.insert(sequence, fate(index));

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use super::{Fate, Session};
+use super::{CachedResponse, Session};
 use crate::request::SessionHeader;
 
 /// Results below this size are short. They are bounded by count, not by total size.
@@ -31,13 +31,13 @@ const BYTES_MAX: usize = 16 * SESSION_BYTES_MAX;
 
 /// Once `RESPONSES_MANY` responses are cached in total, each session is limited to `RESPONSES_FEW`
 /// unacknowledged ones.
-const ANSWERS_MANY: usize = SCALE << 9;
-pub(super) const ANSWERS_FEW: usize = 32;
+const RESPONSES_MANY: usize = SCALE << 9;
+pub(super) const RESPONSES_FEW: usize = 32;
 
 /// Response cache totals across all sessions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct AnswerTotals {
-    answers: usize,
+    responses: usize,
     long_bytes: usize,
     /// The session and sequence number of each write with a long result, by the index at which the
     /// write was applied.
@@ -52,9 +52,9 @@ pub(super) fn fits(long_bytes: usize, len: usize, has_raised_limit: bool) -> boo
 
 impl AnswerTotals {
     /// Counts a response. Returns the bytes added to its session's long results.
-    pub(super) fn add(&mut self, header: &SessionHeader, fate: &Fate) -> usize {
+    pub(super) fn add(&mut self, header: &SessionHeader, fate: &CachedResponse) -> usize {
         let bytes = long_bytes(fate);
-        self.answers += 1;
+        self.responses += 1;
         if bytes != 0 {
             self.long_bytes += bytes;
             self.long.insert(fate.at.index.0, (header.id, header.sequence));
@@ -63,9 +63,9 @@ impl AnswerTotals {
     }
 
     /// Stops counting a response. Returns the bytes removed from its session's long results.
-    pub(super) fn forget(&mut self, fate: &Fate) -> usize {
+    pub(super) fn forget(&mut self, fate: &CachedResponse) -> usize {
         let bytes = long_bytes(fate);
-        self.answers -= 1;
+        self.responses -= 1;
         if bytes != 0 {
             self.long_bytes -= bytes;
             self.long.remove(&fate.at.index.0);
@@ -88,21 +88,21 @@ impl AnswerTotals {
     }
 
     /// Evicts a write's result. Returns the bytes removed from its session's long results.
-    pub(super) fn drop_result(&mut self, fate: &mut Fate) -> usize {
+    pub(super) fn drop_result(&mut self, fate: &mut CachedResponse) -> usize {
         let bytes = self.forget(fate);
-        self.answers += 1;
+        self.responses += 1;
         fate.result = None;
         bytes
     }
 
     /// Whether a session with this many unacknowledged responses must wait for acknowledgements,
     /// because too many responses are cached in total.
-    pub(super) fn is_crowded(&self, answers: usize) -> bool {
-        self.answers >= ANSWERS_MANY && answers >= ANSWERS_FEW
+    pub(super) fn is_crowded(&self, responses: usize) -> bool {
+        self.responses >= RESPONSES_MANY && responses >= RESPONSES_FEW
     }
 }
 
 /// The length of a long result. 0 for a short result.
-fn long_bytes(fate: &Fate) -> usize {
+fn long_bytes(fate: &CachedResponse) -> usize {
     fate.result.as_ref().map(Bytes::len).filter(|&len| len >= LONG).unwrap_or(0)
 }

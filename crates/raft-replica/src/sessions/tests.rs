@@ -32,7 +32,7 @@ fn opened() -> Sessions {
 }
 
 #[test]
-fn a_repeat_gets_the_first_answer() {
+fn a_retry_gets_the_first_response() {
     let mut sessions = opened();
     assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), Verdict::New);
     sessions.remember(&header(1, 1), at(8), Bytes::from_static(b"one"));
@@ -185,7 +185,7 @@ fn the_limits_begin_with_level_2() {
 
 /// All sessions have the same timestamp here, so the index determines the least recently used one.
 #[test]
-fn the_session_that_was_idle_longest_makes_room() {
+fn the_session_idle_longest_is_evicted() {
     let mut sessions = Sessions::default();
     sessions.enable_result_limits();
     let max = u64::try_from(SESSIONS_MAX).unwrap();
@@ -234,7 +234,7 @@ fn an_anonymous_session_belongs_to_the_first_client_with_a_name() {
 /// A client that fills the table only evicts its own sessions, even if others have been idle for
 /// longer. Other clients can still open sessions without losing any.
 #[test]
-fn the_client_with_the_most_sessions_makes_room() {
+fn the_client_with_the_most_sessions_loses_one() {
     let admin = client("admin");
     let web = client("web");
     let new = client("new");
@@ -260,7 +260,7 @@ fn the_client_with_the_most_sessions_makes_room() {
 }
 
 #[test]
-fn among_equals_a_client_displaces_its_own_session() {
+fn among_equals_a_client_evicts_its_own_session() {
     let admin = client("admin");
     let web = client("web");
     let mut sessions = Sessions::default();
@@ -268,7 +268,10 @@ fn among_equals_a_client_displaces_its_own_session() {
     for (id, owner) in (1..).zip([&admin, &admin, &web, &web]) {
         sessions.open(owner, id, id, TTL_MS);
     }
-    assert_eq!([&admin, &web].map(|owner| sessions.table.displaced_by(owner)), [Some(1), Some(3)]);
+    assert_eq!(
+        [&admin, &web].map(|owner| sessions.table.eviction_candidate(owner)),
+        [Some(1), Some(3)]
+    );
 }
 
 #[test]
@@ -281,7 +284,7 @@ fn an_id_that_is_taken_is_not_given_twice() {
 
 /// Short responses that are never acknowledged cannot exhaust memory either.
 #[test]
-fn answers_have_a_limit_for_all_sessions_together() {
+fn responses_have_a_limit_for_all_sessions_together() {
     let mut sessions = Sessions::default();
     sessions.enable_result_limits();
     for id in 1..=100 {
@@ -300,7 +303,7 @@ fn answers_have_a_limit_for_all_sessions_together() {
         }
         taken += 1;
     }
-    assert_eq!(taken, 100 * kept::ANSWERS_FEW);
+    assert_eq!(taken, 100 * kept::RESPONSES_FEW);
     let confirmed = SessionHeader { id: 1, sequence: 200, first_outstanding: 200 };
     assert_eq!(sessions.look_up(ANYONE, &confirmed, 20_000), Verdict::New);
 }
@@ -338,7 +341,7 @@ mod random {
         /// Replicas respond identically whether or not they restart from snapshots, and the totals
         /// match the cached responses.
         #[test]
-        fn a_snapshot_changes_no_answer(steps in proptest::collection::vec(step(), 0..120)) {
+        fn a_snapshot_changes_no_response(steps in proptest::collection::vec(step(), 0..120)) {
             let mut one = Sessions::default();
             let mut two = Sessions::default();
             for (index, step) in (1_u64..).zip(steps) {

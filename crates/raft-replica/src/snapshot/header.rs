@@ -35,7 +35,7 @@ pub(super) fn encode(cluster: ClusterId, meta: &SnapshotMeta) -> Vec<u8> {
 }
 
 /// Whether a file starts with the snapshot magic number.
-pub(super) fn is_there(file: &dyn DiskFile) -> io::Result<bool> {
+pub(super) fn has_magic(file: &dyn DiskFile) -> io::Result<bool> {
     let mut magic = [0; MAGIC.len()];
     Ok(file.read_at(0, &mut magic)? == magic.len() && magic == MAGIC)
 }
@@ -48,7 +48,7 @@ pub(super) fn read(
     let mut bytes = vec![0; FIXED];
     let count = file.read_at(0, &mut bytes)?;
     if count < FIXED || !bytes.starts_with(&MAGIC) {
-        return Ok(Err(Unreadable::Wrong("invalid magic number for a snapshot")));
+        return Ok(Err(Unreadable::Corrupt("invalid magic number for a snapshot")));
     }
 
     let len = u32::from_le_bytes(bytes[LEN_FIELD].try_into().expect("the field has four bytes"));
@@ -61,16 +61,17 @@ pub(super) fn read(
 
 fn decode(mut bytes: Vec<u8>) -> Result<(ClusterId, SnapshotMeta), Unreadable> {
     let Some(check) = bytes.split_last_chunk::<4>().map(|(_, check)| *check) else {
-        return Err(Unreadable::Wrong("unexpected end of file"));
+        return Err(Unreadable::Corrupt("unexpected end of file"));
     };
     bytes.truncate(bytes.len().saturating_sub(check.len()));
     Unreadable::verify(&bytes, u32::from_le_bytes(check), VERSION)?;
     if bytes.len() < FIXED {
-        return Err(Unreadable::Wrong("unexpected end of file"));
+        return Err(Unreadable::Corrupt("unexpected end of file"));
     }
     let cluster: [u8; 8] = bytes[CLUSTER_FIELD].try_into().expect("the field has eight bytes");
     let mut rest = Bytes::from(bytes).slice(FIXED..);
-    let meta = codec::take_snapshot_meta(&mut rest).ok_or(Unreadable::Wrong("malformed header"))?;
+    let meta =
+        codec::take_snapshot_meta(&mut rest).ok_or(Unreadable::Corrupt("malformed header"))?;
     Ok((ClusterId(u64::from_le_bytes(cluster)), meta))
 }
 

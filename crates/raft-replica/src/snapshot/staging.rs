@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use raft_core::{ClusterId, SnapshotMeta};
 
 use super::{header, stream};
-use crate::disk::{Disk, DiskFile, remove_if_there, sync_parent};
+use crate::disk::{Disk, DiskFile, remove_if_exists, sync_parent};
 use crate::error::{DiskError, During as _};
 
 const INCOMING: &str = "incoming.part";
@@ -94,7 +94,7 @@ impl Staging {
         // Rewrite all data that may not be durable. If an earlier fsync failed, the next one would
         // report success for bytes that exist only in memory.
         file.write_at(0, &head).during("write", &path)?;
-        stream::write_again(&mut *file, start + progress.durable, start + progress.end)
+        stream::rewrite(&mut *file, start + progress.durable, start + progress.end)
             .during("write", &path)?;
         let len = progress.count * RECORD as u64;
         pieces.set_len(len).during("truncate", &dir.join(PIECES))?;
@@ -142,7 +142,7 @@ impl Staging {
         self.file.sync_data().during("sync", path)?;
         disk.rename(path, name).during("rename", path)?;
         sync_parent(disk, name)?;
-        remove_if_there(disk, &path.with_file_name(PIECES))?;
+        remove_if_exists(disk, &path.with_file_name(PIECES))?;
         Ok(Ok(()))
     }
 }
@@ -177,8 +177,8 @@ pub(super) fn inspect(
 
 /// Removes the files of the partly received snapshot.
 pub(super) fn remove(disk: &dyn Disk, dir: &Path) -> Result<(), DiskError> {
-    remove_if_there(disk, &dir.join(PIECES))?;
-    remove_if_there(disk, &dir.join(INCOMING))
+    remove_if_exists(disk, &dir.join(PIECES))?;
+    remove_if_exists(disk, &dir.join(INCOMING))
 }
 
 fn open(disk: &dyn Disk, path: &Path) -> Result<Option<Box<dyn DiskFile>>, DiskError> {

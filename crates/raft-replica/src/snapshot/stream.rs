@@ -65,7 +65,7 @@ impl<'a> SnapshotWriter<'a> {
 
     /// The free space in the buffer. Each write ends at a multiple of [`BUFFER`] in the file, which
     /// avoids read-modify-write on the pages of a recycled file.
-    fn room(&self) -> usize {
+    fn remaining(&self) -> usize {
         let begun = usize::try_from(self.position % BUFFER as u64).expect("less than the buffer");
         BUFFER - begun - self.buffer.len()
     }
@@ -90,9 +90,9 @@ impl<'a> SnapshotWriter<'a> {
 
 impl Write for SnapshotWriter<'_> {
     fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        let count = data.len().min(self.room());
+        let count = data.len().min(self.remaining());
         self.buffer.extend_from_slice(&data[..count]);
-        if self.room() == 0 {
+        if self.remaining() == 0 {
             self.write_out()?;
         }
         Ok(count)
@@ -125,7 +125,7 @@ impl Read for SnapshotReader {
 
 impl Read for Payload {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let count = read_piece(&*self.file, self.position, self.end, buffer)?;
+        let count = read_chunk(&*self.file, self.position, self.end, buffer)?;
         self.position += count as u64;
         Ok(count)
     }
@@ -153,7 +153,7 @@ pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<
     let mut position = start;
     let mut checksum = 0;
     loop {
-        let count = read_piece(file, position, end, &mut buffer)?;
+        let count = read_chunk(file, position, end, &mut buffer)?;
         if count == 0 {
             return Ok(checksum);
         }
@@ -163,11 +163,11 @@ pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<
 }
 
 /// Rewrites a byte range with its current contents.
-pub(super) fn write_again(file: &mut dyn DiskFile, start: u64, end: u64) -> io::Result<()> {
+pub(super) fn rewrite(file: &mut dyn DiskFile, start: u64, end: u64) -> io::Result<()> {
     let mut buffer = vec![0; BUFFER];
     let mut position = start;
     loop {
-        let count = read_piece(file, position, end, &mut buffer)?;
+        let count = read_chunk(file, position, end, &mut buffer)?;
         if count == 0 {
             return Ok(());
         }
@@ -177,7 +177,7 @@ pub(super) fn write_again(file: &mut dyn DiskFile, start: u64, end: u64) -> io::
 }
 
 /// Fills the buffer from the file, but not beyond `end`.
-fn read_piece(
+fn read_chunk(
     file: &dyn DiskFile,
     position: u64,
     end: u64,

@@ -101,10 +101,10 @@ impl SegmentHeader {
     /// Decodes and checks a header.
     pub(super) fn decode(sector: &[u8]) -> Result<Self, Unreadable> {
         let Some(bytes) = sector.get(..HEADER) else {
-            return Err(Unreadable::Wrong("the file is shorter than a segment header"));
+            return Err(Unreadable::Corrupt("the file is shorter than a segment header"));
         };
         if !bytes.starts_with(&MAGIC) {
-            return Err(Unreadable::Wrong("invalid magic number for a WAL segment"));
+            return Err(Unreadable::Corrupt("invalid magic number for a WAL segment"));
         }
         Unreadable::verify(&bytes[..HEADER - 4], u32_at(bytes, HEADER - 4), VERSION)?;
         let header = Self {
@@ -122,7 +122,7 @@ impl SegmentHeader {
         if header.seed() == u32_at(bytes, 12) {
             Ok(header)
         } else {
-            Err(Unreadable::Wrong("invalid checksum seed in the segment header"))
+            Err(Unreadable::Corrupt("invalid checksum seed in the segment header"))
         }
     }
 }

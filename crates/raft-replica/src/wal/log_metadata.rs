@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn an_outline_survives_a_round_trip() {
+    fn log_metadata_survives_a_round_trip() {
         let mut log_metadata = log(&[(1, 1), (2, 1), (3, 2)]);
         log_metadata.snapshot = Some(meta(id(2, 1)));
         let mut bytes = Vec::new();

@@ -119,7 +119,7 @@ fn open_segments(
             && before + 1 != number
         {
             let missing = segment_path(dir, before + 1);
-            return Err(StorageError::damaged(&missing, None, "this segment is missing"));
+            return Err(StorageError::corrupt(&missing, None, "this segment is missing"));
         }
         segments.push(Segment::open(disk, path, number, owner)?);
     }
@@ -135,7 +135,7 @@ pub(super) fn numbers(disk: &dyn Disk, dir: &Path) -> Result<Vec<u64>, StorageEr
     }
     numbers.sort_unstable();
     if numbers.is_empty() {
-        return Err(StorageError::damaged(dir, None, "the WAL is missing: no segments found"));
+        return Err(StorageError::corrupt(dir, None, "the WAL is missing: no segments found"));
     }
     Ok(numbers)
 }
@@ -269,7 +269,7 @@ impl Replay {
                 base.next(),
                 first.prev()
             );
-            return Err(StorageError::damaged(dir, None, what));
+            return Err(StorageError::corrupt(dir, None, what));
         }
         Ok(self)
     }

@@ -54,7 +54,7 @@ impl Segment {
         }
         if header.number != number {
             let what = format!("it is segment {} under the wrong name", header.number);
-            return Err(StorageError::damaged(&path, Some(0), what));
+            return Err(StorageError::corrupt(&path, Some(0), what));
         }
         Ok(Self {
             path,
@@ -79,12 +79,12 @@ impl Segment {
         while self.end < next.previous_end {
             if !self.read_frame(replay)? {
                 self.check_len()?;
-                return Err(self.damaged("invalid frame"));
+                return Err(self.corrupt("invalid frame"));
             }
         }
         let ends = (self.end, self.next_frame, self.check);
         if ends != (next.previous_end, next.first_frame, next.previous_check) {
-            return Err(self.damaged("it does not end where the next segment begins"));
+            return Err(self.corrupt("it does not end where the next segment begins"));
         }
         self.check_len()?;
         self.window = Window::default();
@@ -103,11 +103,11 @@ impl Segment {
         self.read_frames(replay)?;
         self.check_len()?;
         if self.end == FIRST_FRAME {
-            return Err(self.damaged("invalid first frame"));
+            return Err(self.corrupt("invalid first frame"));
         }
         if let Some(later) = self.find_later()? {
             let what = format!("invalid frame, followed by an intact one at byte {later}");
-            return Err(self.damaged(&what));
+            return Err(self.corrupt(&what));
         }
         Ok(())
     }
@@ -120,7 +120,7 @@ impl Segment {
         if found == expected {
             return Ok(());
         }
-        Err(self.damaged(&format!("the file has {found} bytes, but was created with {expected}")))
+        Err(self.corrupt(&format!("the file has {found} bytes, but was created with {expected}")))
     }
 
     /// Reads the frame at `end` into the replay. Returns `false` if no valid frame follows there.
@@ -135,7 +135,7 @@ impl Segment {
             Some(records) => replay.frame(records, self.end == FIRST_FRAME),
             None => Err("a frame contains records that this binary cannot decode".to_owned()),
         };
-        replayed.map_err(|what| self.damaged(&what))?;
+        replayed.map_err(|what| self.corrupt(&what))?;
         self.last_frame = self.end;
         self.end += header.padded_len();
         self.next_frame += 1;
@@ -223,13 +223,13 @@ impl Segment {
     }
 
     fn rest_is_zero(&mut self) -> Result<bool, StorageError> {
-        const PIECE: usize = 1 << 16;
-        let zeros = vec![0; PIECE];
+        const CHUNK: usize = 1 << 16;
+        let zeros = vec![0; CHUNK];
         let mut offset = self.end;
         while offset < self.len {
-            let count = usize::try_from(self.len - offset).map_or(PIECE, |rest| rest.min(PIECE));
-            let piece = self.window.get(&*self.file, offset, count).during("read", &self.path)?;
-            if piece != &zeros[..piece.len()] {
+            let count = usize::try_from(self.len - offset).map_or(CHUNK, |rest| rest.min(CHUNK));
+            let chunk = self.window.get(&*self.file, offset, count).during("read", &self.path)?;
+            if chunk != &zeros[..chunk.len()] {
                 return Ok(false);
             }
             offset += count as u64;
@@ -237,8 +237,8 @@ impl Segment {
         Ok(true)
     }
 
-    fn damaged(&self, what: &str) -> StorageError {
-        StorageError::damaged(&self.path, Some(self.end), what)
+    fn corrupt(&self, what: &str) -> StorageError {
+        StorageError::corrupt(&self.path, Some(self.end), what)
     }
 }
 

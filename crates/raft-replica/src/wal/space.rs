@@ -27,9 +27,9 @@ impl Wal {
         if self.has_room(jobs) {
             return Ok(());
         }
-        let room = self.room();
+        let remaining = self.remaining();
         let records = self.encode(jobs);
-        if records == 0 || padded(self.frame.len() as u64) <= room {
+        if records == 0 || padded(self.frame.len() as u64) <= remaining {
             return Ok(());
         }
         let mut head = Vec::new();
@@ -56,11 +56,11 @@ impl Wal {
     /// Whether these jobs are guaranteed to fit in the active segment, so that [`Wal::run`] needs
     /// only one write and one fsync.
     pub fn has_room(&self, jobs: &[Persist]) -> bool {
-        record::len_at_most(jobs) <= self.room()
+        record::len_at_most(jobs) <= self.remaining()
     }
 
     /// Bytes left in the current segment.
-    fn room(&self) -> u64 {
+    fn remaining(&self) -> u64 {
         self.active.segment_info.len.saturating_sub(self.active.end)
     }
 
@@ -68,7 +68,7 @@ impl Wal {
     /// rest should then be kept for votes and other hard state.
     pub fn is_short_of_space(&self) -> bool {
         let SegmentInfo { len, .. } = self.active.segment_info;
-        self.full && self.spare.is_none() && self.room() <= len / RESERVE_DIVISOR
+        self.full && self.spare.is_none() && self.remaining() <= len / RESERVE_DIVISOR
     }
 
     /// Whether the disk had no space for another segment. The WAL does not retry until

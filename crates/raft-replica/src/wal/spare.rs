@@ -11,12 +11,12 @@ use std::sync::Arc;
 
 use super::format::{SECTOR, SegmentHeader, padded};
 use super::{QUICK_SEGMENT_BYTES, Wal, recover};
-use crate::disk::{Disk, DiskFile, is_temporary, remove_if_there, sync_parent};
+use crate::disk::{Disk, DiskFile, is_temporary, remove_if_exists, sync_parent};
 use crate::error::{DiskError, During as _, is_full};
 
 /// Zeros are written and synced in chunks of this size, so that a WAL fsync never waits behind a
 /// whole segment. Filling 64 MiB this way takes about 50 ms.
-const PIECE: u64 = 1 << 20;
+const CHUNK: u64 = 1 << 20;
 
 /// A file that can become a segment.
 pub(super) struct Spare {
@@ -72,7 +72,7 @@ impl PrepareJob {
             // A full disk is harmless only for the spare itself. A failed removal is an error.
             Err(error) if error.is_full() && path.as_ref() == Some(&error.path) => {
                 // Remove the unfinished spare, which may be holding the last free space.
-                remove_if_there(&*disk, &error.path)?;
+                remove_if_exists(&*disk, &error.path)?;
                 sync_parent(&*disk, &error.path)?;
                 Ok(Prepared { spare: None, full: Some(error) })
             }
@@ -158,7 +158,7 @@ pub(super) fn create(disk: &dyn Disk, path: &Path, len: u64) -> Result<Spare, Di
     let mut file = disk.create_new(path).during("create", path)?;
     // The writer blocks on a small spare, so fill it with a single fsync. Large spares are prepared
     // in the background.
-    let step = if len <= QUICK_SEGMENT_BYTES { len } else { PIECE };
+    let step = if len <= QUICK_SEGMENT_BYTES { len } else { CHUNK };
     let mut filled = 0;
     while filled < len {
         let end = len.min(filled + step);
@@ -204,7 +204,7 @@ fn recycle(disk: &dyn Disk, old: &RetiredSegment, path: &Path) -> Result<Option<
 
 /// Writes zeros from `from` to `to`, without a sync.
 pub(super) fn zero(file: &mut dyn DiskFile, from: u64, to: u64) -> io::Result<()> {
-    let len = to.saturating_sub(from).min(PIECE);
+    let len = to.saturating_sub(from).min(CHUNK);
     let zeros = vec![0; usize::try_from(len).expect("a chunk fits in memory")];
     let mut at = from;
     while at < to {

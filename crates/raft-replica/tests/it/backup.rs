@@ -10,7 +10,7 @@ use raft_replica::{
     Refused, StorageError, inspect_backup, restore_backup,
 };
 
-use crate::machine::{Lines, Only, once, options};
+use crate::machine::{Lines, SingleNode, once, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -37,13 +37,13 @@ fn into() -> &'static Path {
     Path::new("/new")
 }
 
-fn started() -> (MemDisk, Only) {
+fn started() -> (MemDisk, SingleNode) {
     let disk = MemDisk::new();
-    let node = Only::open(&disk, root()).unwrap().lead();
+    let node = SingleNode::open(&disk, root()).unwrap().lead();
     (disk, node)
 }
 
-fn back_up(node: &mut Only) -> BackupFile {
+fn back_up(node: &mut SingleNode) -> BackupFile {
     let (outcome, backup) = node.back_up();
     assert_eq!(outcome, Outcome::Done);
     backup.into_file().unwrap().unwrap()
@@ -99,11 +99,11 @@ fn a_backup_becomes_a_cluster() {
 
     let done = restore(&disk).unwrap();
     assert_eq!((done.last.index, done.items, done.node), (backup.last(), 6, NodeId(1)));
-    match Only::open_with(&disk, into(), options()).map(drop) {
+    match SingleNode::open_with(&disk, into(), options()).map(drop) {
         Err(OpenError::WrongCluster { found, .. }) => assert_eq!(found, "next"),
         other => panic!("{other:?}"),
     }
-    let mut node = Only::open_with(&disk, into(), new_options()).unwrap().lead();
+    let mut node = SingleNode::open_with(&disk, into(), new_options()).unwrap().lead();
     assert_eq!(node.replica.machine(), &lines);
     assert!(![0, found.cluster_id].contains(&node.replica.cluster_id()));
     node.request(once);
@@ -145,7 +145,7 @@ fn the_file_stays_until_it_is_copied() {
 
 /// The disk has no space for the snapshot. The client learns the reason, and the node continues.
 #[test]
-fn a_full_disk_refuses_the_backup() {
+fn a_full_disk_rejects_the_backup() {
     let (disk, mut node) = started();
     node.write("line");
     disk.leave_space(Some(10));
@@ -158,7 +158,7 @@ fn a_full_disk_refuses_the_backup() {
 
 /// Any corruption is detected before anything is created.
 #[test]
-fn a_damaged_backup_is_refused() {
+fn a_corrupt_backup_is_rejected() {
     let (disk, mut node) = started();
     node.write("line");
     let whole = read(&mut back_up(&mut node), 1 << 20);
@@ -170,9 +170,9 @@ fn a_damaged_backup_is_refused() {
         error
     };
     for position in 0..whole.len() {
-        let mut damaged = whole.clone();
-        damaged[position] ^= 1;
-        match refused(damaged) {
+        let mut corrupt = whole.clone();
+        corrupt[position] ^= 1;
+        match refused(corrupt) {
             BackupError::NotABackup { .. } => assert!(position < 8),
             BackupError::Storage(StorageError::Damaged(_)) => assert!(position >= 8),
             other => panic!("{position}: {other}"),

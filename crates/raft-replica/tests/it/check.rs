@@ -11,7 +11,7 @@ use crate::replicas::Cluster;
 
 /// The replica with a different state stops. The other two replicas continue without interruption.
 #[test]
-fn a_follower_that_differs_stops_and_the_others_go_on() {
+fn a_follower_that_diverges_stops_and_the_others_continue() {
     let mut cluster = Cluster::new(8, &[2]);
     cluster.elect(1);
     cluster.write_all(1, 20);
@@ -33,7 +33,7 @@ fn a_follower_that_differs_stops_and_the_others_go_on() {
 
 /// A halted replica does not write, send or serve anything, not even stale reads.
 #[test]
-fn diverged_replica_sends_and_answers_nothing() {
+fn diverged_replica_is_silent() {
     let mut cluster = Cluster::new(4, &[3]);
     cluster.elect(1);
     cluster.write(1, "break").unwrap();
@@ -55,7 +55,7 @@ fn diverged_replica_sends_and_answers_nothing() {
 /// A diverged leader cannot detect this while it is leader. It halts when it applies the next
 /// leader's check.
 #[test]
-fn a_leader_that_differs_is_left_alone() {
+fn a_leader_that_diverges_is_left_alone() {
     let mut cluster = Cluster::new(8, &[2]);
     cluster.elect(2);
     cluster.write(2, "break").unwrap();

@@ -10,7 +10,7 @@ use raft_replica::{
     Outcome, Refused, force_new_cluster, inspect,
 };
 
-use crate::machine::{Lines, Only, once, options};
+use crate::machine::{Lines, SingleNode, once, options};
 use crate::mem_disk::{Crash, Fault, MemDisk};
 use crate::support::{Rng, root};
 
@@ -41,9 +41,9 @@ fn new_options() -> Options {
 
 /// The data directory and the node of a cluster with a single member. The node has entries but no
 /// snapshot yet.
-fn survivor() -> (MemDisk, Only) {
+fn survivor() -> (MemDisk, SingleNode) {
     let disk = MemDisk::new();
-    let node = Only::open(&disk, root()).unwrap().lead();
+    let node = SingleNode::open(&disk, root()).unwrap().lead();
     (disk, node)
 }
 
@@ -72,11 +72,11 @@ fn a_survivor_becomes_a_cluster() {
             assert_eq!(disk.bytes(&root().join(name)), before.bytes(&root().join(name)));
         }
     }
-    match Only::open_with(&disk, into(), options()).map(drop) {
+    match SingleNode::open_with(&disk, into(), options()).map(drop) {
         Err(OpenError::WrongCluster { found, .. }) => assert_eq!(found, "next"),
         other => panic!("{other:?}"),
     }
-    let mut node = Only::open_with(&disk, into(), new_options()).unwrap().lead();
+    let mut node = SingleNode::open_with(&disk, into(), new_options()).unwrap().lead();
     assert_eq!(node.replica.machine(), &lines);
     let membership = node.replica.node().membership();
     assert_eq!(membership.voters, Membership::of_voters([NodeId(1)]).voters);
@@ -86,12 +86,12 @@ fn a_survivor_becomes_a_cluster() {
     assert_eq!(node.replica.machine(), &lines, "the retry is deduplicated");
     node.write("more");
     drop(node);
-    let node = Only::open_with(&disk, into(), new_options()).unwrap().lead();
+    let node = SingleNode::open_with(&disk, into(), new_options()).unwrap().lead();
     assert_eq!(node.replica.machine().0.last().unwrap(), &b"more"[..]);
 }
 
 #[test]
-fn invalid_forced_recovery_is_refused() {
+fn invalid_forced_recovery_is_rejected() {
     let (disk, mut node) = survivor();
     node.write("line");
     drop(node);
@@ -104,21 +104,21 @@ fn invalid_forced_recovery_is_refused() {
     assert_eq!(run(&disk).unwrap_err().to_string(), "/new already exists");
 
     let untouched = MemDisk::new();
-    drop(Only::open(&untouched, root()).unwrap());
+    drop(SingleNode::open(&untouched, root()).unwrap());
     let error = run(&untouched).unwrap_err();
     assert_eq!(error.to_string(), "/data contains no log entries, so there is nothing to recover");
 
-    let (damaged, mut node) = survivor();
+    let (corrupt, mut node) = survivor();
     node.write("line");
     node.write("line");
     drop(node);
     let path = root().join("wal/0000000000000001.log");
-    let mut bytes = damaged.bytes(&path);
+    let mut bytes = corrupt.bytes(&path);
     bytes[1024] ^= 1;
-    damaged.set_bytes(&path, bytes);
-    let error = run(&damaged).unwrap_err().to_string();
+    corrupt.set_bytes(&path, bytes);
+    let error = run(&corrupt).unwrap_err().to_string();
     assert!(error.contains("0000000000000001.log is corrupt at byte 1024"), "{error}");
-    assert!(damaged.open(&into().join("IDENTITY")).is_err());
+    assert!(corrupt.open(&into().join("IDENTITY")).is_err());
 }
 
 /// The process is killed, or the power fails, at any call. The new directory is then complete or
@@ -135,12 +135,12 @@ fn an_interruption_leaves_no_half_cluster() {
     for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
         for call in 1..10_000 {
             let disk = disk.copy();
-            let before = look(&disk, root());
+            let before = inspect_disk(&disk, root());
             disk.fail(Fault::DeadFrom(call));
             let done = run(&disk).is_ok();
             disk.crash(kind, &mut Rng::new(call));
-            assert_eq!(look(&disk, root()), before, "call {call}");
-            match Only::open_with(
+            assert_eq!(inspect_disk(&disk, root()), before, "call {call}");
+            match SingleNode::open_with(
                 &disk,
                 into(),
                 Options { bootstrap: Membership::default(), ..new_options() },
@@ -163,7 +163,7 @@ fn an_interruption_leaves_no_half_cluster() {
     assert!(whole >= 3 && without_cluster >= 3, "{whole} {without_cluster}");
 }
 
-fn look(disk: &MemDisk, dir: &Path) -> (u64, usize) {
+fn inspect_disk(disk: &MemDisk, dir: &Path) -> (u64, usize) {
     let disk: Arc<dyn Disk> = Arc::new(disk.clone());
     let found = inspect(&disk, dir).unwrap();
     assert!(found.problems.is_empty(), "{:?}", found.problems);
@@ -179,10 +179,10 @@ fn a_lost_session_is_not_taken_for_a_new_one() {
     node.write("before");
     drop(node);
     let lost = disk.copy();
-    let mut others = Only::open(&lost, root()).unwrap().lead();
+    let mut others = SingleNode::open(&lost, root()).unwrap().lead();
     let old = others.open_session();
     run(&disk).unwrap();
-    let mut next = Only::open_with(&disk, into(), new_options()).unwrap().lead();
+    let mut next = SingleNode::open_with(&disk, into(), new_options()).unwrap().lead();
     let new = next.open_session();
     let written = next.request(once(new, 1, "of the new client"));
     assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");
@@ -194,13 +194,13 @@ fn a_lost_session_is_not_taken_for_a_new_one() {
 
 /// The new cluster has a different ID, not just a different name.
 #[test]
-fn a_recovered_cluster_has_an_id_of_its_own() {
+fn a_recovered_cluster_has_a_new_id() {
     let (disk, mut node) = survivor();
     node.write("line");
     let old = node.replica.cluster_id();
     drop(node);
     run(&disk).unwrap();
-    let node = Only::open_with(&disk, into(), new_options()).unwrap();
+    let node = SingleNode::open_with(&disk, into(), new_options()).unwrap();
     assert_eq!(node.replica.level(), LEVEL_MAX);
     let new = node.replica.cluster_id();
     assert!(old != 0 && new != 0 && old != new, "{old} {new}");

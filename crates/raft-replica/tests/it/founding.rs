@@ -29,7 +29,7 @@ impl Cluster {
     }
 
     /// Whether n1 and n2 have neither become candidates nor voted.
-    fn has_not_begun(&self) -> bool {
+    fn has_not_voted(&self) -> bool {
         [1, 2].iter().all(|&id| self.replica(id).node().vote().is_none())
     }
 }
@@ -46,7 +46,7 @@ fn after_the_loss() -> (Cluster, Process) {
 }
 
 #[test]
-fn a_late_answer_prevents_a_second_cluster_for_good() {
+fn a_late_response_permanently_prevents_split_brain() {
     for (reachability, tenths) in [(Reachability::Unknown, 45), (Reachability::Connected, 200)] {
         let (mut cluster, survivor) = after_the_loss();
         cluster.pass_with_n3(reachability, tenths);
@@ -55,7 +55,7 @@ fn a_late_answer_prevents_a_second_cluster_for_good() {
         cluster.pass(Duration::from_millis(200));
         cluster.stop(3);
         cluster.pass_with_n3(Reachability::Refused, 100);
-        assert!(cluster.has_not_begun(), "{reachability:?}");
+        assert!(cluster.has_not_voted(), "{reachability:?}");
     }
 }
 
@@ -65,12 +65,12 @@ fn a_paused_node_does_not_take_its_own_pause_for_silence() {
     cluster.settle();
     cluster.now = cluster.now.after(Duration::from_mins(1));
     cluster.pass(Duration::from_secs(2));
-    assert!(cluster.has_not_begun());
+    assert!(cluster.has_not_voted());
 }
 
 /// n3 is a separate cluster, as after a restore. The others' cluster file lists all three.
 #[test]
-fn nodes_that_never_were_members_form_no_cluster_beside_it() {
+fn nodes_that_never_were_members_cause_no_split_brain() {
     let mut cluster = Cluster::new(0, &[]);
     cluster.start_empty(3, &[3]);
     cluster.pass(Duration::from_secs(1));
@@ -79,7 +79,7 @@ fn nodes_that_never_were_members_form_no_cluster_beside_it() {
     cluster.start_empty(2, &[1, 2, 3]);
     cluster.start(3);
     cluster.pass(Duration::from_secs(20));
-    assert!(cluster.has_not_begun());
+    assert!(cluster.has_not_voted());
     assert_eq!(cluster.replica(3).node().role(), RoleName::Leader);
 }
 
@@ -91,7 +91,7 @@ fn a_first_start_waits_only_for_a_silent_member() {
         let mut cluster = Cluster::new(0, &[]);
         cluster.stop(3);
         cluster.pass_with_n3(reachability, waits);
-        assert!(cluster.has_not_begun(), "{reachability:?}");
+        assert!(cluster.has_not_voted(), "{reachability:?}");
         cluster.pass_with_n3(reachability, tenths);
         assert!(cluster.has_leader(), "{reachability:?}");
     }

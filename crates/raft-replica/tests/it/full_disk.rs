@@ -16,7 +16,7 @@ fn fill(cluster: &mut Cluster, id: u64, is_full: bool) {
 
 /// Afterwards, the old leader redirects clients instead of reporting its full disk.
 #[test]
-fn a_leader_without_space_hands_over_at_once() {
+fn a_leader_without_space_transfers_leadership_immediately() {
     let mut cluster = Cluster::new(8, &[]);
     cluster.elect(1);
     cluster.write_all(1, 3);

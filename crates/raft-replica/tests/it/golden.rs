@@ -14,7 +14,7 @@ use raft_replica::{
 };
 
 use crate::backup::new_cluster;
-use crate::machine::{CLUSTER, Lines, Only, once, options};
+use crate::machine::{CLUSTER, Lines, SingleNode, once, options};
 
 /// The expected content of a stored directory.
 struct Golden {
@@ -81,7 +81,7 @@ fn write_golden(dir: &Path) {
     let old = dir.with_extension("old");
     let cluster = ClusterId(CLUSTER.0 - 1);
     let old_options = Options { cluster, cluster_name: "old".to_owned(), ..options() };
-    let mut node = Only::open_with(&RealDisk, &old, old_options).unwrap().lead();
+    let mut node = SingleNode::open_with(&RealDisk, &old, old_options).unwrap().lead();
     for number in 0..3 {
         node.write(&format!("old line {number}"));
     }
@@ -94,7 +94,7 @@ fn write_golden(dir: &Path) {
         segment_bytes: 8 << 10,
     };
     force_new_cluster((&disk, &old), (&disk, dir), new, Lines::default).unwrap();
-    let mut node = Only::open_with(&RealDisk, dir, golden_options()).unwrap().lead();
+    let mut node = SingleNode::open_with(&RealDisk, dir, golden_options()).unwrap().lead();
     node.client = Owner::named("golden".into());
     let session = node.open_session();
     for number in 0..30 {
@@ -140,8 +140,8 @@ fn directories_of_all_versions_open() {
     assert!(names.iter().eq(GOLDEN.iter().map(|known| known.name)), "{names:?}");
     for known in &GOLDEN {
         let name = known.name;
-        let place = tempfile::tempdir().unwrap();
-        let dir = place.path().join("n1");
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path().join("n1");
         copy(&golden().join(name), &dir);
         let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
         let shown = inspect(&disk, &dir).unwrap();
@@ -167,7 +167,7 @@ fn directories_of_all_versions_open() {
         let snapshot = (newest.meta.last.index.0, newest.state_hash.unwrap());
         assert_eq!(snapshot, (known.snapshot_index, known.snapshot_hash), "{name}: {snapshot:x?}");
 
-        let mut node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
+        let mut node = SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         let lines = node.replica.machine().0.clone();
         assert_eq!((lines.len(), &lines[33]), (34, &Bytes::from_static(b"once")));
         assert!(lines[2] == b"old line 2"[..] && lines[32].starts_with(b"line 29 xxx"));
@@ -180,7 +180,7 @@ fn directories_of_all_versions_open() {
         node.write("more");
         assert_eq!(node.replica.level(), known.level, "{name} is not upgraded automatically");
         drop(node);
-        let node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
+        let node = SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         assert_eq!(node.replica.machine().0.len(), 35);
     }
 }
@@ -189,10 +189,10 @@ fn directories_of_all_versions_open() {
 /// can read everything that this one writes, so a rollback is possible.
 #[test]
 fn without_an_upgrade_the_formats_stay() {
-    let place = tempfile::tempdir().unwrap();
-    let dir = place.path().join("n1");
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("n1");
     copy(&golden().join(GOLDEN[0].name), &dir);
-    let mut node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
+    let mut node = SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
     let session = node.open_session();
     for number in 0..30 {
         node.write(&format!("new line {number}"));
@@ -217,10 +217,10 @@ fn without_an_upgrade_the_formats_stay() {
 fn every_version_can_be_upgraded() {
     for known in &GOLDEN {
         let name = known.name;
-        let place = tempfile::tempdir().unwrap();
-        let dir = place.path().join("n1");
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path().join("n1");
         copy(&golden().join(name), &dir);
-        let open = || Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
+        let open = || SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
         let mut node = open();
         let before = node.replica.cluster_id();
         assert_eq!(before != 0, known.level > 1);
@@ -251,10 +251,10 @@ fn every_version_can_be_upgraded() {
 fn below_level_4_no_name_is_written() {
     for known in GOLDEN.iter().filter(|known| known.level < 4) {
         let written = |client: Owner| {
-            let place = tempfile::tempdir().unwrap();
-            let dir = place.path().join("n1");
+            let temp = tempfile::tempdir().unwrap();
+            let dir = temp.path().join("n1");
             copy(&golden().join(known.name), &dir);
-            let mut node = Only::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
+            let mut node = SingleNode::open_with(&RealDisk, &dir, golden_options()).unwrap().lead();
             node.client = client;
             let session = node.open_session();
             for sequence in 1..30 {
@@ -277,8 +277,8 @@ fn below_level_4_no_name_is_written() {
 #[test]
 fn the_backup_of_every_version_can_be_restored() {
     for known in &GOLDEN {
-        let place = tempfile::tempdir().unwrap();
-        let dir = place.path().join("n1");
+        let temp = tempfile::tempdir().unwrap();
+        let dir = temp.path().join("n1");
         let file = format!("snapshots/00000002-{:016}.snap", known.snapshot_index);
         let backup = golden().join(known.name).join(file);
         let disk: Arc<dyn Disk> = Arc::new(RealDisk);
@@ -293,7 +293,7 @@ fn the_backup_of_every_version_can_be_restored() {
         );
         let NewCluster { cluster, name: cluster_name, .. } = new_cluster();
         let options = Options { cluster, cluster_name, ..options() };
-        let mut node = Only::open_with(&RealDisk, &dir, options).unwrap().lead();
+        let mut node = SingleNode::open_with(&RealDisk, &dir, options).unwrap().lead();
         assert_eq!(node.replica.level(), LEVEL_MAX);
         node.client = Owner::named("golden".into());
         let written = node.request(once(known.session, 1, "once"));
@@ -327,15 +327,15 @@ fn versions(dir: &Path) -> String {
 /// temporary directory, and prints the command to copy it into place.
 #[test]
 fn every_version_has_a_directory() {
-    let place = tempfile::tempdir().unwrap();
-    let dir = place.path().join("n1");
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("n1");
     write_golden(&dir);
     let kept = golden().join(versions(&dir));
     if kept.exists() {
         assert_eq!(versions(&kept), versions(&dir));
         return;
     }
-    let left = place.keep().join("n1");
+    let left = temp.keep().join("n1");
     panic!("there is no {0} yet: cp -r {1} {0}", kept.display(), left.display());
 }
 

@@ -28,7 +28,7 @@ fn an_identity_is_read_back() {
 }
 
 #[test]
-fn a_directory_with_other_files_is_refused() {
+fn a_directory_with_other_files_is_rejected() {
     let dir = tempfile::tempdir().unwrap();
     let _lock = RealDisk.lock(dir.path()).unwrap();
     assert_eq!(Identity::load(&RealDisk, dir.path()).unwrap(), None, "a lock file is not data");
@@ -138,7 +138,7 @@ fn initial_members_survive_a_crash_entirely_or_not_at_all() {
 }
 
 #[test]
-fn a_flipped_bit_is_noticed() {
+fn a_flipped_bit_is_detected() {
     let disk = MemDisk::new();
     identity().create(&disk, root(), 8 << 10).unwrap();
     let path = root().join("IDENTITY");
@@ -154,7 +154,7 @@ fn a_flipped_bit_is_noticed() {
 }
 
 #[test]
-fn a_second_lock_is_refused_and_names_the_holder() {
+fn a_second_lock_is_rejected_and_reports_the_holder() {
     let dir = tempfile::tempdir().unwrap();
     let held = RealDisk.lock(dir.path()).unwrap();
     match RealDisk.lock(dir.path()).map(drop) {

@@ -12,11 +12,11 @@ use raft_kv::messages::{LeaseGrantRequest, PutRequest, RequestOp, TxnRequest};
 use raft_kv::request::{Request, Response};
 use raft_replica::{KvStore, LEVEL_MAX, Options, Outcome, RequestKind};
 
-use crate::machine::{Only, options};
+use crate::machine::{SingleNode, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
-type KvNode = Only<KvStore>;
+type KvNode = SingleNode<KvStore>;
 
 impl KvNode {
     fn store(&self) -> &Store {
@@ -40,7 +40,7 @@ fn start_at(disk: &MemDisk, level: u32) -> KvNode {
         snapshot_bytes: 1 << 30,
         ..options()
     };
-    Only::open_as(disk, root(), options, level).unwrap()
+    SingleNode::open_as(disk, root(), options, level).unwrap()
 }
 
 fn new_leader() -> KvNode {

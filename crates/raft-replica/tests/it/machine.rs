@@ -29,7 +29,7 @@ pub(crate) const UNIQUE: &str = "unique";
 
 thread_local! {
     /// The latest state machine version that the simulated binary supports.
-    pub(crate) static PROGRAM: Cell<u32> = const { Cell::new(1) };
+    pub(crate) static SUPPORTED_VERSION: Cell<u32> = const { Cell::new(1) };
 }
 
 /// A state machine that stores each command except [`CLEAR`] as a line. The number is its active
@@ -58,7 +58,7 @@ impl StateMachine for Lines {
     }
 
     fn version(&self) -> u32 {
-        PROGRAM.get()
+        SUPPORTED_VERSION.get()
     }
 
     fn use_version(&mut self, version: u32) {
@@ -117,7 +117,7 @@ pub(crate) fn once(session: u64, sequence: u64, line: &str) -> RequestKind {
 }
 
 /// The only member of a cluster.
-pub(crate) struct Only<S: StateMachine = Lines> {
+pub(crate) struct SingleNode<S: StateMachine = Lines> {
     pub(crate) replica: Replica<S>,
     pub(crate) report: OpenReport,
     /// The client that sends the next requests.
@@ -156,7 +156,7 @@ pub(crate) fn options() -> Options {
     }
 }
 
-impl Only {
+impl SingleNode {
     pub(crate) fn open(
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
@@ -183,8 +183,8 @@ impl Only {
     }
 }
 
-impl<S: StateMachine + Default> Only<S> {
-    /// Like [`Only::open_at`], with any state machine.
+impl<S: StateMachine + Default> SingleNode<S> {
+    /// Like [`SingleNode::open_at`], with any state machine.
     pub(crate) fn open_as(
         disk: &(impl Disk + Clone + 'static),
         dir: &Path,
@@ -254,7 +254,7 @@ impl<S: StateMachine + Default> Only<S> {
         self.request_at(1_000 * (self.tokens + 1), kind)
     }
 
-    /// Like [`Only::request`], with this time on the wall clock.
+    /// Like [`SingleNode::request`], with this time on the wall clock.
     pub(crate) fn request_at(&mut self, wall_ms: u64, kind: RequestKind) -> Outcome {
         self.tokens += 1;
         let token = Token(self.tokens);
@@ -303,7 +303,7 @@ impl<S: StateMachine + Default> Only<S> {
 
     fn outcome(&mut self, token: Token) -> Outcome {
         self.settle();
-        let position = self.answers.iter().position(|answer| answer.token == token);
+        let position = self.answers.iter().position(|response| response.token == token);
         self.answers.swap_remove(position.expect("a single node responds immediately")).outcome
     }
 
@@ -318,7 +318,7 @@ impl<S: StateMachine + Default> Only<S> {
         let change = MembershipChange { token, target, from: None, force: true };
         self.replica.change_membership(self.now, change);
         self.settle();
-        let done = self.answers.iter().any(|answer| answer.outcome == Outcome::Done);
+        let done = self.answers.iter().any(|response| response.outcome == Outcome::Done);
         assert!(done, "{:?}", self.answers);
     }
 
@@ -328,7 +328,7 @@ impl<S: StateMachine + Default> Only<S> {
             let Turn { persist, answers, snapshots, .. } = self.replica.take();
             let idle =
                 persist.is_none() && snapshots.is_empty() && !self.replica.has_more_results();
-            let result_bytes = answers.iter().map(|answer| match &answer.outcome {
+            let result_bytes = answers.iter().map(|response| match &response.outcome {
                 Outcome::Applied { result, .. } | Outcome::Read { result, .. } => result.len(),
                 _ => 0,
             });

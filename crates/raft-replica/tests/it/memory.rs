@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_replica::{Options, Outcome, Refused, RequestKind};
 
-use crate::machine::{CLEAR, Only, options};
+use crate::machine::{CLEAR, SingleNode, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -15,10 +15,10 @@ fn command(bytes: Bytes) -> RequestKind {
 }
 
 /// The numbers of applied and rejected requests since the last call.
-fn outcomes(node: &mut Only) -> (usize, usize) {
+fn outcomes(node: &mut SingleNode) -> (usize, usize) {
     let full = Outcome::Refused(Refused::DiskFull);
     let answers = std::mem::take(&mut node.answers);
-    let refused = answers.iter().filter(|answer| answer.outcome == full).count();
+    let refused = answers.iter().filter(|response| response.outcome == full).count();
     (answers.len() - refused, refused)
 }
 
@@ -26,7 +26,7 @@ fn outcomes(node: &mut Only) -> (usize, usize) {
 /// accepted, and others are accepted again as soon as there is space.
 #[test]
 fn the_state_stays_within_its_quota() {
-    let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();
+    let mut node = SingleNode::open(&MemDisk::new(), root()).unwrap().lead();
     node.replica.set_quota(1000);
     let lines = vec![command(Bytes::from(vec![b'x'; 60])); 30];
     for _ in 0..3 {
@@ -43,7 +43,7 @@ fn the_state_stays_within_its_quota() {
 /// Only state growth counts, not the size of the preceding commands.
 #[test]
 fn commands_that_free_space_use_no_quota() {
-    let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();
+    let mut node = SingleNode::open(&MemDisk::new(), root()).unwrap().lead();
     node.replica.set_quota(1000);
     let mut requests = vec![command(Bytes::from_static(CLEAR)); 199];
     requests.push(command(Bytes::from(vec![b'x'; 60])));
@@ -57,7 +57,7 @@ fn commands_that_free_space_use_no_quota() {
 fn a_small_budget_shortens_the_log() {
     let run = |budget: Option<u64>| {
         let options = Options { snapshot_entries: 1 << 20, snapshot_bytes: 1 << 10, ..options() };
-        let mut node = Only::open_with(&MemDisk::new(), root(), options).unwrap().lead();
+        let mut node = SingleNode::open_with(&MemDisk::new(), root(), options).unwrap().lead();
         if let Some(bytes) = budget {
             node.replica.set_memory_budget(bytes);
         }
@@ -79,35 +79,35 @@ fn a_small_budget_shortens_the_log() {
 /// Going by size alone, the log would hold a million small entries, which take much longer to
 /// replay than this state takes to load.
 #[test]
-fn the_time_of_a_replay_shortens_the_log() {
+fn replay_time_shortens_the_log() {
     let limits = Options { snapshot_entries: u64::MAX, snapshot_bytes: 1 << 10, ..options() };
     let options = Options { segment_bytes: 16 << 20, ..limits };
-    let mut node = Only::open_with(&MemDisk::new(), root(), options).unwrap().lead();
+    let mut node = SingleNode::open_with(&MemDisk::new(), root(), options).unwrap().lead();
     node.request_all(vec![command(Bytes::from(vec![b'x'; 1 << 20])); 24], vec![]);
-    let newest = |node: &Only| node.replica.node().snapshot().unwrap().last.index.0;
-    let mut places = Vec::new();
+    let newest = |node: &SingleNode| node.replica.node().snapshot().unwrap().last.index.0;
+    let mut indexes = Vec::new();
     for _ in 0..500 {
         node.request_all(vec![command(Bytes::from("x")); 1000], vec![]);
         node.answers.clear();
-        places.push(newest(&node));
+        indexes.push(newest(&node));
     }
-    places.dedup();
-    places.retain(|&place| place > 24); // Earlier snapshots predate the large state.
-    assert!(places.len() > 2, "{places:?}");
+    indexes.dedup();
+    indexes.retain(|&index| index > 24); // Earlier snapshots predate the large state.
+    assert!(indexes.len() > 2, "{indexes:?}");
     assert!(
-        places.windows(2).all(|pair| (100_000..300_000).contains(&(pair[1] - pair[0]))),
-        "{places:?}"
+        indexes.windows(2).all(|pair| (100_000..300_000).contains(&(pair[1] - pair[0]))),
+        "{indexes:?}"
     );
 }
 
 /// After many failures, the replica backs off for a minute, unless it is over budget and writes are
 /// waiting for the snapshot.
 #[test]
-fn a_snapshot_that_writes_wait_for_is_repeated_soon() {
+fn a_snapshot_that_writes_wait_for_is_retried_soon() {
     for (budget, is_repeated) in [(u64::MAX, false), (0, true)] {
         let disk = MemDisk::new();
         let options = Options { segment_bytes: 1 << 20, ..options() };
-        let mut node = Only::open_with(&disk, root(), options).unwrap().lead();
+        let mut node = SingleNode::open_with(&disk, root(), options).unwrap().lead();
         disk.leave_space(Some(0));
         (0..20).for_each(|_| node.write("line"));
         (0..8).for_each(|_| node.wait(Duration::from_secs(64)));

@@ -12,7 +12,7 @@ use raft_replica::{
 };
 
 use crate::backup::new_cluster;
-use crate::machine::{Lines, Only, once, options};
+use crate::machine::{Lines, SingleNode, once, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -60,13 +60,13 @@ fn problems<S: StateMachine>(disk: &Arc<dyn Disk>) -> Vec<String> {
 /// The cluster started at the latest format version or was upgraded to it. The name is in the log,
 /// in a snapshot, or in both.
 #[test]
-fn no_program_uses_the_data_of_another_state_machine() {
+fn no_binary_uses_the_data_of_another_state_machine() {
     let refusal = "the data belongs to the state machine `unnamed`, but this binary runs `bank`";
     for (level, before, after) in
         [(4, 1, 0), (4, 40, 0), (1, 1, 0), (3, 13, 0), (3, 1, 10), (2, 1, 40)]
     {
         let memory = MemDisk::new();
-        let mut node = Only::open_at(&memory, root(), options(), level).unwrap().lead();
+        let mut node = SingleNode::open_at(&memory, root(), options(), level).unwrap().lead();
         (0..before).for_each(|_| node.write("line"));
         node.upgrade(LEVEL_MAX);
         (0..after).for_each(|_| node.write("line"));
@@ -81,7 +81,7 @@ fn no_program_uses_the_data_of_another_state_machine() {
         errors.extend(problems::<Bank<true>>(&disk));
         assert_eq!(problems::<Lines>(&disk), [""; 0]);
 
-        let mut node = Only::open(&memory, root()).unwrap().lead();
+        let mut node = SingleNode::open(&memory, root()).unwrap().lead();
         assert_eq!(node.replica.machine().len(), before + after, "nothing is lost");
         node.back_up();
         let backup = inspect(&disk, root()).unwrap().snapshots.pop().unwrap().path;
@@ -99,7 +99,7 @@ fn no_program_uses_the_data_of_another_state_machine() {
 #[test]
 fn an_inspection_reads_the_snapshot() {
     let memory = MemDisk::new();
-    let mut node = Only::open_at(&memory, root(), options(), 3).unwrap().lead();
+    let mut node = SingleNode::open_at(&memory, root(), options(), 3).unwrap().lead();
     (0..20).for_each(|_| node.write("line"));
     drop(node);
     let disk: Arc<dyn Disk> = Arc::new(memory);
@@ -117,7 +117,7 @@ fn an_inspection_reads_the_snapshot() {
 fn a_session_stays_with_its_client() {
     for level in 1..=LEVEL_MAX {
         let disk = MemDisk::new();
-        let mut node = Only::open_at(&disk, root(), options(), level).unwrap().lead();
+        let mut node = SingleNode::open_at(&disk, root(), options(), level).unwrap().lead();
         node.client = client("admin");
         let old = node.open_session();
         node.request(once(old, 1, "before"));
@@ -127,7 +127,7 @@ fn a_session_stays_with_its_client() {
         for lines in [0, 30] {
             (0..lines).for_each(|_| node.write("line"));
             drop(node);
-            node = Only::open(&disk, root()).unwrap().lead();
+            node = SingleNode::open(&disk, root()).unwrap().lead();
             node.client = client("web");
             for (session, sequence) in [(old, 1), (old, 3), (unused, 1)] {
                 let outcome = node.request(once(session, sequence, "stolen"));

@@ -90,7 +90,7 @@ fn from_leader(body: Body) -> Message {
 }
 
 #[test]
-fn a_read_that_nothing_can_serve_any_more_is_refused() {
+fn a_read_that_nothing_can_serve_any_more_is_rejected() {
     let mut replica = follower();
     let beat = Heartbeat { round: 1, commit: Index(0), met: BTreeMap::new() };
     replica.receive(Instant(1), from_leader(Body::Heartbeat(beat)));

@@ -2,7 +2,7 @@
 
 use raft_replica::{Outcome, Owner, Refused};
 
-use crate::machine::{Only, UNIQUE, once};
+use crate::machine::{SingleNode, UNIQUE, once};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -12,16 +12,16 @@ fn repeated(first: Outcome) -> Outcome {
 }
 
 #[test]
-fn an_applied_write_is_never_refused() {
+fn an_applied_write_is_never_rejected() {
     let full = Refused::DiskFull;
     let invalid = Refused::Invalid("the line exists".to_owned());
-    let obstacles: [(_, fn(&mut Only), _); 3] = [
+    let obstacles: [(_, fn(&mut SingleNode), _); 3] = [
         ("line", |node| node.replica.set_quota(5), full.clone()),
         ("line", |node| node.replica.set_short_of_space(true), full),
         (UNIQUE, |_| (), invalid),
     ];
     for (line, obstruct, why) in obstacles {
-        let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();
+        let mut node = SingleNode::open(&MemDisk::new(), root()).unwrap().lead();
         node.client = Owner::named("admin".into());
         let session = node.open_session();
         let first = node.request(once(session, 1, line));
@@ -37,14 +37,14 @@ fn an_applied_write_is_never_refused() {
 /// The first attempt is in the log, but unapplied. A different command with the same sequence
 /// number cannot bypass the quota.
 #[test]
-fn a_write_in_the_log_is_not_refused_at_the_quota() {
-    let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();
+fn a_write_in_the_log_is_not_rejected_at_the_quota() {
+    let mut node = SingleNode::open(&MemDisk::new(), root()).unwrap().lead();
     let session = node.open_session();
     node.replica.set_quota(5);
     let writes = ["line", "line", "other"].map(|line| once(session, 1, line));
     node.request_all(writes.into(), Vec::new());
-    node.answers.sort_by_key(|answer| answer.token);
-    let outcomes: Vec<_> = node.answers.iter().map(|answer| answer.outcome.clone()).collect();
+    node.answers.sort_by_key(|response| response.token);
+    let outcomes: Vec<_> = node.answers.iter().map(|response| response.outcome.clone()).collect();
     assert_eq!(outcomes[1..], [repeated(outcomes[0].clone()), Outcome::Refused(Refused::DiskFull)]);
     assert_eq!(node.replica.machine().0, ["line"]);
 }

@@ -14,7 +14,7 @@ use raft_replica::{
     SnapshotStore, StateMachine, Turn, Wal, open,
 };
 
-use crate::machine::{PROGRAM, options};
+use crate::machine::{SUPPORTED_VERSION, options};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -34,7 +34,7 @@ impl StateMachine for Counter {
     }
 
     fn version(&self) -> u32 {
-        PROGRAM.get()
+        SUPPORTED_VERSION.get()
     }
 
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
@@ -118,16 +118,16 @@ impl Cluster {
     }
 
     /// Starts a node with a new disk and these initial members.
-    pub(crate) fn start_empty(&mut self, id: u64, founders: &[u64]) {
+    pub(crate) fn start_empty(&mut self, id: u64, members: &[u64]) {
         self.disks.insert(NodeId(id), MemDisk::new());
-        self.start_as(NodeId(id), Incarnation(self.now.0 + 10 + id), founders);
+        self.start_as(NodeId(id), Incarnation(self.now.0 + 10 + id), members);
     }
 
-    fn start_as(&mut self, id: NodeId, incarnation: Incarnation, founders: &[u64]) {
+    fn start_as(&mut self, id: NodeId, incarnation: Incarnation, members: &[u64]) {
         let base = options();
         let options = Options {
             id,
-            bootstrap: Membership::of_voters(founders.iter().copied().map(NodeId)),
+            bootstrap: Membership::of_voters(members.iter().copied().map(NodeId)),
             fresh_incarnation: incarnation,
             core: Config {
                 trailing_entries: 2,
@@ -288,9 +288,9 @@ impl Process {
         while !self.holds_jobs && self.run_job(now) {
             idle = false;
         }
-        for answer in new_answers {
-            assert!(answer.token.0 < 1_000, "internal proposals get no response");
-            answers.insert(answer.token, answer.outcome);
+        for response in new_answers {
+            assert!(response.token.0 < 1_000, "internal proposals get no response");
+            answers.insert(response.token, response.outcome);
         }
         idle
     }

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use raft_core::Index;
 use raft_replica::{Consistency, Outcome, RequestKind};
 
-use crate::machine::{LONG, LONG_BYTES, Only};
+use crate::machine::{LONG, LONG_BYTES, SingleNode};
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -13,7 +13,7 @@ use crate::support::root;
 #[test]
 fn a_turn_has_a_limited_amount_of_results() {
     const EACH: usize = 30;
-    let mut node = Only::open(&MemDisk::new(), root()).unwrap().lead();
+    let mut node = SingleNode::open(&MemDisk::new(), root()).unwrap().lead();
     let write = RequestKind::Command { session: None, command: Bytes::from_static(LONG) };
     let first = node.replica.status(node.now()).applied;
     let mut reads = vec![Consistency::Linearizable; EACH];
@@ -25,8 +25,8 @@ fn a_turn_has_a_limited_amount_of_results() {
     assert!(node.result_bytes_max <= 9 * LONG_BYTES, "{} bytes", node.result_bytes_max);
     let mut written = first;
     let mut read = 0;
-    for answer in &node.answers {
-        match &answer.outcome {
+    for response in &node.answers {
+        match &response.outcome {
             Outcome::Applied { id, result, duplicate: false } => {
                 assert_eq!((id.index, result.len()), (written.next(), LONG_BYTES));
                 written = id.index;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use raft_replica::disk::{FaultInjector, SyncFate, VolatileDisk};
 
-use crate::machine::Only;
+use crate::machine::SingleNode;
 use crate::mem_disk::MemDisk;
 use crate::support::root;
 
@@ -17,7 +17,7 @@ const SYNCS: u64 = 4;
 #[derive(Default)]
 struct SyncBarrier {
     is_slow: AtomicBool,
-    under_way: Mutex<u64>,
+    in_flight: Mutex<u64>,
     more: Condvar,
     gave_up: AtomicBool,
 }
@@ -25,12 +25,12 @@ struct SyncBarrier {
 impl FaultInjector for SyncBarrier {
     fn sync(&self) -> SyncFate {
         if self.is_slow.load(Ordering::Relaxed) {
-            let mut under_way = self.under_way.lock().unwrap();
-            *under_way += 1;
+            let mut in_flight = self.in_flight.lock().unwrap();
+            *in_flight += 1;
             self.more.notify_all();
             let timeout = Duration::from_secs(20);
-            let few = |under_way: &mut u64| *under_way < SYNCS;
-            let waited = self.more.wait_timeout_while(under_way, timeout, few).unwrap().1;
+            let few = |in_flight: &mut u64| *in_flight < SYNCS;
+            let waited = self.more.wait_timeout_while(in_flight, timeout, few).unwrap().1;
             self.gave_up.fetch_or(waited.timed_out(), Ordering::Relaxed);
         }
         SyncFate::Done
@@ -38,17 +38,17 @@ impl FaultInjector for SyncBarrier {
 }
 
 #[test]
-fn all_syncs_of_a_start_are_under_way_at_the_same_time() {
+fn startup_syncs_run_concurrently() {
     let barrier = Arc::new(SyncBarrier::default());
     let injector: Arc<dyn FaultInjector> = Arc::<SyncBarrier>::clone(&barrier);
     let disk = VolatileDisk::new(Arc::new(MemDisk::new()), root(), injector);
-    let mut node = Only::open(&disk, root()).unwrap().lead();
+    let mut node = SingleNode::open(&disk, root()).unwrap().lead();
     node.write("line");
     drop(node);
     barrier.is_slow.store(true, Ordering::Relaxed);
-    let node = Only::open(&disk, root()).unwrap();
+    let node = SingleNode::open(&disk, root()).unwrap();
     assert!(!barrier.gave_up.load(Ordering::Relaxed), "the syncs ran sequentially");
-    assert_eq!(*barrier.under_way.lock().unwrap(), SYNCS);
+    assert_eq!(*barrier.in_flight.lock().unwrap(), SYNCS);
     barrier.is_slow.store(false, Ordering::Relaxed);
     assert_eq!(node.lead().replica.machine().0, ["line"]);
 }

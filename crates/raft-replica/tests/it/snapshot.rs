@@ -33,9 +33,9 @@ fn read(store: &SnapshotStore, meta: &SnapshotMeta) -> Result<Vec<u8>, StorageEr
     Ok(bytes)
 }
 
-fn damaged<T>(result: Result<T, StorageError>) -> String {
+fn corrupt<T>(result: Result<T, StorageError>) -> String {
     match result {
-        Err(StorageError::Damaged(damage)) => damage.what,
+        Err(StorageError::Damaged(corruption)) => corruption.what,
         Err(error) => panic!("{error}"),
         Ok(_) => panic!("corruption went undetected"),
     }
@@ -51,19 +51,19 @@ fn snapshot_is_read_back() {
     let membership = Membership::of_voters([NodeId(3)]);
     let meta = store
         .write(id(9, 2), &membership, |out| {
-            expected.chunks(977).try_for_each(|piece| out.write_all(piece))
+            expected.chunks(977).try_for_each(|chunk| out.write_all(chunk))
         })
         .unwrap();
     assert_eq!((meta.last, meta.size), (id(9, 2), 700_000));
     assert_eq!(meta.checksum, crc32c::crc32c(&expected));
     assert_eq!(read(&store, &meta).unwrap(), expected);
-    let mut pieces = Vec::new();
-    while pieces.len() < expected.len() {
-        let piece = store.read(&meta, pieces.len() as u64, 65_536).unwrap();
-        assert!(!piece.is_empty());
-        pieces.extend_from_slice(&piece);
+    let mut chunks = Vec::new();
+    while chunks.len() < expected.len() {
+        let chunk = store.read(&meta, chunks.len() as u64, 65_536).unwrap();
+        assert!(!chunk.is_empty());
+        chunks.extend_from_slice(&chunk);
     }
-    assert_eq!(pieces, expected);
+    assert_eq!(chunks, expected);
     assert_eq!(store.read(&meta, meta.size, 10).unwrap(), Bytes::new());
     assert_eq!(store.newest_matching(|_| true).unwrap(), Some(meta));
 }
@@ -85,20 +85,20 @@ fn names(disk: &MemDisk) -> Vec<String> {
 /// Sends a snapshot in chunks until it is complete, and returns the number of chunks.
 fn send(from: &mut SnapshotStore, to: &mut SnapshotStore, meta: &SnapshotMeta) -> u64 {
     let mut offset = 0;
-    let mut pieces = 0;
+    let mut chunks = 0;
     loop {
         let data = from.read(meta, offset, 100).unwrap();
         let staged = stage(to, meta, offset, &data).unwrap();
-        pieces += 1;
+        chunks += 1;
         if staged.complete {
-            return pieces;
+            return chunks;
         }
         offset = staged.next_offset;
     }
 }
 
 #[test]
-fn a_snapshot_arrives_in_pieces() {
+fn a_snapshot_arrives_in_chunks() {
     for len in [0, 1, 100, 1001] {
         let here = MemDisk::new();
         let there = MemDisk::new();
@@ -113,27 +113,27 @@ fn a_snapshot_arrives_in_pieces() {
 }
 
 #[test]
-fn a_piece_in_the_wrong_place_is_not_written() {
+fn a_chunk_at_the_wrong_offset_is_not_written() {
     let mut leader = store(&MemDisk::new());
     let mut follower = store(&MemDisk::new());
     let meta = write(&mut leader, 5, 300);
-    let piece = |store: &mut SnapshotStore, at| store.read(&meta, at, 100).unwrap();
+    let chunk = |store: &mut SnapshotStore, at| store.read(&meta, at, 100).unwrap();
     let first = Staged { next_offset: 100, complete: false };
-    let one = piece(&mut leader, 0);
-    let two = piece(&mut leader, 100);
+    let one = chunk(&mut leader, 0);
+    let two = chunk(&mut leader, 100);
     assert_eq!(stage(&mut follower, &meta, 100, &two).unwrap().next_offset, 0);
     assert_eq!(stage(&mut follower, &meta, 0, &one).unwrap(), first);
     assert_eq!(stage(&mut follower, &meta, 0, &one).unwrap(), first);
     assert_eq!(stage(&mut follower, &meta, 100, &payload(201)).unwrap(), first, "beyond the end");
     assert_eq!(stage(&mut follower, &meta, 100, &two).unwrap().next_offset, 200);
-    let three = piece(&mut leader, 200);
+    let three = chunk(&mut leader, 200);
     let whole = Staged { next_offset: 300, complete: true };
     assert_eq!(stage(&mut follower, &meta, 200, &three).unwrap(), whole);
     assert_eq!(read(&follower, &meta).unwrap(), payload(300));
 }
 
 #[test]
-fn a_transfer_goes_on_after_a_restart_and_gives_way_to_another() {
+fn a_transfer_continues_after_a_restart_and_gives_way_to_another() {
     let here = MemDisk::new();
     let there = MemDisk::new();
     let mut leader = store(&here);
@@ -151,7 +151,7 @@ fn a_transfer_goes_on_after_a_restart_and_gives_way_to_another() {
 
 /// The follower does not write a chunk with a bad checksum. Its response reports how much it has.
 #[test]
-fn a_changed_piece_is_not_written() {
+fn a_changed_chunk_is_not_written() {
     let mut leader = store(&MemDisk::new());
     let mut follower = store(&MemDisk::new());
     let meta = write(&mut leader, 5, 300);
@@ -174,14 +174,14 @@ fn a_wrong_checksum_starts_the_transfer_again() {
     let meta = write(&mut leader, 5, 300);
     let mut data = payload(300);
     data[77] ^= 1;
-    assert_eq!(damaged(stage(&mut follower, &meta, 0, &data)), "checksum mismatch in the payload");
+    assert_eq!(corrupt(stage(&mut follower, &meta, 0, &data)), "checksum mismatch in the payload");
     assert!(follower.newest_matching(|_| true).unwrap().is_none());
     send(&mut leader, &mut follower, &meta);
     assert_eq!(read(&follower, &meta).unwrap(), payload(300));
 }
 
 #[test]
-fn a_flipped_bit_anywhere_is_noticed() {
+fn a_flipped_bit_anywhere_is_detected() {
     let disk = MemDisk::new();
     let mut store = store(&disk);
     let meta = write(&mut store, 5, 100);
@@ -193,12 +193,12 @@ fn a_flipped_bit_anywhere_is_noticed() {
         let mut flipped = whole.clone();
         flipped[at] ^= 1 << (at % 8);
         disk.set_bytes(&path, flipped);
-        damaged(check_snapshot(&recovered, &store));
+        corrupt(check_snapshot(&recovered, &store));
     }
     disk.set_bytes(&path, whole[..whole.len() - 1].to_vec());
-    damaged(check_snapshot(&recovered, &store));
+    corrupt(check_snapshot(&recovered, &store));
     disk.remove(&path).unwrap();
-    assert_eq!(damaged(check_snapshot(&recovered, &store)), "this snapshot is missing");
+    assert_eq!(corrupt(check_snapshot(&recovered, &store)), "this snapshot is missing");
 }
 
 #[test]
@@ -229,10 +229,10 @@ fn a_failed_sync_does_not_pass_for_a_good_one() {
         let mut leader = store(&MemDisk::new());
         let disk = MemDisk::new();
         let meta = write(&mut leader, 6, 900);
-        let piece = leader.read(&meta, 0, 900).unwrap();
+        let chunk = leader.read(&meta, 0, 900).unwrap();
         let mut follower = store(&disk);
         disk.fail(Fault::OnceAt(call));
-        let staged = stage(&mut follower, &meta, 0, &piece);
+        let staged = stage(&mut follower, &meta, 0, &chunk);
         let over = disk.calls() < call;
         assert!(staged.is_ok() || !over);
         disk.restart();
@@ -329,7 +329,7 @@ fn a_large_snapshot_is_written_and_removed_in_steps() {
 /// The process exits at any call during the removal of a large snapshot. The snapshot is then
 /// either complete or gone.
 #[test]
-fn a_crash_leaves_no_snapshot_cut_short() {
+fn a_crash_leaves_no_snapshot_truncated() {
     for kind in [Crash::Nothing, Crash::Everything, Crash::Something] {
         for call in 1.. {
             let context = format!("{kind:?} survives a crash at call {call}");

@@ -11,7 +11,7 @@ use raft_replica::{Disk, SnapshotStore, Staged, StorageError};
 use crate::mem_disk::{Crash, Fault, MemDisk};
 use crate::support::{Rng, id, root};
 
-const PIECE: u64 = 100;
+const CHUNK: u64 = 100;
 
 /// A leader with a snapshot, and the disk of a follower.
 struct Transfer {
@@ -33,7 +33,7 @@ impl Transfer {
     }
 
     /// Sends the chunk at `offset`. If `len` is 0, the chunk is empty.
-    fn piece(
+    fn chunk(
         &mut self,
         follower: &mut SnapshotStore,
         offset: u64,
@@ -51,21 +51,21 @@ impl Transfer {
         count: u64,
         len: u64,
     ) -> Result<Staged, StorageError> {
-        let mut staged = self.piece(follower, 0, 0)?;
+        let mut staged = self.chunk(follower, 0, 0)?;
         for _ in 0..count {
             if staged.complete {
                 break;
             }
-            staged = self.piece(follower, staged.next_offset, len)?;
+            staged = self.chunk(follower, staged.next_offset, len)?;
         }
         Ok(staged)
     }
 
     /// Completes the transfer and compares the data. Returns the offset at which the transfer
     /// resumed.
-    fn bring_to_its_end(&mut self, follower: &mut SnapshotStore) -> u64 {
-        let from = self.piece(follower, 0, 0).unwrap();
-        let staged = self.send(follower, u64::MAX, PIECE).unwrap();
+    fn finish(&mut self, follower: &mut SnapshotStore) -> u64 {
+        let from = self.chunk(follower, 0, 0).unwrap();
+        let staged = self.send(follower, u64::MAX, CHUNK).unwrap();
         assert!(staged.complete);
         let mut bytes = Vec::new();
         follower.reader(&self.meta).unwrap().read_to_end(&mut bytes).unwrap();
@@ -97,27 +97,27 @@ fn staging_files() -> [PathBuf; 2] {
 
 /// The follower's process exits after any number of chunks. The leader sends no chunk twice.
 #[test]
-fn a_transfer_goes_on_after_a_restart() {
+fn a_transfer_continues_after_a_restart() {
     for count in 0..10 {
         let mut transfer = Transfer::new(950);
-        let staged = transfer.send(&mut transfer.follower(), count, PIECE).unwrap();
-        assert_eq!(staged.next_offset, count * PIECE);
+        let staged = transfer.send(&mut transfer.follower(), count, CHUNK).unwrap();
+        assert_eq!(staged.next_offset, count * CHUNK);
         transfer.there.restart();
         let mut follower = transfer.follower();
-        assert_eq!(transfer.bring_to_its_end(&mut follower), count * PIECE);
-        assert_eq!(follower.resumed_bytes(), count * PIECE);
+        assert_eq!(transfer.finish(&mut follower), count * CHUNK);
+        assert_eq!(follower.resumed_bytes(), count * CHUNK);
     }
 }
 
 /// After the leader has restarted, or after another node with the same snapshot has become leader,
 /// the transfer resumes at the follower's position.
 #[test]
-fn a_transfer_goes_on_with_a_restarted_leader() {
+fn a_transfer_continues_with_a_restarted_leader() {
     let mut transfer = Transfer::new(950);
     let mut follower = transfer.follower();
-    transfer.send(&mut follower, 4, PIECE).unwrap();
+    transfer.send(&mut follower, 4, CHUNK).unwrap();
     transfer.leader = transfer.leader.clone();
-    assert_eq!(transfer.bring_to_its_end(&mut follower), 4 * PIECE);
+    assert_eq!(transfer.finish(&mut follower), 4 * CHUNK);
 }
 
 /// The process is killed at any call. All acknowledged data is still there.
@@ -129,7 +129,7 @@ fn a_kill_at_any_call_costs_nothing_acknowledged() {
         let mut follower = transfer.follower();
         transfer.there.fail(Fault::DeadFrom(call));
         let mut acknowledged = 0;
-        while let Ok(staged) = transfer.piece(&mut follower, acknowledged, PIECE) {
+        while let Ok(staged) = transfer.chunk(&mut follower, acknowledged, CHUNK) {
             acknowledged = staged.next_offset;
             over = staged.complete;
             if over {
@@ -137,7 +137,7 @@ fn a_kill_at_any_call_costs_nothing_acknowledged() {
             }
         }
         transfer.there.restart();
-        let from = transfer.bring_to_its_end(&mut transfer.follower());
+        let from = transfer.finish(&mut transfer.follower());
         assert!(
             acknowledged <= from,
             "call {call}: {acknowledged} acknowledged, resumed at {from}"
@@ -163,7 +163,7 @@ fn a_power_loss_at_any_call_leaves_a_beginning() {
             // The power fails again while the transfer continues.
             transfer.send(&mut transfer.follower(), 1, 70).unwrap();
             transfer.there.crash(kind, &mut Rng::new(call + 1_000));
-            transfer.bring_to_its_end(&mut transfer.follower());
+            transfer.finish(&mut transfer.follower());
             if over {
                 break;
             }
@@ -190,23 +190,23 @@ fn a_long_transfer_is_synced_on_the_way() {
 /// Either file is truncated at any offset or has a flipped bit. The follower keeps the data before
 /// the corruption, and the leader resends the rest.
 #[test]
-fn a_damaged_staging_file_is_believed_up_to_the_damage() {
+fn a_corrupt_staging_file_is_trusted_up_to_the_corruption() {
     let mut transfer = Transfer::new(450);
-    transfer.send(&mut transfer.follower(), 3, PIECE).unwrap();
+    transfer.send(&mut transfer.follower(), 3, CHUNK).unwrap();
     let [part, pieces] = staging_files();
     let there = transfer.there.copy();
     let head = there.bytes(&part).len() - 300;
     for (path, record, head) in [(&part, 100, head), (&pieces, 24, 0)] {
         let whole = there.bytes(path);
         for at in 0..whole.len() {
-            let before = at.checked_sub(head).map_or(0, |at| at / record) as u64 * PIECE;
+            let before = at.checked_sub(head).map_or(0, |at| at / record) as u64 * CHUNK;
             let torn = whole[..at].to_vec();
             let mut flipped = whole.clone();
             flipped[at] ^= 1 << (at % 8);
             for bytes in [torn, flipped] {
                 transfer.there = there.copy();
                 transfer.there.set_bytes(path, bytes);
-                let from = transfer.bring_to_its_end(&mut transfer.follower());
+                let from = transfer.finish(&mut transfer.follower());
                 assert_eq!(from, before, "{} at {at}", path.display());
             }
         }
@@ -215,29 +215,29 @@ fn a_damaged_staging_file_is_believed_up_to_the_damage() {
 
 /// The follower discards staged data from another snapshot, another cluster, or an unknown source.
 #[test]
-fn a_foreign_staging_file_is_given_up() {
+fn a_foreign_staging_file_is_discarded() {
     let mut transfer = Transfer::new(450);
     let (other, bytes) = write(&mut transfer.leader, 6, 450);
     let first = &bytes[..300];
     transfer.follower().stage(&other, 0, first, crc32c::crc32c(first)).unwrap();
-    assert_eq!(transfer.bring_to_its_end(&mut transfer.follower()), 0);
+    assert_eq!(transfer.finish(&mut transfer.follower()), 0);
 
     let mut transfer = Transfer::new(450);
-    transfer.send(&mut store(&transfer.there, 8), 3, PIECE).unwrap();
+    transfer.send(&mut store(&transfer.there, 8), 3, CHUNK).unwrap();
     assert_eq!(names(&transfer.there), ["incoming.part", "incoming.pieces"]);
     let mut follower = transfer.follower();
     assert!(names(&transfer.there).is_empty(), "{:?}", names(&transfer.there));
-    assert_eq!(transfer.bring_to_its_end(&mut follower), 0);
+    assert_eq!(transfer.finish(&mut follower), 0);
 
     for path in staging_files() {
         let mut transfer = Transfer::new(450);
-        transfer.send(&mut transfer.follower(), 3, PIECE).unwrap();
+        transfer.send(&mut transfer.follower(), 3, CHUNK).unwrap();
         transfer.there.set_bytes(&path, b"whatever".repeat(100));
-        assert_eq!(transfer.bring_to_its_end(&mut transfer.follower()), 0);
+        assert_eq!(transfer.finish(&mut transfer.follower()), 0);
         let mut transfer = Transfer::new(450);
-        transfer.send(&mut transfer.follower(), 3, PIECE).unwrap();
+        transfer.send(&mut transfer.follower(), 3, CHUNK).unwrap();
         transfer.there.remove(&path).unwrap();
-        assert_eq!(transfer.bring_to_its_end(&mut transfer.follower()), 0);
+        assert_eq!(transfer.finish(&mut transfer.follower()), 0);
     }
 }
 
@@ -247,14 +247,14 @@ fn a_foreign_staging_file_is_given_up() {
 fn a_newer_snapshot_takes_the_place_of_an_older() {
     let mut transfer = Transfer::new(450);
     let mut follower = transfer.follower();
-    transfer.send(&mut follower, 3, PIECE).unwrap();
+    transfer.send(&mut follower, 3, CHUNK).unwrap();
     let old = std::mem::replace(&mut transfer.meta, write(&mut transfer.leader, 6, 350).0);
-    assert_eq!(transfer.send(&mut follower, 2, PIECE).unwrap().next_offset, 2 * PIECE);
+    assert_eq!(transfer.send(&mut follower, 2, CHUNK).unwrap().next_offset, 2 * CHUNK);
     let rest = &transfer.payload[300..];
-    let answer = follower.stage(&old, 300, rest, crc32c::crc32c(rest)).unwrap();
-    assert_eq!(answer, Staged { next_offset: 0, complete: false });
+    let response = follower.stage(&old, 300, rest, crc32c::crc32c(rest)).unwrap();
+    assert_eq!(response, Staged { next_offset: 0, complete: false });
     assert!(follower.newest_matching(|_| true).unwrap().is_none());
-    assert!(transfer.send(&mut follower, 4, PIECE).unwrap().complete);
+    assert!(transfer.send(&mut follower, 4, CHUNK).unwrap().complete);
     assert_eq!(follower.newest_matching(|_| true).unwrap().as_ref(), Some(&transfer.meta));
 }
 
@@ -264,14 +264,14 @@ fn a_newer_snapshot_takes_the_place_of_an_older() {
 fn a_restart_before_the_install_costs_no_bytes() {
     for kind in [None, Some(Crash::Nothing), Some(Crash::Something)] {
         let mut transfer = Transfer::new(450);
-        assert!(transfer.send(&mut transfer.follower(), 5, PIECE).unwrap().complete);
+        assert!(transfer.send(&mut transfer.follower(), 5, CHUNK).unwrap().complete);
         match kind {
             None => transfer.there.restart(),
             Some(kind) => transfer.there.crash(kind, &mut Rng::new(3)),
         }
         let mut follower = transfer.follower();
-        assert!(transfer.send(&mut follower, 0, PIECE).unwrap().complete);
-        assert_eq!(transfer.bring_to_its_end(&mut follower), 450);
+        assert!(transfer.send(&mut follower, 0, CHUNK).unwrap().complete);
+        assert_eq!(transfer.finish(&mut follower), 450);
     }
 }
 
@@ -283,7 +283,7 @@ fn a_useless_staging_file_is_removed() {
     let mut follower = transfer.follower();
     let older = write(&mut follower, 4, 10).0;
     let newer = write(&mut follower, 5, 10).0;
-    transfer.send(&mut follower, 3, PIECE).unwrap();
+    transfer.send(&mut follower, 3, CHUNK).unwrap();
     follower.keep_only(&older, &[]).unwrap();
     assert!(names(&transfer.there).contains(&"incoming.part".to_owned()), "it may be needed");
     follower.keep_only(&newer, &[]).unwrap();
@@ -292,7 +292,7 @@ fn a_useless_staging_file_is_removed() {
 
 /// The leader does not send a corrupt snapshot, because no follower could ever complete it.
 #[test]
-fn a_damaged_snapshot_is_not_sent() {
+fn a_corrupt_snapshot_is_not_sent() {
     let disk = MemDisk::new();
     let (meta, _) = write(&mut store(&disk, 7), 5, 450);
     let path = root().join("snapshots/00000001-0000000000000005.snap");
@@ -300,8 +300,8 @@ fn a_damaged_snapshot_is_not_sent() {
     *bytes.last_mut().unwrap() ^= 1;
     disk.set_bytes(&path, bytes);
     match store(&disk, 7).read(&meta, 0, 10) {
-        Err(StorageError::Damaged(damage)) => {
-            assert_eq!(damage.what, "checksum mismatch in the payload");
+        Err(StorageError::Damaged(corruption)) => {
+            assert_eq!(corruption.what, "checksum mismatch in the payload");
         }
         other => panic!("{other:?}"),
     }
@@ -321,10 +321,10 @@ fn a_full_disk_damages_nothing() {
         let mut transfer = Transfer::new(450);
         let mut follower = transfer.follower();
         transfer.there.leave_space(Some(space));
-        full(transfer.send(&mut follower, u64::MAX, PIECE).map(drop));
+        full(transfer.send(&mut follower, u64::MAX, CHUNK).map(drop));
         transfer.there.restart();
         transfer.there.leave_space(None);
-        transfer.bring_to_its_end(&mut transfer.follower());
+        transfer.finish(&mut transfer.follower());
     }
     let disk = MemDisk::new();
     let mut own = store(&disk, 7);

@@ -5,27 +5,27 @@ use std::time::Duration;
 use raft_core::{Membership, Token};
 use raft_replica::{LEVEL_MAX, Options, Outcome, Refused, Request, RequestKind};
 
-use crate::machine::{Only, PROGRAM, once, options};
+use crate::machine::{SUPPORTED_VERSION, SingleNode, once, options};
 use crate::mem_disk::MemDisk;
 use crate::replicas::Cluster;
 use crate::support::root;
 
 const HOUR_MS: u64 = 3_600_000;
 
-fn founded() -> (MemDisk, Only) {
+fn bootstrapped() -> (MemDisk, SingleNode) {
     let disk = MemDisk::new();
-    let node = Only::open(&disk, root()).unwrap().lead();
+    let node = SingleNode::open(&disk, root()).unwrap().lead();
     (disk, node)
 }
 
 /// A new cluster has its format version and ID before the first client request, and keeps both.
 #[test]
-fn a_new_cluster_begins_at_the_highest_level() {
-    let (disk, node) = founded();
+fn a_new_cluster_starts_at_the_highest_level() {
+    let (disk, node) = bootstrapped();
     let id = node.replica.cluster_id();
     assert!(id != 0 && node.replica.level() == LEVEL_MAX);
     drop(node);
-    let mut node = Only::open(&disk, root()).unwrap();
+    let mut node = SingleNode::open(&disk, root()).unwrap();
     assert_eq!(node.replica.level(), LEVEL_MAX, "even before anything is applied");
     node = node.lead();
     assert_eq!(node.upgrade(LEVEL_MAX), Outcome::Done);
@@ -38,9 +38,9 @@ fn a_new_cluster_begins_at_the_highest_level() {
 /// restart. The old binary can no longer read the state.
 #[test]
 fn new_rules_apply_from_the_upgrade_on() {
-    let (disk, mut node) = founded();
+    let (disk, mut node) = bootstrapped();
     let mut expected = Vec::new();
-    let mut write = |node: &mut Only, mark: &str| {
+    let mut write = |node: &mut SingleNode, mark: &str| {
         for _ in 0..7 {
             let line = format!("line {}", expected.len());
             node.write(&line);
@@ -51,20 +51,20 @@ fn new_rules_apply_from_the_upgrade_on() {
     write(&mut node, "");
     assert_eq!(node.replica.rules(), 1);
     drop(node);
-    PROGRAM.set(2);
-    let mut node = Only::open(&disk, root()).unwrap().lead();
+    SUPPORTED_VERSION.set(2);
+    let mut node = SingleNode::open(&disk, root()).unwrap().lead();
     write(&mut node, "");
     assert!(matches!(node.upgrade(LEVEL_MAX), Outcome::Applied { .. }));
     assert_eq!((node.upgrade(LEVEL_MAX), node.replica.rules()), (Outcome::Done, 2));
     for _ in 0..3 {
         write(&mut node, "new ");
         drop(node);
-        node = Only::open(&disk, root()).unwrap().lead();
+        node = SingleNode::open(&disk, root()).unwrap().lead();
         write(&mut node, "new ");
     }
     drop(node);
-    PROGRAM.set(1);
-    let error = Only::open(&disk, root()).map(drop).unwrap_err().to_string();
+    SUPPORTED_VERSION.set(1);
+    let error = SingleNode::open(&disk, root()).map(drop).unwrap_err().to_string();
     let expected = "the cluster uses version 2 of the state machine, but this binary supports versions up to \
          1";
     assert!(error.ends_with(expected), "{error}");
@@ -72,9 +72,9 @@ fn new_rules_apply_from_the_upgrade_on() {
 
 /// A new cluster starts at its binary's latest state machine version.
 #[test]
-fn a_new_cluster_begins_with_the_newest_rules() {
-    PROGRAM.set(3);
-    let (_disk, mut node) = founded();
+fn a_new_cluster_starts_with_the_newest_rules() {
+    SUPPORTED_VERSION.set(3);
+    let (_disk, mut node) = bootstrapped();
     node.write("line");
     assert_eq!((node.replica.rules(), &node.replica.machine().0[0][..]), (3, &b"new line"[..]));
 }
@@ -83,12 +83,12 @@ fn a_new_cluster_begins_with_the_newest_rules() {
 /// initial member starts late with a newer binary. It must not mistake its state machine version
 /// for the cluster's, or it would reject older peers, and upgrade without checking their versions.
 #[test]
-fn a_late_founder_takes_the_rules_of_the_cluster() {
+fn a_late_initial_member_takes_the_rules_of_the_cluster() {
     let mut cluster = Cluster::new(0, &[]);
     cluster.stop(3);
     cluster.leader();
     cluster.pass(Duration::from_secs(1));
-    PROGRAM.set(2);
+    SUPPORTED_VERSION.set(2);
     cluster.start(3);
     assert_eq!(cluster.replica(3).rules(), 2);
     cluster.leader();
@@ -123,15 +123,15 @@ fn a_follower_leaves_the_check_of_a_command_to_the_leader() {
 fn a_node_that_joins_needs_no_level() {
     let disk = MemDisk::new();
     let joining = Options { bootstrap: Membership::default(), ..options() };
-    let node = Only::open_with(&disk, root(), joining).unwrap();
+    let node = SingleNode::open_with(&disk, root(), joining).unwrap();
     assert_eq!((node.replica.level(), node.replica.cluster_id()), (1, 0));
 }
 
 /// The leader's wall clock jumps hours forward, or backward. This neither expires a session early
 /// nor keeps it alive indefinitely.
 #[test]
-fn a_wrong_wall_clock_ends_no_session() {
-    let (disk, mut node) = founded();
+fn a_wrong_wall_clock_expires_no_session() {
+    let (disk, mut node) = bootstrapped();
     let session = node.open_session();
     node.request(once(session, 1, "one"));
     let jumps = [2 * HOUR_MS, 5, 1_000_000 * HOUR_MS, 0];
@@ -140,7 +140,7 @@ fn a_wrong_wall_clock_ends_no_session() {
         assert!(matches!(written, Outcome::Applied { duplicate: false, .. }), "{written:?}");
     }
     drop(node);
-    let mut node = Only::open(&disk, root()).unwrap().lead();
+    let mut node = SingleNode::open(&disk, root()).unwrap().lead();
     let repeated = node.request_at(9 * HOUR_MS, once(session, 1, "one"));
     assert!(matches!(repeated, Outcome::Applied { duplicate: true, .. }), "{repeated:?}");
     // The session's TTL is one minute of log time, which follows the monotonic clock.

@@ -15,7 +15,7 @@ use crate::support::{self, Rng, apply, random_job, root};
 const SECTOR: usize = 512;
 
 /// Injects random faults.
-struct Storm {
+struct RandomFaults {
     rng: Mutex<Rng>,
     /// Number of unsynced changes out of a thousand that become durable early.
     writes_back: u64,
@@ -25,7 +25,7 @@ struct Storm {
     full: AtomicBool,
 }
 
-impl Storm {
+impl RandomFaults {
     fn new(seed: u64, writes_back: u64) -> Arc<Self> {
         Arc::new(Self {
             rng: Mutex::new(Rng::new(seed)),
@@ -37,7 +37,7 @@ impl Storm {
     }
 }
 
-impl FaultInjector for Storm {
+impl FaultInjector for RandomFaults {
     fn sync(&self) -> SyncFate {
         if self.lies.load(Ordering::Relaxed) {
             return SyncFate::Lies;
@@ -65,14 +65,14 @@ impl FaultInjector for Storm {
 }
 
 /// Creates an underlying disk with a directory, and a volatile disk on top of it.
-fn disks(storm: &Arc<Storm>) -> (MemDisk, VolatileDisk) {
+fn disks(faults: &Arc<RandomFaults>) -> (MemDisk, VolatileDisk) {
     let below = MemDisk::new();
     below.create_dir(root()).unwrap();
-    (below.clone(), over(&below, storm))
+    (below.clone(), over(&below, faults))
 }
 
-fn over(below: &MemDisk, storm: &Arc<Storm>) -> VolatileDisk {
-    VolatileDisk::new(Arc::new(below.clone()), root(), Arc::clone(storm) as Arc<dyn FaultInjector>)
+fn over(below: &MemDisk, faults: &Arc<RandomFaults>) -> VolatileDisk {
+    VolatileDisk::new(Arc::new(below.clone()), root(), Arc::clone(faults) as Arc<dyn FaultInjector>)
 }
 
 fn path(name: &str) -> PathBuf {
@@ -89,13 +89,13 @@ fn content(disk: &dyn Disk, path: &Path) -> Vec<u8> {
 
 #[test]
 fn unsynced_data_is_lost() {
-    let storm = Storm::new(1, 0);
-    let (below, disk) = disks(&storm);
+    let faults = RandomFaults::new(1, 0);
+    let (below, disk) = disks(&faults);
     let mut file = disk.create_new(&path("a")).unwrap();
     file.write_at(0, b"durable").unwrap();
     file.sync_data().unwrap();
     assert_eq!(disk.unsynced(), Unsynced { bytes: 0, names: 1 });
-    assert_eq!(over(&below, &storm).list(root()).unwrap(), [""; 0], "the name is not durable");
+    assert_eq!(over(&below, &faults).list(root()).unwrap(), [""; 0], "the name is not durable");
     disk.sync_dir(root()).unwrap();
 
     file.write_at(3, b"XXXXXX").unwrap();
@@ -106,7 +106,7 @@ fn unsynced_data_is_lost() {
     assert_eq!(disk.unsynced(), Unsynced { bytes: 10, names: 2 });
     drop((file, disk));
 
-    let disk = over(&below, &storm);
+    let disk = over(&below, &faults);
     drop(disk.lock(root()).unwrap());
     assert_eq!(below.list(root()).unwrap(), ["a"], "unnamed files are removed");
     assert_eq!(content(&disk, &path("a")), b"durable");
@@ -116,25 +116,25 @@ fn unsynced_data_is_lost() {
 /// writes do.
 #[test]
 fn a_failed_sync_makes_nothing_durable_ever() {
-    let storm = Storm::new(1, 0);
-    let (below, disk) = disks(&storm);
+    let faults = RandomFaults::new(1, 0);
+    let (below, disk) = disks(&faults);
     let mut file = disk.create_new(&path("a")).unwrap();
     file.write_at(0, &[1; 2 * SECTOR]).unwrap();
     file.sync_data().unwrap();
     disk.sync_dir(root()).unwrap();
     file.write_at(0, &[2; SECTOR]).unwrap();
-    storm.syncs.store(0, Ordering::Relaxed);
+    faults.syncs.store(0, Ordering::Relaxed);
     assert_eq!(file.sync_data().unwrap_err().raw_os_error(), Some(5));
     assert_eq!(disk.unsynced().bytes, 0, "it is marked as clean");
-    storm.syncs.store(u64::MAX, Ordering::Relaxed);
+    faults.syncs.store(u64::MAX, Ordering::Relaxed);
     file.write_at(1024, &[3; 8]).unwrap();
     file.sync_data().unwrap();
     let seen = [vec![2; SECTOR], vec![1; SECTOR], vec![3; 8]].concat();
     assert_eq!(content(&disk, &path("a")), seen);
     disk.remove(&path("a")).unwrap();
-    storm.syncs.store(0, Ordering::Relaxed);
+    faults.syncs.store(0, Ordering::Relaxed);
     disk.sync_dir(root()).unwrap_err();
-    storm.syncs.store(u64::MAX, Ordering::Relaxed);
+    faults.syncs.store(u64::MAX, Ordering::Relaxed);
     disk.sync_dir(root()).unwrap();
     assert_eq!(disk.list(root()).unwrap(), [""; 0]);
     drop((file, disk));
@@ -144,26 +144,26 @@ fn a_failed_sync_makes_nothing_durable_ever() {
 
 #[test]
 fn ignored_sync_makes_nothing_durable() {
-    let storm = Storm::new(1, 0);
-    let (below, disk) = disks(&storm);
-    storm.lies.store(true, Ordering::Relaxed);
+    let faults = RandomFaults::new(1, 0);
+    let (below, disk) = disks(&faults);
+    faults.lies.store(true, Ordering::Relaxed);
     let mut file = disk.create_new(&path("a")).unwrap();
     file.write_at(0, b"lost").unwrap();
     file.sync_data().unwrap();
     disk.sync_dir(root()).unwrap();
     assert_eq!(disk.unsynced(), Unsynced { bytes: 4, names: 1 });
     drop((file, disk));
-    drop(over(&below, &storm).lock(root()).unwrap());
+    drop(over(&below, &faults).lock(root()).unwrap());
     assert_eq!(below.list(root()).unwrap(), [""; 0]);
 }
 
 #[test]
 fn a_full_disk_takes_what_there_is_space_for() {
-    let storm = Storm::new(1, 0);
-    let (_below, disk) = disks(&storm);
+    let faults = RandomFaults::new(1, 0);
+    let (_below, disk) = disks(&faults);
     let mut file = disk.create_new(&path("a")).unwrap();
     file.write_at(0, b"12345").unwrap();
-    storm.full.store(true, Ordering::Relaxed);
+    faults.full.store(true, Ordering::Relaxed);
     assert_eq!(file.write_at(1, b"23456").unwrap_err().kind(), ErrorKind::StorageFull);
     assert_eq!(file.set_len(6).unwrap_err().kind(), ErrorKind::StorageFull);
     let refused = disk.create_new(&path("b")).map(drop).unwrap_err();
@@ -176,9 +176,9 @@ fn a_full_disk_takes_what_there_is_space_for() {
 /// On the real disk, the lock of a directory works as usual, and a file that was deleted while it
 /// was open cannot be synced.
 #[test]
-fn locks_and_lost_names_are_those_of_the_disk_below() {
+fn locks_and_lost_names_are_those_of_the_underlying_disk() {
     let dir = tempfile::tempdir().unwrap();
-    let real = || VolatileDisk::new(Arc::new(RealDisk), dir.path(), Storm::new(1, 0));
+    let real = || VolatileDisk::new(Arc::new(RealDisk), dir.path(), RandomFaults::new(1, 0));
     let one = real();
     let two = real();
     let lock = one.lock(dir.path()).unwrap();
@@ -362,8 +362,8 @@ fn a_power_loss_leaves_what_it_may() {
     let mut partly = 0;
     for seed in 0..400 {
         let writes_back = [0, 0, 300, 700][usize::try_from(seed % 4).unwrap()];
-        let storm = Storm::new(seed, writes_back);
-        let (below, mut disk) = disks(&storm);
+        let faults = RandomFaults::new(seed, writes_back);
+        let (below, mut disk) = disks(&faults);
         let mut rng = Rng::new(seed + 1_000);
         let mut model = Model::default();
         for _ in 0..=rng.below(4) {
@@ -374,7 +374,7 @@ fn a_power_loss_leaves_what_it_may() {
             }
             let lost = disk.unsynced();
             drop((open, disk));
-            disk = over(&below, &storm);
+            disk = over(&below, &faults);
             drop(disk.lock(root()).unwrap());
             if writes_back == 0 {
                 model.check_exact(&below);
@@ -407,8 +407,8 @@ fn begin(below: &MemDisk) -> Model {
 fn the_log_survives_power_losses() {
     let mut cut_short = 0;
     for seed in 0..300 {
-        let storm = Storm::new(seed, [0, 200, 600][usize::try_from(seed % 3).unwrap()]);
-        let (below, mut disk) = disks(&storm);
+        let faults = RandomFaults::new(seed, [0, 200, 600][usize::try_from(seed % 3).unwrap()]);
+        let (below, mut disk) = disks(&faults);
         drop(support::create(&disk));
         let mut rng = Rng::new(seed + 7);
         let mut sure = raft_replica::Recovered::default();
@@ -416,7 +416,7 @@ fn the_log_survives_power_losses() {
             let (mut wal, found, _) = support::open(&disk).unwrap();
             assert_eq!(found, sure, "seed {seed}");
             let mut possible = sure.clone();
-            storm.syncs.store(rng.below(30), Ordering::Relaxed);
+            faults.syncs.store(rng.below(30), Ordering::Relaxed);
             for seq in 1..20 {
                 let job = random_job(&sure, seq, &mut rng);
                 possible = sure.clone();
@@ -432,8 +432,8 @@ fn the_log_survives_power_losses() {
                 sure = possible.clone();
             }
             drop((wal, disk));
-            storm.syncs.store(u64::MAX, Ordering::Relaxed);
-            disk = over(&below, &storm);
+            faults.syncs.store(u64::MAX, Ordering::Relaxed);
+            disk = over(&below, &faults);
             drop(disk.lock(root()).unwrap());
             let (_, found, _) = support::open(&disk).unwrap();
             assert!(found == sure || found == possible, "seed {seed}: {found:?}, not {sure:?}");

@@ -265,7 +265,7 @@ fn a_full_disk_ends_the_log_only_when_it_needs_space() {
 /// Even on a full disk, the WAL recycles a segment covered by a snapshot, or removes it to free
 /// space.
 #[test]
-fn a_full_disk_goes_on_with_covered_segments() {
+fn a_full_disk_continues_with_covered_segments() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
     fill(&mut wal, 1, 8);
@@ -377,7 +377,7 @@ fn a_segment_with_a_hard_link_is_not_recycled() {
 
 /// With regular snapshots, the WAL recycles the same few files and never zero-fills a new one.
 #[test]
-fn a_log_that_keeps_up_uses_its_files_again() {
+fn a_log_that_keeps_up_recycles_its_files() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
     fill(&mut wal, 1, 3);
@@ -404,7 +404,7 @@ fn a_log_that_keeps_up_uses_its_files_again() {
 
 /// If each snapshot covers several segments, the WAL recycles all of them.
 #[test]
-fn a_log_with_rare_snapshots_uses_its_files_again() {
+fn a_log_with_rare_snapshots_recycles_its_files() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
     let mut runs = 0;
@@ -459,7 +459,7 @@ fn covered_segments_go_even_if_nobody_prepares() {
 
 /// Overwritten entries do not prevent the removal of their segment.
 #[test]
-fn void_entries_do_not_count() {
+fn overwritten_entries_do_not_count() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
     fill(&mut wal, 1, 22);
@@ -483,7 +483,7 @@ fn void_entries_do_not_count() {
 /// The WAL rejects non-contiguous entries, and writes nothing.
 #[test]
 #[should_panic(expected = "does not continue")]
-fn a_gap_is_refused() {
+fn a_gap_is_rejected() {
     let disk = MemDisk::new();
     let mut wal = create(&disk);
     fill(&mut wal, 1, 2);

@@ -12,21 +12,21 @@ use crate::support::{Rng, apply, create, open, options, random_job, root};
 struct ExpectedLog {
     acknowledged: Recovered,
     /// The acknowledged log with the batch that was being written.
-    under_way: Recovered,
+    in_flight: Recovered,
 }
 
 impl ExpectedLog {
     fn only(log: Recovered) -> Self {
-        Self { acknowledged: log.clone(), under_way: log }
+        Self { acknowledged: log.clone(), in_flight: log }
     }
 
     fn check(&self, found: &Recovered, context: &str) {
         assert!(
-            *found == self.acknowledged || *found == self.under_way,
+            *found == self.acknowledged || *found == self.in_flight,
             "{context}: found {}, acknowledged {}, in flight {}",
             summary(found),
             summary(&self.acknowledged),
-            summary(&self.under_way)
+            summary(&self.in_flight)
         );
     }
 }
@@ -47,8 +47,8 @@ fn drive(wal: &mut Wal, log: Recovered, rng: &mut Rng, steps: u64) -> (ExpectedL
         let mut jobs = Vec::new();
         for _ in 0..=rng.below(3) {
             seq += 1;
-            let job = random_job(&expected.under_way, seq, rng);
-            apply(&mut expected.under_way, &job);
+            let job = random_job(&expected.in_flight, seq, rng);
+            apply(&mut expected.in_flight, &job);
             jobs.push(job);
         }
         match wal.run(jobs) {
@@ -58,7 +58,7 @@ fn drive(wal: &mut Wal, log: Recovered, rng: &mut Rng, steps: u64) -> (ExpectedL
                 return (expected, true);
             }
         }
-        expected = ExpectedLog::only(expected.under_way);
+        expected = ExpectedLog::only(expected.in_flight);
         if preparing.is_none() && rng.below(3) == 0 {
             preparing = wal.prepare();
         }
@@ -134,7 +134,7 @@ fn a_log_survives_many_crashes() {
 /// recovers all acknowledged entries, and makes them durable even if the kernel has wrongly marked
 /// them as clean.
 #[test]
-fn a_failed_write_or_sync_is_final() {
+fn a_failed_write_or_sync_is_fatal() {
     for seed in 0..6 {
         for call in 1.. {
             let context = format!("seed {seed}, call {call}");
@@ -173,7 +173,7 @@ fn identity() -> Identity {
 /// files that it finds. Then the power fails. Everything that the second process has acknowledged
 /// must survive.
 #[test]
-fn a_directory_that_was_used_is_never_begun_anew() {
+fn a_directory_that_was_used_is_never_recreated() {
     for call in 1.. {
         let mut rng = Rng::new(call);
         let disk = MemDisk::new();

@@ -44,9 +44,9 @@ fn log(count: u64) -> MemDisk {
     disk
 }
 
-fn damage(disk: &MemDisk) -> Damage {
+fn corruption(disk: &MemDisk) -> Damage {
     match open(disk).map(|(_, found, _)| found) {
-        Err(StorageError::Damaged(damage)) => *damage,
+        Err(StorageError::Damaged(corruption)) => *corruption,
         other => panic!("corruption went undetected: {other:?}"),
     }
 }
@@ -86,45 +86,45 @@ fn a_last_frame_torn_at_any_byte_is_cut() {
 /// A segment with the wrong length is corrupt, wherever the file ends: a torn write cannot change
 /// the length, and the missing bytes may have held acknowledged entries.
 #[test]
-fn a_file_of_another_length_is_refused() {
+fn a_file_of_another_length_is_rejected() {
     let disk = log(4);
     let whole = disk.bytes(&segment(1));
     let frames = frames(&whole);
     let longer = [whole.as_slice(), &[0]].concat();
     for len in (80..whole.len()).chain([longer.len()]) {
         disk.set_bytes(&segment(1), longer[..len].to_vec());
-        let damage = damage(&disk);
-        assert_eq!(damage.path, segment(1));
+        let corruption = corruption(&disk);
+        assert_eq!(corruption.path, segment(1));
         let what = format!("the file has {len} bytes, but was created with {}", whole.len());
-        assert_eq!(damage.what, what);
+        assert_eq!(corruption.what, what);
         // The first frame is the segment header, which contains no entry. The padding belongs to a
         // frame.
         let good = frames.iter().filter(|&&(_, to)| to.next_multiple_of(512) <= len).count();
         let last = good.checked_sub(1).map(|last| id(last as u64, (last as u64).min(1)));
-        assert_eq!(damage.last_good, last, "{len} bytes left");
+        assert_eq!(corruption.last_good, last, "{len} bytes left");
         assert_eq!(disk.bytes(&segment(1)).len(), len, "it is left as it was");
     }
     for len in 0..80 {
         disk.set_bytes(&segment(1), whole[..len].to_vec());
-        assert_eq!(damage(&disk).what, "the file is shorter than a segment header");
+        assert_eq!(corruption(&disk).what, "the file is shorter than a segment header");
     }
 }
 
 /// A truncated sealed segment is rejected, even though its remaining frames are intact.
 #[test]
-fn a_sealed_file_of_another_length_is_refused() {
+fn a_sealed_file_of_another_length_is_rejected() {
     let disk = log(14);
     let whole = disk.bytes(&segment(1));
     for len in [whole.len() - 512, whole.len() / 2, 1000] {
         disk.set_bytes(&segment(1), whole[..len].to_vec());
         let what = format!("the file has {len} bytes, but was created with {}", whole.len());
-        assert_eq!(damage(&disk).what, what);
+        assert_eq!(corruption(&disk).what, what);
     }
 }
 
 /// Flips a bit in every byte of every frame except the last.
 #[test]
-fn a_flipped_bit_in_the_middle_is_refused() {
+fn a_flipped_bit_in_the_middle_is_rejected() {
     let disk = log(4);
     let whole = disk.bytes(&segment(1));
     let frames = frames(&whole);
@@ -133,25 +133,25 @@ fn a_flipped_bit_in_the_middle_is_refused() {
             let mut flipped = whole.clone();
             flipped[at] ^= 1 << (at % 8);
             disk.set_bytes(&segment(1), flipped);
-            let damage = damage(&disk);
-            assert_eq!(damage.offset, Some(from as u64), "flipped at {at}");
-            assert_eq!(damage.path, segment(1));
+            let corruption = corruption(&disk);
+            assert_eq!(corruption.offset, Some(from as u64), "flipped at {at}");
+            assert_eq!(corruption.path, segment(1));
             let good = position.checked_sub(1).map(|last| id(last as u64, (last as u64).min(1)));
-            assert_eq!(damage.last_good, good, "flipped at {at}");
+            assert_eq!(corruption.last_good, good, "flipped at {at}");
         }
     }
     for at in 0..80 {
         let mut flipped = whole.clone();
         flipped[at] ^= 1 << (at % 8);
         disk.set_bytes(&segment(1), flipped);
-        assert_eq!(damage(&disk).offset, Some(0));
+        assert_eq!(corruption(&disk).offset, Some(0));
     }
 }
 
 /// Recovery never truncates a segment that has a successor, because its last frame was synced
 /// before.
 #[test]
-fn a_sealed_segment_is_never_cut() {
+fn a_sealed_segment_is_never_truncated() {
     let disk = log(14);
     let whole = disk.bytes(&segment(1));
     let (from, to) = *frames(&whole).last().unwrap();
@@ -159,10 +159,10 @@ fn a_sealed_segment_is_never_cut() {
         let mut flipped = whole.clone();
         flipped[at] ^= 1 << (at % 8);
         disk.set_bytes(&segment(1), flipped);
-        assert_eq!(damage(&disk).offset, Some(from as u64));
+        assert_eq!(corruption(&disk).offset, Some(from as u64));
     }
     disk.set_bytes(&segment(1), whole[..from].to_vec());
-    let text = damage(&disk).to_string();
+    let text = corruption(&disk).to_string();
     assert!(text.starts_with("/data/wal/0000000000000001.log is corrupt at byte"), "{text}");
     assert!(text.contains("the log is intact up to "), "{text}");
 }
@@ -192,7 +192,7 @@ fn twin(count: u64) -> MemDisk {
 /// If the disk loses a write, the old content of these sectors becomes visible. The next frame
 /// reveals this.
 #[test]
-fn a_frame_of_another_history_is_refused() {
+fn a_frame_of_another_history_is_rejected() {
     let disk = log(6);
     let twin = twin(6);
     let mut bytes = disk.bytes(&segment(1));
@@ -201,26 +201,26 @@ fn a_frame_of_another_history_is_refused() {
     let (from, to) = frames(&bytes)[3];
     bytes[from..to].copy_from_slice(&other[from..to]);
     disk.set_bytes(&segment(1), bytes);
-    assert_eq!(damage(&disk).offset, Some(from as u64));
+    assert_eq!(corruption(&disk).offset, Some(from as u64));
 }
 
 /// A sealed segment's successor records how it must end, so a different valid segment does not
 /// match.
 #[test]
-fn a_segment_of_another_history_is_refused() {
+fn a_segment_of_another_history_is_rejected() {
     let disk = log(14);
     let twin = twin(14);
     disk.set_bytes(&segment(1), twin.bytes(&segment(1)));
-    assert_eq!(damage(&disk).what, "it does not end where the next segment begins");
+    assert_eq!(corruption(&disk).what, "it does not end where the next segment begins");
 }
 
 #[test]
-fn a_missing_segment_is_noticed() {
+fn a_missing_segment_is_detected() {
     let disk = log(40);
     let without = |number| {
         let disk = disk.copy();
         disk.remove(&segment(number)).unwrap();
-        damage(&disk)
+        corruption(&disk)
     };
     assert_eq!(
         without(2).to_string(),
@@ -232,11 +232,11 @@ fn a_missing_segment_is_noticed() {
     assert!(without(1).what.contains("in none of the segments"), "the oldest");
     let empty = log(1);
     empty.remove(&segment(1)).unwrap();
-    assert!(damage(&empty).what.contains("the WAL is missing"));
+    assert!(corruption(&empty).what.contains("the WAL is missing"));
 }
 
 #[test]
-fn a_segment_of_somebody_else_is_refused() {
+fn a_segment_from_another_incarnation_is_rejected() {
     let ours = log(14);
     let theirs = MemDisk::new();
     let mut other = options();
@@ -253,10 +253,10 @@ fn a_segment_of_somebody_else_is_refused() {
 }
 
 #[test]
-fn a_segment_under_another_name_is_refused() {
+fn a_segment_under_another_name_is_rejected() {
     let disk = log(14);
     disk.set_bytes(&segment(3), disk.bytes(&segment(2)));
-    assert_eq!(damage(&disk).what, "it is segment 2 under the wrong name");
+    assert_eq!(corruption(&disk).what, "it is segment 2 under the wrong name");
 }
 
 /// The WAL ignores files with other names.
@@ -312,7 +312,7 @@ fn put_decoys(bytes: &mut [u8], range: std::ops::Range<usize>) {
 /// A recycled segment contains old, client-controlled bytes. The time that recovery takes to search
 /// them for a valid frame must depend only on the segment size.
 #[test]
-fn old_bytes_that_look_like_frames_cost_a_start_little() {
+fn old_bytes_that_look_like_frames_do_not_slow_startup() {
     let (disk, used) = long_log();
     let mut bytes = disk.bytes(&segment(1));
     let len = bytes.len();
@@ -328,7 +328,7 @@ fn old_bytes_that_look_like_frames_cost_a_start_little() {
 
 /// If the same bytes follow a corrupt entry, recovery still finds the valid frame after them.
 #[test]
-fn damage_is_found_behind_bytes_that_look_like_frames() {
+fn corruption_is_found_behind_bytes_that_look_like_frames() {
     let (disk, used) = long_log();
     let (mut wal, ..) = Wal::open(Arc::new(disk.clone()), root(), &long_segments()).unwrap();
     for index in 2..=3 {
@@ -346,9 +346,9 @@ fn damage_is_found_behind_bytes_that_look_like_frames() {
     bytes[end..].copy_from_slice(&moved);
     disk.set_bytes(&segment(1), bytes);
     match Wal::open(Arc::new(disk), root(), &long_segments()) {
-        Err(StorageError::Damaged(damage)) => {
-            assert_eq!(damage.offset, Some(used as u64));
-            assert!(damage.what.contains(&end.to_string()), "{}", damage.what);
+        Err(StorageError::Damaged(corruption)) => {
+            assert_eq!(corruption.offset, Some(used as u64));
+            assert!(corruption.what.contains(&end.to_string()), "{}", corruption.what);
         }
         other => panic!("corruption went undetected: {:?}", other.map(|(_, found, _)| found)),
     }

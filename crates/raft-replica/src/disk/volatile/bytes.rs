@@ -190,8 +190,9 @@ impl Bytes {
 
     /// Writes sectors to the underlying disk, up to the end of the file.
     fn put(&mut self, position: u64, data: &[u8]) -> io::Result<()> {
-        let room = usize::try_from(self.len.saturating_sub(position)).unwrap_or(usize::MAX);
-        let Some(data) = data.get(..room.min(data.len())).filter(|data| !data.is_empty()) else {
+        let remaining = usize::try_from(self.len.saturating_sub(position)).unwrap_or(usize::MAX);
+        let Some(data) = data.get(..remaining.min(data.len())).filter(|data| !data.is_empty())
+        else {
             return Ok(());
         };
         self.cut()?;

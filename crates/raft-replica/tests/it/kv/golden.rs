@@ -22,7 +22,7 @@ use tempfile::{TempDir, tempdir};
 use super::{KvNode, command, grant, put, txn};
 use crate::backup::new_cluster;
 use crate::golden::{copy, golden, remove_needless_files};
-use crate::machine::{Only, options};
+use crate::machine::{SingleNode, options};
 
 const RELEASED: [&str; 2] = ["level1-rules1", "level3-rules1"];
 const WITHOUT_USERS: &str = "level4-rules2";
@@ -46,7 +46,7 @@ fn start(dir: &Path) -> KvNode {
     let identity = inspect(&read_only(), dir).unwrap().identity;
     let cluster = identity.map_or(options().cluster, |identity| identity.cluster);
     let options = Options { cluster, snapshot_entries: 1000, ..options() };
-    Only::open_as(&RealDisk, dir, options, LEVEL_MAX).unwrap().lead()
+    SingleNode::open_as(&RealDisk, dir, options, LEVEL_MAX).unwrap().lead()
 }
 
 fn newest_snapshot(dir: &Path) -> PathBuf {

@@ -19,7 +19,7 @@ fn propose(node: &mut KvNode, request: &Request) {
 }
 
 fn refusals(node: &KvNode) -> usize {
-    node.answers.iter().filter(|answer| answer.outcome == FULL).count()
+    node.answers.iter().filter(|response| response.outcome == FULL).count()
 }
 
 /// Each transaction is under 2 KB, but needs 32 KB for its keys and their links to a lease.
@@ -101,7 +101,7 @@ fn new_leader_does_not_use_the_space_of_a_deleted_key_twice() {
 }
 
 #[test]
-fn full_quota_refuses_leases_and_accepts_what_needs_no_space() {
+fn full_quota_rejects_leases_and_accepts_what_needs_no_space() {
     let mut node = new_leader();
     node.replica.set_quota(6_050);
     node.run(&grant(1));
@@ -192,7 +192,7 @@ fn log_leaves_room_for_the_state_of_the_last_snapshot() {
 }
 
 #[test]
-fn relief_gives_up_history_log_and_growth_in_turn() {
+fn relief_gives_up_history_log_and_growth_in_order() {
     let mut node = new_leader();
     node.replica.set_memory_budget(64 * MIB);
     for _ in 0..40 {
@@ -236,7 +236,7 @@ fn reload_moves_the_state_once_and_changes_nothing() {
 
 /// The driver reads the state when it takes the response.
 #[test]
-fn turn_that_begins_a_reload_answers_no_read() {
+fn turn_that_starts_a_reload_serves_no_read() {
     let mut node = new_leader();
     node.run(&put("key", 100));
     // After the first reload, the snapshot is current, so the second starts immediately.

@@ -24,7 +24,7 @@ fn new_cluster_never_asks_for_an_upgrade() {
 
 /// Before format version 3, the state machine is unversioned.
 #[test]
-fn cluster_founded_at_an_old_level_needs_an_upgrade() {
+fn cluster_bootstrapped_at_an_old_level_needs_an_upgrade() {
     for level in 1..=LEVEL_MAX {
         let mut node = start_at(&MemDisk::new(), level).lead();
         assert!(!node.replica.awaits_rules());
