@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 pub const UNENCODABLE_REPLY: &[u8] =
     b"the command was applied, but JSON cannot represent its reply";
 
-const REFUSAL_CHARS_MAX: usize = 1000;
+const ERROR_CHARS_MAX: usize = 1000;
 
 /// Encodes a message.
 pub fn encode(message: &impl Serialize) -> Result<Vec<u8>, String> {
@@ -32,7 +32,7 @@ pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
         });
     });
     let request = request.and_then(|request| json.end().map(|()| request));
-    let refusal = match (unknown, request) {
+    let message = match (unknown, request) {
         (None, Ok(request)) => return Ok(request),
         (Some(field), _) => format!("unknown field `{field}`"),
         // A syntax error at the very beginning suggests a bare word.
@@ -42,9 +42,9 @@ pub fn decode_request<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
         (None, Err(error)) => error.to_string(),
     };
     // The message quotes the request, which may be long or contain control characters.
-    Err(refusal
+    Err(message
         .chars()
-        .take(REFUSAL_CHARS_MAX)
+        .take(ERROR_CHARS_MAX)
         .map(|character| if character.is_control() { '\u{fffd}' } else { character })
         .collect())
 }
