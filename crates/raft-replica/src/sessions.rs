@@ -6,14 +6,14 @@
 //!
 //! This module does not read a clock. Time comes from the entries and is monotonic.
 //!
-//! Since format version 2, the response cache is bounded in bytes; see [`kept`]. At version 1 it is
-//! not, because a replica running an older binary would otherwise respond differently.
+//! Since format version 2, the response cache is bounded in bytes; see [`limits`]. At version 1 it
+//! is not, because a replica running an older binary would otherwise respond differently.
 //!
 //! Since format version 4, a session has an [`Owner`]. Before that, entries do not identify
 //! clients, so all sessions are anonymous.
 
 mod answers;
-mod kept;
+mod limits;
 mod owner;
 
 use std::cmp::Reverse;
@@ -25,7 +25,7 @@ use bytes::Bytes;
 use raft_core::LogId;
 
 use self::answers::Answers;
-use self::kept::AnswerTotals;
+use self::limits::AnswerTotals;
 pub use self::owner::Owner;
 use crate::bytes_io::{get_bytes, get_log_id, get_u64, put_bytes, put_log_id, put_u64};
 use crate::random::mix;
@@ -215,7 +215,7 @@ impl Sessions {
         let Some(session) = self.table.open.get_mut(&header.id) else { return };
         let session = Arc::make_mut(session);
         let fits = !self.table.is_limited
-            || kept::fits(session.long_bytes, result.len(), self.has_raised_limit);
+            || limits::fits(session.long_bytes, result.len(), self.has_raised_limit);
         let fate = CachedResponse { at, result: fits.then_some(result) };
         session.long_bytes += self.totals.add(header, &fate);
         session.answers.insert(header.sequence, fate);

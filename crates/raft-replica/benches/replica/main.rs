@@ -4,8 +4,8 @@
 //! cargo bench -p raft-replica
 //! ```
 
-mod alone;
 mod disk;
+mod single_node;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -20,8 +20,8 @@ use raft_core::{
 use raft_kv::{Command, Store};
 use raft_replica::{Disk, RealDisk, Wal, WalOptions};
 
-use alone::SingleNode;
 use disk::Unsynced;
+use single_node::SingleNode;
 
 /// Size of a value in bytes.
 const VALUE_BYTES: usize = 256;
@@ -124,11 +124,11 @@ fn apply(criterion: &mut Criterion) {
         });
     });
     for count in [1, 16, 256] {
-        let mut alone = SingleNode::new();
+        let mut node = SingleNode::new();
         group.throughput(Throughput::Elements(count));
         let id = BenchmarkId::new("a replica, in a session, unsynced", count);
         group.bench_function(id, |bencher| {
-            bencher.iter(|| alone.write(count));
+            bencher.iter(|| node.write(count));
         });
     }
 }

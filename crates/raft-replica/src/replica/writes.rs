@@ -2,7 +2,7 @@
 //!
 //! The leader rejects a command if it is invalid, or if there is not enough disk space, memory or
 //! [quota](super::quota). It must decide before appending, because every replica applies a
-//! committed entry. A [retry](super::repetitions) of an earlier write receives the original
+//! committed entry. A [retry](super::retries) of an earlier write receives the original
 //! response instead of a rejection.
 
 use bytes::Bytes;

@@ -303,7 +303,7 @@ fn responses_have_a_limit_for_all_sessions_together() {
         }
         taken += 1;
     }
-    assert_eq!(taken, 100 * kept::RESPONSES_FEW);
+    assert_eq!(taken, 100 * limits::RESPONSES_FEW);
     let confirmed = SessionHeader { id: 1, sequence: 200, first_outstanding: 200 };
     assert_eq!(sessions.look_up(ANYONE, &confirmed, 20_000), Verdict::New);
 }

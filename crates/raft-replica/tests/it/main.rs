@@ -3,10 +3,10 @@
 #![cfg(test)]
 
 mod backup;
+mod bootstrap;
 mod check;
 mod data_dir;
 mod force_new_cluster;
-mod founding;
 mod full_disk;
 mod golden;
 mod identity;
@@ -19,9 +19,9 @@ mod names;
 mod reads;
 #[path = "generated/released.rs"]
 mod released;
-mod repetitions;
 mod replicas;
 mod results;
+mod retries;
 mod slow_follower;
 mod slow_start;
 mod snapshot;
@@ -30,6 +30,6 @@ mod transfer;
 mod upgrade;
 mod volatile_disk;
 mod wal;
+mod wal_corruption;
 mod wal_crash;
-mod wal_damage;
 mod wal_space;

@@ -31,21 +31,21 @@ impl SingleNode {
         let now = Instant::default();
         let opened = open(&disk, dir.path(), options(), KvStore::default, now);
         let Opened { replica, wal, snapshots, .. } = opened.expect("the directory is new");
-        let mut alone =
+        let mut node =
             Self { replica, wal, snapshots, now, tokens: 0, session: 0, sequence: 0, _dir: dir };
-        while alone.replica.node().leader().is_none() {
-            alone.now = alone.replica.next_deadline();
-            alone.replica.tick(alone.now);
-            alone.settle();
+        while node.replica.node().leader().is_none() {
+            node.now = node.replica.next_deadline();
+            node.replica.tick(node.now);
+            node.settle();
         }
-        let request = alone.request(RequestKind::OpenSession);
-        alone.replica.propose(alone.now, 1, vec![request]);
-        let answers = alone.settle();
+        let request = node.request(RequestKind::OpenSession);
+        node.replica.propose(node.now, 1, vec![request]);
+        let answers = node.settle();
         let [Answer { outcome: Outcome::SessionOpened { session, .. }, .. }] = &*answers else {
             panic!("no session: {answers:?}")
         };
-        alone.session = *session;
-        alone
+        node.session = *session;
+        node
     }
 
     /// Proposes a batch of `count` writes, and returns once all are applied.

@@ -26,7 +26,7 @@ impl<S: StateMachine> Replica<S> {
     ) {
         // Scan the log at most once, and only if a rejected request has a session.
         let mut unapplied = None;
-        let mut repetitions = Vec::new();
+        let mut retries = Vec::new();
         for (client, request, why) in refused {
             if let RequestKind::Command { session: Some(header), command } = &request.kind
                 && let unapplied = unapplied.get_or_insert_with(|| self.unapplied_writes())
@@ -34,13 +34,13 @@ impl<S: StateMachine> Replica<S> {
                 && first == command
                 && first_client.admits(&client)
             {
-                repetitions.push(self.proposal(clock_ms, client, request));
+                retries.push(self.proposal(clock_ms, client, request));
             } else {
                 self.reject_write(&client, &request, why);
             }
         }
-        if !repetitions.is_empty() {
-            self.node.step(now, Input::Propose(repetitions));
+        if !retries.is_empty() {
+            self.node.step(now, Input::Propose(retries));
         }
     }
 
