@@ -10,7 +10,7 @@
 - name: uncommitted entries are applied
   found_by:
     - simulation
-    - script replication/a_write_from_beginning_to_end
+    - script replication/write_end_to_end
   places:
     - file: crates/raft-core/src/replication/outcomes.rs
       find: self.log.last_within(self.applying, self.commit, bytes_max)
@@ -37,7 +37,7 @@
 - name: an unknown outcome is reported as a refusal
   found_by:
     - simulation
-    - script replication/every_request_ends_once
+    - script replication/every_request_completes_once
   places:
     - file: crates/raft-core/src/replication/outcomes.rs
       find: |

@@ -1,7 +1,7 @@
 - name: a vote is sent before it is durable
   found_by:
     - simulation
-    - script election/a_vote_that_is_not_durable_is_not_told
+    - script election/vote_is_sent_only_when_durable
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/node.rs
@@ -20,7 +20,7 @@
 - name: a vote is kept for the next term
   found_by:
     - simulation
-    - script election/split_vote_is_settled_by_fresh_timeouts
+    - script election/random_timeouts_resolve_a_split_vote
   places:
     - file: crates/raft-core/src/node.rs
       find: self.hard_state.vote = None;
@@ -67,7 +67,7 @@
 - name: a vote of another term counts
   found_by:
     - simulation
-    - script election/late_answers_count_for_nothing
+    - script election/stale_responses_are_ignored
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 0 --audit
   places:
     - file: crates/raft-core/src/election.rs
@@ -115,7 +115,7 @@
 - name: a node starts an election without a pre-vote
   found_by:
     - simulation
-    - script election/a_cut_off_node_comes_back_harmless
+    - script election/partitioned_node_rejoins_without_disruption
   places:
     - file: crates/raft-core/src/election.rs
       find: |
@@ -140,7 +140,7 @@
 
 - name: a candidate asks for votes before its log is durable
   found_by:
-    - script election/votes_are_asked_for_when_the_log_is_durable
+    - script election/request_vote_waits_for_a_durable_log
     - explore --terms 2 --entries 0 --hints 0 --timeouts 3 --crashes 1
   places:
     - file: crates/raft-core/src/election.rs
@@ -149,7 +149,7 @@
 
 - name: a voter does not wait for the new leader
   found_by:
-    - script election/granted_vote_postpones_the_campaign
+    - script election/granted_vote_resets_the_timer
   places:
     - file: crates/raft-core/src/election.rs
       find: |
@@ -159,7 +159,7 @@
 
 - name: all election timeouts are equal
   found_by:
-    - script election/higher_term_is_learnt_from_the_answer
+    - script election/response_carries_the_higher_term
   places:
     - file: crates/raft-core/src/node.rs
       find: let jitter = core::time::Duration::from_micros(self.rng.up_to(jitter));
@@ -169,7 +169,7 @@
 
 - name: a leader ignores a later term in a reply
   found_by:
-    - script election/higher_term_is_learnt_from_the_answer
+    - script election/response_carries_the_higher_term
   places:
     - file: crates/raft-core/src/node.rs
       find: Body::PreVote(_) => return true,
@@ -179,7 +179,7 @@
 
 - name: a deposed leader postpones the next election
   found_by:
-    - script election/deposed_leader_keeps_nobody_from_campaigning
+    - script election/deposed_leader_does_not_reset_the_timer
   places:
     - file: crates/raft-core/src/node.rs
       find: let none = Index(0);
@@ -191,7 +191,7 @@
 - name: the term of a heartbeat is ignored
   found_by:
     - simulation
-    - script transfer/term_that_moves_on
+    - script transfer/new_term_aborts_the_transfer
   places:
     - file: crates/raft-core/src/node.rs
       find: if message.term < self.hard_state.term {
@@ -200,7 +200,7 @@
 - name: half is a majority
   found_by:
     - simulation
-    - script election/split_vote_is_settled_by_fresh_timeouts
+    - script election/random_timeouts_resolve_a_split_vote
     - explore --nodes 2 --terms 1 --entries 0 --hints 0 --timeouts 2 --crashes 0
   places:
     - file: crates/raft-core/src/quorum.rs

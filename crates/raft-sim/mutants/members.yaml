@@ -34,7 +34,7 @@
 - name: a new leader changes members before it has committed anything
   found_by:
     - simulation
-    - script membership/no_change_before_an_own_commit
+    - script membership/no_change_before_a_commit_in_the_term
   places:
     - file: crates/raft-core/src/change.rs
       find: |
@@ -58,7 +58,7 @@
 - name: a joint configuration needs only one common majority
   found_by:
     - simulation
-    - script membership/removed_leader_hands_over
+    - script membership/removed_leader_transfers_leadership
   places:
     - file: crates/raft-core/src/quorum.rs
       find: let incoming = reached_by_majority(&membership.voters, &value);
@@ -69,7 +69,7 @@
 - name: only the new half of a joint configuration counts
   found_by:
     - simulation
-    - script membership/leaving_voter_leads_until_the_change_is_through
+    - script membership/outgoing_voter_leads_until_the_change_commits
   places:
     - file: crates/raft-core/src/quorum.rs
       find: if membership.outgoing.is_empty() {
@@ -77,7 +77,7 @@
 
 - name: new members vote before they have caught up
   found_by:
-    - script membership/newcomer_catches_up_before_it_votes
+    - script membership/new_member_catches_up_before_it_votes
   places:
     - file: crates/raft-core/src/change.rs
       find: let waits = !change.force;
@@ -85,7 +85,7 @@
 
 - name: a vote identifies the disk of a member
   found_by:
-    - script membership/empty_disk_of_a_member_that_left
+    - script membership/empty_disk_of_a_removed_member
   places:
     - file: crates/raft-core/src/incarnations.rs
       find: (Body::HeartbeatReply(reply), Role::Leader(leader)) => {
@@ -96,7 +96,7 @@
 
 - name: the first disk that replies counts as the original disk
   found_by:
-    - script membership/empty_disks_of_founders_that_left
+    - script membership/empty_disks_of_removed_initial_members
   places:
     - file: crates/raft-core/src/incarnations.rs
       find: |
@@ -109,7 +109,7 @@
 
 - name: a leader never replaces the known disk of a learner
   found_by:
-    - script membership/two_leaders_met_different_disks_of_a_learner
+    - script membership/leaders_record_different_learner_incarnations
   places:
     - file: crates/raft-core/src/incarnations.rs
       find: settled.is_voter(member.node) && settled.member_id(member.node) == Some(*member)
@@ -118,7 +118,7 @@
 - name: a node that never replied becomes a voter
   found_by:
     - simulation
-    - script membership/nobody_is_forced_to_vote_unheard
+    - script membership/forced_promotion_requires_a_response
   places:
     - file: crates/raft-core/src/incarnations.rs
       find: id == self.config.id || self.members.active().member_id(id).is_some_and(is_known)
@@ -126,7 +126,7 @@
 
 - name: a node that has lost committed entries still votes
   found_by:
-    - script restart/older_copy_of_the_disk
+    - script restart/stale_disk_copy_is_detected
   places:
     - file: crates/raft-core/src/replication/follower.rs
       find: self.lost_commit = self.lost_commit.max(heartbeat.commit);
@@ -152,7 +152,7 @@
 - name: a removed leader stays leader
   found_by:
     - simulation
-    - script membership/removed_leader_hands_over
+    - script membership/removed_leader_transfers_leadership
   places:
     - file: crates/raft-core/src/change.rs
       find: if !self.members.active().contains(self.config.id) {
@@ -162,7 +162,7 @@
 
 - name: a leader transfers leadership to a node with an incomplete log
   found_by:
-    - script transfer/leadership_is_handed_over
+    - script transfer/leadership_is_transferred
   places:
     - file: crates/raft-core/src/transfer.rs
       find: let ready = peer.matched == last && self.commit == last;
@@ -170,7 +170,7 @@
 
 - name: replaced disks forget at a restart that they are replaced
   found_by:
-    - script hostile/empty_disks_found_no_second_cluster
+    - script hostile/wiped_disks_do_not_cause_split_brain
   places:
     - file: crates/raft-core/src/incarnations.rs
       find: self.hard_state.peers.insert(initial, known);
@@ -178,7 +178,7 @@
 
 - name: replaced disks begin a new cluster beside the old one
   found_by:
-    - script hostile/empty_disks_found_no_second_cluster
+    - script hostile/wiped_disks_do_not_cause_split_brain
   places:
     - file: crates/raft-core/src/incarnations.rs
       find: self.is_bootstrap_member = false;

@@ -1,7 +1,7 @@
 - name: a leader answers reads without contacting a majority
   found_by:
     - simulation
-    - script read/deposed_leader_answers_no_read
+    - script read/deposed_leader_does_not_serve_reads
   places:
     - file: crates/raft-core/src/read.rs
       find: let confirmed = self.confirmed_round();
@@ -10,7 +10,7 @@
 - name: a read joins a heartbeat round that has begun
   found_by:
     - simulation
-    - script read/read_does_not_join_a_round_under_way
+    - script read/read_does_not_join_an_inflight_round
   places:
     - file: crates/raft-core/src/read.rs
       find: leader.reads.push_back((leader.round.saturating_add(1), reader));
@@ -41,7 +41,7 @@
 - name: a follower answers reads without asking the leader
   found_by:
     - simulation
-    - script read/follower_asks_the_leader
+    - script read/follower_requests_the_read_index
   places:
     - file: crates/raft-core/src/read.rs
       find: Role::Follower(follower) if follower.leader.is_some() => follower.reads.push(token),
@@ -53,7 +53,7 @@
 
 - name: an answer releases the reads of later requests
   found_by:
-    - script read/late_answer_serves_only_earlier_reads
+    - script read/late_response_releases_only_earlier_reads
   places:
     - file: crates/raft-core/src/read.rs
       find: follower.asked.pop_front_if(|asked| asked.number <= id.number)
@@ -62,7 +62,7 @@
 - name: a follower ignores the answer to a request that it has repeated
   found_by:
     - simulation
-    - script read/lost_question_is_asked_again
+    - script read/lost_read_index_is_retried
   places:
     - file: crates/raft-core/src/read.rs
       find: self.questions < id.number
@@ -71,7 +71,7 @@
 - name: a read waits for the answers to the round under way
   found_by:
     - simulation
-    - script read/read_does_not_join_a_round_under_way
+    - script read/read_does_not_join_an_inflight_round
   places:
     - file: crates/raft-core/src/read.rs
       find: leader.heartbeat_due.min(self.now.after(gathering))
@@ -79,7 +79,7 @@
 
 - name: the answer to a read commits entries of another leader
   found_by:
-    - script read/answer_commits_only_received_entries
+    - script read/response_commits_only_received_entries
   places:
     - file: crates/raft-core/src/read.rs
       find: index.min(follower.received)

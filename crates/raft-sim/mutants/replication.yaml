@@ -19,7 +19,7 @@
 - name: an old append truncates later entries
   found_by:
     - simulation
-    - script replication/old_append_does_not_cut
+    - script replication/stale_append_does_not_truncate
     - explore --terms 2 --entries 1 --hints 0 --timeouts 2 --crashes 0 --append-entries 1
   places:
     - file: crates/raft-core/src/replication/follower.rs
@@ -54,7 +54,7 @@
 - name: the match index of a follower decreases
   found_by:
     - simulation
-    - script replication/match_does_not_go_back
+    - script replication/match_index_never_decreases
   places:
     - file: crates/raft-core/src/progress.rs
       find: self.matched = self.matched.max(index);
@@ -62,7 +62,7 @@
 
 - name: a reply of an earlier term counts
   found_by:
-    - script replication/acknowledgement_of_an_earlier_term
+    - script replication/acknowledgement_from_a_stale_term
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 0 --audit
   places:
     - file: crates/raft-core/src/node.rs
@@ -83,7 +83,7 @@
 
 - name: a leader ignores the rejection of a pipelined append
   found_by:
-    - script replication/stale_refusal_is_ignored
+    - script replication/stale_rejection_is_ignored
   places:
     - file: crates/raft-core/src/replication.rs
       find: peer.matched < rejected.index && rejected.index < *next
@@ -101,7 +101,7 @@
 - name: an append is acknowledged before it is durable
   found_by:
     - simulation
-    - script replication/a_write_from_beginning_to_end
+    - script replication/write_end_to_end
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/node.rs
@@ -111,7 +111,7 @@
 - name: a leader counts its own entries before they are durable
   found_by:
     - simulation
-    - script replication/leader_counts_its_own_disk_only
+    - script replication/leader_counts_only_durable_entries
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/replication.rs
@@ -125,7 +125,7 @@
 - name: nodes acknowledge entries before they are synced
   found_by:
     - simulation
-    - script replication/leader_counts_its_own_disk_only
+    - script replication/leader_counts_only_durable_entries
   places:
     - file: crates/raft-core/src/node.rs
       find: if self.effects.persist.is_none() && self.disk.is_idle() {
@@ -159,7 +159,7 @@
 
 - name: a follower commits entries that may conflict
   found_by:
-    - script replication/commits_no_more_than_agrees
+    - script replication/follower_commits_only_matching_entries
   places:
     - file: crates/raft-core/src/replication/follower.rs
       find: commit.min(received)

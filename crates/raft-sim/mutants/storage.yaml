@@ -12,7 +12,7 @@
 - name: an older snapshot is installed
   found_by:
     - simulation
-    - script snapshot/old_snapshot_does_not_go_back
+    - script snapshot/old_snapshot_does_not_roll_back_state
   places:
     - file: crates/raft-core/src/snapshot.rs
       find: |
@@ -28,7 +28,7 @@
 - name: a snapshot counts as installed without its data
   found_by:
     - simulation
-    - script snapshot/follower_behind_gets_a_snapshot
+    - script snapshot/lagging_follower_receives_a_snapshot
   places:
     - file: crates/raft-core/src/snapshot.rs
       find: self.effects.apply.push(Apply::Install(meta.clone()));
@@ -46,7 +46,7 @@
 - name: a snapshot is confirmed before it is durable
   found_by:
     - simulation
-    - script snapshot/follower_behind_gets_a_snapshot
+    - script snapshot/lagging_follower_receives_a_snapshot
   places:
     - file: crates/raft-core/src/node.rs
       find: if self.effects.persist.is_none() && self.disk.is_idle() {
