@@ -142,7 +142,7 @@ impl Node {
         } else if !reachable {
             Ok(Some(staged))
         } else {
-            self.join_when_ready(&mut change, entry)
+            self.joint_if_ready(&mut change, entry)
         };
         match step {
             Ok(next) => {
@@ -159,32 +159,33 @@ impl Node {
 
     /// Returns the joint configuration as soon as all new voters have caught up and the leader has
     /// heard from a quorum of the new voters.
-    fn join_when_ready(
+    fn joint_if_ready(
         &self,
         change: &mut Change,
         entry: LogId,
     ) -> Result<Option<Membership>, MembershipRefusal> {
         let active = self.members.active();
-        let waits = !change.force;
+        let must_wait = !change.force;
         let mut ready = true;
         for &id in change.target.voters.difference(&active.voters) {
-            ready &= self.has_caught_up(id, waits, &mut change.rounds)?;
+            ready &= self.has_caught_up(id, must_wait, &mut change.rounds)?;
         }
         if !ready {
             return Ok(None);
         }
-        if waits && !self.hears_majority_of(&change.target) {
+        if must_wait && !self.has_live_quorum(&change.target) {
             return Err(MembershipRefusal::Unreachable);
         }
         Ok(Some(active.joint_with(&change.target, entry)))
     }
 
     /// Whether a new member can be promoted. The leader must know its incarnation (see
-    /// [`Node::is_incarnation_known`]), and if `waits` is set, a round must have been short enough.
+    /// [`Node::is_incarnation_known`]), and if `must_wait` is set, a round must have been short
+    /// enough.
     fn has_caught_up(
         &self,
         id: NodeId,
-        waits: bool,
+        must_wait: bool,
         rounds: &mut BTreeMap<NodeId, Round>,
     ) -> Result<bool, MembershipRefusal> {
         let now = self.now;
@@ -201,7 +202,7 @@ impl Node {
         if peer.heard.max(round.since).after(timeout.saturating_mul(SILENT_TIMEOUTS_MAX)) <= now {
             return Err(MembershipRefusal::Behind { id });
         }
-        if !waits || !self.is_incarnation_known(id) {
+        if !must_wait || !self.is_incarnation_known(id) {
             return Ok(self.is_incarnation_known(id));
         }
         // An old match index does not prove that the member is still alive.
@@ -218,7 +219,7 @@ impl Node {
         Ok(round.caught_up)
     }
 
-    fn hears_majority_of(&self, target: &Membership) -> bool {
+    fn has_live_quorum(&self, target: &Membership) -> bool {
         let Role::Leader(leader) = &self.role else { return false };
         let alive = |id| {
             // A peer is not considered alive until it responds to this leader, even early in the
@@ -276,7 +277,7 @@ impl Node {
             let as_of = self.members.since();
             self.effects.events.push(Event::Removed { by: self.config.id, as_of });
         }
-        if !self.hand_over() {
+        if !self.try_transfer() {
             self.become_follower(self.hard_state.term, None);
         }
     }

@@ -63,10 +63,10 @@ impl ChunkFlow {
     pub(crate) fn begin_read(&mut self, size: u64, config: &Config) -> Option<u64> {
         let offset = self.next_offset();
         let in_flight = offset.saturating_sub(self.confirmed);
-        let has_room = in_flight <= self.window
+        let has_capacity = in_flight <= self.window
             && in_flight < bytes_max(config)
             && self.inflight.len() < config.inflight_messages_max;
-        let may_send_more = offset < size && has_room;
+        let may_send_more = offset < size && has_capacity;
         let may_send = self.inflight.is_empty() || may_send_more;
         if !may_send || self.reading.is_some() || self.question.is_some() {
             return None;

@@ -54,7 +54,7 @@ impl Node {
     /// node's term, so a partitioned node can retry indefinitely without disrupting the leader when
     /// it rejoins.
     pub(crate) fn start_pre_vote(&mut self) {
-        self.refuse_pending();
+        self.fail_pending_requests();
         if matches!(self.role, Role::Candidate(..)) {
             self.undecided = self.undecided.saturating_add(1);
         }
@@ -113,10 +113,10 @@ impl Node {
         let complete = self.is_up_to_date(request.last);
         let wanted = later
             && self.is_meant_for_this_disk(request.yours)
-            && !self.hears_other_leader(from)
+            && !self.has_other_live_leader(from)
             && !self.awaits_other_winner(from);
         if wanted && complete {
-            self.answer_pre_vote(from, VoteReply { granted: true, asked });
+            self.send_pre_vote_reply(from, VoteReply { granted: true, asked });
             return;
         }
         self.reject_pre_vote(from, asked);
@@ -162,13 +162,13 @@ impl Node {
     }
 
     pub(crate) fn reject_pre_vote(&mut self, to: NodeId, asked: Term) {
-        self.answer_pre_vote(to, VoteReply { granted: false, asked });
+        self.send_pre_vote_reply(to, VoteReply { granted: false, asked });
     }
 
     /// Responds to PreVote. The response is not binding, so it does not wait for pending writes. It
     /// does wait if the disk is hung, because a real vote would not arrive either. It always
     /// carries a durable term.
-    fn answer_pre_vote(&mut self, to: NodeId, reply: VoteReply) {
+    fn send_pre_vote_reply(&mut self, to: NodeId, reply: VoteReply) {
         let hangs = self.disk.hangs(self.now, self.config.election_timeout);
         if hangs {
             self.send_after_persist(to, Body::PreVoteReply(reply));
@@ -229,7 +229,7 @@ impl Node {
         let reasons = [
             ("newer_log", !self.is_up_to_date(request.last)),
             ("leads", matches!(self.role, Role::Leader(_))),
-            ("has_leader", has_leader || self.hears_other_leader(message.from)),
+            ("has_leader", has_leader || self.has_other_live_leader(message.from)),
             ("voted_for_itself", has_voted && vote == Some(self.id())),
             ("voted_for_other", has_voted),
             ("campaigns", is_own_term && matches!(self.role, Role::PreCandidate(_))),

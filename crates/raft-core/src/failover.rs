@@ -36,7 +36,7 @@ impl Node {
     }
 
     fn forget_leader(&mut self, leader: NodeId) {
-        self.refuse_pending();
+        self.fail_pending_requests();
         self.follow(None);
         self.failed_leader = Some((leader, self.now));
         let mut deadline = self.in_turn(self.now, leader);

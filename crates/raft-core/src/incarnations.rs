@@ -268,7 +268,7 @@ impl Node {
             return true;
         }
         if let Some((member, _)) =
-            met.iter().filter(differs).find(|(member, _)| self.counts_on(member))
+            met.iter().filter(differs).find(|(member, _)| self.relies_on_incarnation(member))
         {
             self.drop_message(from, DropReason::OtherDisk { of: member.node });
             return false;
@@ -281,7 +281,7 @@ impl Node {
     /// members and for voters in the committed configuration. It does not hold for learners: two
     /// leaders may record different incarnations for one, if the first fails before propagating it.
     /// If that leader also promoted the learner, the change was never committed.
-    fn counts_on(&self, member: &MemberId) -> bool {
+    fn relies_on_incarnation(&self, member: &MemberId) -> bool {
         let settled = self.members.at(self.commit);
         if member.is_initial() {
             return true;

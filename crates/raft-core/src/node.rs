@@ -248,7 +248,7 @@ impl Node {
             self.drive_transfer();
             self.replicate();
             self.start_read_round();
-            self.ask_for_reads();
+            self.request_read_index();
             self.deliver_committed();
             if let Some(persist) = &mut self.effects.persist {
                 persist.entries = Entries::concat(&mut self.entries_to_persist);
@@ -295,8 +295,8 @@ impl Node {
                     self.effects.events.push(Event::QuorumLost);
                     self.become_follower(self.hard_state.term, None);
                 } else if due {
-                    self.hand_over_if_stalled();
-                    self.repeat_transfer();
+                    self.transfer_if_stalled();
+                    self.retry_timeout_now();
                     self.broadcast_heartbeat();
                 }
             }
@@ -321,7 +321,7 @@ impl Node {
     /// Forgets an unresponsive leader, for a node that must not campaign.
     fn give_up_leader(&mut self) {
         if self.leader().is_some() {
-            self.refuse_pending();
+            self.fail_pending_requests();
             self.follow(None);
             let event = Event::LeaderChanged { leader: None, term: self.hard_state.term };
             self.effects.events.push(event);
@@ -412,7 +412,7 @@ impl Node {
             // Leader stickiness: a node in contact with its leader ignores RequestVote, except
             // during a leadership transfer (dissertation §4.2.3).
             Body::Vote(request)
-                if !request.handed_over && self.hears_other_leader(message.from) =>
+                if !request.handed_over && self.has_other_live_leader(message.from) =>
             {
                 return false;
             }
@@ -489,7 +489,7 @@ impl Node {
             self.hard_state.vote = None;
             self.persist_hard_state();
         }
-        self.refuse_pending();
+        self.fail_pending_requests();
         // A higher term alone does not reset the election timer. Only a message from the leader or
         // granting a vote does. Otherwise, a candidate that cannot win could keep the other nodes
         // from campaigning.
@@ -579,7 +579,7 @@ impl Node {
     }
 
     /// Whether this node has recently heard from a leader other than `id`, or is the leader itself.
-    pub(crate) fn hears_other_leader(&self, id: NodeId) -> bool {
+    pub(crate) fn has_other_live_leader(&self, id: NodeId) -> bool {
         match &self.role {
             Role::Leader(_) => true,
             Role::Follower(Follower { leader: Some(leader), heard, .. }) => {

@@ -152,7 +152,7 @@ mod tests {
     /// Process 2 opens a stream while `active` is the accepted process, and `answers` responds at
     /// the member's address.
     #[test]
-    fn one_process_speaks_for_a_member() {
+    fn only_one_process_is_accepted_per_member() {
         const ASKED: [(Option<u64>, Place, Option<u64>, Verdict); 11] = [
             // A node restarted, and the old process's streams are still open.
             (Some(1), Place::Expected, Some(2), Verdict::Heard),

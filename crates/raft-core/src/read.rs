@@ -70,9 +70,9 @@ impl Node {
         if !leader.reads.front().is_some_and(has_round) {
             self.broadcast_heartbeat();
         } else if let Role::Leader(leader) = &mut self.role {
-            let gathering =
+            let batch_delay =
                 self.config.heartbeat.checked_div(BATCH_DELAY_DIVISOR).unwrap_or_default();
-            leader.heartbeat_due = leader.heartbeat_due.min(self.now.after(gathering));
+            leader.heartbeat_due = leader.heartbeat_due.min(self.now.after(batch_delay));
         }
     }
 
@@ -119,7 +119,7 @@ impl Node {
 impl Node {
     /// Sends one ReadIndex request for all reads in this turn. Each request has a unique number, so
     /// that a read never joins a request sent before it started.
-    pub(crate) fn ask_for_reads(&mut self) {
+    pub(crate) fn request_read_index(&mut self) {
         let number = self.questions.saturating_add(1);
         let Role::Follower(follower) = &mut self.role else { return };
         let Some(leader) = follower.leader else { return };
@@ -133,7 +133,7 @@ impl Node {
     /// Retries ReadIndex if the leader has not responded within a heartbeat interval, although it
     /// has sent another message since. The request or its reply may be lost. They may also still be
     /// in flight, so the earlier reply remains acceptable.
-    pub(crate) fn ask_again(&mut self, leader: NodeId) {
+    pub(crate) fn retry_read_index(&mut self, leader: NodeId) {
         let Role::Follower(follower) = &mut self.role else { return };
         if let Some(last) = follower.asked.back_mut()
             && last.at.after(self.config.heartbeat) <= self.now

@@ -308,9 +308,9 @@ impl Node {
     /// that no sender can flood the queue. Probes (empty chunks) are dropped while other chunks are
     /// queued, because their responses report the offset too.
     fn may_stage(&self, data: &Bytes) -> bool {
-        let has_room = self.staging.len() < self.config.inflight_messages_max
+        let has_capacity = self.staging.len() < self.config.inflight_messages_max
             && self.staging.iter().sum::<usize>() < self.config.inflight_bytes_max;
-        let may_queue = has_room && !data.is_empty();
+        let may_queue = has_capacity && !data.is_empty();
         self.staging.is_empty() || may_queue
     }
 

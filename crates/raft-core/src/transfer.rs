@@ -66,7 +66,7 @@ impl Node {
 
     /// Transfers leadership to any suitable node, because this node should not lead. Returns false
     /// if there is no such node.
-    pub(crate) fn hand_over(&mut self) -> bool {
+    pub(crate) fn try_transfer(&mut self) -> bool {
         let Ok(Some(to)) = self.find_successor(None) else { return false };
         self.start_transfer(None, to);
         true
@@ -78,7 +78,7 @@ impl Node {
     pub fn transfer_readiness(&self) -> TransferReadiness {
         let Role::Leader(leader) = &self.role else { return TransferReadiness::Nobody };
         let active = self.members.active();
-        let fit = |id| leader.peers.get(id).is_some_and(|peer| self.is_fit(id, peer).is_ok());
+        let fit = |id| leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok());
         // An outgoing voter still counts towards the quorum.
         let follows = |id| leader.peers.get(id).is_some_and(|peer| self.keeps_up(peer).is_ok());
         let is_other = |id| id != self.config.id;
@@ -133,7 +133,7 @@ impl Node {
             let Some(peer) = leader.peers.get(to) else {
                 return Err(Refusal::Transfer(TransferRefusal::NotAVoter));
             };
-            self.is_fit(to, peer).map_err(Refusal::Transfer)?;
+            self.check_target(to, peer).map_err(Refusal::Transfer)?;
             return Ok(Some(to));
         }
         let best = self.most_up_to_date(leader, |_| true);
@@ -147,11 +147,11 @@ impl Node {
         condition: impl Fn(&Peer) -> bool,
     ) -> Option<NodeId> {
         let peers = leader.peers.iter().filter(|(_, peer)| condition(peer));
-        let fit = peers.filter(|(id, peer)| self.is_fit(*id, peer).is_ok());
+        let fit = peers.filter(|(id, peer)| self.check_target(*id, peer).is_ok());
         fit.max_by_key(|(_, peer)| peer.matched).map(|(id, _)| id)
     }
 
-    fn is_fit(&self, id: NodeId, peer: &Peer) -> Result<(), TransferRefusal> {
+    fn check_target(&self, id: NodeId, peer: &Peer) -> Result<(), TransferRefusal> {
         // An outgoing voter would soon have to transfer leadership again.
         if !self.members.active().voters.contains(&id) {
             return Err(TransferRefusal::NotAVoter);
@@ -212,7 +212,7 @@ impl Node {
     }
 
     /// Arranges for TimeoutNow to be resent after every heartbeat, in case it was lost.
-    pub(crate) fn repeat_transfer(&mut self) {
+    pub(crate) fn retry_timeout_now(&mut self) {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(transfer) = &mut leader.transfer {
             transfer.sent = false;
@@ -255,7 +255,7 @@ impl Node {
     pub(crate) fn on_timeout_now(&mut self, from: NodeId) {
         let follows = matches!(&self.role, Role::Follower(Follower { leader: Some(leader), .. }) if *leader == from);
         if follows && self.is_promotable() {
-            self.refuse_pending();
+            self.fail_pending_requests();
             let term = self.next_term();
             self.effects.events.push(Event::Campaigning { cause: ElectionCause::Transfer, term });
             self.campaign(true);
@@ -266,7 +266,7 @@ impl Node {
     /// Transfers leadership if this leader's disk is stalled while the other nodes commit entries
     /// without it. Only such a commit proves that their disks are healthier, because an idle disk
     /// never looks slow. A leader that every quorum needs stays in office, and serves reads.
-    pub(crate) fn hand_over_if_stalled(&mut self) {
+    pub(crate) fn transfer_if_stalled(&mut self) {
         // Two more heartbeat rounds let the followers report whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);
         let timeout = self.config.election_timeout.saturating_add(rounds);

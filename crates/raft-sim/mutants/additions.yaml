@@ -1,4 +1,4 @@
-# Code that several bugs need. The copy always contains it, and it changes nothing by itself.
+# Code shared by several mutants. It is always added to the copy, and has no effect on its own.
 - file: crates/raft-core/src/lib.rs
   find: pub mod codec;
   replace: |

@@ -80,8 +80,8 @@
     - script membership/new_member_catches_up_before_it_votes
   places:
     - file: crates/raft-core/src/change.rs
-      find: let waits = !change.force;
-      replace: let waits = false;
+      find: let must_wait = !change.force;
+      replace: let must_wait = false;
 
 - name: a vote identifies the disk of a member
   found_by:

@@ -74,8 +74,8 @@
     - script read/read_does_not_join_an_inflight_round
   places:
     - file: crates/raft-core/src/read.rs
-      find: leader.heartbeat_due.min(self.now.after(gathering))
-      replace: leader.heartbeat_due.max(self.now.after(gathering))
+      find: leader.heartbeat_due.min(self.now.after(batch_delay))
+      replace: leader.heartbeat_due.max(self.now.after(batch_delay))
 
 - name: the answer to a read commits entries of another leader
   found_by:

@@ -37,8 +37,8 @@
     - explore --terms 2 --entries 0 --hints 0 --timeouts 2 --crashes 1
   places:
     - file: crates/raft-core/src/replication/follower.rs
-      find: 'let is_here = |entry: &&Entry| self.log.contains(entry.id);'
-      replace: 'let is_here = |entry: &&Entry| self.log.contains(entry.id) || self.log.get(entry.id.index).is_some();'
+      find: 'let is_in_log = |entry: &&Entry| self.log.contains(entry.id);'
+      replace: 'let is_in_log = |entry: &&Entry| self.log.contains(entry.id) || self.log.get(entry.id.index).is_some();'
 
 - name: any match counts as a match of the whole log
   found_by:
@@ -188,8 +188,8 @@
     - simulation
   places:
     - file: crates/raft-core/src/chunk_flow.rs
-      find: offset < size && has_room;
-      replace: offset < size && has_room && false;
+      find: offset < size && has_capacity;
+      replace: offset < size && has_capacity && false;
 
 - name: the ninth append waits for a second round trip
   found_by:

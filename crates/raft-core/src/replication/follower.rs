@@ -14,7 +14,7 @@ impl Node {
             return;
         }
         let Append { prev, entries, commit, met } = append;
-        if !is_chain(prev, &entries, self.hard_state.term) {
+        if !is_valid_sequence(prev, &entries, self.hard_state.term) {
             self.drop_message(from, DropReason::Malformed);
             return;
         }
@@ -66,8 +66,8 @@ impl Node {
         let end = entries.last().map_or(prev.index, |entry| entry.id.index);
         // Keep matching entries and everything after them, because the append may be stale. Only a
         // conflict truncates the log.
-        let is_here = |entry: &&Entry| self.log.contains(entry.id);
-        let same = entries.iter().take_while(is_here).count();
+        let is_in_log = |entry: &&Entry| self.log.contains(entry.id);
+        let same = entries.iter().take_while(is_in_log).count();
         if same > 0 {
             entries = entries.part(same..usize::MAX);
         }
@@ -129,7 +129,7 @@ impl Node {
         self.commit = self.commit.max(heartbeat.commit);
         let matched = received.min(self.disk.durable());
         let reply = self.heartbeat_reply(heartbeat.round, received, matched);
-        self.ask_again(from);
+        self.retry_read_index(from);
         // The reply does not wait for the disk, because the entries up to `matched` are already
         // durable. It also implies that this node has not moved past the term, which holds even if
         // the term is lost in a crash.
@@ -214,7 +214,7 @@ struct Fresh {
 
 /// Whether the entries follow `prev` without a gap, and their terms neither decrease nor exceed the
 /// leader's term.
-fn is_chain(prev: LogId, entries: &[Entry], term: crate::types::Term) -> bool {
+fn is_valid_sequence(prev: LogId, entries: &[Entry], term: crate::types::Term) -> bool {
     let mut last = prev;
     for entry in entries {
         if entry.id.index != last.index.next() || entry.id.term < last.term {

@@ -49,7 +49,7 @@ impl Node {
 
     /// Completes every request that depends on the current leader, each exactly once. Another
     /// leader may still commit the appended entries, so their outcome is unknown.
-    pub(crate) fn refuse_pending(&mut self) {
+    pub(crate) fn fail_pending_requests(&mut self) {
         // Committed entries have a result, so deliver them before rejecting the remaining requests.
         // The backlog is short, because a leader has only the requests received since its election.
         if let Role::Leader(leader) = &self.role

@@ -62,7 +62,7 @@ fn commit_is_announced_once_to_peers_that_have_the_entry() {
 
 /// The response may predate the read, so it must not confirm leadership for it.
 #[test]
-fn answer_to_an_announcement_confirms_no_later_read() {
+fn announcement_response_does_not_confirm_later_reads() {
     let (mut cluster, mut announcer) = after_a_commit();
     cluster.wires.extend(announcer.announce(&cluster.nodes[&N1], |_| true));
     cluster.deliver_first();
@@ -104,7 +104,7 @@ fn commit_after_response(terms: &[u64], index: u64) -> u64 {
 }
 
 #[test]
-fn answer_of_the_leader_commits_only_entries_that_the_leader_has() {
+fn leader_response_commits_only_matching_entries() {
     assert_eq!(commit_after_response(&[1, 2, 2], 2), 2);
     assert_eq!(commit_after_response(&[1, 2, 2], 1), 1, "a retry returns the original index");
     assert_eq!(commit_after_response(&[1, 2, 3], 2), 2, "a later leader has the entry too");

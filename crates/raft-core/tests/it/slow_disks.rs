@@ -279,7 +279,7 @@ const BASELINE_OUTAGE: Duration = ms(1200);
 
 /// `SLOW_DISKS=2000` tries that many seeds, and prints the outage durations.
 #[test]
-fn writes_go_on_after_a_few_syncs() {
+fn writes_resume_within_a_few_fsyncs() {
     let seeds = std::env::var("SLOW_DISKS").ok().map(|count| count.parse().expect("a number"));
     let mut late = Vec::new();
     for nodes in [3, 5] {
