@@ -9,15 +9,15 @@ from common import Etcd, Refused, say
 # The operations of `etcd_load cost`, and their names in the table.
 OPERATIONS = {
     "get": "get",
-    "get-old": "get of the value a million changes ago",
-    "list": "list of 10 000 keys in pages of 500",
-    "list-large": "list of 100 000 keys",
-    "list-old": "list of 10 000 keys, 110 000 changes ago",
-    "resume": "one of 200 watch streams that resume 110 000 changes ago",
+    "get-old": "get, a million changes ago",
+    "list": "list 10 000 keys in pages of 500",
+    "list-large": "list 100 000 keys",
+    "list-old": "list 10 000 keys, 110 000 changes ago",
+    "resume": "resume one of 200 watch streams, 110 000 changes ago",
     "put": "put",
-    "put-beside-watchers": "put beside 10 000 watchers of other ranges",
-    "update": "comparison and put of 4 KB, as by Kubernetes",
-    "idle": "idle second with 5 000 watch streams",
+    "put-beside-watchers": "put with 10 000 watchers on other ranges",
+    "update": "Kubernetes-style compare-and-swap, 4 KB",
+    "idle": "one idle second with 5 000 watch streams",
 }
 # Estimated duration of the preparation, and of a round.
 PREPARE_S, ROUND_S = 60, 20

@@ -13,7 +13,6 @@ import common
 import distant_cluster
 import etcd_api
 import etcd_json
-import goals
 import large_store
 import tables
 from common import Refused, Spread, figure, say
@@ -25,12 +24,8 @@ PARTS = ["distance", "join"]
 REQUESTS = {"put": "puts", "get": "linearizable gets"}
 ROLES = {"leader": "the leader", "follower": "a follower"}
 CLIENTS = [1, 100]
-# The minimum and the goal of a rate, divided by that of etcd.
-RATE_MINIMUM, RATE_GOAL = 0.95, 1.0
 
 JOIN_ROUND_TRIP_MS = 60
-# The minimum and the goal of the time until a new member serves, divided by that of etcd.
-JOIN_MINIMUM, JOIN_GOAL = 1.0, 0.5
 # The script gives up on a new member after this time.
 JOIN_LIMIT_S = 300
 JOIN_POLL_S = 0.05
@@ -129,18 +124,17 @@ def measure_rates(options: Options, programs: Programs, place: Path) -> dict[Cel
 def rate_row(cell: Cell, ours: Rounds, theirs: Rounds) -> list[object]:
     values = [one / other for one, other in zip(ours.per_s, theirs.per_s, strict=True) if other]
     ratios = Spread(values) if values else None
-    reached = goals.reached(ratios.median, RATE_MINIMUM, RATE_GOAL) if ratios else None
     errors = f"{ours.errors} / {theirs.errors}"
-    return [cell, Spread(ours.per_s), Spread(theirs.per_s), tables.times(ratios), errors, "**no**" if ours.errors else reached]
+    return [cell, Spread(ours.per_s), Spread(theirs.per_s), tables.times(ratios), errors]
 
 
 def rates(options: Options, programs: Programs, place: Path) -> str:
     real_ms = [figure(distant_cluster.measured_round_trip_ms(programs.relay, it)) for it in options.round_trips_ms]
     rows = [rate_row(cell, it[OURS], it[ETCD]) for cell, it in measure_rates(options, programs, place).items()]
     return tables.paragraphs(
-        f"{tables.counted(options.rounds, 'round')} of {options.measured_s:g} s, with values of 256 B and one connection. Without load, a round "
-        f"trip through the relay took {', '.join(real_ms)} ms. The minimum is {RATE_MINIMUM:g} × etcd without an error, and the goal is to be ahead.",
-        tables.table(["requests per second, by round trip", "this project", "etcd", "this project / etcd", "errors of each", "reached"], rows),
+        f"{tables.counted(options.rounds, 'round')} of {options.measured_s:g} s, with 256 B values and one connection. An idle round "
+        f"trip through the relay took {', '.join(real_ms)} ms.",
+        tables.table(["throughput by RTT, requests/s", "this project", "etcd", "this project / etcd", "errors (this project / etcd)"], rows),
     )
 
 
@@ -167,17 +161,12 @@ def measure_join(options: Options, programs: Programs, place: Path, name: str) -
 def join(options: Options, programs: Programs, place: Path) -> str:
     ours, theirs = (measure_join(options, programs, place, name) for name in (OURS, ETCD))
     ratio = ours / theirs if ours and theirs else None
-    reached = goals.reached(ratio, JOIN_MINIMUM, JOIN_GOAL) if ratio else None
     row: list[object] = [
-        f"{JOIN_ROUND_TRIP_MS} ms, {common.bytes_in_words(options.join_bytes)} in values of {common.bytes_in_words(large_store.VALUE_BYTES)}",
+        f"{JOIN_ROUND_TRIP_MS} ms, {common.bytes_in_words(options.join_bytes)} in {common.bytes_in_words(large_store.VALUE_BYTES)} values",
         *(figure(took_s) if took_s else f"more than {JOIN_LIMIT_S}" for took_s in (ours, theirs)),
         tables.times(Spread([ratio])) if ratio else None,
-        reached if ours else "**no**",
     ]
-    return tables.paragraphs(
-        "Each system adds one member. The minimum is the time of etcd, and the goal is half of it.",
-        tables.table(["seconds until a new member serves", "this project", "etcd", "this project / etcd", "reached"], [row]),
-    )
+    return tables.table(["time until a new member serves reads, s", "this project", "etcd", "this project / etcd"], [row])
 
 
 def report(options: Options, programs: Programs, place: Path, command: str, etcd_version: str) -> str:
@@ -185,7 +174,7 @@ def report(options: Options, programs: Programs, place: Path, command: str, etcd
     machine = common.machine(place)
     setup = (
         f"Command: `{command}`, {common.today()}; commit {common.commit()}, profile `{programs.bin_dir.name}`; etcd {etcd_version}; "
-        f"{tables.counted(machine['cores'], 'core')} ({machine['cpu']}), with a load average of {common.load()} at the start."
+        f"{tables.counted(machine['cores'], 'core')} ({machine['cpu']}), initial load average {common.load()}."
     )
     measure = {"distance": rates, "join": join}
     return tables.paragraphs(setup, *(measure[part](options, programs, place) for part in options.parts))

@@ -22,10 +22,10 @@ Row = tuple[str, str, list[str]]
 
 RATE, EVENT_P99 = ["puts_per_second"], ["event_latency_us", "p99"]
 ROWS: list[Row] = [
-    *((f"puts/s at all members, with a connection to each; clients: {count}", f"puts --clients {count}", RATE) for count in (1, 10, 100)),
-    ("put to event at a follower, 200 puts/s on one connection, p99, µs", "watches --watchers 1 --keys 1 --streams 1 --rate 200", EVENT_P99),
-    ("the same with 10 000 watchers on 1 000 keys and 10 connections, 5 000 puts/s", "watches", EVENT_P99),
-    ("puts/s that the cluster reaches with these watchers", "watches", RATE),
+    *((f"throughput, puts/s, one connection per member; clients: {count}", f"puts --clients {count}", RATE) for count in (1, 10, 100)),
+    ("p99 put-to-event latency, µs, at 200 puts/s on one connection", "watches --watchers 1 --keys 1 --streams 1 --rate 200", EVENT_P99),
+    ("… at 5 000 puts/s, with 10 000 watchers on 1 000 keys and 10 connections", "watches", EVENT_P99),
+    ("throughput achieved with these watchers, puts/s", "watches", RATE),
 ]
 
 
@@ -66,7 +66,7 @@ def compare(client: Path, clusters: list[Etcd], args: argparse.Namespace) -> Non
                 pair[at].append(measure(client, clusters[at], row, args.seconds))
     machine = common.machine(clusters[0].place)["cpu"]
     print(f"Command: `scripts/bench-etcd-api`, {common.today()}; commit {common.commit()}; {machine}; {args.rounds} rounds of {args.seconds} s.\n")
-    print("| values of 256 B | this project | etcd | this project / etcd |\n|---|---|---|---|")
+    print("| 256 B values | this project | etcd | this project / etcd |\n|---|---|---|---|")
     for (name, _, _), (ours, theirs) in zip(ROWS, figures, strict=True):
         ratios = [one / other for one, other in zip(ours, theirs, strict=True)]
         print(f"| {name} | {Spread(ours)} | {Spread(theirs)} | {Spread(ratios)} |")

@@ -175,7 +175,7 @@ def run() -> None:
     bin_dir = common.programs("raft-server", "raft-client")
     with common.Workplace(args.dir) as place:
         print(f"Command: `scripts/bench-large-states`, {common.today()}; commit {common.commit()}; {common.machine(place)['cpu']}.\n")
-        print("| keys | value | nodes | writes/s | p99, ms | longest pause, ms | peak memory, MiB | best restart, s | worst restart, s | new member, s |")
+        print("| keys | value | nodes | writes/s | p99, ms | longest stall, ms | peak memory, MiB | best restart, s | worst restart, s | member join, s |")
         print("|---" * 10 + "|", flush=True)
         for name in args.only:
             state = STATES[name]

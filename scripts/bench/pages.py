@@ -6,13 +6,14 @@ from collections.abc import Callable
 from pathlib import Path
 
 import common
+import plot
 import tables
 from common import Refused
 from tables import Run
 
 DATA = "docs/measured/etcd.json"
 
-# The saved output of other scripts, which the page on performance shows unchanged.
+# The saved output of other scripts, which the page on performance shows.
 OUTPUTS = {
     "distance": "docs/measured/distance.txt",
     "large states": "docs/measured/large-states.txt",
@@ -20,10 +21,13 @@ OUTPUTS = {
 }
 
 PERFORMANCE = "docs/reference/performance.md"
+BENCHMARKS = "docs/dev/running-benchmarks.md"
+CHART = "docs/reference/throughput.svg"
 
 ABOUT = f"""\
-Writes the figures of docs/measured into README.md and {PERFORMANCE}. It replaces the text between the lines
-`<!-- figures: NAME -->` and `<!-- end of figures -->`. `scripts/bench-vs-etcd.sh` measures new figures.
+Writes the results in docs/measured into README.md, {PERFORMANCE} and {BENCHMARKS},
+between the lines `<!-- figures: NAME -->` and `<!-- end of figures -->`. Also draws {CHART}.
+To measure new results, run `scripts/bench-vs-etcd.sh`.
 """
 
 Parts = dict[str, Callable[[Run], str]]
@@ -32,28 +36,57 @@ Parts = dict[str, Callable[[Run], str]]
 PAGES: dict[str, Parts] = {
     "README.md": {"headline": tables.headline},
     PERFORMANCE: {
+        "headline": tables.headline,
         "setup": tables.setup,
         "rates": tables.rates,
         "api": tables.api,
         "benchmark": tables.etcd_benchmark,
         "latency": lambda run: tables.compared(run, "p99_ms"),
-        "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
         "memory": tables.memory,
         "failover": tables.failover,
-        "failover steps": tables.failover_steps,
         "keys": tables.many_keys,
         "costs": tables.cpu_costs,
+    },
+    BENCHMARKS: {
+        "threads": tables.connection_threads,
+        "cpu": lambda run: tables.compared(run, "servers_cpu_s"),
+        "failover steps": tables.failover_steps,
         "limits": tables.limits,
         "machine": tables.machine,
     },
 }
 
 
+def chart(results: Run) -> str:
+    """Plots the median write throughput by client count. The opaque background keeps the chart legible on dark pages."""
+    value_bytes = tables.HEADLINE.value_bytes
+    workloads = sorted(key for key in results.cells if key.what == "writes" and key.value_bytes == value_bytes and key.connections == 1)
+
+    def points(system: str) -> list[tuple[float, float]]:
+        return [(key.clients, spread.median) for key in workloads if (spread := results.spread(key, system, "per_s"))]
+
+    series = [
+        ("this project, native API", points(tables.OURS)),
+        ("this project, etcd API", points(tables.API)),
+        (f"etcd {results.about['etcd']}", points(tables.ETCD)),
+    ]
+    title = f"Write throughput: three nodes on one machine, {common.bytes_in_words(value_bytes)} values"
+    return plot.svg(title, ("clients sharing one connection", True), ("writes per second", False), series)
+
+
+def large_states(output: str) -> str:
+    """Omits the three-node throughput, a single sample of what the `rates` and `keys` tables measure over several rounds."""
+    output = output.replace("| nodes | writes/s |", "| nodes | single-node writes/s |")
+    return re.sub(r"(?m)^(\|[^|]+\|[^|]+\| 3 \|)[^|]+", r"\1 – ", output)
+
+
 def generate(root: Path, figures: Run, page: str, text: str) -> str:
     """Returns the text of a page with the figures of a run."""
     parts = {name: (DATA, write(figures)) for name, write in PAGES[page].items()}
     if page == PERFORMANCE:
-        parts |= {name: (file, read(root / file).strip()) for name, file in OUTPUTS.items()}
+        outputs = {name: read(root / file).strip() for name, file in OUTPUTS.items()}
+        outputs["large states"] = large_states(outputs["large states"])
+        parts |= {name: (OUTPUTS[name], output) for name, output in outputs.items()}
     for name in re.findall("<!-- figures: (.*?) -->", text):
         if name not in parts:
             raise Refused(f"{page} has the unknown part `{name}`, whose figures nothing would update")
@@ -89,7 +122,7 @@ def replace(page: Path, text: str) -> None:
 
 def run() -> None:
     parser = common.Parser(prog="scripts/bench-pages", description=ABOUT)
-    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page has other figures")
+    parser.add_argument("--check", action="store_true", help="write nothing, and fail if a page or the chart is out of date")
     parser.add_argument("--root", type=Path, default=common.ROOT, metavar="DIR", help="directory of the project [that of this script]")
     args = parser.parse_args()
     update(args.root, args.check)
@@ -100,7 +133,9 @@ def update(root: Path, check: bool) -> None:
         figures = Run(json.loads((root / DATA).read_bytes()))
         old = {page: read(root / page) for page in PAGES}
         new = {page: generate(root, figures, page, text) for page, text in old.items()}
-        outdated = [page for page in PAGES if new[page] != old[page]]
+        old[CHART] = read(root / CHART) if (root / CHART).exists() else ""
+        new[CHART] = chart(figures)
+        outdated = [page for page in new if new[page] != old[page]]
         if check and outdated:
             raise Refused(f"the figures in {' and '.join(outdated)} are not those of docs/measured", "run scripts/bench-pages")
         for page in outdated:

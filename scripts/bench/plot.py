@@ -26,7 +26,14 @@ def write_csv(path, rows):
 
 
 def write_svg(path, title, x, y, series):
-    """Writes a chart. `x` and `y` are (name, is logarithmic), and a series is (name, points). A logarithmic axis
+    try:
+        Path(path).write_text(svg(title, x, y, series))
+    except OSError as error:
+        raise Refused(f"could not write {path}: {error.strerror}") from None
+
+
+def svg(title: str, x: tuple[str, bool], y: tuple[str, bool], series: list[tuple[str, list[tuple[float, float]]]]) -> str:
+    """Returns a chart. `x` and `y` are (name, is logarithmic), and a series is (name, points). A logarithmic axis
     leaves out points that are not above 0."""
     (x_name, x_log), (y_name, y_log) = x, y
     shown = [
@@ -34,7 +41,7 @@ def write_svg(path, title, x, y, series):
     ]
     points = [point for _, line in shown for point in line]
     if not points:
-        raise Refused(f"no figures for {path}")
+        raise Refused(f"no data for the chart `{title}`")
     across = Axis([a for a, _ in points], x_log, LEFT, WIDTH - RIGHT)
     up = Axis([b for _, b in points], y_log, HEIGHT - BOTTOM, TOP)
     parts = [
@@ -65,10 +72,7 @@ def write_svg(path, title, x, y, series):
         parts.append(text(legend + 20, 36, name, "start"))
         legend += 32 + 7 * len(name)
     parts.append("</svg>")
-    try:
-        Path(path).write_text("\n".join(parts) + "\n")
-    except OSError as error:
-        raise Refused(f"could not write {path}: {error.strerror}") from None
+    return "\n".join(parts) + "\n"
 
 
 def text(x, y, words, anchor, more=""):

@@ -13,7 +13,7 @@ from goals import Key
 # a second build, and through etcd's API with threads for connections.
 OURS, ETCD, API, MANY = "raft", "etcd", goals.API, goals.MANY
 OTHER, OTHER_API = "other build", "other build, etcd's API"
-THREADS, WITH_THREADS = "raft, threads", ", two threads for connections"
+THREADS, WITH_THREADS = "raft, threads", ", two connection threads"
 MANY_KEYS = 1_000_000
 
 LOADS = {
@@ -26,18 +26,18 @@ LOADS = {
     "benchmark": "puts",
 }
 METRICS = {
-    "per_s": "requests per second",
+    "per_s": "throughput, requests/s",
     "p50_ms": "median latency, ms",
     "p99_ms": "p99 latency, ms",
-    "servers_cpu_s": "CPU time of the three servers for a request, ms",
-    "client_cpu_s": "CPU time of the client for a request, ms",
+    "servers_cpu_s": "CPU time per request, all three servers, ms",
+    "client_cpu_s": "client CPU time per request, ms",
 }
 TUNED_WITH_CLIENT = "etcd and client, tuned"
 KILLED = {
     "ours": "this project",
     "etcd": "etcd, default settings",
     "etcd, tuned": "etcd, heartbeat 30 ms, election timeout 300 ms",
-    TUNED_WITH_CLIENT: "etcd, heartbeat 30 ms, election timeout 300 ms, client's timeout 100 ms",
+    TUNED_WITH_CLIENT: "etcd, heartbeat 30 ms, election timeout 300 ms, client timeout 100 ms",
 }
 # The load in the README.
 HEADLINE = Key("writes", 256, clients=100, connections=100)
@@ -108,12 +108,12 @@ def setup(run: Run) -> str:
     optimization = " with profile-guided optimization" if about["profile_guided"] else ""
     lines = [
         f"* Command: `{about['command']}`, {about['date']}.",
-        f"* Programs: commit {about['commit']}, profile `{about['profile']}`{optimization}; etcd {about['etcd']}.",
+        f"* Binaries: commit {about['commit']}, profile `{about['profile']}`{optimization}; etcd {about['etcd']}.",
         (f"* Machine: {counted(host['cores'], 'core')} ({host['cpu']}), {host['memory_gib']} GiB, Linux {host['kernel']}, "
-         f"{host['filesystem']}. The load average was {about['load'][0]} at the start."),
+         f"{host['filesystem']}. Initial load average: {about['load'][0]}."),
     ]
     if run.cells:
-        lines.append(f"* Loads: {counted(about['rounds'], 'round')} of {about['measured_s']:g} s each, on up to {about['keys']} keys.")
+        lines.append(f"* Workloads: {counted(about['rounds'], 'round')} of {about['measured_s']:g} s each, on up to {figure(about['keys'])} keys.")
     return "\n".join(lines)
 
 
@@ -134,34 +134,44 @@ def rates(run: Run) -> str:
         for system, figures in systems.items()
         if sum(figures["not_done"])
     ]
-    note = f"Requests that failed or whose outcome is unknown: {'; '.join(not_done) or 'none'}."
+    note = f"Requests that failed or had an unknown outcome: {'; '.join(not_done) or 'none'}."
     return paragraphs(compared(run, "per_s"), note) if run.cells else ""
 
 
 def api(run: Run) -> str:
     rows: list[list[object]] = [
-        [load_name(key) + suffix, run.spread(key, system, "per_s"), *(times(run.ratios(key, it, system)) for it in ("per_s", "p99_ms"))]
+        [load_name(key), run.spread(key, API, "per_s"), *(times(run.ratios(key, metric, API)) for metric in ("per_s", "p99_ms"))]
         for key, systems in run.cells.items()
-        for system, suffix in ((API, ""), (THREADS, WITH_THREADS))
-        if system in systems
+        if API in systems
     ]
-    return table(["through etcd's API", METRICS["per_s"], "rate / etcd", "p99 latency / etcd"], rows)
+    return table(["etcd API", METRICS["per_s"], "throughput / etcd", "p99 latency / etcd"], rows)
+
+
+def connection_threads(run: Run) -> str:
+    rows: list[list[object]] = [
+        [load_name(key), *(times(run.ratios(key, metric, THREADS, base)) for base in (API, ETCD) for metric in ("per_s", "p99_ms"))]
+        for key, systems in run.cells.items()
+        if THREADS in systems
+    ]
+    ratios = [f"{metric} / {base}" for base in ("default", "etcd") for metric in ("throughput", "p99 latency")]
+    return table(["etcd API" + WITH_THREADS, *ratios], rows)
 
 
 def etcd_benchmark(run: Run) -> str:
-    rows: list[list[object]] = []
-    for key in run.cells:
-        if key.what == "benchmark":
-            ratios = [times(run.ratios(key, metric)) for metric in ("per_s", "p99_ms", "servers_cpu_s")]
-            rows.append([load_name(key), run.spread(key, OURS, "per_s"), *ratios])
-    return table(["by etcd's `benchmark`", METRICS["per_s"], "rate / etcd", "p99 latency / etcd", "CPU time of the servers / etcd"], rows)
+    """Shows only ratios, because this load generator limits the throughput."""
+    rows: list[list[object]] = [
+        [load_name(key), *(times(run.ratios(key, metric)) for metric in ("per_s", "p99_ms", "servers_cpu_s"))]
+        for key in run.cells
+        if key.what == "benchmark"
+    ]
+    return table(["etcd's `benchmark`", "throughput / etcd", "p99 latency / etcd", "server CPU time / etcd"], rows)
 
 
 def many_keys(run: Run) -> str:
     rows: list[list[object]] = [
         [load_name(key), times(run.ratios(key, "per_s", MANY, OURS))] for key, systems in run.cells.items() if MANY in systems
     ]
-    return table([METRICS["per_s"], f"{figure(MANY_KEYS)} keys / {figure(run.about['keys'])} keys"], rows)
+    return table(["throughput", f"{figure(MANY_KEYS)} keys / {figure(run.about['keys'])} keys"], rows)
 
 
 def limits(run: Run) -> str:
@@ -171,9 +181,9 @@ def limits(run: Run) -> str:
         is_largest = key.clients == max(other.clients for other in run.cells if other[:2] == key[:2])
         for system in (OURS, API, THREADS) if is_largest and ETCD in systems else ():
             if used := run.spread(key, system, "busiest_thread_us"):
-                name = load_name(key) + ", through etcd's API" * (system != OURS) + WITH_THREADS * (system == THREADS)
+                name = load_name(key) + ", etcd API" * (system != OURS) + WITH_THREADS * (system == THREADS)
                 rows.append([name, used, figure(float(f"{1e6 / used.median:.2g}"))])
-    return table(["the leader's thread for Raft", "CPU time for a request, µs", "estimated limit, requests per second"], rows)
+    return table(["leader's Raft thread", "CPU time per request, µs", "estimated maximum throughput, requests/s"], rows)
 
 
 def cpu_costs(run: Run) -> str:
@@ -181,7 +191,7 @@ def cpu_costs(run: Run) -> str:
         [costs.OPERATIONS[operation], Spread(it[OURS]), Spread(it[ETCD]), times(Spread([a / b for a, b in zip(it[OURS], it[ETCD], strict=True)]))]
         for operation, it in run.costs.items()
     ]
-    return table(["CPU time of a single member, µs", "this project", "etcd", "this project / etcd"], rows)
+    return table(["CPU time on a single node, µs", "this project", "etcd", "this project / etcd"], rows)
 
 
 def builds(run: Run) -> str:
@@ -189,7 +199,7 @@ def builds(run: Run) -> str:
     for key, systems in run.cells.items():
         for ours, other in ((OURS, OTHER), (API, OTHER_API)):
             if other in systems:
-                way = ", by etcd's `benchmark`" if key.what == "benchmark" else ", through etcd's API" * (ours == API)
+                way = ", by etcd's `benchmark`" if key.what == "benchmark" else ", etcd API" * (ours == API)
                 both_rates = [run.spread(key, system, "per_s") for system in (other, ours)]
                 ratios = [times(run.ratios(key, metric, ours, other)) for metric in ("per_s", "servers_cpu_s")]
                 rows.append([load_name(key) + way, *both_rates, *ratios])
@@ -202,7 +212,7 @@ def memory(run: Run) -> str:
     figures = {"after the first write": [max(run.rest_mib.get(system, [0])) for system in (OURS, ETCD)]}
     for value_bytes in sorted({key.value_bytes for key in run.cells}):
         keys = [key for key in run.cells if key.value_bytes == value_bytes]
-        figures[f"peak of all loads with values of {common.bytes_in_words(value_bytes)}"] = [
+        figures[f"peak with {common.bytes_in_words(value_bytes)} values"] = [
             max((peak for key in keys for peak in run.rounds(key, system, "peak_mib")), default=0) for system in (OURS, ETCD)
         ]
     rows: list[list[object]] = [
@@ -210,7 +220,7 @@ def memory(run: Run) -> str:
         for name, (ours, theirs) in figures.items()
         if ours
     ]
-    return table(["memory of the largest server, MiB", "this project", "etcd", "this project / etcd"], rows)
+    return table(["highest RSS of any node, MiB", "this project", "etcd", "this project / etcd"], rows)
 
 
 def long_load(run: Run) -> str:
@@ -240,7 +250,7 @@ def failover(run: Run) -> str:
         for name, it in systems.items():
             outages = [figure(it[key]) for key in ("median_ms", "p90_ms", "worst_ms")]
             rows.append([fault, KILLED[name], it["count"], *outages, it["unknown"], it.get("verdict")])
-    titles = ["outage after a signal to the leader", "system", "outages", "median, ms", "p90, ms", "longest, ms"]
+    titles = ["signal to the leader", "system", "write outages", "median, ms", "p90, ms", "max, ms"]
     return table([*titles, "writes with unknown outcome", "verdict"], rows)
 
 
@@ -252,17 +262,17 @@ def failover_steps(run: Run) -> str:
 def machine(run: Run) -> str:
     """The disk and the loopback interface, before and after the loads."""
     probes = {
-        "write and `fdatasync` of 4 KiB": [floor["sync"][0] for floor in run.floors],
-        "the same by three processes at once": [floor["sync"][1] for floor in run.floors],
-        "round trip of 200 B between two processes": [floor["round_trip"].get("processes") for floor in run.floors],
+        "4 KiB write and `fdatasync`": [floor["sync"][0] for floor in run.floors],
+        "… in three concurrent processes": [floor["sync"][1] for floor in run.floors],
+        "200 B round trip between two processes": [floor["round_trip"].get("processes") for floor in run.floors],
     }
     rows: list[list[object]] = [
         [name, *(Spread([probe[key] for probe in found]) for key in ("p50_us", "p99_us"))]
         for name, found in probes.items()
         if all(found)
     ]
-    rows.append(["lowest possible latency of a write: two round trips and a sync", Spread([it["floor_us"] for it in run.floors]), None])
-    return table(["the machine without servers", "median, µs", "p99, µs"], rows)
+    rows.append(["lowest possible write latency: two round trips and an fsync", Spread([it["floor_us"] for it in run.floors]), None])
+    return table(["idle machine", "median, µs", "p99, µs"], rows)
 
 
 def headline(run: Run) -> str:
@@ -271,20 +281,23 @@ def headline(run: Run) -> str:
     if not (ours and same and theirs and our_reads and their_reads and run.kills and run.large_kills and run.freezes):
         return ""
 
+    def per_second(throughput: Spread) -> str:
+        return f"{figure(throughput.median)}/s"
+
     def outages(systems: dict[str, dict[str, Any]], etcd: str = "etcd") -> list[str]:
         return [f"{figure(systems[name]['median_ms'])} ms" for name in ("ours", etcd)]
 
-    rate = f"writes per second by {HEADLINE.clients} clients of etcd's API, each with its own connection"
+    rate = f"write throughput, {HEADLINE.clients} clients on separate connections, etcd API"
     rows: list[list[object]] = [
-        [rate, figure(same.median), figure(theirs.median)],
-        ["the same with this project's own client", figure(ours.median), "–"],
-        ["linearizable reads per second by these clients, through each store's own API", figure(our_reads.median), figure(their_reads.median)],
-        ["time without a write after the leader's process is killed", *outages(run.kills)],
-        [f"the same with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
-        ["time without a write after the leader freezes", *outages(run.freezes)],
-        ["the same if etcd has our election timeout of 300 ms, and its client waits only 100 ms", *outages(run.freezes, TUNED_WITH_CLIENT)],
+        [rate, per_second(same), per_second(theirs)],
+        ["… with the native API", per_second(ours), "–"],
+        ["linearizable read throughput, same clients, each store's native API", per_second(our_reads), per_second(their_reads)],
+        ["write outage after the leader is killed", *outages(run.kills)],
+        [f"… with {common.bytes_in_words(run.about['large_bytes'])} of data", *outages(run.large_kills)],
+        ["write outage after the leader is paused", *outages(run.freezes)],
+        ["… with etcd tuned to our 300 ms election timeout and a 100 ms client timeout", *outages(run.freezes, TUNED_WITH_CLIENT)],
     ]
-    where = f"three nodes and their clients on one machine with {run.about['machine']['cores']} cores"
+    where = f"three nodes and their clients on one {run.about['machine']['cores']}-core machine"
     return table([where, "this project", f"etcd {run.about['etcd']}"], rows)
 
 
@@ -308,6 +321,7 @@ def report(run: Run) -> str:
         many_keys(run),
         cpu_costs(run),
         etcd_benchmark(run),
+        connection_threads(run),
         api(run),
         rates(run),
     )

@@ -64,7 +64,7 @@ parts, for --only:
 another etcd. The script builds the programs of the packages with scripts/build-dist, which needs llvm-profdata for the
 fastest build. With RAFT_BIN=DIR, the script uses the programs in DIR and builds nothing.
 A run without options and without RAFT_BIN also runs scripts/bench-etcd-api and scripts/bench-large-states,
-and writes all figures into docs/measured, docs/reference/performance.md and README.md. It needs 20 GiB of memory.
+and writes all figures into docs/measured, the manual and README.md. It needs 20 GiB of memory.
 Do not use the machine during the measurement. Compare only figures of the same table.
 """
 

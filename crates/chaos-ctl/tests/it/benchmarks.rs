@@ -1,6 +1,5 @@
 //! The benchmark scripts must run, print everything that was requested, and leave no files behind.
-//! The loads are too short for meaningful results. The pages must show the figures of the published
-//! run.
+//! The runs are too short for meaningful results. The pages must match the published data.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -25,8 +24,8 @@ fn printed(name: &str, args: &[&str]) -> String {
     text(&output.stdout)
 }
 
-/// The error of a script that must refuse its input.
-fn refused(name: &str, args: &[&str]) -> String {
+/// The error of a script that must reject its input.
+fn rejected(name: &str, args: &[&str]) -> String {
     let output = script(name, args);
     let stderr = text(&output.stderr);
     assert!(output.status.code() == Some(2) && stderr.starts_with("error: "), "{stderr}");
@@ -35,7 +34,9 @@ fn refused(name: &str, args: &[&str]) -> String {
 }
 
 const DATA: &str = "docs/measured/etcd.json";
-const PAGES: [&str; 2] = ["README.md", "docs/reference/performance.md"];
+const CHART: &str = "docs/reference/throughput.svg";
+const PAGES: [&str; 4] =
+    ["README.md", "docs/reference/performance.md", "docs/dev/running-benchmarks.md", CHART];
 
 /// Copies the pages and their data into a new directory. Also returns the parsed data.
 fn copy_of_pages() -> (tempfile::TempDir, Value) {
@@ -52,12 +53,12 @@ fn copy_of_pages() -> (tempfile::TempDir, Value) {
     (dir, serde_json::from_slice(&fs::read(root().join(DATA)).unwrap()).unwrap())
 }
 
-fn pages(root: &Path) -> [String; 2] {
+fn pages(root: &Path) -> [String; 4] {
     PAGES.map(|page| fs::read_to_string(root.join(page)).unwrap())
 }
 
 #[test]
-fn the_pages_show_the_figures_of_the_published_run() {
+fn the_pages_match_the_published_data() {
     if !has_python() {
         return;
     }
@@ -67,11 +68,25 @@ fn the_pages_show_the_figures_of_the_published_run() {
     assert_eq!(about["profile_guided"], true);
 }
 
-/// The pages show the median of the ratios within each round, which is 3 here. The ratio of the
-/// medians would be 2.
+#[test]
+fn a_stale_chart_fails_the_check_and_is_redrawn() {
+    if !has_python() {
+        return;
+    }
+    let (dir, _) = copy_of_pages();
+    let copy = dir.path().to_str().unwrap();
+    fs::write(dir.path().join(CHART), "<svg/>").unwrap();
+    let stderr = rejected("bench-pages", &["--root", copy, "--check"]);
+    assert!(stderr.contains(CHART), "{stderr}");
+
+    printed("bench-pages", &["--root", copy]);
+    assert_eq!(pages(dir.path()), pages(&root()));
+}
+
+/// The pages show the median per-round ratio, which is 3 here. The ratio of the medians is 2.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
+fn new_results_update_the_pages_with_per_round_ratios() {
     if !has_python() {
         return;
     }
@@ -84,15 +99,15 @@ fn new_figures_reach_both_pages_with_the_ratios_within_each_round() {
         }
     }
     fs::write(dir.path().join(DATA), data.to_string()).unwrap();
-    let stderr = refused("bench-pages", &["--root", copy, "--check"]);
-    assert!(stderr.contains("README.md and docs/reference/performance.md"), "{stderr}");
+    let stderr = rejected("bench-pages", &["--root", copy, "--check"]);
+    assert!(PAGES.iter().all(|page| stderr.contains(page)), "{stderr}");
     assert_eq!(pages(dir.path()), pages(&root()));
 
     printed("bench-pages", &["--root", copy]);
     printed("bench-pages", &["--root", copy, "--check"]);
-    let [readme, page] = pages(dir.path());
+    let [readme, page, ..] = pages(dir.path());
     assert!(
-        readme.contains("| 2 000 |\n| the same with") && readme.contains("client | 4 000 |"),
+        readme.contains("| 2 000/s |\n| … with") && readme.contains("native API | 4 000/s |"),
         "{readme}"
     );
     let row = "| 4 000 (3 000–20 000) | 2 000 (1 000–4 000) | **3.00×** (1.00–10.0) |";
@@ -107,31 +122,31 @@ fn incomplete_data_or_markers_change_no_page() {
     }
     let (_, mut without_kills) = copy_of_pages();
     without_kills["kills"] = json!({});
-    let [_, page] = pages(&root());
+    let [_, page, ..] = pages(&root());
     let without_end = page.replacen("<!-- end of figures -->", "", 1);
     for (file, content, expected) in [
         (DATA, without_kills.to_string(), "no figures for the part `headline`"),
         (DATA, "{}".to_owned(), "is not the data of a run"),
-        (PAGES[1], without_end, "must contain `<!-- figures: setup -->` once"),
+        (PAGES[1], without_end, "must contain `<!-- figures: headline -->` once"),
         (PAGES[1], format!("{page}<!-- figures: other -->"), "the unknown part `other`"),
     ] {
         let (dir, _) = copy_of_pages();
         fs::write(dir.path().join(file), content).unwrap();
         let before = pages(dir.path());
-        let stderr = refused("bench-pages", &["--root", dir.path().to_str().unwrap()]);
+        let stderr = rejected("bench-pages", &["--root", dir.path().to_str().unwrap()]);
         assert!(stderr.contains(expected), "{stderr}");
         assert_eq!(pages(dir.path()), before);
     }
 }
 
-/// Probes for the tools of the scripts that measure. Their output names the commit.
+/// Checks for the tools that the benchmark scripts need. They use git to report the commit.
 fn can_measure() -> bool {
     has_python() && installed("git").is_some()
 }
 
-/// A directory for clusters that does not exist yet. The script must remove it at the end.
-fn place(dir: &tempfile::TempDir) -> PathBuf {
-    dir.path().join("place")
+/// A cluster directory that does not exist yet. The script must remove it before it exits.
+fn work_dir(dir: &tempfile::TempDir) -> PathBuf {
+    dir.path().join("work_dir")
 }
 
 #[test]
@@ -142,100 +157,101 @@ fn benchmark_compares_with_etcd() {
     }
     let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
-    let place = place(&dir);
+    let work_dir = work_dir(&dir);
     let file = dir.path().join("figures.json");
     let mut args = vec!["-c", "2", "--value-sizes", "64", "-z", "200ms", "--rounds", "2"];
     args.extend(["--separate", "2"]);
-    args.extend(["--keys", "20", "--in-flight", "8", "--dir", place.to_str().unwrap()]);
+    args.extend(["--keys", "20", "--in-flight", "8", "--dir", work_dir.to_str().unwrap()]);
     args.extend(["--only", "writes stale streams memory", "--out", file.to_str().unwrap()]);
     let server = built("raft-server");
     args.extend(["--other-build", server.parent().unwrap().to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
     for line in [
         "### Comparison with etcd ",
-        "| lowest possible latency of a write",
+        "| lowest possible write latency",
         "| writes, 64 B, 2 clients, 1 connection | ",
         "| writes, 64 B, 2 clients, 2 connections | ",
         "| stale reads, 64 B, 2 clients, 1 connection | ",
         "| writes over one stream, 64 B, 8 in flight, 1 connection | ",
-        "| requests per second | `",
+        "| throughput, requests/s | `",
         "| after the first write | ",
     ] {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "no {line:?} in\n{shown}");
     }
-    let figures: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-    let cells = figures["cells"].as_array().unwrap();
-    assert_eq!(cells.len(), 5, "{figures:#}");
+    let results: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    let cells = results["cells"].as_array().unwrap();
+    assert_eq!(cells.len(), 5, "{results:#}");
     for cell in cells {
         let rates = cell["figures"]["raft"]["per_s"].as_array().unwrap();
         assert!(rates.len() == 2 && rates[0].as_f64().unwrap() > 0.0, "{cell:#}");
         assert!(cell["figures"]["other build"].is_object(), "{cell:#}");
         assert_eq!(cell["figures"]["etcd"].is_null(), cell["what"] == "streams", "{cell:#}");
     }
-    assert!(!place.exists());
+    assert!(!work_dir.exists());
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn leaders_are_frozen_and_killed_with_data_in_both_systems() {
+fn leaders_are_paused_and_killed_with_data_in_both_systems() {
     if !can_measure() || installed("etcd").is_none() {
         return;
     }
     let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
-    let place = place(&dir);
+    let work_dir = work_dir(&dir);
     let mut args = vec!["--only", "freezes large-kills", "--kills", "1", "--join-size", "64k"];
-    args.extend(["--dir", place.to_str().unwrap()]);
+    args.extend(["--dir", work_dir.to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
     for system in ["this project", "etcd, default settings"] {
         let row = format!("\n| SIGKILL, with 64 KiB of data | {system} | 1 | ");
         assert!(shown.contains(&row), "{shown}");
     }
-    // No system can replace a frozen leader much sooner than after 300 ms.
+    // No system can replace a paused leader in much less than 300 ms.
     let freezes: Vec<&str> = shown.lines().filter(|line| line.starts_with("| SIGSTOP")).collect();
     assert_eq!(freezes.len(), 3, "{shown}");
     for row in freezes {
         let median_ms = row.split(" | ").nth(3).unwrap().replace(' ', "");
         assert!(median_ms.parse::<f64>().unwrap() >= 100.0, "{row}");
     }
-    assert!(!place.exists());
+    assert!(!work_dir.exists());
 }
 
 /// A page includes this output, so the output must contain no other part of the benchmark.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn distant_members_are_measured_alone() {
+fn the_cross_region_benchmark_runs_alone() {
     if !can_measure() || installed("etcd").is_none() {
         return;
     }
     let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
-    let place = place(&dir);
+    let work_dir = work_dir(&dir);
     let mut args = vec!["--only", "distance join", "--round-trips", "20", "--join-size", "64k"];
-    args.extend(["-z", "10ms", "--rounds", "1", "--dir", place.to_str().unwrap()]);
+    args.extend(["-z", "10ms", "--rounds", "1", "--dir", work_dir.to_str().unwrap()]);
     let shown = printed("bench-vs-etcd.sh", &args);
     assert!(shown.starts_with("Command: ") && !shown.contains("###"), "{shown}");
+    assert!(!shown.contains("goal") && !shown.contains("minimum"), "{shown}");
     assert_eq!(shown.matches("\n| 20 ms, ").count(), 8, "{shown}");
-    assert!(shown.contains("\n| 60 ms, 64 KiB in values of 4 KiB | "), "{shown}");
-    // Each put needs a round trip. A busy machine only lowers the rates.
+    assert!(shown.contains("\n| 60 ms, 64 KiB in 4 KiB values | "), "{shown}");
+    // Each put needs a round trip. A busy machine only lowers the throughput.
     let row = shown.lines().find(|line| line.contains("puts at the leader, 1 client")).unwrap();
     for rate in row.split(" | ").skip(1).take(2) {
         assert!(rate.parse::<f64>().unwrap() <= 50.0, "{row}");
     }
-    assert!(!place.exists());
+    assert!(!work_dir.exists());
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn growth_is_a_table_and_a_picture_for_each_part() {
+fn growth_is_a_table_and_a_chart_for_each_part() {
     if !can_measure() {
         return;
     }
     let _permit = Permit::load();
     let dir = tempfile::tempdir().unwrap();
-    let place = place(&dir);
+    let work_dir = work_dir(&dir);
     let out = dir.path().join("out");
-    let mut args = vec![out.to_str().unwrap(), "--dir", place.to_str().unwrap(), "-z", "200ms"];
+    let mut args = vec![out.to_str().unwrap(), "--dir", work_dir.to_str().unwrap(), "-z", "200ms"];
     args.extend(["-c", "2", "--nodes", "1 3", "--value-sizes", "16 4k", "--keys", "50 100"]);
     args.extend(["--soak", "1s", "--interval", "200ms", "--log", "50 100"]);
     printed("bench-growth", &args);
@@ -248,15 +264,15 @@ fn growth_is_a_table_and_a_picture_for_each_part() {
     ] {
         let table = fs::read_to_string(out.join(part).with_extension("csv")).unwrap();
         assert!(table.starts_with(first) && rows < table.lines().count(), "{part}:\n{table}");
-        let picture = fs::read_to_string(out.join(part).with_extension("svg")).unwrap();
-        assert!(picture.starts_with("<svg ") && picture.contains("<circle "), "{part}:\n{picture}");
+        let chart = fs::read_to_string(out.join(part).with_extension("svg")).unwrap();
+        assert!(chart.starts_with("<svg ") && chart.contains("<circle "), "{part}:\n{chart}");
     }
-    assert!(!place.exists());
+    assert!(!work_dir.exists());
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn benchmark_invalid_options_are_refused() {
+fn benchmark_invalid_options_are_rejected() {
     if !has_python() {
         return;
     }
@@ -272,7 +288,7 @@ fn benchmark_invalid_options_are_refused() {
         ("bench-vs-etcd.sh", &["--value-sizes", ""], "the list is empty"),
         ("bench-vs-etcd.sh", &["-z", "0s"], "invalid duration `0s`"),
     ] {
-        let stderr = refused(name, args);
+        let stderr = rejected(name, args);
         assert!(stderr.contains(expected), "{stderr}");
     }
 }
