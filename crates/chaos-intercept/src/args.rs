@@ -1,4 +1,4 @@
-//! The settings of a launcher, and their form as arguments.
+//! Launcher settings, and their encoding as command-line arguments.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -9,17 +9,18 @@ use crate::Disk;
 /// The first argument of a launcher.
 pub(crate) const LAUNCH: &str = "__launch";
 
-/// The calls that a launcher intercepts. Without redirects and disk, it installs no filter.
+/// Specifies which system calls a launcher intercepts. With no redirects and no disk, it does not
+/// install a filter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Launcher {
-    /// For each real port of another node, the address of the proxy.
+    /// Maps each real port of the other nodes to its proxy address.
     pub redirects: BTreeMap<u16, SocketAddr>,
     /// The simulated disk.
     pub disk: Option<Disk>,
 }
 
 impl Launcher {
-    /// The arguments with which `chaos-ctl` runs a command below this launcher.
+    /// The arguments that make `chaos-ctl` run `command` under this launcher.
     pub fn args(&self, command: &[OsString]) -> Vec<OsString> {
         let mut args = vec![OsString::from(LAUNCH)];
         for (port, proxy) in &self.redirects {
@@ -41,7 +42,7 @@ impl Launcher {
         !self.redirects.is_empty() || self.disk.is_some()
     }
 
-    /// Reads the arguments after [`LAUNCH`], and returns the settings and the command.
+    /// Parses the arguments after [`LAUNCH`] into the settings and the command.
     pub(crate) fn parse(mut args: impl Iterator<Item = OsString>) -> Option<(Self, Vec<OsString>)> {
         let mut launcher = Self::default();
         loop {

@@ -1,10 +1,10 @@
-//! Joins the attempts of a call that signals interrupt.
+//! Handles system call restarts by carrying state across the attempts of an interrupted call.
 //!
-//! Before Linux 5.19, a signal interrupts a call even while the launcher works on it, and the reply
-//! is lost. If the kernel restarts the call, or the program retries it after EINTR, it arrives as
-//! a new call. So the calls of one thread with the same number run one after the other, and a call
-//! whose reply was lost leaves its [`Progress`] to the next one. That may still be an unrelated
-//! call, so no reply is reused unless it concerns the same socket or file.
+//! Before Linux 5.19, a signal interrupts a call even while the launcher is handling it, and the
+//! reply is lost. If the kernel restarts the call, or the application retries it after EINTR, it
+//! arrives as a new call. Calls with the same thread and syscall number are therefore serialized,
+//! and a call whose reply was lost passes its [`Progress`] to the next one. That may still be an
+//! unrelated call, so a reply is reused only for the same socket or file.
 
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
@@ -18,19 +18,19 @@ use parking_lot::Mutex;
 use crate::caller::{Caller, Reply};
 use crate::sys::Listener;
 
-/// For this time, an interrupted call may explain the exit of a node.
+/// A node exit within this time of an interrupted call may have been caused by it.
 pub(crate) const EXCUSE_TIME: Duration = Duration::from_secs(1);
 
-/// What the earlier attempts of a call have done.
+/// The work done by earlier attempts of a call.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
-    /// The end of the delay of a slow sync.
+    /// When the injected sync delay expires.
     pub(crate) slowed_until: Option<Instant>,
-    /// How many attempts were interrupted while the launcher read the file.
+    /// The number of attempts interrupted while the launcher was reading the file.
     pub(crate) interrupted_copies: u32,
     /// The inode of the socket that the launcher has connected, and the result.
     pub(crate) connected: Option<(u64, Reply)>,
-    /// The file that the launcher has opened, and the flags of the call.
+    /// The file opened by the launcher, and the `open` flags.
     pub(crate) opened: Option<(OpenedFile, i32)>,
     interrupted_at: Option<Instant>,
 }
@@ -39,24 +39,24 @@ pub(crate) struct Progress {
 #[derive(Debug)]
 pub(crate) enum OpenedFile {
     InLauncher(OwnedFd),
-    /// The caller has this file descriptor, but does not know it yet.
+    /// The descriptor is installed in the caller, which has not received its number yet.
     InCaller(i32),
 }
 
-/// The calls that have not had a reply, by thread and number.
+/// Calls awaiting a reply, keyed by thread and syscall number.
 #[derive(Debug, Default)]
 pub(crate) struct PendingCalls(Mutex<BTreeMap<(u32, i32), Arc<PendingCall>>>);
 
 #[derive(Debug, Default)]
 struct PendingCall {
-    /// The id of the latest attempt. The kernel counts ids upwards.
+    /// The ID of the latest attempt. The kernel assigns increasing IDs.
     latest: AtomicU64,
     /// Locked during an attempt.
     progress: Mutex<Progress>,
 }
 
 impl PendingCalls {
-    /// Runs the handler after the earlier attempts of the call, and sends its reply.
+    /// Waits for earlier attempts of the call, then runs the handler and sends its reply.
     pub(crate) fn attempt(
         &self,
         listener: &Listener,
@@ -81,7 +81,7 @@ impl PendingCalls {
         self.remove_finished();
     }
 
-    /// Whether a call is in progress, or was interrupted shortly before this time and not retried.
+    /// Whether a call is in progress, or was interrupted shortly before `time` and not retried.
     pub(crate) fn has_unanswered(&self, time: Instant) -> bool {
         self.0.lock().values().any(|pending| match pending.progress.try_lock() {
             Some(progress) => progress.interrupted_at.is_some_and(|at| time < at + EXCUSE_TIME),
@@ -92,7 +92,7 @@ impl PendingCalls {
     fn remove_finished(&self) {
         self.0.lock().retain(|(thread, _), pending| {
             let Some(idle) = Arc::get_mut(pending) else { return true };
-            // A stopped thread restarts its call after any time.
+            // A stopped thread may restart its call arbitrarily late.
             idle.progress.get_mut().interrupted_at.is_some_and(|at| {
                 at.elapsed() < EXCUSE_TIME || Path::new(&format!("/proc/{thread}")).exists()
             })

@@ -1,4 +1,4 @@
-//! A thread that waits in an intercepted call: its arguments, its memory and its files.
+//! Access to the arguments, memory and files of a thread blocked in an intercepted system call.
 
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
@@ -14,7 +14,7 @@ use rustix::process::{Pid, PidfdFlags, PidfdGetfdFlags, pidfd_getfd, pidfd_open}
 use crate::attempts::Progress;
 use crate::sys::Listener;
 
-/// The answer to a call.
+/// The reply to an intercepted call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Reply {
     /// The kernel executes the call.
@@ -23,7 +23,7 @@ pub(crate) enum Reply {
     Fail(Errno),
 }
 
-/// A thread that waits for the answer to a call.
+/// A thread blocked in an intercepted call.
 #[derive(Debug)]
 pub(crate) struct Caller<'a> {
     listener: &'a Listener,
@@ -41,7 +41,7 @@ impl<'a> Caller<'a> {
         Self { listener, call, is_answered: Cell::new(false), progress: progress.into() }
     }
 
-    /// An argument that is an address or a size.
+    /// A pointer or size argument.
     pub(crate) fn word(&self, place: usize) -> u64 {
         self.call.data.args[place]
     }
@@ -52,8 +52,8 @@ impl<'a> Caller<'a> {
         self.word(place) as i32
     }
 
-    /// Whether the thread still waits. If not, it was killed or interrupted, and errors in reading
-    /// its state mean nothing.
+    /// Whether the thread is still blocked. If not, it was killed or interrupted, and errors from
+    /// reading its state are meaningless.
     pub(crate) fn is_waiting(&self) -> bool {
         self.listener.is_waiting(self.call.id)
     }
@@ -63,12 +63,12 @@ impl<'a> Caller<'a> {
         self.is_answered.get()
     }
 
-    /// Whether the thread has left the call without a reply, and may have survived that.
+    /// Whether the thread left the call without a reply, and may still be alive.
     pub(crate) fn is_interrupted(&self) -> bool {
         self.listener.is_interruptible && !self.is_answered() && !self.is_waiting()
     }
 
-    /// Whether the thread runs on after an interruption: it is neither killed nor stopped.
+    /// Whether the thread kept running after an interruption, rather than being killed or stopped.
     pub(crate) fn has_moved_on(&self) -> bool {
         const HALTING: u64 = (1 << (libc::SIGKILL - 1)) | (1 << (libc::SIGSTOP - 1));
         let runs = || {
@@ -79,12 +79,13 @@ impl<'a> Caller<'a> {
         if !self.is_interrupted() || !runs() {
             return false;
         }
-        // For a moment, SIGSTOP is no longer pending, and has not stopped the thread yet.
+        // There is a short window in which SIGSTOP is no longer pending but has not yet stopped the
+        // thread.
         std::thread::park_timeout(Duration::from_millis(1));
         runs()
     }
 
-    /// A path in the thread's directory in `/proc`.
+    /// A path in the thread's `/proc` directory.
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         format!("/proc/{}/{name}", self.call.pid).into()
     }
@@ -98,7 +99,7 @@ impl<'a> Caller<'a> {
         Ok(bytes)
     }
 
-    /// The value of a line of the thread's `status`.
+    /// The value of a field in the thread's `status` file.
     pub(crate) fn status(&self, key: &str) -> io::Result<String> {
         let status = fs::read(self.path("status"))?;
         let status = String::from_utf8_lossy(&status);
@@ -106,7 +107,7 @@ impl<'a> Caller<'a> {
         Ok(value.ok_or(io::ErrorKind::InvalidData)?.trim().to_owned())
     }
 
-    /// Duplicates a descriptor of the thread.
+    /// Duplicates one of the thread's file descriptors.
     pub(crate) fn duplicate(&self, fd: i32) -> io::Result<OwnedFd> {
         const PIDFD_THREAD: PidfdFlags = PidfdFlags::from_bits_retain(libc::O_EXCL.cast_unsigned());
         let open = |pid, flags| pidfd_open(Pid::from_raw(pid).ok_or(Errno::SRCH)?, flags);
@@ -120,7 +121,7 @@ impl<'a> Caller<'a> {
         Ok(pidfd_getfd(owner, fd, PidfdGetfdFlags::empty())?)
     }
 
-    /// Gives an open file to the thread, and returns the answer to its `open`.
+    /// Installs a file descriptor in the thread, and returns the reply to its `open`.
     pub(crate) fn add_file(&self, file: BorrowedFd<'_>, open_flags: i32) -> Reply {
         let flags = (open_flags & libc::O_CLOEXEC).cast_unsigned();
         match self.listener.add_file(self.call.id, file, flags) {
@@ -129,7 +130,7 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// Sends a reply, unless the thread has one already.
+    /// Sends a reply, unless the thread has already received one.
     pub(crate) fn answer(&self, reply: Reply) {
         const CONTINUE: u32 = 1;
         if self.is_answered() {
@@ -141,7 +142,7 @@ impl<'a> Caller<'a> {
             Reply::Fail(errno) => (0, -errno.raw_os_error(), 0),
         };
         let response = libc::seccomp_notif_resp { id: self.call.id, val, error, flags };
-        // This fails only if the thread was killed or interrupted meanwhile.
+        // This fails only if the thread was killed or interrupted in the meantime.
         self.is_answered.set(self.listener.send(response).is_ok());
     }
 }

@@ -1,5 +1,5 @@
 //! Probes which faults a launcher can inject on this machine. Each probe runs a real launcher, and
-//! its error says what the machine lacks.
+//! its error reports the missing capability.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -14,7 +14,7 @@ use tempfile::TempDir;
 
 use crate::{Disk, Launcher};
 
-/// The first arguments of the commands that the probes run.
+/// The first argument of each probe command.
 pub(crate) const CONNECT: &str = "__connect";
 pub(crate) const WRITE: &str = "__write";
 
@@ -24,7 +24,7 @@ const CONNECT_TIME_MAX: Duration = Duration::from_secs(10);
 const FILE: &str = "log";
 const SYNCED: &[u8] = b"synced";
 
-/// Redirects a connection. That needs the filter, the memory of a child process and `pidfd_getfd`.
+/// Redirects a connection. This requires the filter, access to a child's memory, and `pidfd_getfd`.
 pub fn check_links(chaos_ctl: &Path) -> Result<(), String> {
     let listen = || {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
@@ -52,12 +52,12 @@ pub fn check_disks(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
     if fs::read(disk.data.join(FILE)).is_ok_and(|content| content == SYNCED) {
         return Ok(());
     }
-    Err(format!("in {place}, a simulated power loss did not leave exactly the synced data"))
+    Err(format!("in {place}, a simulated power loss did not preserve exactly the synced data"))
 }
 
 /// Runs [`write()`] on a new simulated disk.
 fn written_disk(chaos_ctl: &Path, dir: &Path) -> Result<(Disk, TempDir), String> {
-    // The full error contains a random name, so callers could not merge equal reasons.
+    // The full error contains a random name, which would keep callers from deduplicating it.
     let failed =
         |error: io::Error| format!("could not write to {}: {}", dir.display(), error.kind());
     let root = TempDir::with_prefix_in(".chaos-ctl-probe-", dir).map_err(failed)?;
@@ -73,7 +73,7 @@ fn written_disk(chaos_ctl: &Path, dir: &Path) -> Result<(Disk, TempDir), String>
     Ok((disk, root))
 }
 
-/// Runs the command of a probe below a launcher.
+/// Runs a probe command under a launcher.
 fn run(chaos_ctl: &Path, launcher: &Launcher, name: &str, arg: OsString) -> Result<(), String> {
     let output = Command::new(chaos_ctl)
         .args(launcher.args(&[chaos_ctl.into(), name.into(), arg]))
@@ -88,8 +88,7 @@ fn run(chaos_ctl: &Path, launcher: &Launcher, name: &str, arg: OsString) -> Resu
     })
 }
 
-/// The command that probes disks: it leaves synced and unsynced data, and opens a file with
-/// `O_DSYNC`.
+/// The disk probe command. It leaves synced and unsynced data, and opens a file with `O_DSYNC`.
 pub(crate) fn write(dir: Option<OsString>) -> Result<ExitCode, String> {
     let write_in = |dir: &Path| {
         let mut file = File::create(dir.join(FILE))?;
@@ -99,15 +98,15 @@ pub(crate) fn write(dir: Option<OsString>) -> Result<ExitCode, String> {
         let synchronous = dir.join("synchronous");
         File::options().write(true).create_new(true).custom_flags(libc::O_DSYNC).open(synchronous)
     };
-    write_in(dir.ok_or("the directory is missing")?.as_ref())
+    write_in(dir.ok_or("missing directory argument")?.as_ref())
         .map(|_file| ExitCode::SUCCESS)
         .map_err(|error| format!("a test write failed: {error}"))
 }
 
-/// The command that probes links.
+/// The link probe command.
 pub(crate) fn connect(address: Option<OsString>) -> Result<ExitCode, String> {
     let address = address.and_then(|address| address.to_str()?.parse::<SocketAddr>().ok());
-    TcpStream::connect_timeout(&address.ok_or("the address is invalid")?, CONNECT_TIME_MAX)
+    TcpStream::connect_timeout(&address.ok_or("invalid address")?, CONNECT_TIME_MAX)
         .map(|_stream| ExitCode::SUCCESS)
         .map_err(|error| format!("a redirected connection failed: {error}"))
 }

@@ -1,7 +1,7 @@
-//! Redirects TCP connections to proxies.
+//! Transparently redirects TCP connections to proxies by intercepting `connect`.
 //!
-//! The launcher connects the program's own socket, so the options and the blocking mode of the socket
-//! stay as they are.
+//! The launcher connects the application's own socket, which preserves its options and blocking
+//! mode.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,12 +19,12 @@ use rustix::net::{
 use crate::caller::{Caller, Reply};
 use crate::print_error;
 
-/// For each real port, the address of its proxy.
+/// Maps each real port to its proxy address.
 #[derive(Debug)]
 pub(crate) struct Redirects(pub(crate) BTreeMap<u16, SocketAddr>);
 
 impl Redirects {
-    /// A connection that the launcher cannot examine fails, because it might bypass a proxy.
+    /// Fails closed: a connection that the launcher cannot inspect might bypass a proxy.
     pub(crate) fn on_connect(&self, caller: &Caller<'_>) -> Reply {
         static PRINTED: Once = Once::new();
         self.redirect(caller).unwrap_or_else(|error| {
@@ -71,16 +71,16 @@ impl Redirects {
 
         // A second `connect` for the same call would fail with EALREADY or EISCONN.
         let inode =
-            fstat(&socket).map_err(|error| format!("could not examine a socket: {error}"))?.st_ino;
+            fstat(&socket).map_err(|error| format!("could not stat a socket: {error}"))?.st_ino;
         if let Some((connected, reply)) = caller.progress.borrow().connected
             && connected == inode
         {
             return Ok(reply);
         }
 
-        // A proxy accepts even while its target is down, so the launcher refuses in its place. A
-        // kernel without socket diagnostics finds no listener at all, not even the proxy. The proxy
-        // then gets the connection.
+        // A proxy accepts connections even while its target is down, so the launcher refuses them
+        // instead. A kernel without socket diagnostics reports no listeners, not even the proxy. In
+        // that case, the connection goes to the proxy.
         if matches!(has_listener(real), Ok(false)) && matches!(has_listener(proxy), Ok(true)) {
             return Ok(Reply::Fail(Errno::CONNREFUSED));
         }
@@ -93,7 +93,7 @@ impl Redirects {
 fn connect(socket: &OwnedFd, target: SocketAddr, proxy: SocketAddr) -> Result<(), Errno> {
     let ip = match (target, proxy.ip()) {
         (SocketAddr::V6(_), IpAddr::V4(ip)) => {
-            // A bound socket refuses this option. If it then stays IPv6-only, `connect` fails too.
+            // A bound socket rejects this option. If it then stays IPv6-only, `connect` fails too.
             sockopt::set_ipv6_v6only(socket, false).ok();
             ip.to_ipv6_mapped().into()
         }
@@ -102,7 +102,7 @@ fn connect(socket: &OwnedFd, target: SocketAddr, proxy: SocketAddr) -> Result<()
     rustix::net::connect(socket, &SocketAddr::new(ip, proxy.port()))
 }
 
-/// Reads a `sockaddr_in` or a `sockaddr_in6`.
+/// Parses a `sockaddr_in` or a `sockaddr_in6`.
 fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
     let family = field(bytes, offset_of!(libc::sockaddr, sa_family))?;
     let ip = match i32::from(u16::from_ne_bytes(family)) {
@@ -121,19 +121,19 @@ fn field<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
     bytes.get(offset..)?.first_chunk().copied()
 }
 
-/// The address at which a connection to the target arrives. `None` if that is on another host.
+/// The local address that a connection to `target` reaches, or `None` if the target is remote.
 fn on_this_machine(target: SocketAddr) -> Option<SocketAddr> {
     let ip = match target.ip().to_canonical() {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv4Addr::LOCALHOST.into(),
         IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
         ip => ip,
     };
-    // Only an address of this machine can be bound. A node may advertise that of a network card.
+    // Only local addresses can be bound. A node may advertise a network interface's address.
     let is_own = ip.is_loopback() || UdpSocket::bind((ip, 0)).is_ok();
     is_own.then(|| SocketAddr::new(ip, target.port()))
 }
 
-/// Asks the kernel whether a socket would accept a connection to this address; see `sock_diag(7)`.
+/// Queries the kernel for a socket listening on this address; see `sock_diag(7)`.
 fn has_listener(address: SocketAddr) -> io::Result<bool> {
     const REQUEST_BYTES: u32 = 72;
     const SOCK_DIAG_BY_FAMILY: u16 = 20;
@@ -153,7 +153,7 @@ fn has_listener(address: SocketAddr) -> io::Result<bool> {
         // inet_diag_req_v2, for all states
         &[byte(family), byte(libc::IPPROTO_TCP), 0, 0],
         &[0xff; 4],
-        // inet_diag_sockid, without remote end, interface and cookie
+        // inet_diag_sockid, with no remote endpoint, interface or cookie
         &address.port().to_be_bytes(),
         &[0; 2],
         &ip,
@@ -194,7 +194,7 @@ mod tests {
             ("[2001:db8::77]:1", None),
         ] {
             let found = on_this_machine(target.parse().unwrap());
-            assert_eq!(found, expected.map(|it| it.parse().unwrap()), "{target}");
+            assert_eq!(found, expected.map(|address| address.parse().unwrap()), "{target}");
         }
     }
 

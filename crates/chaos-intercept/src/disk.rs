@@ -1,18 +1,18 @@
-//! The durable state of a data directory, and the power loss that returns to it.
+//! Simulates power loss by rolling a data directory back to shadow copies of its durable state.
 //!
-//! The node works with its real files. For each file, a copy holds the content at its last sync. The
-//! directory of a disk contains:
+//! The node uses its real files. Each file has a copy that holds its content as of the last sync.
+//! The disk directory contains:
 //!
 //! | name | meaning |
 //! |---|---|
 //! | `copies/ID` | the durable content of the file with this [`FileId`] |
 //! | `copies/ID.MARK` | a [`Mark`] of this file or directory |
-//! | `copies/names` | the durable names, if they are strict |
-//! | `complete` | The copies are complete. Its time is that of the last sync of everything. |
-//! | `refusal` | why the copies are not complete |
+//! | `copies/names` | the durable directory entries, with strict names |
+//! | `complete` | marks the copies as complete; its mtime is the time of the last full sync |
+//! | `refusal` | why the copies are incomplete |
 //!
-//! The launcher marks the copies as incomplete by *removing* `complete`, because a removal works on
-//! a full disk too.
+//! The launcher marks the copies as incomplete by *removing* `complete`, because that works even on
+//! a full disk.
 
 mod content;
 mod faults;
@@ -38,10 +38,10 @@ use rustix::time::{ClockId, clock_gettime};
 use files::{FileId, FileInfo, Handle, Tree, if_found, own_file};
 pub(crate) use running::RunningDisk;
 
-/// How often a sync of everything looks for files that were renamed meanwhile.
+/// The maximum number of passes that a full sync makes to catch concurrently renamed files.
 const PASSES_MAX: usize = 5;
 
-/// A file that changed within this time shows that a node under load writes to it.
+/// A file modified within this time counts as actively written by a node under load.
 const NEW_DATA: Duration = Duration::from_secs(2);
 
 /// The simulated disk of a node.
@@ -49,33 +49,33 @@ const NEW_DATA: Duration = Duration::from_secs(2);
 pub struct Disk {
     /// The directory that a power loss affects.
     pub data: PathBuf,
-    /// The directory with `control.json`, `ledger.json` and the copies. It is not below `data`.
+    /// The directory that holds `control.json`, `ledger.json` and the copies. It is outside `data`.
     pub dir: PathBuf,
-    /// Whether the name of a file is durable only after a sync of its directory.
+    /// Whether a file name is durable only after its directory is synced.
     pub strict_names: bool,
-    /// With strict names: whether a new file keeps a new name once the file itself is synced, as on ext4. Only
-    /// [`Disk::lose_power`] needs this.
+    /// With strict names, whether syncing a new file also makes its name durable, as on ext4,
+    /// provided that the name is new too. Only [`Disk::lose_power`] uses this.
     pub keeps_new_files: bool,
 }
 
 /// What a power loss did to the unsynced data.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lost {
-    /// Bytes that were changed, added or cut off. Preallocated space does not count.
+    /// Bytes that were overwritten, appended or truncated. Preallocated space does not count.
     pub bytes: u64,
-    /// Names of files that were removed or brought back.
+    /// The number of file names that were removed or restored.
     pub names: u64,
-    /// These names, below the data directory, if they are known.
+    /// Their paths relative to the data directory, if known.
     pub paths: Vec<PathBuf>,
-    /// For each file that lost only a part of its changes, a sentence that says what it kept.
+    /// A description of what survived in each file that lost only some of its changes.
     pub torn: Vec<String>,
-    /// Whether the node has just written to a file with `O_SYNC`, which has nothing to lose.
+    /// Whether the node recently wrote to an `O_SYNC` file, which has no unsynced data to lose.
     pub has_synchronous_data: bool,
     /// Why a file kept changes that may be unsynced.
     pub doubt: Option<String>,
 }
 
-/// A fact about a file or directory, beside its copy.
+/// A flag on a file or directory, stored as a marker file next to its copy.
 #[derive(Clone, Copy, Debug)]
 enum Mark {
     /// A power loss leaves the file or directory unchanged.
@@ -95,24 +95,24 @@ impl Mark {
 /// Why a power loss was not simulated.
 #[derive(Debug, thiserror::Error)]
 pub enum PowerLossError {
-    /// The power loss could destroy durable data, for this reason. No file was changed.
+    /// The power loss might destroy durable data, for the given reason. No file was changed.
     #[error("{0}")]
     Refused(String),
-    /// Only a part of the files may have lost their unsynced data.
+    /// An I/O error occurred, so some files may still have their unsynced data.
     #[error("could not restore the durable data: {0}")]
     Io(#[from] io::Error),
 }
 
 impl Disk {
-    /// Makes all present content durable. A launcher does so at each start. The node may run, but if
-    /// it is paused, this call may wait until it continues.
+    /// Makes all current content durable, as a launcher does at startup. The node may be running,
+    /// but if it is paused, this call may block until it resumes.
     pub fn keep_all(&self) -> io::Result<()> {
         let Some(complete) = if_found(File::open(self.complete()))? else { return Ok(()) };
         let kept = self.copy_all().and_then(|began| complete.set_modified(began));
         kept.inspect_err(|error| self.refuse_after(error))
     }
 
-    /// Drops the unsynced data. With a seed, a random part of it reaches the disk first. The launcher
+    /// Drops the unsynced data. With a seed, a random subset reaches the disk first. The launcher
     /// must have exited.
     pub fn lose_power(&self, seed: Option<u64>) -> Result<Lost, PowerLossError> {
         let Some(complete) = if_found(fs::metadata(self.complete()))? else {
@@ -121,8 +121,8 @@ impl Disk {
             return Err(PowerLossError::Refused(reason.unwrap_or_else(unknown)));
         };
         let all_synced = complete.modified()?;
-        // A file that is older than the last sync of everything, but has no copy, came from outside
-        // the data directory.
+        // A file that predates the last full sync but has no copy came from outside the data
+        // directory.
         let is_old = |id: FileId| id.born() < all_synced && !self.copy_of(id).exists();
         let tree = Tree::read(&self.data)?;
         let names =
@@ -156,13 +156,13 @@ impl Disk {
                 |path: PathBuf| path.strip_prefix(&self.data).unwrap_or(&path).to_owned();
             lost.paths = self.restore_names(&tree, &names)?.into_iter().map(below_data).collect();
             lost.names = lost.paths.len() as u64;
-            // Files that came back have new ids.
+            // Restored files have new IDs.
             self.reset();
         }
         Ok(lost)
     }
 
-    /// Frees the space of the copies. A power loss is refused until the next start.
+    /// Removes the copies to free disk space. Power losses are rejected until the next start.
     pub fn remove_copies(&self) {
         fs::remove_file(self.complete()).ok();
         fs::remove_dir_all(self.copies()).ok();
@@ -204,8 +204,8 @@ impl Disk {
         self.has(Mark::Exempt, id)
     }
 
-    /// Refuses power losses until the next start, and keeps the first reason. Removes the copies,
-    /// which frees their space for the node. The node sees no error.
+    /// Disables power losses until the next start, and records only the first reason. Removes the
+    /// copies to free space for the node, which does not see an error.
     fn refuse(&self, reason: &str) {
         self.remove_copies();
         let file = own_file().create_new(true).open(self.refusal());
@@ -216,8 +216,8 @@ impl Disk {
         self.refuse(&format!("the launcher could not record the node's durable data: {error}"));
     }
 
-    /// Makes everything durable, and clears all marks and an earlier refusal. No process of the
-    /// node may exist.
+    /// Makes everything durable, clears all marks, and re-enables power losses. All of the node's
+    /// processes must have exited.
     fn reset(&self) {
         fs::remove_file(self.refusal()).ok();
         if let Err(error) = self.try_reset() {
@@ -228,7 +228,8 @@ impl Disk {
     fn try_reset(&self) -> io::Result<()> {
         DirBuilder::new().recursive(true).mode(0o700).create(self.copies())?;
         let began = self.copy_all()?;
-        let present: BTreeSet<_> = Tree::read(&self.data)?.files.values().map(|it| it.id).collect();
+        let present: BTreeSet<_> =
+            Tree::read(&self.data)?.files.values().map(|file| file.id).collect();
         for id in self.recorded()? {
             Mark::ALL.into_iter().try_for_each(|mark| self.clear(mark, id))?;
             if !present.contains(&id) {
@@ -247,8 +248,8 @@ impl Disk {
         Ok(ids)
     }
 
-    /// Copies all files and names. Returns a time that separates old from new files: a file from
-    /// before the call has an earlier birth time, and a file from after the call does not.
+    /// Copies all files and names, and returns a cutoff time. Files created before the call have an
+    /// earlier birth time, and files created after it do not.
     fn copy_all(&self) -> io::Result<SystemTime> {
         let began = SystemTime::now();
         let mut copied = BTreeSet::new();
@@ -275,14 +276,13 @@ impl Disk {
         Ok(began)
     }
 
-    /// Makes the length of a file durable, and the blocks that `is_synced` selects by their content and
-    /// offset.
+    /// Persists the file's length, and the blocks that `is_synced` selects by content and offset.
     fn copy(&self, file: &Handle, is_synced: impl FnMut(&[u8], u64) -> bool) -> io::Result<()> {
         let original = file.read()?;
         let copy = own_file().create(true).open(self.copy_of(file.id()))?;
         // Otherwise one sync could overwrite the newer data of another.
         copy.lock()?;
-        // A block that the sync leaves out must not show what the file had before a truncation.
+        // A block skipped by the sync must not expose data from before a truncation.
         copy.set_len(copy.metadata()?.len().min(self.shortest_length(file.id())?))?;
         self.clear(Mark::Truncated, file.id())?;
         content::update(&original, &copy, is_synced).map(drop)
@@ -313,8 +313,8 @@ impl Disk {
         }
     }
 
-    /// Gives a file its durable content, and with `random` a part of its changes. Returns the number of
-    /// lost bytes, and descriptions of the changes that the file has kept.
+    /// Restores a file's durable content, plus some of its changes if `random` is set. Returns the
+    /// number of lost bytes, and descriptions of the surviving changes.
     fn restore(
         &self,
         path: &Path,
@@ -329,7 +329,7 @@ impl Disk {
                 return Ok((0, Vec::new()));
             }
             let mut kept = Vec::new();
-            // A file without changes may have the mark of a truncation that failed.
+            // An unchanged file may still have a mark from a failed truncation.
             if let Some(random) = random
                 && content::difference(&original, &self.durable(file.id)?)? > 0
             {
@@ -348,8 +348,8 @@ impl Disk {
     }
 }
 
-/// Waits until new files get a birth time of at least `time`. The clock for file times lags,
-/// because it advances only with the kernel's tick.
+/// Waits until new files have a birth time of at least `time`. File timestamps lag, because their
+/// clock advances only on kernel ticks.
 fn await_file_time(time: SystemTime) {
     const WAITS_MAX: usize = 50;
     for _ in 0..WAITS_MAX {

@@ -1,4 +1,4 @@
-//! The seccomp filter, which selects the system calls that the launcher answers.
+//! The seccomp-BPF filter that selects which system calls the launcher intercepts.
 
 use std::collections::BTreeMap;
 
@@ -10,20 +10,20 @@ use seccompiler::{
 use crate::Launcher;
 use crate::sys::Listener;
 
-/// The kinds of calls that the filter stops.
+/// The types of intercepted system calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Call {
-    /// The creation of an `io_uring`, whose operations no filter sees.
+    /// Creates an `io_uring`, whose operations bypass seccomp.
     IoUring,
-    /// The creation of a context for asynchronous I/O, which can sync without a call.
+    /// Creates an AIO context, which can sync without an intercepted call.
     AioSetup,
     Connect,
-    /// A send that connects by TCP Fast Open.
+    /// A send that connects using TCP Fast Open.
     FastOpen,
     Disk(DiskCall),
 }
 
-/// The kinds of calls that make data durable, or that truncate a file.
+/// System calls that make data durable or truncate a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskCall {
     Fsync,
@@ -38,15 +38,15 @@ pub(crate) enum DiskCall {
     Ftruncate,
     Openat,
     Openat2,
-    /// The launcher cannot tell which data this named interface makes durable.
+    /// The launcher cannot tell which data the named interface makes durable.
     Unsupported(&'static str),
 }
 
-/// The number of a call and its kind. With an argument and flags, the filter stops the call only if
-/// the argument has one of these flags.
+/// A syscall number, its type, and optionally an argument index with flags. If flags are given, the
+/// call is intercepted only when that argument has one of them set.
 type Rule = (libc::c_long, Call, Option<(u8, &'static [i32])>);
 
-/// `O_SYNC` contains the bit of `O_DSYNC`.
+/// `O_SYNC` includes the `O_DSYNC` bit.
 const SYNCHRONOUS: &[i32] = &[libc::O_DSYNC];
 const OPEN_FLAGS: &[i32] = &[libc::O_DSYNC, libc::O_TRUNC];
 
@@ -84,7 +84,7 @@ const RULES: &[Rule] = &[
 ];
 
 impl Call {
-    /// The kind of the call with this number.
+    /// Classifies a syscall number.
     pub(crate) fn of(number: i32) -> Option<Self> {
         let wanted = libc::c_long::from(number);
         RULES.iter().find(|(number, ..)| *number == wanted).map(|(_, call, _)| *call)
@@ -111,15 +111,17 @@ pub(crate) fn install(launcher: &Launcher) -> Result<Listener, String> {
     let program = compile(launcher, arch).expect("the rules are valid");
     Listener::install(&program).map_err(|error| match error.raw_os_error() {
         Some(libc::EINVAL) => "the seccomp filter needs Linux 5.9 or later".to_owned(),
-        Some(libc::EBUSY) => "the kernel forbids a second seccomp listener, and this process has \
-                              one already, as on WSL 2 with mirrored networking"
-            .to_owned(),
+        Some(libc::EBUSY) => {
+            "the kernel allows only one seccomp listener, and this process already has one, as on \
+             WSL 2 with mirrored networking"
+                .to_owned()
+        }
         _ => format!("this machine forbids seccomp filters: {error}"),
     })
 }
 
-/// Compiles the rules to BPF. The filter kills a process at its first call of another architecture,
-/// such as 32-bit x86.
+/// Compiles the rules to BPF. The filter kills any process that makes a system call for another
+/// architecture, such as 32-bit x86.
 fn compile(launcher: &Launcher, arch: TargetArch) -> Result<BpfProgram, BackendError> {
     let mut calls = BTreeMap::new();
     for (number, _, flags) in RULES.iter().filter(|(_, call, _)| call.is_needed_by(launcher)) {
@@ -134,7 +136,8 @@ fn compile(launcher: &Launcher, arch: TargetArch) -> Result<BpfProgram, BackendE
         let number = &i64::from(*number);
         calls.insert(*number, rules.collect::<Result<_, _>>()?);
     }
-    // seccompiler has no action for notifications, so the loop below replaces the action `Trace`.
+    // seccompiler does not support the notify action. `Trace` is a placeholder that the loop below
+    // replaces.
     let filter = SeccompFilter::new(calls, SeccompAction::Allow, SeccompAction::Trace(0), arch)?;
     let mut program = REFUSE_X32.to_vec();
     program.extend(BpfProgram::try_from(filter)?);
@@ -150,8 +153,8 @@ const LOAD_WORD: u16 = 0x20;
 const JUMP_IF_AT_LEAST: u16 = 0x35;
 const RETURN: u16 = 0x06;
 
-/// Calls of the x32 interface have the architecture of x86-64 but higher numbers, so the rules would
-/// miss them.
+/// The x32 ABI reports the x86-64 architecture but uses higher syscall numbers, so the rules would
+/// miss its calls.
 const REFUSE_X32: [sock_filter; 3] = [
     sock_filter { code: LOAD_WORD, jt: 0, jf: 0, k: 0 },
     sock_filter { code: JUMP_IF_AT_LEAST, jt: 0, jf: 1, k: 0x4000_0000 },

@@ -1,7 +1,7 @@
-//! The threads that answer intercepted calls.
+//! The thread pool that handles seccomp user notifications.
 //!
-//! A call may take long: a sync hangs, or a blocking `connect` waits. So each call has a thread of
-//! its own, and another thread already waits for the next call.
+//! A call may block for a long time, as a hanging sync or a blocking `connect` does. Each call
+//! therefore occupies one thread, while another waits for the next call.
 
 use std::io;
 use std::sync::Arc;
@@ -20,16 +20,16 @@ use crate::print_error;
 use crate::processes::await_idle_threads;
 use crate::sys::Listener;
 
-/// A line for the log of a node. A program that needs these calls exits with an error of its own,
-/// which does not name the filter as the cause.
+/// A message for the node's logs. An application that needs these calls exits with an error that
+/// does not mention the filter.
 const NO_ASYNCHRONOUS_IO: &str =
-    "the filter of chaos-ctl refuses AIO and io_uring, because it cannot see their operations";
+    "the chaos-ctl seccomp filter rejects AIO and io_uring, because it cannot see their operations";
 
-/// With more calls in progress, further calls wait in the kernel.
+/// The maximum number of concurrent calls. Additional calls queue in the kernel.
 const THREADS_MAX: usize = 1024;
 const IDLE_THREADS_MAX: usize = 4;
 
-/// Answers the calls of all processes below the launcher.
+/// Handles the intercepted calls of all the launcher's descendants.
 #[derive(Debug)]
 pub(crate) struct Interceptor {
     listener: Listener,
@@ -37,8 +37,8 @@ pub(crate) struct Interceptor {
     disk: Option<Arc<RunningDisk>>,
     threads: Mutex<ThreadCounts>,
     pending: PendingCalls,
-    /// When a signal last interrupted a call before the launcher had received it. No kernel gives a
-    /// way to prevent that. It restarts the call only if the handler has `SA_RESTART`.
+    /// When a signal last interrupted a call before the launcher received it. This cannot be
+    /// prevented on any kernel. The call is restarted only if the handler has `SA_RESTART`.
     last_missed: Mutex<Option<Instant>>,
 }
 
@@ -49,7 +49,7 @@ struct ThreadCounts {
 }
 
 impl Interceptor {
-    /// Starts the first thread. The threads end with the process.
+    /// Starts the first thread. The pool runs until the process exits.
     pub(crate) fn start(
         listener: Listener,
         redirects: Redirects,
@@ -67,10 +67,10 @@ impl Interceptor {
         Ok(interceptor)
     }
 
-    /// Whether a signal may have interrupted a call so recently that it explains an exit.
+    /// Whether a signal may have interrupted a call recently enough to explain an exit.
     pub(crate) fn was_just_interrupted(&self) -> bool {
         let exit = Instant::now();
-        // The thread that learns of the interruption may not have run yet.
+        // The thread that detects the interruption may not have run yet.
         await_idle_threads();
         self.last_missed.lock().is_some_and(|at| exit < at + EXCUSE_TIME)
             || (self.listener.is_interruptible && self.pending.has_unanswered(exit))
@@ -92,7 +92,7 @@ impl Interceptor {
                     continue;
                 }
                 Err(error) => {
-                    print_error(&format!("could not receive a call: {error}"));
+                    print_error(&format!("could not receive a seccomp notification: {error}"));
                     return;
                 }
             };
@@ -100,7 +100,7 @@ impl Interceptor {
             threads.idle -= 1;
             threads.busy += 1;
             if threads.idle == 0 && threads.busy < THREADS_MAX {
-                // Without a new thread, the next call waits for a busy one.
+                // If spawning fails, the next call waits for a busy thread.
                 self.add_thread(&mut threads).ok();
             }
             drop(threads);
@@ -119,8 +119,8 @@ impl Interceptor {
 
     fn on_call(&self, call: Option<Call>, caller: &Caller<'_>) -> Reply {
         match (call, &self.disk) {
-            // A kernel without these features also returns ENOSYS and EOPNOTSUPP, so programs fall
-            // back to other calls.
+            // A kernel without these features also returns ENOSYS and EOPNOTSUPP, so applications
+            // fall back to other calls.
             (Some(Call::IoUring | Call::AioSetup), _) => {
                 static PRINTED: Once = Once::new();
                 PRINTED.call_once(|| print_error(NO_ASYNCHRONOUS_IO));
@@ -129,7 +129,9 @@ impl Interceptor {
             (Some(Call::FastOpen), _) => Reply::Fail(Errno::OPNOTSUPP),
             (Some(Call::Connect), _) => self.redirects.on_connect(caller),
             (Some(Call::Disk(call)), Some(disk)) => disk.on_call(call, caller),
-            (Some(Call::Disk(_)) | None, _) => unreachable!("the filter does not stop {call:?}"),
+            (Some(Call::Disk(_)) | None, _) => {
+                unreachable!("the filter does not intercept {call:?}")
+            }
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The main thread of a launcher: it starts the command, waits for signals, and ends all descendants.
+//! The launcher's main thread, which acts as a subreaper: it starts the command, waits for signals,
+//! and terminates all descendants.
 
 use std::ffi::OsString;
 use std::io;
@@ -19,17 +20,17 @@ use crate::processes::{self, KILL_REQUEST};
 use crate::sys::{self, Listener};
 use crate::{INTERRUPTED, Launcher, filter, print_error};
 
-/// The exit code of a shell for a command that it cannot start.
+/// The exit code that shells use when a command cannot be started.
 const NOT_STARTED: u8 = 127;
 
-/// How a process ends.
+/// How a process terminated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Ending {
     Code(u8),
     Signal(i32),
 }
 
-/// Runs a command. Once all descendants are gone, ends with the command's exit code or signal.
+/// Runs a command. Once all descendants are gone, exits with the command's exit code or signal.
 pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, String> {
     let parent = getppid();
     become_subreaper().map_err(|error| format!("could not set up the launcher: {error}"))?;
@@ -56,20 +57,20 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     })
 }
 
-/// Makes sure that the launcher outlives its descendants, and learns of its parent's death.
+/// Ensures that the launcher outlives its descendants, and is notified when its parent dies.
 fn become_subreaper() -> nix::Result<()> {
     // The blocked signals include the SIGHUP for a process group that is orphaned while stopped.
     SigSet::all().thread_block()?;
     sys::reset_signal(libc::SIGCHLD);
-    // This fails only for the leader of a session, which leads its group already.
+    // This fails only for a session leader, which is already a group leader.
     setpgid(Pid::from_raw(0), Pid::from_raw(0)).ok();
     prctl::set_child_subreaper(true)?;
     // Only SIGCONT wakes a stopped launcher.
     prctl::set_pdeathsig(Signal::SIGCONT)
 }
 
-/// Starts the command and the threads that serve it. There is no pid if the command cannot be
-/// executed, and no interceptor without a filter.
+/// Starts the command and the threads that serve it. Returns no PID if the command cannot be
+/// executed, and no interceptor if there is no filter.
 fn start(
     launcher: Launcher,
     disk: Option<&Arc<RunningDisk>>,
@@ -100,8 +101,8 @@ fn spawn(process: &mut Command) -> Option<Pid> {
     }
 }
 
-/// A filter applies to one thread and its children. So a thread of its own installs the filter and
-/// starts the command, and the other threads stay free to answer.
+/// A filter applies to one thread and its children. A dedicated thread therefore installs it and
+/// starts the command, leaving the other threads free to handle calls.
 fn spawn_filtered(
     launcher: Launcher,
     mut process: Command,
@@ -109,29 +110,29 @@ fn spawn_filtered(
     let (sender, receiver) = sync_channel(1);
     let thread = std::thread::Builder::new().spawn(move || {
         let started = filter::install(&launcher).map(|listener| (listener, spawn(&mut process)));
-        sender.send(started).expect("the main thread waits");
-        // The end of this thread would kill the command.
+        sender.send(started).expect("the main thread is waiting");
+        // If this thread exited, the parent-death signal would kill the command.
         loop {
             std::thread::park();
         }
     });
     thread.map_err(|error| no_thread(&error))?;
-    receiver.recv().expect("the thread answers")
+    receiver.recv().expect("the thread always sends a result")
 }
 
 fn no_thread(error: &io::Error) -> String {
     format!("the launcher could not start a thread: {error}")
 }
 
-/// Waits until the launcher must end.
+/// Waits until the launcher must exit.
 fn supervise(parent: Pid, command: Pid) -> Ending {
     const KILLED: Ending = Ending::Signal(libc::SIGKILL);
     let awaited =
         SigSet::from_iter([KILL_REQUEST, Signal::SIGTERM, Signal::SIGCHLD, Signal::SIGCONT]);
     let mut is_terminating = false;
     let mut ending = None;
-    // The kernel sends the parent-death signal even if only a thread of the parent ends. So only a
-    // new parent shows that the old parent is dead.
+    // The kernel sends the parent-death signal even if only one of the parent's threads exits. Only
+    // reparenting proves that the parent is dead.
     while getppid() == parent {
         match awaited.wait().expect("the set is valid") {
             KILL_REQUEST => return KILLED,
@@ -167,7 +168,10 @@ fn reap(mut on_exit: impl FnMut(Pid, Ending)) -> bool {
                 let signal = status.terminating_signal().map(Ending::Signal);
                 let ending = signal.unwrap_or(Ending::Code(code.unwrap_or(u8::MAX)));
                 if ending == Ending::Signal(libc::SIGSYS) {
-                    print_error("a process died by SIGSYS; the filter allows no 32-bit program");
+                    print_error(
+                        "a process was killed by SIGSYS; the seccomp filter does not allow 32-bit \
+                         binaries",
+                    );
                 }
                 on_exit(Pid::from_raw(pid.as_raw_pid()), ending);
             }
@@ -177,8 +181,8 @@ fn reap(mut on_exit: impl FnMut(Pid, Ending)) -> bool {
     }
 }
 
-/// Kills and reaps processes until the launcher has no child. A scan can miss a new process. That
-/// process becomes a child of the launcher when its ancestors are dead, and a later scan finds it.
+/// Kills and reaps processes until the launcher has no children. If a scan misses a new process, it
+/// is reparented to the launcher once its ancestors are dead, and a later scan finds it.
 fn kill_descendants() {
     while reap(|_, _| ()) {
         for process in processes::descendants(getpid()) {
@@ -189,7 +193,7 @@ fn kill_descendants() {
 }
 
 fn die_by(signal: i32) -> ExitCode {
-    // A core dump of the launcher could replace that of the command.
+    // The launcher's core dump could overwrite the command's.
     prctl::set_dumpable(false).ok();
     sys::reset_signal(signal);
     sys::raise_unblocked(signal);

@@ -1,11 +1,12 @@
-//! Runs an unchanged program, and intercepts its connections and syncs.
+//! Runs an unmodified binary, and intercepts its connections and syncs with seccomp user
+//! notifications.
 //!
 //! This crate is internal to `chaos-ctl`. Its interface may change in any release.
 //!
-//! A *launcher* is the program `chaos-ctl` with a hidden first argument. It is the parent of a
-//! command, and ends all processes of that command. Through a seccomp filter, it redirects their
-//! connections to proxies, and keeps a copy of their durable data for a simulated power loss.
-//! docs/dev/syscall-interception.md describes the design.
+//! A *launcher* is `chaos-ctl` invoked with a hidden first argument. It runs a command as its
+//! child, and terminates all of that command's processes. It uses a seccomp filter to redirect
+//! their connections to proxies, and to keep a copy of their durable data for simulating power
+//! loss. docs/dev/syscall-interception.md describes the design.
 
 #![doc(hidden)]
 
@@ -31,21 +32,21 @@ pub use check::{check_disks, check_links, check_syncs};
 pub use disk::{Disk, Lost, PowerLossError};
 pub use processes::signal;
 
-/// The last line in the log of a node that may have exited because of the filter.
+/// The last log line of a node that may have exited because of the filter.
 pub const INTERRUPTED: &str =
     "a signal interrupted a call in the filter, so the call may have failed with EINTR";
 
-/// The exit code after an error of the launcher itself, as for `env` and `timeout`.
+/// The exit code when the launcher itself fails, as in `env` and `timeout`.
 const LAUNCHER_FAILED: u8 = 125;
 
-/// Runs the launcher if the arguments of this process ask for it. The process must not have started
-/// a thread yet.
+/// Runs the launcher if the command-line arguments request it. Must be called before any thread is
+/// spawned.
 pub fn run_if_launcher() -> Option<ExitCode> {
     let mut args = std::env::args_os().skip(1);
     let ended = match args.next()?.to_str()? {
         args::LAUNCH => match Launcher::parse(args) {
             Some((launcher, command)) => launch::run(launcher, &command),
-            None => Err("the arguments of the launcher are invalid".to_owned()),
+            None => Err("invalid launcher arguments".to_owned()),
         },
         check::CONNECT => check::connect(args.next()),
         check::WRITE => check::write(args.next()),
@@ -57,9 +58,9 @@ pub fn run_if_launcher() -> Option<ExitCode> {
     }))
 }
 
-/// Writes to the standard error, which is the log of the node or the client.
+/// Writes to standard error, which is the node's or the client's log file.
 fn print_error(error: &str) {
     use std::io::Write as _;
-    // The launcher must go on even if its log is on a full disk.
+    // The launcher must keep running even if the log file is on a full disk.
     writeln!(std::io::stderr(), "error: {error}").ok();
 }

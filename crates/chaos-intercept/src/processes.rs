@@ -1,8 +1,8 @@
-//! Finds the processes below a launcher, and sends signals to them.
+//! Finds and signals a launcher's descendants.
 //!
-//! The launcher leads a process group, and a signal reaches all members of a group at once. Processes
-//! that have left the group are found by their parents: the launcher is a subreaper, so they stay its
-//! descendants.
+//! The launcher is a process group leader, so one signal reaches the whole group simultaneously.
+//! Processes that have left the group are found by walking the process tree: the launcher is a
+//! subreaper, so they remain its descendants.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,28 +11,28 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::{Signal, kill, killpg};
 use nix::unistd::Pid;
 
-/// Tells a launcher to kill and reap its descendants, and then to die by SIGKILL. Its number is lower
-/// than that of SIGCHLD, so the launcher receives it first.
+/// Makes a launcher kill and reap its descendants, and then raise SIGKILL. Its number is lower than
+/// SIGCHLD's, so it is delivered first.
 pub(crate) const KILL_REQUEST: Signal = Signal::SIGUSR2;
 
-/// How often a stop looks for processes that were forked meanwhile.
+/// The maximum number of scans for newly forked processes while stopping a process tree.
 const SCANS_MAX: usize = 16;
 
-/// A process below a launcher. It may be a zombie.
+/// A descendant of a launcher, possibly a zombie.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Descendant {
     pub(crate) pid: Pid,
     group: Pid,
 }
 
-/// Sends a signal to every process below a launcher. The launcher must lead its process group, and the
-/// caller must not have reaped it.
+/// Sends a signal to every descendant of a launcher. The launcher must be a process group leader,
+/// and the caller must not have reaped it.
 ///
-/// * After SIGKILL, the launcher dies by SIGKILL as the last process.
-/// * SIGSTOP and SIGCONT also stop and continue the launcher.
-/// * The launcher passes on the first SIGTERM, as soon as it is not stopped.
+/// * On SIGKILL, the launcher is the last process to be killed.
+/// * SIGSTOP and SIGCONT also stop and resume the launcher.
+/// * The launcher forwards the first SIGTERM. If it is stopped, it does so when it resumes.
 pub fn signal(launcher: i32, signal: Signal) {
-    // For `kill`, the pid 1 is init, and 0 and negative numbers stand for whole sets of processes.
+    // PID 1 is init, and `kill` treats 0 and negative numbers as whole sets of processes.
     if launcher <= 1 {
         return;
     }
@@ -71,7 +71,7 @@ fn stop_all(launcher: Pid) {
 }
 
 fn kill_all(launcher: Pid) {
-    // The stop ends the work of the whole group at once, so no member sees another one die.
+    // Freeze the whole group first, so that no member sees another one die.
     killpg(launcher, Signal::SIGSTOP).ok();
     let found = descendants(launcher);
     if found.is_empty() {
@@ -88,7 +88,10 @@ fn kill_all(launcher: Pid) {
 }
 
 fn outside_group(launcher: Pid) -> impl Iterator<Item = Pid> {
-    descendants(launcher).into_iter().filter(move |it| it.group != launcher).map(|it| it.pid)
+    descendants(launcher)
+        .into_iter()
+        .filter(move |process| process.group != launcher)
+        .map(|process| process.pid)
 }
 
 /// Scans all processes, because not every kernel lists the children of a process.
@@ -110,7 +113,7 @@ pub(crate) fn descendants(launcher: Pid) -> Vec<Descendant> {
     found
 }
 
-/// Waits briefly until all other threads of this process have done their work and sleep.
+/// Waits briefly for all other threads in this process to finish their work and sleep.
 pub(crate) fn await_idle_threads() {
     let deadline = Instant::now() + Duration::from_millis(500);
     let busy_threads = || {
@@ -128,10 +131,10 @@ pub(crate) fn await_idle_threads() {
 /// A process and its parent.
 fn read_stat(pid: Pid) -> Option<(Pid, Descendant)> {
     let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
-    // The name of the program stands in parentheses, and may contain any bytes.
+    // The command name is in parentheses, and may contain arbitrary bytes.
     let fields = str::from_utf8(stat.rsplit(|byte| *byte == b')').next()?).ok()?;
     let mut numbers =
-        fields.split_whitespace().skip(1).map(|it| it.parse().ok().map(Pid::from_raw));
+        fields.split_whitespace().skip(1).map(|field| field.parse().ok().map(Pid::from_raw));
     let parent = numbers.next()??;
     let group = numbers.next()??;
     Some((parent, Descendant { pid, group }))

@@ -1,6 +1,6 @@
-//! The system calls that no library offers as safe functions. All `unsafe` code of the crate is here.
+//! Safe wrappers for system calls that no library covers. All of the crate's `unsafe` code is here.
 
-#![expect(unsafe_code, reason = "nix, rustix and seccompiler have no seccomp notifications")]
+#![expect(unsafe_code, reason = "nix, rustix and seccompiler do not wrap seccomp notifications")]
 
 use std::fs::File;
 use std::os::fd::{AsFd as _, AsRawFd as _, BorrowedFd, FromRawFd as _, OwnedFd, RawFd};
@@ -12,7 +12,7 @@ use nix::sys::prctl;
 use nix::sys::signal::{SigSet, Signal};
 use seccompiler::sock_filter;
 
-/// Receives and answers the calls that a filter stops; see `seccomp_unotify(2)`.
+/// Receives and replies to intercepted calls; see `seccomp_unotify(2)`.
 #[derive(Debug)]
 pub(crate) struct Listener {
     fd: OwnedFd,
@@ -34,8 +34,8 @@ impl Listener {
             }
             Err(error) => return Err(error),
         };
-        // This is the newest request that the launcher needs. No call is pending, so a kernel that
-        // knows it returns ENOENT.
+        // Probe for the newest ioctl that the launcher needs. No call is pending, so a kernel that
+        // supports it returns ENOENT.
         match listener.add_file(0, listener.fd.as_fd(), 0) {
             Err(error) if is_unknown(&error) => Err(error),
             _ => Ok(listener),
@@ -64,19 +64,19 @@ impl Listener {
         Ok(call)
     }
 
-    /// Whether the thread that made a call still waits for the answer.
+    /// Whether the calling thread is still waiting for the reply.
     pub(crate) fn is_waiting(&self, mut id: u64) -> bool {
         // SAFETY: this request takes a `u64`.
         unsafe { self.ioctl(libc::SECCOMP_IOCTL_NOTIF_ID_VALID, &mut id) }.is_ok()
     }
 
-    /// Answers a call.
+    /// Replies to a call.
     pub(crate) fn send(&self, mut response: libc::seccomp_notif_resp) -> io::Result<()> {
         // SAFETY: this request takes a `seccomp_notif_resp`.
         unsafe { self.ioctl(libc::SECCOMP_IOCTL_NOTIF_SEND, &mut response) }.map(drop)
     }
 
-    /// Gives an open file to the process that made a call, and returns its number there.
+    /// Installs a file descriptor in the intercepted process, and returns its number there.
     pub(crate) fn add_file(&self, id: u64, file: BorrowedFd<'_>, flags: u32) -> io::Result<RawFd> {
         let srcfd = file.as_raw_fd().cast_unsigned();
         let mut add =
@@ -105,20 +105,21 @@ fn checked(result: i32) -> io::Result<i32> {
     if result < 0 { Err(io::Error::last_os_error()) } else { Ok(result) }
 }
 
-/// Whether the page cache has changes of this part of a file that are not on the disk yet. False
-/// before Linux 6.5, and on a file system that does not tell.
+/// Whether this file range has dirty pages that have not reached the disk yet. Always false before
+/// Linux 6.5, and on file systems that do not report it.
 pub(crate) fn is_dirty(file: &File, offset: u64, length: u64) -> bool {
     const CACHESTAT: libc::c_long = 451;
     let range = [offset, length];
     let mut pages = [0_u64; 5];
-    // SAFETY: both arrays have the layout of the kernel's structures, which it uses only during the call.
+    // SAFETY: both arrays have the layout of the kernel's structures, which it uses only during the
+    // call.
     let result =
         unsafe { libc::syscall(CACHESTAT, file.as_raw_fd(), &raw const range, &raw mut pages, 0) };
     let [_cached, dirty, in_writeback, _evicted, _recently_evicted] = pages;
     result == 0 && dirty + in_writeback > 0
 }
 
-/// Lets a command begin without blocked signals, and die with the thread that starts it.
+/// Makes a command start with no signals blocked, and die with the thread that spawns it.
 pub(crate) fn prepare_child(command: &mut Command) {
     let hook = || {
         prctl::set_pdeathsig(Signal::SIGKILL)?;
@@ -129,13 +130,14 @@ pub(crate) fn prepare_child(command: &mut Command) {
     unsafe { command.pre_exec(hook) };
 }
 
-/// Gives a signal its default action.
+/// Restores a signal's default action.
 pub(crate) fn reset_signal(number: i32) {
     // SAFETY: the default action runs no code of this process.
     unsafe { libc::signal(number, libc::SIG_DFL) };
 }
 
-/// Sends a signal to the calling thread, and unblocks only this signal. It may be a real-time signal.
+/// Sends a signal to the calling thread, and unblocks only this signal. It may be a real-time
+/// signal.
 pub(crate) fn raise_unblocked(number: i32) {
     let mut mask = *SigSet::all().as_ref();
     // SAFETY: `mask` is an initialized set, and the calls keep no pointer to it.

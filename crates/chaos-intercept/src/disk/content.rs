@@ -1,4 +1,5 @@
-//! Compares two files, and makes one equal to the other. Holes in both files cost nothing.
+//! Block-level comparison and incremental copying of sparse files. Holes common to both files are
+//! skipped.
 
 use std::fs::File;
 use std::io;
@@ -13,14 +14,13 @@ const BLOCK_BYTES: usize = 4 << 10;
 /// The unit in which data reaches a disk.
 pub(super) const BLOCK: u64 = BLOCK_BYTES as u64;
 
-/// Gives `target` the content of `source`, and returns the number of bytes that differed. If `source`
-/// changes meanwhile, `target` may get a part of these changes.
+/// Copies `source` to `target`, and returns the number of bytes that differed. Concurrent changes
+/// to `source` may be partially copied.
 pub(super) fn make_equal(source: &File, target: &File) -> io::Result<u64> {
     update(source, target, |_, _| true)
 }
 
-/// Like [`make_equal`], but `target` gets only the blocks that `is_wanted` selects by their content
-/// and offset.
+/// Like [`make_equal`], but copies only the blocks that `is_wanted` selects by content and offset.
 pub(super) fn update(
     source: &File,
     target: &File,
@@ -42,8 +42,8 @@ pub(super) fn difference(source: &File, target: &File) -> io::Result<u64> {
     compare(source, source.metadata()?.len(), target, |_, _| Ok(()))
 }
 
-/// Calls `on_change` with each block of `source` that differs, and with its offset. A block of zeros
-/// equals a block beyond the end of a file.
+/// Calls `on_change` with each differing block of `source` and its offset. A block past the end of
+/// a file counts as zeros.
 pub(super) fn compare(
     source: &File,
     source_length: u64,
@@ -79,19 +79,19 @@ pub(super) fn compare(
 struct Chunks<'a> {
     file: &'a File,
     length: u64,
-    /// The present chunk. It is zero after the `filled` bytes.
+    /// The current chunk, zero-padded after `filled` bytes.
     bytes: Vec<u8>,
     filled: usize,
 }
 
 impl<'a> Chunks<'a> {
     fn new(file: &'a File, length: u64) -> Self {
-        // Preallocated space is a hole only until it is in the page cache, so nothing is read ahead.
+        // Disable readahead: preallocated space stops being a hole once it is in the page cache.
         fadvise(file, 0, None, Advice::Random).ok();
         Self { file, length, bytes: vec![0; CHUNK_BYTES], filled: 0 }
     }
 
-    /// The first offset from this one on that is not in a hole.
+    /// The first offset at or after `offset` that is not in a hole.
     fn next_data(&self, offset: u64) -> io::Result<Option<u64>> {
         if offset >= self.length {
             return Ok(None);

@@ -1,4 +1,4 @@
-//! Slow, hanging and failing syncs: reads `control.json` and writes `ledger.json`.
+//! Injects slow, hanging and failing syncs. Reads `control.json` and writes `ledger.json`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fs;
@@ -13,28 +13,28 @@ use rand::{RngExt as _, SeedableRng as _};
 use super::files::{FileId, replace};
 use crate::caller::{Caller, Reply};
 
-/// How long the exit of the launcher waits for syncs in progress.
+/// How long an exiting launcher waits for in-flight syncs.
 const FINISH_MAX: Duration = Duration::from_secs(10);
 
 /// How often a delayed sync checks whether a signal has interrupted it.
 const INTERRUPTION_CHECK: Duration = Duration::from_millis(5);
 
-/// A large sync has more blocks than each of this many syncs before it.
+/// A sync is large if it has more blocks than each of this many preceding syncs.
 const USUAL_SYNCS: usize = 4;
 
-/// The changes of a file that a sync would make durable.
+/// The file changes that a sync would make durable.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct UnsyncedData {
     pub(super) bytes: u64,
     pub(super) blocks: u64,
 }
 
-/// The faults of a disk, and their counters.
+/// A disk's injected faults and their counters.
 #[derive(Debug)]
 pub(super) struct SyncFaults {
     dir: PathBuf,
     state: Mutex<FaultState>,
-    /// Notified when the control file changes, and when the last running sync ends.
+    /// Notified when the control file changes, and when the last running sync completes.
     changed: Condvar,
     /// The content of `ledger.json`.
     written: Mutex<Option<Ledger>>,
@@ -46,14 +46,15 @@ struct FaultState {
     ledger: Ledger,
     /// For each file with a hanging sync, the bytes that the sync would make durable.
     unsynced: BTreeMap<FileId, u64>,
-    /// The numbers of blocks in the last syncs that were not large.
+    /// The block counts of the most recent syncs that were not large.
     usual: VecDeque<u64>,
     random: ChaCha8Rng,
 }
 
 impl FaultState {
     fn is_large(&mut self, blocks: u64) -> bool {
-        let is_large = self.usual.len() == USUAL_SYNCS && self.usual.iter().all(|it| *it < blocks);
+        let is_large =
+            self.usual.len() == USUAL_SYNCS && self.usual.iter().all(|usual| *usual < blocks);
         if !is_large {
             self.usual.push_front(blocks);
             self.usual.truncate(USUAL_SYNCS);
@@ -82,8 +83,8 @@ impl SyncFaults {
         faults
     }
 
-    /// Reads the control file, and writes the ledger if it has changed. A missing or invalid control
-    /// file changes nothing.
+    /// Reads the control file, and writes the ledger if it has changed. A missing or invalid
+    /// control file is ignored.
     pub(super) fn update(&self) {
         let mut written = self.written.lock();
         let text = fs::read(self.dir.join(CONTROL_FILE)).unwrap_or_default();
@@ -104,14 +105,14 @@ impl SyncFaults {
         };
         drop(state);
         if *written != Some(ledger) {
-            let text = serde_json::to_vec(&ledger).expect("plain data becomes JSON");
-            // After an error, the next update tries again.
+            let text = serde_json::to_vec(&ledger).expect("plain data serializes to JSON");
+            // On error, the next update retries.
             *written = replace(&self.dir.join(LEDGER_FILE), &text).ok().map(|()| ledger);
         }
     }
 
-    /// Delays a sync as the faults demand, and then runs `sync`, whose argument tells whether it
-    /// must reply with an error. `unsynced` measures the data that the sync would make durable.
+    /// Applies any injected delay, then calls `sync` with whether it must fail. `unsynced` measures
+    /// the data that the sync would make durable.
     pub(super) fn run(
         &self,
         caller: &Caller<'_>,
@@ -135,11 +136,11 @@ impl SyncFaults {
             let measured = MutexGuard::unlocked(&mut state, &unsynced);
             if state.control == control {
                 if control.only_large
-                    && !state.is_large(measured.values().map(|it| it.blocks).sum())
+                    && !state.is_large(measured.values().map(|data| data.blocks).sum())
                 {
                     break;
                 }
-                state.unsynced.extend(measured.into_iter().map(|(file, it)| (file, it.bytes)));
+                state.unsynced.extend(measured.into_iter().map(|(file, data)| (file, data.bytes)));
             }
             self.delay(&mut state, &control, caller, None);
         }
@@ -159,7 +160,8 @@ impl SyncFaults {
         reply
     }
 
-    /// Waits until the faults differ from `control`, the call is interrupted, or the time has come.
+    /// Waits until the faults differ from `control`, the call is interrupted, or the deadline
+    /// expires.
     fn delay(
         &self,
         state: &mut MutexGuard<'_, FaultState>,
@@ -176,7 +178,7 @@ impl SyncFaults {
         }
     }
 
-    /// Waits for the running syncs, and writes the last ledger.
+    /// Waits for running syncs, and writes the final ledger.
     pub(super) fn finish(&self) {
         let is_running = |state: &mut FaultState| state.ledger.syncs_running > 0;
         self.changed.wait_while_for(&mut self.state.lock(), is_running, FINISH_MAX);

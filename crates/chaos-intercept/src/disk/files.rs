@@ -16,7 +16,7 @@ use rustix::fs::{
 };
 use serde::{Deserialize, Serialize};
 
-/// Identifies a file or directory. The time of birth tells apart files that reuse an inode number.
+/// Identifies a file or directory. The birth time distinguishes files that reuse an inode number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(super) struct FileId {
     device: u64,
@@ -37,7 +37,7 @@ impl FileId {
         }
     }
 
-    /// Reads the text of [`fmt::Display`].
+    /// Parses the [`fmt::Display`] format.
     pub(super) fn parse(text: &str) -> Option<Self> {
         let mut numbers = text.split('-').map(|number| number.parse().ok());
         Some(Self { device: numbers.next()??, inode: numbers.next()??, born_ns: numbers.next()?? })
@@ -54,8 +54,8 @@ impl fmt::Display for FileId {
     }
 }
 
-/// Refers to a file, even after the file is renamed or removed. While the handle exists, no other
-/// file gets the inode number.
+/// Refers to a file even after it is renamed or unlinked. The handle keeps the inode number from
+/// being reused.
 #[derive(Debug)]
 pub(super) struct Handle {
     fd: OwnedFd,
@@ -64,7 +64,8 @@ pub(super) struct Handle {
 }
 
 impl Handle {
-    /// Follows symbolic links, also those in `/proc`. It needs no permission for the file itself.
+    /// Follows symbolic links, including those in `/proc`. Requires no permissions on the file
+    /// itself.
     pub(super) fn open(path: &Path) -> io::Result<Self> {
         Self::new(rustix::fs::open(path, OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?)
     }
@@ -91,7 +92,7 @@ impl Handle {
         rustix::fs::fstat(&self.fd).is_ok_and(|stat| stat.st_nlink == 0)
     }
 
-    /// The present path, or the last one.
+    /// The current path, or the last one if the file was unlinked.
     pub(super) fn path(&self) -> io::Result<PathBuf> {
         fs::read_link(link_to(&self.fd))
     }
@@ -105,7 +106,7 @@ impl Handle {
     }
 }
 
-/// A path that leads to an open file.
+/// The `/proc` path of an open file.
 pub(super) fn link_to(fd: &OwnedFd) -> PathBuf {
     format!("/proc/self/fd/{}", fd.as_raw_fd()).into()
 }
@@ -118,10 +119,10 @@ pub(super) struct FileInfo {
     pub(super) mode: u32,
 }
 
-/// Regular files, by their directory and their name in it.
+/// Regular files, keyed by parent directory and name.
 pub(super) type Names = BTreeMap<(FileId, OsString), FileInfo>;
 
-/// The directories and regular files below a directory, without following symbolic links.
+/// The directories and regular files under a directory. Symbolic links are not followed.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Tree {
     pub(super) dirs: BTreeMap<FileId, PathBuf>,
@@ -129,12 +130,12 @@ pub(super) struct Tree {
 }
 
 impl Tree {
-    /// The result may lack a file that is renamed meanwhile.
+    /// May miss a file that is renamed concurrently.
     pub(super) fn read(root: &Path) -> io::Result<Self> {
         let mut tree = Self::default();
         let Some(top) = if_found(Handle::open(root))? else { return Ok(tree) };
         if top.id.born_ns == 0 {
-            return Err(io::Error::other("the file system does not record when files are created"));
+            return Err(io::Error::other("the file system does not record file creation times"));
         }
         let mut unread = vec![(top.id, root.to_owned())];
         while let Some((dir, path)) = unread.pop() {
@@ -170,7 +171,7 @@ fn kind(stat: &Statx) -> FileType {
     FileType::from_raw_mode(stat.stx_mode.into())
 }
 
-/// Turns the error for a missing file into `None`.
+/// Maps a "not found" error to `None`.
 pub(super) fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     use io::ErrorKind::{NotADirectory, NotFound};
     match result {
@@ -179,19 +180,19 @@ pub(super) fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
     }
 }
 
-/// Options for reading and writing. They name the mode, because the launcher has no umask.
+/// Read-write open options. The mode is explicit, because the launcher clears its umask.
 pub(super) fn own_file() -> OpenOptions {
     let mut options = File::options();
     options.read(true).write(true).mode(0o644);
     options
 }
 
-/// Replaces a file, so that a reader sees the old or the new content.
+/// Atomically replaces a file, so that a reader sees either the old or the new content.
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let new = path.with_extension("new");
     if_found(fs::remove_file(&new))?;
     own_file().create_new(true).open(&new)?.write_all(bytes)?;
-    // ext4 writes a file to the disk when it is renamed over another one, but not at an exchange.
+    // ext4 flushes a file when it is renamed over another one, but not when the two are exchanged.
     match renameat_with(CWD, &new, CWD, path, RenameFlags::EXCHANGE) {
         Ok(()) => fs::remove_file(new),
         Err(_) => fs::rename(new, path),

@@ -1,4 +1,4 @@
-//! Finds the files that the processes of a node have open or mapped.
+//! Finds the files that a node's processes have open or memory-mapped.
 
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
@@ -13,7 +13,7 @@ use super::files::{FileId, Handle, Tree};
 use crate::caller::Caller;
 use crate::processes;
 
-/// The parts of files that an `msync` covers. `data` is the data directory.
+/// The file ranges that an `msync` covers. `data` is the data directory.
 pub(super) fn synced_ranges(
     caller: &Caller<'_>,
     data: &Path,
@@ -22,7 +22,7 @@ pub(super) fn synced_ranges(
     let end = start.saturating_add(caller.word(1));
     let maps = fs::read(caller.path("maps"))?;
     let mut files = Vec::new();
-    for mapping in SharedMapping::all(&maps).filter(|it| start < it.end && it.start < end) {
+    for mapping in SharedMapping::all(&maps).filter(|map| start < map.end && map.start < end) {
         let offset = |address: u64| address - mapping.start + mapping.offset;
         let range = offset(start.max(mapping.start))..offset(end.min(mapping.end));
         let is_mapped = |file: &Handle| file.id().inode == mapping.inode;
@@ -31,8 +31,8 @@ pub(super) fn synced_ranges(
             files.push((file, range));
             continue;
         }
-        // The file has lost this name, but may have another one or get one. The launcher's own
-        // descriptors include the tracked files.
+        // This name was unlinked, but the file may have another link, now or later. The launcher's
+        // own descriptors include the tracked files.
         let named: Vec<_> = Tree::read(data)?.paths().map(|(path, _)| path).collect();
         let opened = descriptors(&caller.path("fd")).chain(descriptors(Path::new("/proc/self/fd")));
         match named.into_iter().chain(opened).find_map(open) {
@@ -40,56 +40,59 @@ pub(super) fn synced_ranges(
             None if mapping.path.as_os_str().as_bytes().ends_with(b" (deleted)") => (),
             None => {
                 let path = mapping.path.display();
-                return Err(io::Error::other(format!("the mapped file {path} is not found")));
+                return Err(io::Error::other(format!("mapped file not found: {path}")));
             }
         }
     }
     Ok(files)
 }
 
-/// The files that the processes of the node have open.
+/// The files that the node's processes have open.
 pub(super) fn open_files() -> BTreeSet<FileId> {
     let links = process_dirs().flat_map(|dir| descriptors(&dir.join("fd")));
     links.filter_map(|link| Some(Handle::open(&link).ok()?.id())).collect()
 }
 
-/// Those of these files to which the node can write without `O_SYNC` and `O_DSYNC`, through a descriptor
-/// or a mapping.
+/// The subset of `files` that the node can write without `O_SYNC` or `O_DSYNC`, through a
+/// descriptor or a mapping.
 pub(super) fn with_unsynced_writers(files: &BTreeSet<FileId>) -> BTreeSet<FileId> {
     let mut found = BTreeSet::new();
     for dir in process_dirs() {
         found.extend(descriptors(&dir.join("fd")).filter_map(|link| {
-            let id = Handle::open(&link).ok().map(|it| it.id()).filter(|id| files.contains(id))?;
+            let id =
+                Handle::open(&link).ok().map(|file| file.id()).filter(|id| files.contains(id))?;
             let info = fs::read_to_string(dir.join("fdinfo").join(link.file_name()?)).ok()?;
             let field = |name| Some(info.lines().find_map(|line| line.strip_prefix(name))?.trim());
             let flags = i32::from_str_radix(field("flags:")?, 8).ok()?;
-            // The node may have reused the descriptor for another file meanwhile. Before Linux
-            // 5.14, the kernel does not tell.
+            // The node may have since reused the descriptor for another file. Kernels before Linux
+            // 5.14 do not report the inode.
             let is_same = field("ino:").is_none_or(|inode| inode.parse() == Ok(id.inode));
             let is_buffered =
                 flags & libc::O_ACCMODE != libc::O_RDONLY && flags & libc::O_DSYNC == 0;
             (is_same && is_buffered).then_some(id)
         }));
         let maps = fs::read(dir.join("maps")).unwrap_or_default();
-        for mapping in SharedMapping::all(&maps).filter(|it| it.is_writable) {
-            let mapped = Handle::open(mapping.path).ok().map(|it| it.id());
+        for mapping in SharedMapping::all(&maps).filter(|mapping| mapping.is_writable) {
+            let mapped = Handle::open(mapping.path).ok().map(|file| file.id());
             found.extend(mapped.filter(|id| files.contains(id)));
         }
     }
     found
 }
 
-/// The directories of the node's processes in `/proc`.
+/// The `/proc` directories of the node's processes.
 fn process_dirs() -> impl Iterator<Item = PathBuf> {
-    processes::descendants(getpid()).into_iter().map(|it| format!("/proc/{}", it.pid).into())
+    processes::descendants(getpid())
+        .into_iter()
+        .map(|process| format!("/proc/{}", process.pid).into())
 }
 
-/// The links in a directory `fd` of `/proc`.
+/// The links in a `/proc/PID/fd` directory.
 fn descriptors(dir: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path())
 }
 
-/// A line of `/proc/PID/maps` whose changes reach a file.
+/// A shared, file-backed mapping from `/proc/PID/maps`.
 struct SharedMapping<'a> {
     start: u64,
     end: u64,

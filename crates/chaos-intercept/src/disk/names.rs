@@ -1,6 +1,6 @@
-//! Strict names: the name of a regular file is durable only after a sync of its directory.
+//! Strict names: a regular file's directory entry is durable only after a directory fsync.
 //!
-//! Directories and other kinds of files are durable at once. A rename is atomic, also between two
+//! Directories and other file types are durable immediately. A rename is atomic, even across
 //! directories.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use super::files::{FileId, Names, Tree, if_found, own_file, replace};
 use super::{Disk, PowerLossError, content};
 
-/// How often a sync reads the tree to get the same result twice in a row.
+/// The maximum number of times that a sync rereads the tree to get a stable result.
 const READS_MAX: usize = 100;
 
 impl Disk {
@@ -33,7 +33,7 @@ impl Disk {
         Ok(serde_json::from_slice::<Vec<_>>(&text)?.into_iter().collect())
     }
 
-    /// Makes the names in some directories durable.
+    /// Makes the entries of the selected directories durable.
     pub(super) fn keep_names(&self, has_sync: impl Fn(FileId) -> bool) -> io::Result<()> {
         let _lock = self.lock_names()?;
         let tree = read_unchanging(&self.data)?;
@@ -42,7 +42,7 @@ impl Disk {
         replace(&self.names_file(), &serde_json::to_vec(&Vec::from_iter(names))?)
     }
 
-    /// The names that a power loss leaves. Old files keep their names.
+    /// The names that survive a power loss. Old files keep their names.
     pub(super) fn names_after_loss(
         &self,
         tree: &Tree,
@@ -59,8 +59,8 @@ impl Disk {
                 names.entry(name.clone()).or_insert(*file);
             }
         }
-        // A removed file that is exempt can come back only from a copy. The launcher makes that
-        // copy and clears the mark at its exit, unless the launcher itself is killed.
+        // A removed exempt file can be restored only from a copy. The launcher makes that copy and
+        // clears the mark on exit, unless it is killed itself.
         let present: BTreeSet<_> = tree.files.values().map(|file| file.id).collect();
         if names.values().any(|file| !present.contains(&file.id) && self.is_exempt(file.id)) {
             let reason = "the node removed a file that it wrote with O_SYNC, and no copy exists";
@@ -69,7 +69,7 @@ impl Disk {
         Ok(names)
     }
 
-    /// Gives the tree these names, and returns the paths that changed.
+    /// Makes the tree match `names`, and returns the changed paths.
     pub(super) fn restore_names(
         &self,
         tree: &Tree,
@@ -77,8 +77,8 @@ impl Disk {
     ) -> io::Result<BTreeSet<PathBuf>> {
         let mut sources: BTreeMap<_, _> =
             tree.paths().map(|(path, file)| (file.id, path)).collect();
-        // Each missing file first gets a temporary name, because the next step may remove the name
-        // that the file has now.
+        // Link each missing file under a temporary name first, because the next step may remove its
+        // current name.
         let mut renames = Vec::new();
         for ((dir, name), file) in missing_in(&tree.files, names) {
             let temporary = tree.dirs[&dir].join(format!(".power-loss-{}", renames.len()));
@@ -114,7 +114,8 @@ impl Disk {
     }
 }
 
-/// Reads the tree until two reads in a row agree. A single read may miss a file during its rename.
+/// Reads the tree until two consecutive reads agree. A single read may miss a file that is being
+/// renamed.
 fn read_unchanging(root: &Path) -> io::Result<Tree> {
     let mut last = Tree::read(root)?;
     for _ in 0..READS_MAX {
@@ -124,21 +125,22 @@ fn read_unchanging(root: &Path) -> io::Result<Tree> {
         }
         last = next;
     }
-    Err(io::Error::other("the names of the files change too often"))
+    Err(io::Error::other("directory entries are changing too frequently"))
 }
 
-/// The entries of `wanted` that `present` lacks, or has for another file.
+/// The entries of `wanted` that are missing from `present`, or refer to a different file there.
 fn missing_in<'a>(
     present: &'a Names,
     wanted: &'a Names,
 ) -> impl Iterator<Item = ((FileId, OsString), FileId)> {
-    let missing =
-        wanted.iter().filter(|(name, file)| present.get(name).is_none_or(|it| it.id != file.id));
+    let missing = wanted
+        .iter()
+        .filter(|(name, file)| present.get(name).is_none_or(|found| found.id != file.id));
     missing.map(|(name, file)| (name.clone(), file.id))
 }
 
-/// Copies the names of the synced directories from the tree. A removed directory counts as synced, and
-/// so does the other directory of a rename.
+/// Copies the entries of the synced directories from the tree. A removed directory counts as
+/// synced, and so does the other directory involved in a rename.
 fn sync_directories(durable: &mut Names, tree: &Tree, has_sync: impl Fn(FileId) -> bool) {
     let changes = missing_in(durable, &tree.files).chain(missing_in(&tree.files, durable));
     let changes: Vec<_> = changes.map(|((dir, _), file)| (dir, file)).collect();

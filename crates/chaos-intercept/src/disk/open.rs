@@ -1,9 +1,9 @@
 //! Handles the intercepted `open` calls: finds the file that a call truncates, and opens files with
 //! `O_SYNC` or `O_DSYNC` on behalf of the node.
 //!
-//! Writes with these flags are durable without a sync call, so the launcher must know the file. It
-//! cannot leave the call to the kernel: it would not see the result, and the node may rename the
-//! file at once.
+//! Writes with these flags are durable without a sync call, so the launcher must identify the file.
+//! If it passed the call through to the kernel, it would not see the result, and the node could
+//! rename the file immediately.
 
 use std::ffi::{CStr, OsStr};
 use std::os::unix::ffi::OsStrExt as _;
@@ -31,7 +31,7 @@ const ERRORS_OF_REQUEST: [Errno; 8] = [
     Errno::NAMETOOLONG,
 ];
 
-/// Paths whose meaning depends on the process, each with its place in the process's part of `/proc`.
+/// Process-relative paths, and their equivalents under `/proc/PID`.
 const OWN_PATHS: [(&str, &str); 5] = [
     ("/proc/self", "."),
     ("/proc/thread-self", "."),
@@ -42,13 +42,13 @@ const OWN_PATHS: [(&str, &str); 5] = [
 
 /// The result of an intercepted `open`.
 pub(super) enum OpenOutcome {
-    /// A regular file for synchronous writes, and the flags of the call.
+    /// A regular file opened for synchronous writes, and the `open` flags.
     File(OpenedFile, i32),
-    /// The launcher has opened nothing, and the caller gets this reply.
+    /// The launcher did not open a file. The caller receives this reply.
     Nothing(Reply),
 }
 
-/// The arguments of `open`, `openat` or `openat2`, or those that stand for `creat` and `truncate`.
+/// The arguments of `open`, `openat` or `openat2`, or their equivalents for `creat` and `truncate`.
 struct OpenRequest {
     dir: i32,
     path_address: u64,
@@ -104,9 +104,10 @@ impl OpenRequest {
     }
 }
 
-/// The existing file that this call truncates, if there is one.
+/// The existing file that this call truncates, if any.
 pub(super) fn truncated_file(call: DiskCall, caller: &Caller<'_>) -> io::Result<Option<Handle>> {
-    let truncates = |it: &OpenRequest| it.flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC;
+    let truncates =
+        |request: &OpenRequest| request.flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC;
     let Some(request) = OpenRequest::read(call, caller)?.filter(truncates) else { return Ok(None) };
     let Some(path) = request.path(caller)? else { return Ok(None) };
     let path = own_path(caller, &path).unwrap_or_else(|| match path.strip_prefix("/") {
@@ -117,7 +118,7 @@ pub(super) fn truncated_file(call: DiskCall, caller: &Caller<'_>) -> io::Result<
     Ok(Handle::open(&path).ok())
 }
 
-/// An error means that the launcher cannot do exactly what the kernel would do for the caller.
+/// Fails if the launcher cannot emulate the call exactly.
 pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcome> {
     const UNCHANGED: OpenOutcome = OpenOutcome::Nothing(Reply::Continue);
     let request = OpenRequest::read(call, caller)?;
@@ -126,7 +127,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     };
     let Some(path) = &request.path(caller)? else { return Ok(UNCHANGED) };
     if !has_same_root(caller)? {
-        return Err(io::Error::other("a process with another root directory uses O_SYNC"));
+        return Err(io::Error::other("a process with a different root directory uses O_SYNC"));
     }
     // The flags of `openat2` can make even an absolute path depend on the directory.
     let is_openat2 = request.resolve.is_some();
@@ -135,8 +136,8 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     let dir = if ignores_dir { "cwd".to_owned() } else { format!("fd/{}", request.dir) };
     let dir = rustix::fs::open(caller.path(&dir), OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
 
-    // Only a translated path may follow the links in `/proc`. In any other path, they would lead
-    // to the launcher's files instead of the caller's.
+    // Only a translated path may follow the magic links in `/proc`. In any other path, they would
+    // resolve to the launcher's files instead of the caller's.
     let own_path = own_path(caller, path);
     let links =
         if own_path.is_some() { ResolveFlags::empty() } else { ResolveFlags::NO_MAGICLINKS };
@@ -160,7 +161,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     }
 
     if !caller.status("Uid")?.split_whitespace().all(|uid| uid == geteuid().to_string()) {
-        return Err(io::Error::other("a process of another user uses O_SYNC"));
+        return Err(io::Error::other("a process running as another user uses O_SYNC"));
     }
     let umask = u32::from_str_radix(&caller.status("Umask")?, 8).map_err(io::Error::other)?;
     let mode = Mode::from_bits_retain(request.mode & 0o7777 & !umask);
@@ -198,7 +199,7 @@ fn has_same_root(caller: &Caller<'_>) -> io::Result<bool> {
         && fs::read_link(caller.path("ns/mnt"))? == fs::read_link("/proc/self/ns/mnt")?)
 }
 
-/// Translates a path of [`OWN_PATHS`] for the launcher.
+/// Translates a path under one of [`OWN_PATHS`] for use by the launcher.
 fn own_path(caller: &Caller<'_>, path: &Path) -> Option<PathBuf> {
     OWN_PATHS.iter().find_map(|(prefix, place)| {
         let mut translated = caller.path(place);

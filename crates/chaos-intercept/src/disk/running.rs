@@ -1,6 +1,6 @@
-//! The disk of a running node: answers its syncs, and removes the copies of removed files.
+//! A running node's disk: handles its syncs, and garbage-collects the copies of removed files.
 //!
-//! An error of the launcher never reaches the node. The call continues, and power losses are refused.
+//! Launcher errors never reach the node. The call proceeds, and later power losses are rejected.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
@@ -29,45 +29,46 @@ const WHOLE_FILE: Range<u64> = 0..u64::MAX;
 
 /// How often the launcher reads the control file and writes the ledger.
 const UPDATE_INTERVAL: Duration = Duration::from_millis(10);
-/// How often the launcher looks for copies of removed files, and for new writers of synchronous files.
+/// How often the launcher looks for copies of removed files, and for new writers of synchronous
+/// files.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(500);
 
 /// After this many interrupted copies for one sync, the launcher gives up copying. Otherwise the
 /// sync might never complete.
 const INTERRUPTED_COPIES_MAX: u32 = 20;
 
-/// The hashes of blocks, by their file and offset.
+/// Block hashes, keyed by file and offset.
 type BlockHashes = BTreeMap<(FileId, u64), u64>;
 
-/// The disk, as the launcher of its node uses it.
+/// The launcher's view of its node's disk.
 #[derive(Debug)]
 pub(crate) struct RunningDisk {
     disk: Disk,
     faults: SyncFaults,
-    /// The files that have a copy or a mark. Their handles tell when they are removed.
+    /// The files that have a copy or a mark. The handles are used to detect their removal.
     tracked: Mutex<BTreeMap<FileId, Arc<Handle>>>,
-    /// The blocks whose sync has failed. Linux marks such a block as clean, so a later sync does not
-    /// write it.
+    /// The blocks whose sync has failed. Linux marks such a block as clean, so a later sync does
+    /// not write it.
     failed_blocks: Mutex<BlockHashes>,
 }
 
 impl RunningDisk {
     /// Prepares the disk before the node starts. Data that an earlier process left unsynced becomes
-    /// durable, as after a write-back by the kernel.
+    /// durable, as if by kernel writeback.
     pub(crate) fn open(disk: Disk) -> Self {
         disk.reset();
         let faults = SyncFaults::new(disk.dir.clone());
         Self { faults, disk, tracked: Mutex::default(), failed_blocks: Mutex::default() }
     }
 
-    /// Starts the periodic work, and changes the launcher's umask and limits. The node's command
-    /// must have started already, so that it does not inherit these changes.
+    /// Starts the background threads, and changes the launcher's umask and resource limits. The
+    /// node's command must already be running, so that it does not inherit these changes.
     pub(crate) fn start(self: &Arc<Self>) -> io::Result<()> {
         umask(Mode::empty());
         let maximum = getrlimit(Resource::Nofile).maximum;
         setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
         self.repeat(UPDATE_INTERVAL, |this| this.faults.update())?;
-        // After an error, some copies stay until the next sweep.
+        // On error, some copies remain until the next sweep.
         self.repeat(SWEEP_INTERVAL, |this| {
             this.mark_mixed().ok();
             this.sweep().ok();
@@ -85,13 +86,13 @@ impl RunningDisk {
         thread.map(drop)
     }
 
-    /// Completes the copies and the ledger when the node has exited.
+    /// Finalizes the copies and the ledger after the node has exited.
     pub(crate) fn close(&self) {
         self.faults.finish();
         if !self.disk.strict_names {
             return;
         }
-        // A power loss may bring back an exempt file that was removed, and then needs its content.
+        // A power loss may restore a removed exempt file, which requires its content.
         for file in self.tracked_files().iter().filter(|file| self.disk.is_exempt(file.id())) {
             if self.disk.copy(file, |_, _| true).is_ok() {
                 self.disk.clear(Mark::Exempt, file.id()).ok();
@@ -132,7 +133,7 @@ impl RunningDisk {
         })
     }
 
-    /// Faults affect only the data directory. Other files get copies too, because the node may move
+    /// Faults affect only the data directory. Other files are copied too, because the node may move
     /// them there.
     fn on_sync(
         &self,
@@ -164,8 +165,8 @@ impl RunningDisk {
         }))
     }
 
-    /// Answers `sync` and `syncfs`. The launcher does not pass them on to the kernel, because they
-    /// would wait for the data of all other nodes and programs.
+    /// Handles `sync` and `syncfs`. They are not passed through to the kernel, because they would
+    /// wait for the data of all other nodes and processes.
     fn on_sync_all(&self, caller: &Caller<'_>, call: DiskCall) -> Reply {
         let unsynced = || {
             let tree = Tree::read(&self.disk.data).unwrap_or_default();
@@ -229,9 +230,9 @@ impl RunningDisk {
         Reply::Continue
     }
 
-    /// Marks the synchronous files to which the node can also write in another way. `O_SYNC` makes
-    /// only the writes through its own descriptor durable. The launcher does not see writes, so it
-    /// cannot tell which content of such a file is durable.
+    /// Marks the synchronous files that the node can also write by other means. `O_SYNC` applies
+    /// only to writes through that descriptor. The launcher does not see writes, so it cannot tell
+    /// which data in such a file is durable.
     fn mark_mixed(&self) -> io::Result<()> {
         let mut files: BTreeSet<FileId> = self.tracked.lock().keys().copied().collect();
         files
@@ -243,8 +244,9 @@ impl RunningDisk {
         mixed.try_for_each(|id| self.disk.set(Mark::Mixed, id).map(drop))
     }
 
-    /// Records the effect of a sync. A thread that was killed in its call makes nothing durable. An
-    /// interrupted thread does, because it may ignore an EINTR that no local disk would return.
+    /// Records the effect of a sync. The sync has no effect if the thread was killed during the
+    /// call. An interrupted sync does take effect, because the thread may ignore an EINTR that no
+    /// local disk would return.
     fn record_sync(&self, caller: &Caller<'_>, change: impl FnOnce() -> io::Result<()>) {
         let was_waiting = caller.is_waiting();
         if was_waiting || caller.has_moved_on() {
@@ -256,7 +258,7 @@ impl RunningDisk {
             if progress.interrupted_copies == INTERRUPTED_COPIES_MAX {
                 self.disk.refuse(
                     "signals interrupt a sync faster than the launcher can copy its data; Linux \
-                     5.19 prevents that",
+                     5.19 or later prevents this",
                 );
             }
         }
@@ -271,7 +273,7 @@ impl RunningDisk {
         }
     }
 
-    /// Makes a part of a file durable, or the names in a directory.
+    /// Makes a file range or a directory's entries durable.
     fn keep(&self, file: &Arc<Handle>, range: &Range<u64>) -> io::Result<()> {
         if file.is_file() {
             self.track(file);
@@ -298,14 +300,15 @@ impl RunningDisk {
         }
     }
 
-    /// Replies to a sync with EIO. Its blocks count as failed only if the caller receives the error.
+    /// Replies to a sync with EIO. Its blocks count as failed only if the caller receives the
+    /// error.
     fn fail(&self, caller: &Caller<'_>, files: &[(Arc<Handle>, Range<u64>)]) -> Reply {
         let reply = Reply::Fail(Errno::IO);
         let mut blocks = BlockHashes::new();
         self.record_sync(caller, || {
             files.iter().try_for_each(|(file, range)| self.add_unwritten(file, range, &mut blocks))
         });
-        // The lock keeps the caller's next call from missing the blocks.
+        // Hold the lock while replying, so that the caller's next call sees the blocks.
         let mut failed = self.failed_blocks.lock();
         caller.answer(reply);
         if caller.is_answered() {
@@ -336,7 +339,7 @@ impl RunningDisk {
         original.sync_data()
     }
 
-    /// Marks a file or directory, so that it loses nothing.
+    /// Exempts a file or directory from power loss.
     fn exempt(&self, file: &Arc<Handle>) -> io::Result<()> {
         self.track(file);
         self.disk.set(Mark::Exempt, file.id()).map(drop)
@@ -366,7 +369,7 @@ impl RunningDisk {
         Some((file.id(), UnsyncedData { bytes: bytes.ok()?, blocks }))
     }
 
-    /// Removes the copies of files that can never appear again.
+    /// Removes the copies of files that can never reappear.
     fn sweep(&self) -> io::Result<()> {
         let mut untracked = self.disk.recorded()?;
         untracked.retain(|id| !self.tracked.lock().contains_key(id));
@@ -383,7 +386,7 @@ impl RunningDisk {
         if removed.is_empty() {
             return Ok(());
         }
-        // An open file from `O_TMPFILE` can still get a name. So the names are checked again below.
+        // An open `O_TMPFILE` file can still be linked, so the link count is checked again below.
         let mut needed = mappings::open_files();
         let _lock = self.disk.lock_names()?;
         needed.extend(self.disk.durable_names()?.values().map(|file| file.id));
@@ -397,7 +400,7 @@ impl RunningDisk {
     }
 }
 
-/// Whether a range of a file has a part of the block at this offset.
+/// Whether `range` overlaps the block at offset `at`.
 fn has_block(range: &Range<u64>, at: u64) -> bool {
     range.start < at + BLOCK && at < range.end
 }

@@ -1,6 +1,7 @@
-//! Lets a part of the unsynced changes of a file reach the disk before a power loss.
+//! Simulates torn writes: only some of a file's unsynced changes reach the disk before a power
+//! loss.
 //!
-//! docs/dev/syscall-interception.md names the source for each state that this module can leave.
+//! docs/dev/syscall-interception.md cites a source for each state that this module can produce.
 
 use std::fs::File;
 use std::io;
@@ -11,8 +12,8 @@ use rand::rngs::ChaCha8Rng;
 
 use super::content::{BLOCK, compare};
 
-/// Writes a random part of the changes in `file` to its `durable` copy, and describes each kind of
-/// change that it wrote. `cut` is the shortest length that the file has had since its last sync.
+/// Writes a random subset of the changes in `file` to its `durable` copy, and describes each type
+/// of change written. `cut` is the file's shortest length since its last sync.
 pub(super) fn write_back(
     file: &File,
     durable: &File,
@@ -24,7 +25,7 @@ pub(super) fn write_back(
     let mut kept = Vec::new();
 
     // Blocks below `base` were overwritten in place, and blocks beyond it are new. A truncation
-    // always reaches the disk, so that the file never shows new blocks beside truncated ones.
+    // always reaches the disk, so that the file never mixes new blocks with truncated ones.
     let base = old.min(new).min(cut);
     if base < old {
         durable.set_len(base)?;
@@ -48,10 +49,10 @@ pub(super) fn write_back(
     if base < new {
         let some = (random.random_range(base..new) / BLOCK * BLOCK).max(base);
         let zeros = new.min(base.next_multiple_of(BLOCK));
-        // Each outcome is the end of the data and the length of the file. Of the appended bytes,
-        // the file keeps none, zeros up to the end of the block, some blocks, or all.
+        // Each outcome is (end of data, file length). The file keeps none of the appended bytes,
+        // zeros up to the block boundary, some blocks, or everything.
         let outcomes = [(base, base), (base, zeros), (some, some), (new, new)];
-        // A truncated file that keeps all new data would look as after a kill.
+        // If a truncated file kept all its new data, the result would be the same as after a kill.
         let choices: usize = if base < old { 3 } else { 4 };
         let (data, length) = outcomes[random.random_range(0..choices)];
         if base < data {

@@ -9,7 +9,8 @@ use test_support::has_ipv6;
 use crate::machine::has_python_and_links;
 use crate::node::Node;
 
-/// Runs a program with the ports `REAL` and `PROXY`, and a function that returns the port reached.
+/// Runs a script with the ports `REAL` and `PROXY` predefined, and a function that returns the port
+/// reached.
 #[track_caller]
 fn run(real: u16, proxy: SocketAddr, program: &str) {
     let launcher = Launcher { redirects: [(real, proxy)].into(), disk: None };
@@ -103,7 +104,7 @@ assert libc.syscall(IO_URING_SETUP, 1, bytes(120)) == -1 and ctypes.get_errno() 
     listener.accept().unwrap_err();
 }
 
-/// The queue of the proxy is full, so the connections of the threads wait.
+/// The proxy's backlog is full, so the threads block in `connect`.
 #[test]
 fn blocking_connect_blocks_no_other_call() {
     if !has_python_and_links() {
@@ -124,8 +125,8 @@ os._exit(0)";
     run(real.port(), proxy, program);
 }
 
-/// The machine code is `mov eax, 20; int 0x80; ret`: `getpid` of 32-bit x86. A kernel without that
-/// interface sends SIGSEGV.
+/// The machine code is `mov eax, 20; int 0x80; ret`, the 32-bit x86 `getpid`. A kernel without that
+/// ABI sends SIGSEGV.
 #[cfg(target_arch = "x86_64")]
 #[test]
 fn call_of_32_bit_x86_kills_the_program() {

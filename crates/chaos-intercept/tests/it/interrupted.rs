@@ -1,4 +1,4 @@
-//! Before Linux 5.19, a signal interrupts a call while the launcher works on it. The kernel then
+//! Before Linux 5.19, a signal interrupts a call while the launcher is handling it. The kernel then
 //! restarts the call, or returns EINTR. Python's `os` and `socket` hide EINTR, but `libc` does not.
 
 use std::path::Path;
@@ -31,7 +31,7 @@ fn start(test: &TestDisk, program: &str) -> Node {
     BEFORE_LINUX_5_19.apply(|| test.start(&format!("{SIGNALS}{program}")))
 }
 
-/// A kill begins with SIGSTOP, which interrupts the sync too.
+/// A kill starts with SIGSTOP, which also interrupts the sync.
 #[test]
 fn sync_that_hangs_until_the_kill_makes_nothing_durable() {
     if !has_python_and_disks() {
@@ -45,7 +45,7 @@ fn sync_that_hangs_until_the_kill_makes_nothing_durable() {
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 4);
 }
 
-/// A local disk never returns EINTR, so this program would have lost nothing there.
+/// A local disk never returns EINTR, so this script would not lose data on one.
 #[test]
 fn program_that_ignores_eintr_loses_only_later_writes() {
     if !has_python_and_disks() {
@@ -113,7 +113,7 @@ fn sync_that_is_always_interrupted_completes_and_power_loss_is_refused() {
     }
 }
 
-/// The creation of each file sends SIGIO, before the launcher can reply.
+/// Creating a file raises SIGIO before the launcher can reply.
 #[test]
 fn restarted_open_creates_its_file_once_and_leaks_no_descriptor() {
     if !has_python_and_disks() {
@@ -133,7 +133,8 @@ assert error(file, '9', b'', os.O_EXCL | os.O_DSYNC) == errno.EEXIST";
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 0);
 }
 
-/// The backlog of the proxy is full, so the child's `connect` completes only while it is stopped.
+/// The proxy's backlog is full, so the child's `connect` does not complete until the child is
+/// stopped.
 #[test]
 fn restarted_connect_gets_the_result_of_its_first_attempt() {
     if !has_python_and_links() {

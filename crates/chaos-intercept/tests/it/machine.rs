@@ -1,4 +1,4 @@
-//! Probes what this machine allows, and imitates machines that allow less.
+//! Probes this machine's capabilities, and emulates more restricted machines.
 
 use std::path::Path;
 use std::sync::LazyLock;
@@ -86,7 +86,7 @@ fn disks_need_neither_pidfd_getfd_nor_linux_5_19() {
     for restriction in [DOCKER, BEFORE_LINUX_5_19] {
         assert_eq!(restriction.apply(|| check_disks(Path::new(PROGRAM), dir.path())), Ok(()));
     }
-    assert_eq!(fs::read_dir(&dir).unwrap().count(), 0, "the probe leaves no file");
+    assert_eq!(fs::read_dir(&dir).unwrap().count(), 0, "the probe left files behind");
 }
 
 #[test]

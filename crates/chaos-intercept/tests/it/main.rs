@@ -1,4 +1,4 @@
-//! Runs real programs below a launcher. They are written in `sh` and Python.
+//! Runs real `sh` and Python scripts under a launcher.
 
 #![cfg(test)]
 

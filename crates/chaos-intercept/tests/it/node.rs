@@ -1,4 +1,4 @@
-//! A command below a launcher, and a directory with a simulated disk.
+//! Test fixtures: a command running under a launcher, and a simulated disk.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,7 +15,7 @@ use test_support::{TIME_LIMIT, captured_stderr, wait_for};
 
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_chaos-test-launcher");
 
-/// Functions for all Python programs. `pause` waits for [`Node::resume`].
+/// Functions shared by all Python scripts. `pause` waits for [`Node::resume`].
 const PRELUDE: &str = "
 import ctypes, errno, mmap, os, signal, socket, sys, threading
 libc = ctypes.CDLL(None, use_errno=True)
@@ -69,7 +69,7 @@ impl Node {
         chaos_intercept::signal(self.pid(), signal);
     }
 
-    /// The next line of the output. It is empty at the end.
+    /// The next line of output, or an empty string at EOF.
     #[track_caller]
     pub(crate) fn line(&mut self) -> String {
         let line = self.lines.recv_timeout(TIME_LIMIT);
@@ -88,7 +88,7 @@ impl Node {
 
     #[track_caller]
     pub(crate) fn wait(&mut self) -> ExitStatus {
-        wait_for("the exit of the launcher", || self.child.try_wait().unwrap())
+        wait_for("the launcher to exit", || self.child.try_wait().unwrap())
     }
 
     #[track_caller]
@@ -128,7 +128,7 @@ impl TestDisk {
         test
     }
 
-    /// Starts a Python program in the data directory.
+    /// Starts a Python script in the data directory.
     pub(crate) fn start(&self, program: &str) -> Node {
         let launcher = Launcher { disk: Some(self.disk.clone()), ..Launcher::default() };
         Node::python(&launcher, &self.disk.data, program)
@@ -139,7 +139,7 @@ impl TestDisk {
         self.start(program).succeeds();
     }
 
-    /// All files of the data directory, as `path=content`.
+    /// All files in the data directory, as `path=content`.
     pub(crate) fn files(&self) -> String {
         let mut files = BTreeMap::new();
         let mut dirs = vec![PathBuf::new()];
@@ -157,7 +157,7 @@ impl TestDisk {
         files.collect::<Vec<_>>().join(" ")
     }
 
-    /// Runs a program, and returns the files after a power loss.
+    /// Runs a script, and returns the files that survive a power loss.
     #[track_caller]
     pub(crate) fn survivors(&self, program: &str) -> String {
         self.run(program);

@@ -1,4 +1,5 @@
-//! A power loss drops unsynced data, and keeps all that a program has made durable in any way.
+//! A power loss drops unsynced data, and preserves everything that an application has made durable
+//! by any means.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -84,7 +85,7 @@ fd = synced('mapped', b'.' * 16384); it = mmap.mmap(fd, 12288, offset=4096)
 it[:] = b'x' * 12288; it.flush(4096, 1)",
     );
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 8192);
-    let expected = [".", ".", "x", "."].map(|it| it.repeat(4096)).concat();
+    let expected = [".", ".", "x", "."].map(|fill| fill.repeat(4096)).concat();
     assert_eq!(test.files(), format!("mapped={expected}"));
 }
 
@@ -115,7 +116,8 @@ fn only_a_file_without_other_writers_counts_as_synchronous() {
         for test in [TestDisk::new(), TestDisk::strict()] {
             test.run(&format!("{before}\n{synchronous}\nsync_dir('.')"));
             let lost = test.disk.lose_power(Some(1)).unwrap();
-            let is_named = lost.doubt.is_some_and(|it| it.starts_with("$DATA/db lost nothing"));
+            let is_named =
+                lost.doubt.is_some_and(|doubt| doubt.starts_with("$DATA/db lost nothing"));
             assert_eq!((is_named, lost.has_synchronous_data), (is_mixed, !is_mixed), "{before}");
             assert_eq!(test.files(), "db=kept");
         }
@@ -264,11 +266,12 @@ os.rename('g', 'renamed'); os.rename('../h', 'h')";
     assert_eq!(TestDisk::strict().survivors(program), expected);
 }
 
-/// The contents of the copies of files.
+/// The contents of the shadow copies.
 fn copies(test: &TestDisk) -> Vec<String> {
     let entries = fs::read_dir(test.disk.dir.join("copies")).unwrap().map(Result::unwrap);
     let files = entries.filter(|entry| entry.file_name() != "names");
-    let mut texts: Vec<_> = files.filter_map(|it| fs::read_to_string(it.path()).ok()).collect();
+    let mut texts: Vec<_> =
+        files.filter_map(|entry| fs::read_to_string(entry.path()).ok()).collect();
     texts.sort();
     texts
 }
@@ -289,10 +292,10 @@ os.link(f'/proc/self/fd/{nameless}', 'linked', src_dir_fd=nameless); os.close(na
 pause()",
     );
     node.await_pause();
-    wait_for("the removal of the first copy", || copies(&test) == ["named", "nameless"]);
+    wait_for("the first copy to be removed", || copies(&test) == ["named", "nameless"]);
     node.resume();
     node.await_pause();
-    wait_for("the removal of the second copy", || copies(&test) == ["nameless"]);
+    wait_for("the second copy to be removed", || copies(&test) == ["nameless"]);
     drop(node);
     test.disk.lose_power(None).unwrap();
     assert_eq!(test.files(), "linked=nameless");
@@ -300,7 +303,7 @@ pause()",
     assert!(!test.disk.dir.join("copies").exists());
 }
 
-/// The program must notice nothing, and no file may change.
+/// The script must not see an error, and no file may change.
 #[track_caller]
 fn assert_refused(test: &TestDisk, program: &str, expected: &str) {
     test.run(&format!("file('unsynced', b'stays')\n{program}"));
@@ -321,7 +324,7 @@ fn power_loss_is_refused_after_calls_that_hide_durable_data() {
     assert_eq!(test.survivors("file('b', b'LOST')"), "a=x b= unsynced=stays");
 }
 
-/// A limit for the size of the launcher's files has the effect of a full disk.
+/// A file size limit on the launcher simulates a full disk.
 #[test]
 fn power_loss_is_refused_if_a_copy_cannot_be_written() {
     if !has_python_and_disks() {
@@ -345,7 +348,7 @@ fn power_loss_is_refused_without_copies() {
     assert_refused(&test, "synced('a', b'x')", "could not record");
 }
 
-/// Each thread prints the number of its record after the sync.
+/// Each thread prints its record number after the sync.
 #[test]
 fn concurrent_syncs_keep_every_acknowledged_record() {
     if !has_python_and_disks() {

@@ -1,4 +1,4 @@
-//! Signals reach every process below a launcher, and no process outlives it.
+//! Signals reach every descendant of a launcher, and none outlives it.
 
 use std::fs;
 use std::os::unix::process::ExitStatusExt as _;
@@ -12,7 +12,7 @@ use test_support::{has_python, wait_for};
 use crate::machine::has_disks;
 use crate::node::{Node, PROGRAM};
 
-/// Prints the pids of the shell, of a job, and of an orphan in a session of its own.
+/// Prints the PIDs of the shell, a background job, and an orphan in a separate session.
 const FAMILY: &str = "trap '' HUP; echo $$; sleep 100 & echo $!
     (setsid sh -c 'echo $$; exec sleep 100' &)";
 
@@ -26,7 +26,7 @@ fn state(pid: i32) -> Option<char> {
 }
 
 fn await_stop(pids: &[i32]) {
-    wait_for("all to stop", || pids.iter().all(|pid| state(*pid) == Some('T')));
+    wait_for("all processes to stop", || pids.iter().all(|pid| state(*pid) == Some('T')));
 }
 
 #[track_caller]
@@ -76,7 +76,7 @@ fn pause_and_kill_reach_all() {
     }
 }
 
-/// The end of the output shows that no process holds the pipe.
+/// EOF on the output proves that no process still holds the pipe.
 #[test]
 fn kill_during_the_start_leaves_nothing() {
     if !has_disks() {
@@ -124,7 +124,7 @@ fn death_of_the_parent_ends_all() {
             await_stop(&pids);
         }
         kill(parent, Signal::SIGKILL).unwrap();
-        wait_for("all to exit", || pids.iter().all(|pid| state(*pid).is_none()));
+        wait_for("all processes to exit", || pids.iter().all(|pid| state(*pid).is_none()));
         node.resume();
         node.succeeds();
     }

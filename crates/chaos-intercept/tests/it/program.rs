@@ -1,4 +1,4 @@
-//! A program that is only a launcher.
+//! A standalone launcher binary.
 
 use std::process::ExitCode;
 

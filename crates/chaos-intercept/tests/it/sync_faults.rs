@@ -1,4 +1,4 @@
-//! Syncs follow `control.json`, and `ledger.json` counts the effects.
+//! Sync faults are injected as `control.json` specifies, and counted in `ledger.json`.
 
 use std::fs;
 use std::process::Command;
@@ -18,7 +18,7 @@ pub(crate) fn control(test: &TestDisk, control: &Value) {
     fs::rename(new, test.disk.dir.join("control.json")).unwrap();
 }
 
-/// Waits until the ledger has these values. Every ledger that exists must be complete.
+/// Waits until the ledger has these values. The ledger must never be partially written.
 #[track_caller]
 pub(crate) fn await_ledger(test: &TestDisk, expected: &Value) {
     wait_for(&expected.to_string(), || {
@@ -70,7 +70,8 @@ for blocks in [1, 2, 1, 1, 2, 3]: os.write(fd, b'a' * 4096 * blocks); os.fsync(f
     node.wait();
 }
 
-/// Whether the kernel knows `WAIT_KILLABLE_RECV`. If so, it objects only to the missing filter.
+/// Whether the kernel supports `WAIT_KILLABLE_RECV`. If so, the call fails only because the filter
+/// is missing.
 fn has_uninterruptible_calls() -> bool {
     let flags =
         libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV;

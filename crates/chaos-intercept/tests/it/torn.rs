@@ -1,5 +1,5 @@
-//! A power loss with a seed keeps a part of the unsynced changes, but only in states that a file system
-//! can leave.
+//! Torn writes: a seeded power loss keeps some unsynced changes, but only in states that a real
+//! file system can produce.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -7,19 +7,20 @@ use std::fs;
 use crate::machine::has_python_and_disks;
 use crate::node::TestDisk;
 
-/// The number of files that get the same changes. Each gets its own random numbers.
+/// The number of files that receive the same changes. Each is torn independently.
 const FILES: usize = 60;
 
-/// Makes these changes to files named `name`, and returns the different contents that the files have
-/// after a power loss, as runs of equal bytes: `4096a 10b`. Also returns the sentences about torn files.
+/// Applies `changes` to each file `name`, and returns the distinct contents after a power loss,
+/// run-length encoded: `4096a 10b`. Also returns the descriptions of the torn files.
 fn states(changes: &str, seed: u64) -> (BTreeSet<String>, Vec<String>) {
     let test = TestDisk::new();
     test.run(&format!("for name in map(str, range({FILES})): {changes}"));
     let lost = test.disk.lose_power(Some(seed)).unwrap();
     let state = |name: usize| {
         let bytes = fs::read(test.disk.data.join(name.to_string())).unwrap();
-        let runs =
-            bytes.chunk_by(PartialEq::eq).map(|it| format!("{}{}", it.len(), it[0].escape_ascii()));
+        let runs = bytes
+            .chunk_by(PartialEq::eq)
+            .map(|run| format!("{}{}", run.len(), run[0].escape_ascii()));
         runs.collect::<Vec<_>>().join(" ")
     };
     ((0..FILES).map(state).collect(), lost.torn)
@@ -29,7 +30,7 @@ fn states(changes: &str, seed: u64) -> (BTreeSet<String>, Vec<String>) {
 fn assert_states(changes: &str, expected: &[&str], sentence: &str) {
     let (found, torn) = states(changes, 1);
     assert_eq!(found, expected.iter().map(ToString::to_string).collect(), "{changes}");
-    assert!(torn.iter().any(|it| it.ends_with(sentence)), "{torn:?}");
+    assert!(torn.iter().any(|description| description.ends_with(sentence)), "{torn:?}");
 }
 
 #[test]
