@@ -1,7 +1,7 @@
-//! Measures round trips and throughput directly and through a link.
+//! Measures round-trip latency and throughput, both directly and through a link.
 //!
 //! `cargo run --release -p chaos-net --example overhead`
-#![expect(clippy::print_stdout, reason = "an example shows what it finds")]
+#![expect(clippy::print_stdout, reason = "the example prints its results")]
 
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -48,7 +48,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Sends everything back that it receives. If the first byte is 0, it only counts the bytes.
+/// Echoes everything it receives, but discards chunks whose first byte is 0.
 fn echo(mut stream: TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)?;
     let mut scratch = vec![0; 64 * 1024];
@@ -78,7 +78,7 @@ fn round_trips(address: SocketAddr, times: &mut Histogram<u64>) -> io::Result<()
     Ok(())
 }
 
-/// Measures the throughput in MiB per second until the other side has closed.
+/// Measures throughput in MiB/s, including the time until the peer closes.
 fn throughput(address: SocketAddr) -> io::Result<f64> {
     let mut stream = TcpStream::connect(address)?;
     let chunk = vec![0; 64 * 1024];
@@ -88,7 +88,7 @@ fn throughput(address: SocketAddr) -> io::Result<f64> {
     }
     stream.shutdown(std::net::Shutdown::Write)?;
     stream.read_to_end(&mut Vec::new())?;
-    #[expect(clippy::cast_precision_loss, reason = "a number of MiB")]
+    #[expect(clippy::cast_precision_loss, reason = "the size in MiB is small")]
     let mebibytes = (LOAD >> 20) as f64;
     Ok(mebibytes / begin.elapsed().as_secs_f64())
 }

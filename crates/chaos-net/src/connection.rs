@@ -1,4 +1,4 @@
-//! A connection through a link, from its accept to its end.
+//! The lifecycle of a proxied connection, from accept to close.
 
 use std::sync::Arc;
 
@@ -19,8 +19,8 @@ use crate::throttle::interval;
 
 type Orders = watch::Receiver<Order>;
 
-/// Forwards a connection until both directions are closed or the connection breaks. Then both sides
-/// see the same end: a close or a reset.
+/// Proxies a connection until both directions are closed or it breaks. Both sides see the same
+/// outcome: a close or a reset.
 pub(crate) async fn carry(
     mut client: TcpStream,
     seed: u64,
@@ -41,7 +41,7 @@ pub(crate) async fn carry(
         Ok(target) => target,
         Err(broken) => return end(&client, None, broken, &shared).await,
     };
-    // So far, only one of the flows has applied new orders.
+    // So far, only one of the flows has applied configuration changes.
     orders.mark_changed();
     let broken = {
         let (from_client, to_client) = client.split();
@@ -78,7 +78,7 @@ impl Drop for OpenConnection<'_> {
     }
 }
 
-/// Dials the target. While the link hangs, only buffers the bytes of the client.
+/// Dials the target. While the link is hanging, only buffers the client's bytes.
 async fn reach(
     client: &mut TcpStream,
     towards: &mut Flow,
@@ -118,9 +118,8 @@ async fn reach(
     }
 }
 
-/// Buffers the bytes of the client until the shape changes or the client gives up. If the client
-/// gives up, the connection ends completely: with real packet loss it would not even have been
-/// established.
+/// Buffers the client's bytes until the shape changes or the client gives up. In the latter case,
+/// the connection is discarded: with real packet loss, it would never have been established.
 async fn hang(
     reader: &ReadHalf<'_>,
     towards: &mut Flow,
@@ -145,13 +144,14 @@ async fn hang(
     }
 }
 
-/// The events to wait for at the sender: new bytes if there is room for them, and always a reset.
+/// The readiness events to wait for on the sender: a reset, and new bytes unless the buffer is
+/// full.
 fn interest(flow: &Flow) -> Interest {
     if flow.has_room() { Interest::READABLE } else { Interest::ERROR }
 }
 
-/// Forwards the bytes of one direction until the sender ends the stream. `settle` is set if the
-/// sender is the target, because its close may mean that the target has ended.
+/// Forwards one direction until the sender's stream ends. `settle` is set if the sender is the
+/// target, because a close may mean that it has exited.
 async fn pump(
     mut flow: Flow,
     reader: ReadHalf<'_>,
@@ -227,7 +227,7 @@ fn closed(_: watch::error::RecvError) -> BreakCause {
     BreakCause::Cut
 }
 
-/// Resets both sides, so that neither takes the end for a regular close.
+/// Resets both sides, so that neither sees a graceful close.
 async fn end(
     client: &TcpStream,
     target: Option<&TcpStream>,
@@ -244,7 +244,7 @@ async fn end(
         BreakCause::Loss => &shared.tally.resets_by_loss,
     });
     for stream in [Some(client), target].into_iter().flatten() {
-        // This call fails if the connection is already gone, and then nothing needs to be reset.
+        // This fails if the connection is already gone, in which case there is nothing to reset.
         drop(stream.set_zero_linger());
     }
 }

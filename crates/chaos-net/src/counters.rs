@@ -1,12 +1,12 @@
-//! Counts what a link does, as evidence that a fault took effect.
+//! Per-link counters, which provide evidence that a fault took effect.
 
 use std::iter::Sum;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 macro_rules! counters {
     ($($(#[$doc:meta])* $name:ident,)*) => {
-        /// The activity of a link since it was added. All counters only grow, except for the two
-        /// that end in `_now`.
+        /// A link's activity since it was added. All counters are monotonic, except for the two
+        /// gauges that end in `_now`.
         ///
         /// Every byte is accounted for: `bytes_read` = `bytes_towards` + `bytes_back` +
         /// `bytes_held_now` + `bytes_discarded`, whenever no byte is being moved.
@@ -15,7 +15,7 @@ macro_rules! counters {
             $($(#[$doc])* pub $name: u64,)*
         }
 
-        /// The counters while the link is running.
+        /// The live counters of a running link.
         #[derive(Debug, Default)]
         pub(crate) struct Tally {
             $(pub(crate) $name: AtomicU64,)*
@@ -28,8 +28,8 @@ macro_rules! counters {
         }
 
         impl Counters {
-            /// The activity since the state `before`. The counters that end in `_now` keep their
-            /// current values.
+            /// The activity since `before`. The gauges that end in `_now` keep their current
+            /// values.
             #[must_use]
             pub fn since(&self, before: &Self) -> Self {
                 Self {
@@ -45,10 +45,10 @@ macro_rules! counters {
             }
         }
 
-        /// Adds the counters of several links.
+        /// Sums the counters of several links.
         impl Sum for Counters {
             fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
-                all.fold(Self::default(), |sum, it| Self { $($name: sum.$name + it.$name,)* })
+                all.fold(Self::default(), |sum, link| Self { $($name: sum.$name + link.$name,)* })
             }
         }
     };
@@ -59,7 +59,7 @@ counters! {
     connections,
     /// Currently open connections.
     connections_now,
-    /// Connections that the link accepted silently because it hung.
+    /// Connections accepted silently while the link was hanging.
     connections_hung,
     /// How many times the port was closed, because of the shape or because the target refused
     /// connections.
@@ -68,9 +68,9 @@ counters! {
     closures_mirrored,
     /// How many times the link dialled its own closed port and was refused.
     refusals_seen,
-    /// Connections that the link accepted although the target refused connections by then.
+    /// Connections that the link accepted but the target then refused.
     target_refused,
-    /// Connections that were reset because the link began to refuse connections or was removed.
+    /// Connections that were reset because the link started refusing connections or was removed.
     resets_by_cut,
     /// Connections that were reset at random (`resets_per_second`).
     resets_by_chance,
@@ -78,7 +78,7 @@ counters! {
     resets_by_loss,
     /// Connections that were reset on one side because the other side had reset them.
     resets_mirrored,
-    /// Closes of one direction that the link passed on.
+    /// Half-closes that the link forwarded.
     closes_mirrored,
     /// Bytes that the link read from either side.
     bytes_read,
@@ -86,22 +86,22 @@ counters! {
     bytes_towards,
     /// Bytes that the link wrote to the client.
     bytes_back,
-    /// Bytes that are currently waiting in the link.
+    /// Bytes currently buffered in the link.
     bytes_held_now,
-    /// Bytes that the link held back while it hung, counted once for each cut.
+    /// Bytes held back while the link was hanging, counted once per cut.
     bytes_held_total,
-    /// Bytes that were still waiting when their connection ended.
+    /// Bytes still buffered when their connection terminated.
     bytes_discarded,
     /// Chunks that were delayed by delay, jitter or loss.
     chunks_delayed,
     /// Losses, including lost retransmissions.
     chunks_lost,
-    /// Chunks that waited for the rate limit.
+    /// Chunks delayed by the rate limit.
     chunks_limited,
-    /// Chunks that waited for the end of a pause.
+    /// Chunks delayed by a stall.
     chunks_stalled,
-    /// Errors that no injected fault explains, such as a port that could not be opened, or a failed
-    /// dial that was not a refusal. The `Status` of the link has the last error.
+    /// Errors not caused by an injected fault, such as a failure to open the port, or a dial error
+    /// other than "connection refused". The link's `Status` reports the last one.
     errors,
 }
 
@@ -112,7 +112,7 @@ impl Tally {
 
     pub(crate) fn subtract(counter: &AtomicU64, count: usize) {
         let before = counter.fetch_sub(count as u64, Ordering::Relaxed);
-        assert!(before >= count as u64, "{before} - {count}: more was taken than was there");
+        assert!(before >= count as u64, "counter underflow: {before} - {count}");
     }
 
     pub(crate) fn one(counter: &AtomicU64) {
@@ -124,8 +124,7 @@ impl Tally {
 mod tests {
     use super::*;
 
-    /// `since` returns the growth of counters that only grow, and the current value of the counters
-    /// that end in `_now`.
+    /// `since` returns the delta of each monotonic counter, and the current value of each gauge.
     #[test]
     fn counters_are_compared_and_added() {
         let before = Counters { connections: 3, bytes_held_now: 9, ..Counters::default() };

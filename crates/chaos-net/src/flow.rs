@@ -1,9 +1,9 @@
-//! One direction of a connection: the bytes that the link has read from the sender and not yet
-//! written to the receiver.
+//! One direction of a connection: a delay queue of bytes read from the sender and not yet written
+//! to the receiver.
 //!
-//! The bytes stay unchanged and in order under every shape: a flow only appends bytes at the back
-//! and removes them from the front, and no byte is due before the previous byte. The buffer is
-//! bounded ([`HELD_MAX`]). While it is full, the link reads no more, and the sender has to wait.
+//! No shape modifies or reorders bytes: the queue is FIFO, and no byte is due before its
+//! predecessor. The buffer is bounded ([`HELD_MAX`]). When it is full, the link stops reading,
+//! which applies backpressure to the sender.
 
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind};
@@ -21,63 +21,63 @@ use crate::shape::{Direction, Shape};
 use crate::shared::{LinkContext, Order};
 use crate::throttle::Wait;
 
-/// Size of the buffer for one direction of a connection, in bytes.
+/// Buffer size per connection and direction, in bytes.
 pub const HELD_MAX: usize = 256 * 1024;
 
-/// Maximum number of chunks in this buffer. This limits the memory for small chunks.
+/// Maximum number of buffered chunks. This bounds the memory overhead of small chunks.
 const CHUNKS_MAX: usize = 4096;
 
 /// Maximum size of a chunk, in bytes. A chunk holds the bytes of a single read.
 const CHUNK_MAX: usize = 16 * 1024;
 
-/// Delay of a chunk after its first loss. It doubles with each further loss. Linux starts with the
-/// same value.
+/// The initial retransmission timeout, as on Linux. It doubles with each consecutive loss.
 const RETRANSMISSION: Duration = Duration::from_millis(200);
 
-/// A chunk that is lost this many times in a row ends the connection.
+/// The connection is reset if a chunk is lost this many times in a row.
 const LOSSES_MAX: u32 = 6;
 
-/// Why a connection ended before both directions were closed.
+/// Why a connection terminated before both directions were closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BreakCause {
     /// The client reset the connection.
     Client,
     /// The target reset the connection or died.
     Target,
-    /// The link refuses connections, or was removed.
+    /// The link is refusing connections, or was removed.
     Cut,
-    /// A random reset, as the shape demands.
+    /// The shape injected a random reset.
     Chance,
     /// A chunk was lost too many times.
     Loss,
 }
 
-/// The event that a flow waits for.
+/// The event that a flow is waiting for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Next {
     /// The sender must send more bytes.
     Bytes,
     /// The link must be healed.
     Heal,
-    /// The receiver must make room.
+    /// The receiver's socket must become writable.
     Room,
-    /// The time must come at which the next chunk is due.
+    /// The next chunk is due at this time.
     Time(Instant),
     /// No event. All bytes have been written, and the close is due.
     Close,
 }
 
-/// Bytes that the link read together. They are due together.
+/// The bytes from a single read, which share a due time.
 #[derive(Debug)]
 struct Chunk {
     arrived: Instant,
     due: Instant,
     left: usize,
-    /// Whether the chunk was lost so many times that the connection ends when the chunk is due.
+    /// Whether the chunk has exhausted its retransmissions. If so, the connection is reset when it
+    /// is due.
     doomed: bool,
     /// Whether the chunk was counted in `chunks_limited`.
     limited: bool,
-    /// Whether the chunk was counted in `chunks_stalled` because of a pause.
+    /// Whether the chunk was counted in `chunks_stalled` because of a stall.
     stalled: bool,
 }
 
@@ -128,28 +128,28 @@ impl Flow {
         self.end.is_none() && self.bytes.len() < HELD_MAX && self.chunks.len() < CHUNKS_MAX
     }
 
-    /// Whether the sender has ended its stream.
+    /// Whether the sender has closed or reset its stream.
     pub(crate) fn has_ended(&self) -> bool {
         self.end.is_some()
     }
 
-    /// Counts a close that was passed on to the receiver.
+    /// Counts a close that was forwarded to the receiver.
     pub(crate) fn count_close(&self) {
         Tally::one(&self.shared.tally.closes_mirrored);
     }
 
-    /// The reason for the end if the receiver of the bytes broke the connection.
+    /// The cause to report if the receiver broke the connection.
     pub(crate) fn by_receiver(&self) -> BreakCause {
         if self.direction == Direction::Towards { BreakCause::Target } else { BreakCause::Client }
     }
 
-    /// The reason for the end if the sender of the bytes broke the connection.
+    /// The cause to report if the sender broke the connection.
     fn by_sender(&self) -> BreakCause {
         if self.direction == Direction::Towards { BreakCause::Client } else { BreakCause::Target }
     }
 
-    /// Applies a new shape. Buffered chunks get the delay that they would have had under this
-    /// shape, but cannot be lost a second time.
+    /// Applies a new shape. Buffered chunks are rescheduled as if they had arrived under it, but
+    /// cannot be lost again.
     pub(crate) fn apply(&mut self, order: Order) {
         if order == self.order {
             return;
@@ -176,7 +176,7 @@ impl Flow {
         }
     }
 
-    /// Reads from the sender. If the link is clear, writes the bytes to the receiver at once.
+    /// Reads from the sender. If the link is fault-free, forwards the bytes immediately.
     pub(crate) fn receive(
         &mut self,
         reader: &ReadHalf<'_>,
@@ -229,8 +229,7 @@ impl Flow {
         self.end.get_or_insert(End { reset, arrived, due });
     }
 
-    /// Writes everything that is due to the receiver, and returns the event to wait for before the
-    /// rest.
+    /// Writes all due bytes to the receiver, and returns the next event to wait for.
     pub(crate) fn deliver(&mut self, writer: &WriteHalf<'_>) -> Result<Next, BreakCause> {
         loop {
             if self.order.shape.hangs(self.direction) {
@@ -252,7 +251,8 @@ impl Flow {
             }
             match self.deliver_some(now, writer)? {
                 Some(Next::Room) if self.end.is_some_and(|end| end.reset) => {
-                    // The sender has reset the connection, so the rest could never be sent again.
+                    // The sender has reset the connection, so the rest could never be
+                    // retransmitted.
                     return Err(self.by_sender());
                 }
                 Some(next) => return Ok(next),
@@ -261,13 +261,13 @@ impl Flow {
         }
     }
 
-    /// Writes a part of the first chunk, or returns the reason why nothing could be written.
+    /// Writes some of the first chunk, or returns why nothing could be written.
     fn deliver_some(
         &mut self,
         now: Instant,
         to: &WriteHalf<'_>,
     ) -> Result<Option<Next>, BreakCause> {
-        let chunk = self.chunks.front_mut().expect("the caller saw it");
+        let chunk = self.chunks.front_mut().expect("the caller checked for a chunk");
         let (front, _) = self.bytes.as_slices();
         let want = chunk.left.min(front.len());
         let shape = &self.order.shape;
@@ -309,8 +309,8 @@ impl Flow {
         Ok(None)
     }
 
-    /// Decides how to go on after all bytes have been written: the end of the stream comes next, if
-    /// it is due.
+    /// Returns the next step once the buffer is drained: forwarding the end of the stream, if it is
+    /// due.
     fn finish(&self, now: Instant) -> Result<Next, BreakCause> {
         match self.end {
             None => Ok(Next::Bytes),
@@ -348,7 +348,7 @@ impl Flow {
         });
     }
 
-    /// Delay of a chunk that is not lost.
+    /// Samples a chunk's delay, excluding retransmissions.
     fn draw_delay(&mut self) -> Duration {
         let shape = self.order.shape;
         if !shape.hits(self.direction) {
@@ -360,7 +360,7 @@ impl Flow {
         shape.delay + shape.jitter.mul_f64(self.rng.random())
     }
 
-    /// Draws how many times a chunk is lost, and the additional delay for that.
+    /// Samples how many times a chunk is lost, and the resulting retransmission delay.
     fn draw_losses(&mut self) -> (Duration, u32) {
         let shape = self.order.shape;
         let mut late = Duration::ZERO;
@@ -393,7 +393,7 @@ impl Drop for Flow {
     }
 }
 
-/// Counts a chunk that has to wait, once for each reason, and returns the end of the wait.
+/// Counts a throttled chunk, once per reason, and returns when it may proceed.
 fn count_wait(tally: &Tally, chunk: &mut Chunk, wait: Wait) -> Instant {
     let (noted, counter, until) = match wait {
         Wait::Rate(until) => (&mut chunk.limited, &tally.chunks_limited, until),

@@ -1,5 +1,5 @@
-//! Holds back one direction of one connection, while the other connections flow. So an answer can arrive long after
-//! answers that were sent later.
+//! Reorders messages across connections by holding back one direction of a single connection. A
+//! response can then arrive long after responses that were sent later.
 
 use std::time::Duration;
 
@@ -7,32 +7,33 @@ use rand::RngExt as _;
 use rand::rngs::ChaCha8Rng;
 use tokio::time::Instant;
 
-/// The mean time between two holds of a busy connection.
+/// The mean time between holds on a busy connection.
 const INTERVAL: Duration = Duration::from_secs(3);
 
-/// Bytes that follow a silence of at least `LONG_SILENCE` are held back with the probability
-/// `AFTER_SILENCE`. Votes follow such a silence, and heartbeats mostly do not.
+/// After an idle period of at least `LONG_SILENCE`, bytes are held back with probability
+/// `AFTER_SILENCE`. Votes follow such a period, while heartbeats usually do not.
 const LONG_SILENCE: Duration = Duration::from_millis(150);
 const AFTER_SILENCE: f64 = 0.5;
 
-/// Internal to the project. The range of the time for which a link holds back a connection.
+/// Internal to the project. How long a link holds back a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Hold {
-    /// The shortest time.
+    /// The minimum duration.
     pub min: Duration,
-    /// The longest time.
+    /// The maximum duration.
     pub max: Duration,
 }
 
 /// Decides when one direction of a connection is held back.
 #[derive(Debug, Default)]
 pub(crate) struct HoldTimer {
-    /// When the previous bytes came, or when their hold ends.
+    /// When the previous bytes arrived, or when their hold expires.
     previous: Option<Instant>,
 }
 
 impl HoldTimer {
-    /// Draws whether to hold back the bytes that arrive now. Returns whether a new hold begins.
+    /// Randomly decides whether to hold back newly arrived bytes. Returns whether a new hold
+    /// started.
     pub(crate) fn draw(&mut self, hold: Hold, now: Instant, rng: &mut ChaCha8Rng) -> bool {
         if self.held_until(now).is_some() {
             return false;
@@ -47,7 +48,7 @@ impl HoldTimer {
         begins
     }
 
-    /// The end of the present hold, if there is one.
+    /// When the current hold expires, if there is one.
     pub(crate) fn held_until(&self, now: Instant) -> Option<Instant> {
         self.previous.filter(|until| now < *until)
     }

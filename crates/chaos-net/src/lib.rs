@@ -1,50 +1,48 @@
 //! Injects network faults between processes on one machine, without root privileges. Each directed
 //! link is a TCP proxy in user space.
 //!
-//! A node dials its peers itself and sends its messages over the connections that it dialled. So
-//! the [`Link`] from A to B is a proxy that A dials instead of B. Cutting this link cuts A off from
-//! B, but not B from A. [`Net`] holds the links, a [`Shape`] describes the faults of a link,
-//! [`Counters`] prove that the faults took effect, and [`partition`] chooses the links that form a
-//! partition.
+//! Each node dials its peers and sends its messages over those outbound connections. The [`Link`]
+//! from A to B is therefore a proxy that A dials instead of B. Cutting it cuts A off from B, but
+//! not B from A. [`Net`] holds the links, a [`Shape`] describes a link's faults, [`Counters`] prove
+//! that the faults took effect, and [`partition`] chooses the links that form a partition.
 //!
 //! # A link mirrors its target
 //!
-//! A proxy that runs while its target is down must not deceive failure detection:
+//! A proxy that stays up while its target is down must not mislead failure detectors:
 //!
-//! * If the target refuses connections, the link closes its port and refuses them, too. It opens
-//!   the port about 10 ms after the target does. While the port is closed, the link keeps it
-//!   reserved, so that the kernel does not give it to another process.
-//! * If the target closes or half-closes a connection, the link does the same on the other side. It
-//!   treats a close by the client in the same way.
-//! * If the target resets a connection, the link resets the client. When the target breaks a
-//!   connection, the link first checks whether the target still accepts connections. If it does
-//!   not, the link closes its port before it passes the reset on. So a client that dials again at
-//!   once finds a closed port.
-//! * If the target is suspended, its kernel accepts connections, but no process answers. Clients of
+//! * If the target refuses connections, the link closes its port and refuses them too. It reopens
+//!   the port about 10 ms after the target does. The closed port stays reserved, so that the kernel
+//!   does not assign it to another process.
+//! * If the target or the client closes or half-closes a connection, the link does the same on the
+//!   other side.
+//! * If the target resets a connection, the link resets the client. It first checks whether the
+//!   target is still accepting connections. If not, the link closes its port before forwarding the
+//!   reset, so a client that reconnects immediately is refused.
+//! * If the target is suspended, its kernel accepts connections, but nothing responds. Clients of
 //!   the link see the same.
 //!
-//! To notice all this, each link keeps an idle connection to the target open and sends nothing on
-//! it. Some servers cannot bear such a connection. For them, [`Net::without_idle_connections`] has
-//! links that do not mirror the port of their target.
+//! To detect these events, each link keeps an idle connection open to its target. Some servers do
+//! not tolerate that. For those, use [`Net::without_idle_connections`], whose links do not mirror
+//! the target's port.
 //!
 //! # Emulation
 //!
 //! A link carries a stream, not packets. Both kernels acknowledge the data that the link has read,
-//! so TCP's own keepalive and retransmission timeouts see a healthy network. Only the timeouts of
-//! the processes themselves notice a fault. A hanging link accepts new connections; with real
-//! packet loss they would not be established. A loss costs the time of its retransmission.
+//! so TCP keepalive and retransmission timers see a healthy network. Only application-level
+//! timeouts detect a fault. A hanging link accepts new connections; with real packet loss, they
+//! would not be established. Loss is modelled as retransmission delay.
 //!
-//! Links keep bytes unchanged and in order: the receiver always gets a prefix of the sent stream.
-//! Each direction of a connection buffers at most 256 KiB ([`HELD_MAX`]); then the sender must
-//! wait. So with a delay, at most this amount is in flight, as with a TCP window of that size.
+//! Links never modify or reorder bytes: the receiver always sees a prefix of the sent stream. Each
+//! direction of a connection buffers at most 256 KiB ([`HELD_MAX`]) before applying backpressure.
+//! On a delayed link, this limits the data in flight like a TCP window of that size.
 //!
-//! # Cost
+//! # Overhead
 //!
-//! A round trip of 64 bytes takes 13 to 16 us directly, and 35 to 60 us through a clear link (p50,
-//! on two cores with other work). A link carries about 650 MiB/s, compared with 2400 MiB/s
-//! directly. `cargo run --release -p chaos-net --example overhead` measures this. An idle link
-//! costs nothing. A link whose target refuses connections dials it a hundred times a second, which
-//! takes 0.4 % of a core.
+//! A 64-byte round trip takes 13 to 16 us directly, and 35 to 60 us through a fault-free link (p50,
+//! on two shared cores). A link's throughput is about 650 MiB/s, compared with 2400 MiB/s directly.
+//! `cargo run --release -p chaos-net --example overhead` measures this. An idle link uses no CPU.
+//! While its target is refusing connections, a link dials it 100 times per second, which uses 0.4 %
+//! of a core.
 
 mod connection;
 mod counters;

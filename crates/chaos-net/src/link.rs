@@ -1,5 +1,5 @@
-//! The task of a link. It opens and closes the port, as the shape demands and as the target does,
-//! and owns the connections. When it ends, nothing of the link is left.
+//! The per-link task and its accept loop. It opens and closes the port to match the shape and the
+//! target, and owns the connections. It releases all of the link's resources on exit.
 
 use std::io;
 use std::net::SocketAddr;
@@ -18,10 +18,10 @@ use crate::shape::Cut;
 use crate::shared::{LinkContext, Order, PortState};
 use crate::target::{DIAL_EVERY, Mirroring, assume_target, watch_target};
 
-/// Maximum number of open connections of a link. Further connections wait in the kernel.
+/// Maximum number of open connections per link. Additional connections wait in the listen backlog.
 pub const CONNECTIONS_MAX: usize = 1024;
 
-/// Connections that the kernel accepts before the link does.
+/// The size of the listen backlog.
 const BACKLOG: u32 = 1024;
 
 /// A reserved port. Its socket stays bound, so that the kernel does not give the closed port to
@@ -45,11 +45,10 @@ impl Port {
     }
 }
 
-/// Closes the port. Dropping the listener is not enough: a child process that is being started has
-/// a copy of the listener until it executes its own program, and the kernel would continue to
-/// accept connections.
+/// Closes the port. Dropping the listener is not enough: a forked child holds a copy until it calls
+/// `exec`, and the kernel would keep accepting connections.
 pub(crate) fn shut(listener: &TcpListener) {
-    // Some systems do not support this call. There, dropping the listener must be enough.
+    // On systems that do not support this call, dropping the listener has to suffice.
     rustix::net::shutdown(listener, rustix::net::Shutdown::Read).ok();
 }
 
@@ -62,9 +61,9 @@ fn bound(address: SocketAddr) -> io::Result<TcpSocket> {
 
 /// The source of a link's connections.
 pub(crate) enum Entrance {
-    /// A port of the link itself, with its listener while the port is open.
+    /// A dedicated port, with its listener while the port is open.
     Own(Port, Option<TcpListener>),
-    /// A port that several links share. Its task accepts the connections and passes them on.
+    /// A port shared by several links. Its task accepts and dispatches the connections.
     Shared(mpsc::Receiver<TcpStream>),
 }
 
@@ -84,7 +83,7 @@ impl Entrance {
             Self::Own(_, None) => std::future::pending().await,
             Self::Shared(arrivals) => match arrivals.recv().await {
                 Some(stream) => Ok(stream),
-                // The shared port has ended, and the link will end soon.
+                // The shared port has shut down, and the link is about to follow.
                 None => std::future::pending().await,
             },
         }
@@ -96,14 +95,14 @@ pub(crate) struct LinkTask {
     pub(crate) entrance: Entrance,
     pub(crate) mirroring: Mirroring,
     pub(crate) seed: u64,
-    /// Closed when the link must end.
+    /// Closed to shut the link down.
     pub(crate) orders: watch::Receiver<Order>,
     pub(crate) state: watch::Sender<PortState>,
     pub(crate) questions: mpsc::Receiver<oneshot::Sender<bool>>,
     pub(crate) shared: Arc<LinkContext>,
 }
 
-/// Runs a link until `orders` is closed.
+/// Runs a link until `configs` is closed.
 pub(crate) async fn serve(link: LinkTask) {
     let LinkTask { entrance, mirroring, seed, orders, state, questions, shared } = link;
     let (sender, accepts) = watch::channel(None);
@@ -123,7 +122,7 @@ pub(crate) async fn serve(link: LinkTask) {
     }
 }
 
-/// The port of a link, and the connections through it.
+/// A link's port and its connections.
 struct Gate {
     entrance: Entrance,
     rng: ChaCha8Rng,
@@ -159,7 +158,7 @@ impl Gate {
                 };
             });
             if cut == Cut::Refuse {
-                // The connections received the same order and end by themselves.
+                // The connections received the same configuration, and terminate on their own.
                 while let Some(ended) = self.connections.join_next().await {
                     resume_panic(ended);
                 }
@@ -184,8 +183,7 @@ impl Gate {
         }
     }
 
-    /// Accepts connections until the state of the port must change. Returns an error if the link
-    /// must end.
+    /// Accepts connections until the port state must change. Returns an error on shutdown.
     async fn wait(&mut self, failed: bool) -> Result<(), watch::error::RecvError> {
         loop {
             let room = self.connections.len() < CONNECTIONS_MAX;
@@ -212,7 +210,8 @@ impl Gate {
                 self.connections.spawn(carry(stream, seed, orders, Arc::clone(&self.shared)));
             }
             Err(error) => {
-                // Retrying at once would not help, for example with too many open files.
+                // Back off: an immediate retry would not help with errors such as "too many open
+                // files".
                 self.shared.report("could not accept a connection", &error);
                 sleep(DIAL_EVERY).await;
             }
@@ -226,7 +225,7 @@ impl Gate {
             match port.open() {
                 Ok(open) => *listener = Some(open),
                 Err(error) => {
-                    let what = format!("could not open {} again", port.address);
+                    let what = format!("could not reopen {}", port.address);
                     self.shared.report(&what, &error);
                 }
             }
@@ -243,7 +242,7 @@ impl Gate {
     }
 
     /// Dials the closed port to prove that it refuses connections. The kernel refuses them, so the
-    /// link itself would not notice it.
+    /// link cannot observe this otherwise.
     async fn see_refusal(&self, address: SocketAddr) {
         match timeout(DIAL_EVERY * 100, TcpStream::connect(address)).await {
             Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
@@ -260,7 +259,7 @@ impl Gate {
     }
 }
 
-/// A connection's task is never aborted while its link lives, so an error here is a panic.
+/// Connection tasks are never aborted while their link is running, so an error here is a panic.
 fn resume_panic(ended: Result<(), JoinError>) {
     if let Err(error) = ended {
         std::panic::resume_unwind(error.into_panic());

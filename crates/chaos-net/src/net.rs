@@ -1,4 +1,4 @@
-//! The links of a cluster, and the functions that control them.
+//! The control API for a cluster's links.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -24,9 +24,9 @@ use crate::target::Mirroring;
 /// connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Link {
-    /// The node that dials.
+    /// The dialling node.
     pub from: u64,
-    /// The node that is dialled.
+    /// The target node.
     pub to: u64,
 }
 
@@ -46,10 +46,10 @@ impl fmt::Display for Link {
 /// Why a link could not be added or changed.
 #[derive(Debug, thiserror::Error)]
 pub enum NetError {
-    /// The net already has this link.
+    /// The link already exists.
     #[error("link {0} already exists")]
     Known(Link),
-    /// The net does not have this link.
+    /// The link does not exist.
     #[error("unknown link {0}")]
     Unknown(Link),
     /// The link could not bind its port.
@@ -57,23 +57,23 @@ pub enum NetError {
     Listen {
         /// The link.
         link: Link,
-        /// The address of the port.
+        /// The listen address.
         address: SocketAddr,
-        /// Error of the operating system.
+        /// The OS error.
         source: io::Error,
     },
     /// The shape contains an invalid number.
     #[error("invalid shape: {0}")]
     Shape(&'static str),
-    /// The link should listen, but could not open its port. It tries again every 10 ms.
+    /// The link should be listening, but could not open its port. It retries every 10 ms.
     #[error("link {link} could not open its port: {trouble}")]
     Shut {
         /// The link.
         link: Link,
-        /// Error of the operating system.
+        /// The OS error.
         trouble: String,
     },
-    /// The link did not apply the shape in time, or was removed meanwhile.
+    /// The link did not apply the shape in time, or was removed concurrently.
     #[error("link {0} did not apply its shape in time")]
     Stuck(Link),
 }
@@ -81,24 +81,25 @@ pub enum NetError {
 /// The current state of a link.
 #[derive(Clone, Debug)]
 pub struct Status {
-    /// Address at which the link listens.
+    /// The link's listen address.
     pub address: SocketAddr,
-    /// Address of the target.
+    /// The target's address.
     pub target: SocketAddr,
-    /// The shape that the link applies.
+    /// The current shape.
     pub shape: Shape,
-    /// Whether the port of the link accepts connections.
+    /// Whether the link's port is accepting connections.
     pub open: bool,
-    /// Whether the target accepts connections. Always true in a net without idle connections.
+    /// Whether the target is accepting connections. Always true in a network without idle
+    /// connections.
     pub target_accepts: bool,
-    /// The last error that no injected fault explains.
+    /// The last error not caused by an injected fault.
     pub trouble: Option<String>,
-    /// The counters of the link.
+    /// The link's counters.
     pub counters: Counters,
 }
 
-/// The links of a cluster. Dropping the net ends all links; [`Net::shutdown`] also waits until they
-/// have ended.
+/// A cluster's network of links. Dropping it stops all links; [`Net::shutdown`] also waits for them
+/// to exit.
 #[derive(Debug)]
 pub struct Net {
     seed: u64,
@@ -112,23 +113,21 @@ pub struct Net {
 #[derive(Debug)]
 struct Handle {
     address: SocketAddr,
-    /// Dropping this sender ends the link.
+    /// Dropping this sender shuts the link down.
     orders: watch::Sender<Order>,
     state: watch::Receiver<PortState>,
     shared: Arc<LinkContext>,
 }
 
-/// Timeout for a link to apply a shape. A link normally does so at once, but the machine may be
-/// busy.
+/// Timeout for applying a shape. This is normally immediate, but the machine may be busy.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Connections that wait at a shared port until their link accepts them.
+/// Maximum number of connections queued between a shared port and a link.
 const ARRIVALS_MAX: usize = 64;
 
 impl Net {
-    /// Creates a net without links. The seed and the name of a link determine the random decisions
-    /// on this link. They do not determine the sizes and times of the chunks that these decisions
-    /// apply to.
+    /// Creates an empty network. A link's random decisions are determined by the seed and the
+    /// link's name. The size and timing of the affected chunks are not.
     pub fn new(seed: u64) -> Self {
         Self {
             seed,
@@ -139,16 +138,15 @@ impl Net {
         }
     }
 
-    /// Like [`Net::new`], but a link dials its target only for a client. So it does not know whether
-    /// the target accepts connections, and assumes so. If the target refuses, the link resets the
-    /// client.
+    /// Like [`Net::new`], but a link dials its target only on behalf of a client, and assumes that
+    /// the target is accepting connections. If the target refuses, the link resets the client.
     pub fn without_idle_connections(seed: u64) -> Self {
         Self { mirroring: Mirroring::Off, ..Self::new(seed) }
     }
 
-    /// Adds a clear link to `target` and returns its address: `listen`, or a free port of
-    /// 127.0.0.1. The link reserves the port at once, and accepts connections whenever the target
-    /// does.
+    /// Adds a fault-free link to `target` and returns its address: `listen`, or a free port on
+    /// 127.0.0.1. The link reserves the port immediately, and accepts connections whenever the
+    /// target does.
     pub async fn add(
         &self,
         link: Link,
@@ -163,11 +161,13 @@ impl Net {
         Ok(address)
     }
 
-    /// Adds clear links from several nodes to one node, all with the same port, and returns its
-    /// address. The port passes each connection to the link of the node that opened it, and resets
-    /// connections of unknown origin or on a refusing link. It always keeps an idle connection to the
-    /// target, and accepts connections whenever the target does.
-    #[doc(hidden)] // Only for programs that were written for an earlier release.
+    /// Adds fault-free links from several nodes to one node on a shared port, and returns its
+    /// address.
+    ///
+    /// The port routes each connection to the originating node's link. It resets the connection if
+    /// the origin is unknown or the link is refusing connections. It always keeps an idle
+    /// connection to the target, and accepts connections whenever the target does.
+    #[doc(hidden)] // Kept only for backward compatibility.
     pub async fn add_shared(
         &self,
         from: &BTreeSet<u64>,
@@ -242,8 +242,8 @@ impl Net {
         self.shape_each(&[(link, shape)]).await
     }
 
-    /// Changes the shapes of many links almost at the same time: sends all shapes before it waits
-    /// for any link. If a link does not exist or a number is invalid, no link changes.
+    /// Changes the shapes of several links almost simultaneously, by sending all shapes before
+    /// waiting for any link. If a link does not exist or a shape is invalid, nothing changes.
     pub async fn shape_each(&self, shapes: &[(Link, Shape)]) -> Result<(), NetError> {
         let mut changed = Vec::new();
         {
@@ -281,7 +281,7 @@ impl Net {
         Ok(())
     }
 
-    /// Internal to the project. Sets for each link whether it holds back single connections at times.
+    /// Internal to the project. Sets whether each link randomly holds back individual connections.
     #[doc(hidden)]
     pub fn hold(&self, hold_of: impl Fn(Link) -> Option<Hold>) {
         for (link, handle) in &*self.links.lock() {
@@ -292,7 +292,7 @@ impl Net {
         }
     }
 
-    /// Removes the faults of all links.
+    /// Removes all faults from all links.
     pub async fn heal(&self) -> Result<(), NetError> {
         self.hold(|_| None);
         let all: Vec<_> = self.names().into_iter().map(|link| (link, Shape::clear())).collect();
@@ -325,8 +325,7 @@ impl Net {
         })
     }
 
-    /// Ends a link, resets its open connections, waits until this is done, and returns its
-    /// counters.
+    /// Removes a link, waits until its open connections are reset, and returns its counters.
     pub async fn remove(&self, link: Link) -> Result<Counters, NetError> {
         let handle = self.links.lock().remove(&link).ok_or(NetError::Unknown(link))?;
         let counters = end(handle).await;
@@ -337,7 +336,7 @@ impl Net {
         Ok(counters)
     }
 
-    /// Ends all links and waits until all their tasks and sockets are gone.
+    /// Shuts down all links, and waits until their tasks have exited and their sockets are closed.
     pub async fn shutdown(&self) {
         self.shared_ports.lock().clear();
         let links = std::mem::take(&mut *self.links.lock());
@@ -352,19 +351,19 @@ impl Net {
 async fn end(handle: Handle) -> Counters {
     let Handle { orders, mut state, shared, .. } = handle;
     drop(orders);
-    // The link's task owns the sender of `state`, so this wait ends with the task.
+    // The link's task owns the sender of `state`, so this waits for the task to exit.
     while state.changed().await.is_ok() {}
     shared.tally.counters()
 }
 
-/// Only dropping the net aborts a link's task, so an error here is a panic.
+/// Link tasks are aborted only when the `Net` is dropped, so an error here is a panic.
 fn resume_panic(ended: Result<(), tokio::task::JoinError>) {
     if let Err(error) = ended {
         std::panic::resume_unwind(error.into_panic());
     }
 }
 
-/// Derives a separate seed for each link (with the finalizer of `SplitMix64`).
+/// Derives a per-link seed using the `SplitMix64` finalizer.
 fn link_seed(seed: u64, link: Link) -> u64 {
     let mut mixed = seed;
     for part in [link.from, link.to] {

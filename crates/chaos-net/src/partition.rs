@@ -1,7 +1,7 @@
-//! Chooses the links to cut for each kind of partition.
+//! Chooses the links to cut for each type of network partition.
 //!
-//! The link from A to B carries the messages that A sends to B. If this link is cut, B loses the
-//! messages of A, and still receives the messages of all other nodes.
+//! The link from A to B carries the messages that A sends to B. If it is cut, B stops receiving
+//! messages from A, but still receives them from all other nodes.
 
 use std::collections::BTreeSet;
 
@@ -14,10 +14,10 @@ use crate::net::Link;
 /// A set of nodes that can reach each other.
 pub type Group = BTreeSet<u64>;
 
-/// The side of a node when the nodes are split into halves.
+/// Which half of a partition a node is placed in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// The side is random.
+    /// Placement is random.
     Anywhere,
     /// This node is in the smaller half.
     Minority(u64),
@@ -28,17 +28,17 @@ pub enum Place {
 /// Why a list of groups is invalid.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GroupsError {
-    /// A name that is not a number.
+    /// A node ID that is not a number.
     #[error("invalid node `{0}`: expected groups such as 1,2/3,4,5")]
     Malformed(String),
     /// A node that does not exist.
     #[error("unknown node {0}")]
     Unknown(u64),
     /// A node that occurs twice.
-    #[error("node {0} is named twice")]
+    #[error("node {0} is listed twice")]
     Twice(u64),
-    /// A node that is in no group.
-    #[error("node {0} is in no group")]
+    /// A node that is not in any group.
+    #[error("node {0} is not in any group")]
     Missing(u64),
     /// All nodes are in a single group.
     #[error("a partition needs at least two groups")]
@@ -68,7 +68,7 @@ pub fn groups(text: &str, nodes: &Group) -> Result<Vec<Group>, GroupsError> {
         for name in part.split(',').map(str::trim) {
             let node = match name.parse::<u64>() {
                 // `parse` alone would accept a leading `+`.
-                Ok(node) if name.bytes().all(|it| it.is_ascii_digit()) => node,
+                Ok(node) if name.bytes().all(|byte| byte.is_ascii_digit()) => node,
                 _ => return Err(GroupsError::Malformed(name.to_owned())),
             };
             if !nodes.contains(&node) {
@@ -92,18 +92,18 @@ pub fn isolate(nodes: &Group, node: u64) -> BTreeSet<Link> {
     filtered(nodes, |link| link.from == node || link.to == node)
 }
 
-/// Cuts the links to a node. The node receives nothing, but the other nodes receive its messages.
+/// Cuts a node's inbound links. The node can send messages, but cannot receive any.
 pub fn deaf(nodes: &Group, node: u64) -> BTreeSet<Link> {
     filtered(nodes, |link| link.to == node)
 }
 
-/// Cuts the links from a node. The node receives messages, but no other node receives its own.
+/// Cuts a node's outbound links. The node can receive messages, but cannot send any.
 pub fn mute(nodes: &Group, node: u64) -> BTreeSet<Link> {
     filtered(nodes, |link| link.from == node)
 }
 
 /// Splits the nodes into two random halves, with the smaller half first. With an even number of
-/// nodes, neither half has a majority.
+/// nodes, neither half has a quorum.
 pub fn halves(nodes: &Group, place: Place, seed: u64) -> [Group; 2] {
     let mut order = shuffled(nodes, seed);
     let few = order.len() / 2;
@@ -127,10 +127,11 @@ pub fn bridge(nodes: &Group, bridge: u64, seed: u64) -> BTreeSet<Link> {
     between(nodes, &groups)
 }
 
-/// Puts the nodes into a random ring in which every node receives messages from a majority, itself
-/// included, and no two nodes from the same majority. With five nodes, each node reaches its two
-/// neighbours. If the majority is an even number, as with three nodes, a node receives from one
-/// more neighbour before it than after it. Then some links work in one direction only.
+/// Arranges the nodes in a random ring in which each node receives messages from a different
+/// majority, itself included.
+///
+/// With five nodes, each node reaches its two neighbours. If the quorum size is even, as with three
+/// nodes, a node receives from one more predecessor than successors, so some links are one-way.
 pub fn ring(nodes: &Group, seed: u64) -> BTreeSet<Link> {
     let order = shuffled(nodes, seed);
     let count = order.len();
@@ -138,7 +139,7 @@ pub fn ring(nodes: &Group, seed: u64) -> BTreeSet<Link> {
     let mut cut = BTreeSet::new();
     for (at, to) in order.iter().enumerate() {
         for step in majority..count {
-            // The window of senders begins majority / 2 places before the node itself.
+            // The window of senders starts majority / 2 positions before the node itself.
             let from = order[(at + count - majority / 2 + step) % count];
             cut.insert(Link::new(from, *to));
         }
@@ -149,14 +150,14 @@ pub fn ring(nodes: &Group, seed: u64) -> BTreeSet<Link> {
 /// Links that are cut in one order and healed in another order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Swizzle {
-    /// The links in the order of the cuts.
+    /// The links, in the order in which they are cut.
     pub cut: Vec<Link>,
-    /// The same links in the order of the healing.
+    /// The same links, in the order in which they are healed.
     pub heal: Vec<Link>,
 }
 
-/// Chooses some of the links, and both orders, at random. Chooses at least one link if there are
-/// any.
+/// Picks a random subset of the links, and random cut and heal orders. Picks at least one link if
+/// there are any.
 pub fn swizzle(links: &BTreeSet<Link>, seed: u64) -> Swizzle {
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     let mut cut: Vec<Link> = links.iter().copied().collect();
@@ -181,7 +182,7 @@ fn shuffled(nodes: &Group, seed: u64) -> Vec<u64> {
 }
 
 fn bring(order: &mut [u64], node: u64, to: usize) {
-    if let Some(at) = order.iter().position(|it| *it == node) {
+    if let Some(at) = order.iter().position(|id| *id == node) {
         order.swap(at, to);
     }
 }

@@ -1,33 +1,34 @@
-//! The faults that a link can inject.
+//! Traffic shaping: the faults that a link can inject.
 
 use std::num::NonZeroU64;
 use std::time::Duration;
 
-/// The faults that a link injects. The default is a clear link without faults.
+/// The faults that a link injects. The default is fault-free.
 ///
 /// [`Cut::Refuse`] and `resets_per_second` affect whole connections. All other faults affect only
 /// the bytes of the chosen [`Side`]: both directions, towards the target, or back from it.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Shape {
-    /// Whether the link is cut, and how the processes notice it.
+    /// Whether the link is cut, and how the cut appears to the endpoints.
     pub cut: Cut,
-    /// The direction of the affected bytes.
+    /// The affected direction.
     pub side: Side,
-    /// Delay of the bytes. With [`Side::Both`], a round trip takes twice this time longer.
+    /// One-way delay. With [`Side::Both`], it is added to the round-trip time twice.
     pub delay: Duration,
-    /// Maximum additional delay, drawn for each chunk. The bytes stay in order.
+    /// Maximum additional delay, sampled per chunk. Bytes are never reordered.
     pub jitter: Duration,
-    /// Probability that a chunk is lost, from 0 to 1. A stream hides a loss behind a
-    /// retransmission. So a lost chunk and all chunks behind it are delayed by 200 ms, then by
-    /// another 400 ms, and so on. After six losses in a row the connection ends. There is no fast
-    /// retransmission, so a loss costs more than in a real network in which more packets follow the
-    /// lost packet.
+    /// Probability that a chunk is lost, from 0 to 1.
+    ///
+    /// TCP masks loss by retransmitting, so a lost chunk and all chunks behind it are delayed by
+    /// 200 ms, then by another 400 ms, and so on. Six consecutive losses reset the connection. Fast
+    /// retransmit is not modelled, so a loss costs more than on a real network where more packets
+    /// follow the lost one.
     pub loss: f64,
-    /// Bytes per second that all connections of the link together may carry in each direction.
+    /// Bandwidth limit per direction in bytes per second, shared by all of the link's connections.
     pub rate: Option<NonZeroU64>,
-    /// Average number of resets of a connection in a second.
+    /// Average number of resets per connection per second.
     pub resets_per_second: f64,
-    /// Pauses of the link.
+    /// Random stalls.
     pub stall: Option<Stall>,
 }
 
@@ -37,39 +38,39 @@ pub enum Cut {
     /// The link is not cut.
     #[default]
     None,
-    /// The link silently holds back bytes and the ends of streams, as if packets were dropped. Open
-    /// connections stay open, and the link accepts new connections silently. After healing, the
-    /// link delivers everything that it held back, except on connections that the client has reset
-    /// or given up. A new connection reaches the target only then, even if only one [`Side`] hangs,
-    /// because a handshake needs both directions.
+    /// The link silently holds back bytes, closes and resets, as if packets were dropped. Open
+    /// connections stay open, and new ones are accepted silently. Once healed, the link delivers
+    /// everything it held back, except on connections that the client has reset or abandoned. Only
+    /// then does a new connection reach the target, even if just one [`Side`] was hanging, because
+    /// a handshake needs both directions.
     Hang,
     /// The link resets open connections and refuses new connections, like a firewall that rejects
     /// packets.
     Refuse,
 }
 
-/// The direction of the affected bytes.
+/// The affected direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Side {
     /// Both directions.
     #[default]
     Both,
-    /// From the client, which dialled, to the target.
+    /// From the dialling client to the target.
     Towards,
     /// From the target to the client.
     Back,
 }
 
-/// Random pauses. Nothing passes during a pause.
+/// Random stalls, during which no traffic passes.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Stall {
-    /// Length of a pause.
+    /// The duration of each stall.
     pub length: Duration,
-    /// Average number of pauses that begin in a second without a pause.
+    /// Average number of stalls per second, excluding time spent stalled.
     pub per_second: f64,
 }
 
-/// The direction of bytes.
+/// The direction of traffic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Direction {
     Towards,
@@ -82,7 +83,7 @@ impl Shape {
         Self::default()
     }
 
-    /// A link that hangs: it holds back everything.
+    /// A hanging link, which holds back all traffic.
     pub fn hang() -> Self {
         Self { cut: Cut::Hang, ..Self::default() }
     }
@@ -103,17 +104,19 @@ impl Shape {
         Self { side, ..self }
     }
 
-    /// Describes the first invalid number in the shape, if there is any.
+    /// Describes the first out-of-range value in the shape, if any.
     pub(crate) fn fault(&self) -> Option<&'static str> {
         let stall = self.stall.map_or(0.0, |stall| stall.per_second);
         if !(0.0..=1.0).contains(&self.loss) {
             return Some("loss must be a probability from 0 to 1");
         }
         if !(0.0..=1e6).contains(&self.resets_per_second) || !(0.0..=1e6).contains(&stall) {
-            return Some("resets and stalls per second must be from 0 to 1000000");
+            return Some("resets and stalls per second must be between 0 and 1000000");
         }
-        let longest =
-            self.delay.max(self.jitter).max(self.stall.map_or(Duration::ZERO, |it| it.length));
+        let longest = self
+            .delay
+            .max(self.jitter)
+            .max(self.stall.map_or(Duration::ZERO, |stall| stall.length));
         (longest > DURATION_MAX)
             .then_some("delay, jitter and stalls must not be longer than an hour")
     }

@@ -1,4 +1,4 @@
-//! The state that the tasks of a link share.
+//! State shared by a link's tasks.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::hold::Hold;
 use crate::shape::{Direction, Shape};
 use crate::throttle::Throttle;
 
-/// The shape that a link must apply, with a number that grows with each change.
+/// A link's desired configuration, with a generation that increases on each shape change.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Order {
     pub(crate) generation: u64,
@@ -20,14 +20,14 @@ pub(crate) struct Order {
     pub(crate) hold: Option<Hold>,
 }
 
-/// The state of a link's port, and the last order that the link has applied.
+/// The state of a link's port, and its last applied configuration.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct PortState {
-    /// Number of the last order that the link has applied.
+    /// The generation of the last applied configuration.
     pub(crate) generation: u64,
     /// Whether the port accepts connections.
     pub(crate) open: bool,
-    /// Whether the port is open or closed because of the shape, independently of the target.
+    /// Whether the shape forces the port open or closed, regardless of the target.
     pub(crate) is_forced: bool,
     /// Whether the target accepted connections when it was last dialled, or `None` if it was never
     /// dialled.
@@ -36,7 +36,7 @@ pub(crate) struct PortState {
     pub(crate) failed: bool,
 }
 
-/// The state that the tasks of a link share.
+/// State shared by a link's tasks.
 #[derive(Debug)]
 pub(crate) struct LinkContext {
     pub(crate) target: SocketAddr,
@@ -44,8 +44,8 @@ pub(crate) struct LinkContext {
     towards: Mutex<Throttle>,
     back: Mutex<Throttle>,
     trouble: Mutex<Option<String>>,
-    /// Asks the task that watches the target to dial it again. If the channel is full, the sender
-    /// waits; the task answers quickly.
+    /// Requests a new probe from the task that watches the target. Senders wait if the channel is
+    /// full, but the task responds quickly.
     questions: mpsc::Sender<oneshot::Sender<bool>>,
     state: watch::Receiver<PortState>,
 }
@@ -74,7 +74,7 @@ impl LinkContext {
         throttle.lock()
     }
 
-    /// Records an error that no injected fault explains.
+    /// Records an error that was not caused by an injected fault.
     pub(crate) fn report(&self, what: &str, error: &std::io::Error) {
         Tally::one(&self.tally.errors);
         let mut trouble = self.trouble.lock();
@@ -89,9 +89,9 @@ impl LinkContext {
         *self.state.borrow()
     }
 
-    /// Waits until the port mirrors the target. The target has closed a connection, and may have
-    /// ended. A client that sees the close and dials again at once must get the same result as from
-    /// the target itself.
+    /// Waits until the port mirrors the target, which has closed a connection and may have exited.
+    /// A client that sees the close and reconnects immediately must get the same result as without
+    /// the proxy.
     pub(crate) async fn settle(&self) {
         let settled = async {
             let (ask, answer) = oneshot::channel();
@@ -102,8 +102,8 @@ impl LinkContext {
             // An error means that the link is being removed.
             drop(state.wait_for(|state| !state.open || state.is_forced).await);
         };
-        // If the target's queue of connections is full, no answer comes. The timeout keeps the
-        // connection from waiting for ever.
+        // A target with a full backlog does not respond. The timeout keeps the connection from
+        // waiting forever.
         drop(timeout(SETTLE_MAX, settled).await);
     }
 }

@@ -1,7 +1,8 @@
-//! A port that several links share. All connections to the same target arrive here, and the port
-//! passes each connection to the link of the node that opened it.
+//! A port shared by several links. It accepts all connections to one target, and routes each to the
+//! originating node's link.
 //!
-//! Only [`Net::add_shared`](crate::Net::add_shared), which released programs may call, uses it.
+//! Used only by [`Net::add_shared`](crate::Net::add_shared), which is kept for backward
+//! compatibility.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -17,27 +18,27 @@ use crate::link::{Port, shut};
 use crate::shared::LinkContext;
 use crate::target::{DIAL_EVERY, watch_target};
 
-/// Returns the node that opened the connection from this address, if it is known. The function may
-/// block, because it runs on a thread of its own.
+/// Maps a connection's source address to the node that opened it, if known. The function runs on a
+/// separate thread, so it may block.
 pub type Who = Arc<dyn Fn(SocketAddr) -> Option<u64> + Send + Sync>;
 
-/// Maximum number of connections whose origin is being determined at the same time.
+/// Maximum number of concurrent origin lookups.
 const LOOKUPS_MAX: usize = 64;
 
-/// The parameters of the task of a shared port.
+/// The parameters of a shared port's task.
 pub(crate) struct SharedPort {
     pub(crate) port: Port,
     pub(crate) who: Who,
     /// For each node, the link that receives its connections.
     pub(crate) links: BTreeMap<u64, mpsc::Sender<TcpStream>>,
-    /// Closed when the port must end.
+    /// Closed to shut the port down.
     pub(crate) open: watch::Receiver<()>,
     pub(crate) questions: mpsc::Receiver<oneshot::Sender<bool>>,
     pub(crate) shared: Arc<LinkContext>,
 }
 
-/// Passes connections to their links until `open` is closed. The port is open whenever the port of
-/// the target is.
+/// Routes connections to their links until `open` is closed. The port is open whenever the target's
+/// port is.
 pub(crate) async fn serve_shared(shared_port: SharedPort) {
     let SharedPort { port, who, links, mut open, questions, shared } = shared_port;
     let (sender, accepts) = watch::channel(None);
@@ -45,7 +46,7 @@ pub(crate) async fn serve_shared(shared_port: SharedPort) {
     tokio::select! {
         never = watch_target(&shared, questions, sender) => match never {},
         () = router.run(&shared) => (),
-        // The channel carries no values, so a change is always its end.
+        // Nothing is ever sent on this channel, so this completes only when it closes.
         _ended = open.changed() => (),
     }
 }
@@ -95,7 +96,7 @@ impl ConnectionRouter {
         }
     }
 
-    /// Passes a connection to its link. Resets connections of unknown nodes, as a refusing link
+    /// Routes a connection to its link. Resets connections from unknown nodes, as a refusing link
     /// does.
     fn route(&mut self, stream: TcpStream, from: SocketAddr) {
         let who = Arc::clone(&self.who);
@@ -108,7 +109,7 @@ impl ConnectionRouter {
                 None => Some(stream),
             };
             if let Some(stream) = refused {
-                // This call fails if the connection is already gone, and then nothing needs to be
+                // This fails if the connection is already gone, in which case there is nothing to
                 // reset.
                 drop(stream.set_zero_linger());
             }

@@ -1,10 +1,9 @@
-//! Watches whether the target of a link accepts connections.
+//! A TCP health check that tracks whether a link's target is accepting connections.
 //!
-//! The task keeps an idle connection to the target open and sends nothing on it. This connection
-//! breaks as soon as the process of the target ends, so the task does not have to poll. Then the
-//! task dials the target until it accepts connections again. A suspended process keeps its
-//! connections. So it counts as accepting, which is correct, because its kernel does accept
-//! connections.
+//! The task keeps an idle connection open to the target. It breaks as soon as the target process
+//! exits, so no polling is needed. The task then redials until the target accepts connections
+//! again. A suspended process keeps its connections and counts as accepting. That is correct,
+//! because its kernel does accept connections.
 
 use std::convert::Infallible;
 use std::io::{self, ErrorKind};
@@ -17,25 +16,25 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::shared::LinkContext;
 
-/// Interval between two attempts to dial a target that refuses connections or closes them at once.
+/// Retry interval for a target that refuses connections or closes them immediately.
 pub(crate) const DIAL_EVERY: Duration = Duration::from_millis(10);
 
 /// Timeout for a target that neither accepts nor refuses a connection.
 const DIAL_MAX: Duration = Duration::from_millis(500);
 
-/// Whether the port of a link mirrors that of its target, which needs an idle connection.
+/// Whether a link's port mirrors the target's port. Mirroring requires an idle connection.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Mirroring {
     On,
     Off,
 }
 
-/// Dials the target, and makes sure that the target itself has answered.
+/// Dials the target, guarding against TCP self-connect.
 pub(crate) async fn dial(address: SocketAddr) -> io::Result<TcpStream> {
     let stream = TcpStream::connect(address).await?;
     if stream.local_addr()? == stream.peer_addr()? {
-        // No process listens at the address, and the kernel chose the same port for this end. So
-        // the socket is connected to itself.
+        // Nothing is listening on the address, and the kernel chose the same port as the source
+        // port, so the socket connected to itself.
         stream.set_zero_linger()?;
         return Err(ErrorKind::ConnectionRefused.into());
     }
@@ -59,7 +58,7 @@ pub(crate) async fn watch_target(
         match timeout(DIAL_MAX, dial(shared.target)).await {
             Ok(Ok(stream)) => {
                 if let Some(old) = idle.replace(stream) {
-                    // Avoids a socket in the state TIME_WAIT. An error does not matter.
+                    // Best effort: avoid leaving a socket in TIME_WAIT.
                     drop(old.set_zero_linger());
                 }
                 accepts.send_replace(Some(true));
@@ -68,8 +67,8 @@ pub(crate) async fn watch_target(
                 idle = None;
                 accepts.send_replace(Some(false));
             }
-            // The result does not show whether the target accepts connections, so the last known
-            // state stays. Without a known state, the target counts as accepting.
+            // The probe was inconclusive, so keep the last known state. If there is none, assume
+            // that the target is accepting connections.
             unclear => {
                 if let Ok(Err(error)) = unclear {
                     shared.report("could not dial the target", &error);
@@ -83,7 +82,7 @@ pub(crate) async fn watch_target(
         }
         dialled = Some(Instant::now());
         if let Some(question) = question {
-            // The task that asked may have ended meanwhile.
+            // The requester may have exited in the meantime.
             question.send(accepts.borrow().unwrap_or(true)).ok();
         }
     }
@@ -94,7 +93,7 @@ pub(crate) async fn assume_target(
     questions: mpsc::Receiver<oneshot::Sender<bool>>,
     accepts: watch::Sender<Option<bool>>,
 ) -> Infallible {
-    // Without the receiver, no connection waits for an answer.
+    // Drop the receiver, so that connections do not wait for a probe.
     drop(questions);
     accepts.send_replace(Some(true));
     std::future::pending().await
@@ -114,8 +113,7 @@ async fn wait_for_redial(idle: Option<&TcpStream>, dialled: Option<Instant>) {
             Err(_) => break,
         }
     }
-    // The task dials at once the first time, and also if the idle connection lasted longer than the
-    // interval.
+    // Dial immediately the first time, or if the idle connection outlasted the interval.
     if let Some(dialled) = dialled {
         sleep_until(dialled + DIAL_EVERY).await;
     }

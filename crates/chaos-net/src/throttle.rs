@@ -1,5 +1,5 @@
-//! Limits the rate of a link and inserts its pauses. All connections of a link share these limits,
-//! separately for each direction.
+//! Token bucket rate limiting and random stalls. Both apply per direction, and are shared by all of
+//! a link's connections.
 
 use std::time::Duration;
 
@@ -9,11 +9,11 @@ use tokio::time::Instant;
 
 use crate::shape::{Shape, Stall};
 
-/// The rate limit and the pauses of one direction of a link.
+/// The rate limit and stall state for one direction of a link.
 #[derive(Debug)]
 pub(crate) struct Throttle {
     rng: ChaCha8Rng,
-    /// Number of the shape that the other fields belong to. A new shape resets them.
+    /// The shape generation that the other fields belong to. A new shape resets them.
     generation: u64,
     bucket: Bucket,
     pause_next: Option<Instant>,
@@ -57,12 +57,12 @@ impl Throttle {
         self.bucket.take(now, rate.get(), want).map_err(Wait::Rate)
     }
 
-    /// Returns the permission for bytes that the caller could not send.
+    /// Refunds the tokens for bytes that the caller could not send.
     pub(crate) fn give_back(&mut self, bytes: usize) {
         self.bucket.tokens += as_f64(bytes);
     }
 
-    /// Draws all pauses that have begun by `now`.
+    /// Samples all stalls that have started by `now`.
     fn pause(&mut self, now: Instant, stall: Stall) {
         let mut next = match self.pause_next {
             Some(next) => next,
@@ -76,14 +76,14 @@ impl Throttle {
     }
 }
 
-/// Draws the time until the next random event, with `per_second` events in a second on average.
+/// Samples the time until the next event of a Poisson process with rate `per_second`.
 pub(crate) fn interval(rng: &mut ChaCha8Rng, per_second: f64) -> Duration {
     let seconds = -(1.0 - rng.random::<f64>()).ln() / per_second;
     // At least a microsecond, so that callers who add up intervals make progress.
     Duration::from_secs_f64(seconds.clamp(1e-6, 1e6))
 }
 
-/// A token bucket with a token for each byte.
+/// A token bucket with one token per byte.
 #[derive(Debug)]
 struct Bucket {
     /// The time of the last refill.
@@ -91,7 +91,7 @@ struct Bucket {
     tokens: f64,
 }
 
-/// Capacity of the bucket, in seconds of the rate.
+/// The burst size, in seconds at the configured rate.
 const BURST_SECONDS: f64 = 0.02;
 
 impl Bucket {
@@ -100,7 +100,7 @@ impl Bucket {
     }
 
     fn take(&mut self, now: Instant, rate: u64, want: usize) -> Result<usize, Instant> {
-        #[expect(clippy::cast_precision_loss, reason = "a rate of 2^53 is no limit")]
+        #[expect(clippy::cast_precision_loss, reason = "a rate of 2^53 is effectively unlimited")]
         let rate = rate as f64;
         let full = (rate * BURST_SECONDS).max(1.0);
         let refill = now.saturating_duration_since(self.at).as_secs_f64() * rate;
@@ -114,7 +114,7 @@ impl Bucket {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
-            reason = "0 < it <= want"
+            reason = "0 < granted <= want"
         )]
         let granted = (self.tokens.floor() as usize).clamp(1, want);
         self.tokens -= as_f64(granted);
@@ -122,7 +122,7 @@ impl Bucket {
     }
 }
 
-#[expect(clippy::cast_precision_loss, reason = "the sizes of chunks")]
+#[expect(clippy::cast_precision_loss, reason = "chunk sizes are small")]
 fn as_f64(bytes: usize) -> f64 {
     bytes as f64
 }
@@ -131,8 +131,7 @@ fn as_f64(bytes: usize) -> f64 {
 mod tests {
     use super::*;
 
-    /// Whatever the size of the requests, the bucket lets no more pass than the rate and its
-    /// capacity allow.
+    /// The bucket never exceeds its rate and burst size, regardless of the request size.
     #[test]
     fn a_bucket_keeps_the_rate() {
         for (rate, want) in [(1_u32, 1), (10, 7), (100_000, 16_384), (3_000_000, 900)] {
@@ -144,7 +143,7 @@ mod tests {
                 match bucket.take(now, u64::from(rate), want) {
                     Ok(bytes) => passed += bytes,
                     Err(until) => {
-                        assert!(now < until, "it has to get on");
+                        assert!(now < until, "time must advance");
                         now = until;
                     }
                 }
@@ -158,7 +157,7 @@ mod tests {
         }
     }
 
-    /// The same seed gives the same pauses, and bytes pass between them.
+    /// The same seed produces the same stalls, and bytes pass between them.
     #[test]
     fn pauses_come_and_go() {
         let begin = Instant::now();
@@ -169,8 +168,8 @@ mod tests {
             let at = |ms| throttle.permit(begin + Duration::from_millis(ms), 1, &shape, 1).is_ok();
             (0..10_000).map(at).collect::<Vec<bool>>()
         };
-        let passes = run(7).iter().filter(|it| **it).count();
-        // With 100 ms between pauses of 30 ms, 77 of 100 bytes pass.
+        let passes = run(7).iter().filter(|passed| **passed).count();
+        // With 100 ms between 30 ms stalls, 77 % of the bytes pass.
         assert!((7000..8400).contains(&passes), "{passes}");
         assert_eq!(run(7), run(7));
         assert_ne!(run(7), run(8));

@@ -1,4 +1,4 @@
-//! A link uses bounded memory and leaves nothing behind.
+//! A link uses bounded memory and does not leak resources.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -12,8 +12,7 @@ use tokio::time::timeout;
 
 use crate::support::{LINK, Lab, ends, is_refused, is_reset, says};
 
-/// If the receiver never reads, the sender has to wait, because a link buffers a limited number of
-/// bytes.
+/// If the receiver never reads, the link's bounded buffer applies backpressure to the sender.
 #[tokio::test]
 async fn unread_bytes_are_bounded() {
     let lab = Lab::new().await;
@@ -30,7 +29,7 @@ async fn unread_bytes_are_bounded() {
     }
 }
 
-/// Small chunks need more memory than their bytes, so the link also limits the number of chunks.
+/// Each chunk has a memory overhead, so the link also limits the number of chunks.
 #[tokio::test]
 async fn small_chunks_are_bounded() {
     let lab = Lab::new().await;
@@ -49,8 +48,8 @@ async fn small_chunks_are_bounded() {
     assert_eq!(lab.counters().bytes_held_now, 4096);
 }
 
-/// Counts the sockets of this process at the link's port or with a connection to its target. The
-/// test cannot simply count all descriptors, because other tests run at the same time.
+/// Counts this process's sockets that are bound to the link's port or connected to its target.
+/// Counting all descriptors would include those of concurrent tests.
 fn sockets(proxy: SocketAddr, target: SocketAddr) -> usize {
     let table = std::fs::read_to_string("/proc/net/tcp").unwrap();
     let port = |field: &str| u16::from_str_radix(field.split(':').nth(1).unwrap(), 16).unwrap();
@@ -64,7 +63,8 @@ fn sockets(proxy: SocketAddr, target: SocketAddr) -> usize {
     table.lines().skip(1).filter(is_ours).count()
 }
 
-/// A thousand connections begin and end in every possible way, and leave no task and no socket.
+/// A thousand connections are opened and closed in every possible way, without leaking tasks or
+/// sockets.
 #[tokio::test]
 async fn ended_connections_leave_no_task_or_socket() {
     let lab = Lab::new().await;
@@ -83,17 +83,18 @@ async fn ended_connections_leave_no_task_or_socket() {
             }
         }
     }
-    until("over", async || Handle::current().metrics().num_alive_tasks() == tasks).await;
+    until("the tasks have exited", async || Handle::current().metrics().num_alive_tasks() == tasks)
+        .await;
     until("gone", async || sockets(lab.proxy, lab.target) == 2).await;
     let counters = lab.counters();
     assert_eq!((counters.connections, counters.connections_now), (1000, 0));
     lab.net.shutdown().await;
     assert_eq!(Handle::current().metrics().num_alive_tasks(), 0);
-    until("gone as well", async || sockets(lab.proxy, lab.target) == 0).await;
+    until("all sockets are closed", async || sockets(lab.proxy, lab.target) == 0).await;
 }
 
-/// When a net ends, it resets open connections, even if the link hangs, and frees the port. This
-/// applies to `shutdown`, to the removal of the link, and to dropping the net.
+/// Stopping a link resets its open connections, even while it is hanging, and frees the port. This
+/// covers `shutdown`, removing the link, and dropping the `Net`.
 #[tokio::test]
 async fn shutdown_resets_connections_and_frees_the_port() {
     for (way, shape) in [(0, Shape::clear()), (1, Shape::hang()), (2, Shape::hang())] {
@@ -120,7 +121,8 @@ async fn shutdown_resets_connections_and_frees_the_port() {
             }
         }
         assert!(is_refused(proxy).await);
-        until("over", async || Handle::current().metrics().num_alive_tasks() == 0).await;
+        until("the tasks have exited", async || Handle::current().metrics().num_alive_tasks() == 0)
+            .await;
         drop(std::net::TcpListener::bind(proxy).unwrap());
     }
 }

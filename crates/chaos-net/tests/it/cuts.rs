@@ -8,7 +8,7 @@ use tokio::net::TcpStream;
 
 use crate::support::{Lab, hears, hears_nothing, is_refused, is_reset, says};
 
-/// A clear link carries both directions and counts correctly.
+/// A fault-free link forwards and counts traffic in both directions.
 #[tokio::test]
 async fn a_clear_link_carries() {
     let lab = Lab::new().await;
@@ -21,8 +21,7 @@ async fn a_clear_link_carries() {
     assert_eq!((counters.connections, counters.connections_now), (1, 1));
 }
 
-/// A hanging link holds back the bytes of both sides without any notice, and delivers them after
-/// healing.
+/// A hanging link silently holds back bytes in both directions, and delivers them once healed.
 #[tokio::test]
 async fn a_hanging_link_holds_and_delivers() {
     let lab = Lab::new().await;
@@ -81,7 +80,7 @@ async fn new_connections_hang() {
     assert_eq!(lab.counters().connections_now, 1);
 }
 
-/// Closes and resets wait as bytes do. The other side sees them after healing.
+/// Closes and resets are held back like bytes, and reach the other side after healing.
 #[tokio::test]
 async fn hanging_link_holds_closes_and_resets() {
     let lab = Lab::new().await;
@@ -99,7 +98,7 @@ async fn hanging_link_holds_closes_and_resets() {
     assert_eq!(lab.counters().resets_mirrored, 1);
 }
 
-/// If a connection is reset, its waiting bytes are lost, and the link counts them.
+/// Resetting a connection discards its buffered bytes, and the link counts them.
 #[tokio::test]
 async fn bytes_lost_in_a_reset_are_counted() {
     let lab = Lab::new().await;
@@ -115,7 +114,7 @@ async fn bytes_lost_in_a_reset_are_counted() {
     assert_eq!((counters.resets_by_cut, counters.connections_now), (1, 0));
 }
 
-/// A refusing link resets open connections and refuses new connections at once. After healing, it
+/// A refusing link immediately resets open connections and refuses new ones. Once healed, it
 /// accepts connections again.
 #[tokio::test]
 async fn a_refusing_link_refuses() {
@@ -144,7 +143,7 @@ async fn cut_replaces_another_cut() {
     lab.shape(Shape::hang()).await;
     let mut client = within(TcpStream::connect(lab.proxy)).await.unwrap();
     client.write_all(b"hello").await.unwrap();
-    until("it is seen", async || lab.counters().connections == 1).await;
+    until("accepted", async || lab.counters().connections == 1).await;
     lab.shape(Shape { cut: Cut::Refuse, ..Shape::default() }).await;
     is_reset(&mut client).await;
     assert!(is_refused(lab.proxy).await);

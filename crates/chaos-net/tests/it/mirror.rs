@@ -1,4 +1,4 @@
-//! A link mirrors its target, so that the connections of clients show the true state of the target.
+//! A link mirrors its target, so that clients observe the target's true state.
 
 use std::time::Duration;
 
@@ -40,8 +40,8 @@ async fn a_link_may_come_before_its_target() {
     within(TcpStream::connect(proxy)).await.unwrap();
 }
 
-/// A client that sees the target's end and dials again at once is refused, because the link closes
-/// its port before it passes the end on.
+/// A client that reconnects as soon as the target goes down is refused, because the link closes its
+/// port before forwarding the close or reset.
 #[tokio::test]
 async fn the_port_closes_before_the_connection_does() {
     let mut lab = Lab::new().await;
@@ -88,7 +88,7 @@ async fn half_closes_stay_half() {
         second.shutdown().await.unwrap();
         assert_eq!(ends(&mut first).await.unwrap(), b"");
     }
-    until("over", async || lab.counters().connections_now == 0).await;
+    until("closed", async || lab.counters().connections_now == 0).await;
     assert_eq!(lab.counters().closes_mirrored, 4);
     assert_eq!(lab.counters().resets_mirrored, 0);
 }
@@ -107,7 +107,7 @@ async fn resets_stay_resets() {
     assert_eq!(lab.counters().resets_mirrored, 2);
 }
 
-/// A reset reaches a side that does not read, although many bytes still wait for it.
+/// A reset reaches a peer that is not reading, even with a full buffer ahead of it.
 #[tokio::test]
 async fn a_reset_overtakes_what_nobody_reads() {
     let lab = Lab::new().await;
@@ -117,7 +117,7 @@ async fn a_reset_overtakes_what_nobody_reads() {
     assert_eq!(lab.counters().bytes_held_now, chaos_net::HELD_MAX as u64);
     client.set_zero_linger().unwrap();
     drop(client);
-    until("over", async || lab.counters().connections_now == 0).await;
+    until("closed", async || lab.counters().connections_now == 0).await;
     assert_eq!(lab.counters().bytes_discarded, chaos_net::HELD_MAX as u64);
     ends(&mut target).await.unwrap_err();
 }
@@ -129,12 +129,12 @@ async fn suspended_target_looks_suspended() {
     let mut client = within(TcpStream::connect(lab.proxy)).await.unwrap();
     client.write_all(b"hello").await.unwrap();
     hears_nothing(&mut client).await;
-    let mut target = lab.accept().await; // The target continues.
+    let mut target = lab.accept().await; // The target resumes.
     says(&mut target, &mut client, b"I was away").await;
 }
 
-/// A hanging link accepts connections whatever happens to the target, because clients must not
-/// notice that.
+/// A hanging link keeps accepting connections, because clients must not be able to observe the
+/// target's state.
 #[tokio::test]
 async fn a_cut_hides_the_target() {
     let mut lab = Lab::new().await;
@@ -196,9 +196,9 @@ async fn taken_port_is_reported_and_reopened() {
     let thief = listen(lab.proxy);
     lab.listener = Some(listen(lab.target));
     let status = || lab.net.status(LINK).unwrap();
-    until("told", async || status().counters.errors > 0).await;
+    until("reported", async || status().counters.errors > 0).await;
     assert!(!status().open);
-    assert!(status().trouble.unwrap().starts_with("could not open 127.0.0.1:"));
+    assert!(status().trouble.unwrap().starts_with("could not reopen 127.0.0.1:"));
     let hung = lab.net.shape(LINK, Shape::hang()).await;
     assert!(matches!(hung, Err(NetError::Shut { link: LINK, .. })), "{hung:?}");
     drop(thief);

@@ -1,4 +1,4 @@
-//! In a net without idle connections, the target sees only the connections of clients.
+//! In a network without idle connections, the target sees only client connections.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ async fn gets_no_connection(lab: &Lab) {
     assert!(accepted.is_err(), "{accepted:?}");
 }
 
-/// The link dials neither at its start nor after the target has closed a connection.
+/// The link does not dial at startup, or after the target closes a connection.
 #[tokio::test]
 async fn link_dials_only_for_a_client() {
     let lab = lab().await;

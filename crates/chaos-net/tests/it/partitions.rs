@@ -1,4 +1,4 @@
-//! Each kind of partition cuts the right links.
+//! Each partition type cuts the expected links.
 
 use std::collections::BTreeSet;
 
@@ -46,7 +46,7 @@ fn halves_put_a_node_where_it_is_wanted() {
     }
     let five = nodes(5);
     let draws: BTreeSet<_> = (0..200).map(|seed| halves(&five, Place::Anywhere, seed)).collect();
-    assert_eq!(draws.len(), 10, "every pair is drawn at last");
+    assert_eq!(draws.len(), 10, "every pair is eventually chosen");
     assert_eq!(halves(&five, Place::Anywhere, 3), halves(&five, Place::Anywhere, 3));
 }
 
@@ -111,11 +111,11 @@ fn swizzling_heals_what_it_cut() {
         let drawn = swizzle(&links, seed);
         assert_eq!(drawn, swizzle(&links, seed));
         let cut: BTreeSet<Link> = drawn.cut.iter().copied().collect();
-        assert_eq!(cut.len(), drawn.cut.len(), "each once");
+        assert_eq!(cut.len(), drawn.cut.len(), "no link is cut twice");
         assert_eq!(cut, drawn.heal.iter().copied().collect());
         assert_eq!(drawn.cut.len(), drawn.heal.len());
         sizes.insert(cut.len());
     }
-    assert_eq!(sizes.len(), 20, "from one to all");
+    assert_eq!(sizes.len(), 20, "every subset size occurs");
     assert!(swizzle(&BTreeSet::new(), 1).cut.is_empty());
 }

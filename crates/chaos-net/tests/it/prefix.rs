@@ -1,10 +1,9 @@
 //! Under every shape, the receiver gets a prefix of the sent bytes, unchanged and in order. It gets
 //! all bytes unless the connection was reset.
 //!
-//! Clients and the target send each other streams in which the position determines each byte.
-//! Meanwhile the link changes its shape at random. Each connection begins with its number. Both
-//! ends record the sent and received bytes under this number, and the test compares them at the
-//! end.
+//! Clients and the target exchange streams in which each byte is a function of its offset, while
+//! the link changes shape at random. Each connection starts by sending its number. Both ends record
+//! their byte counts under that number, and the test compares them afterwards.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -34,13 +33,13 @@ struct End {
     closed: bool,
 }
 
-/// The ends of each connection by its number: first the client's, then the target's.
+/// The client and target ends of each connection, keyed by connection number.
 type Ends = Arc<Mutex<BTreeMap<u64, [Option<End>; 2]>>>;
 
 const CLIENT: usize = 0;
 const TARGET: usize = 1;
 
-/// The byte at a position of the stream that an end sends.
+/// The byte that `end` sends at offset `at`.
 fn byte(number: u64, end: usize, at: u64) -> u8 {
     let mixed = (at + 1).wrapping_mul(0x9e37_79b9_7f4a_7c15) ^ (number << 1 | end as u64);
     (mixed >> 17 ^ mixed).to_le_bytes()[2]
@@ -89,13 +88,13 @@ async fn receives(mut from: OwnedReadHalf, number: u64, end: usize) -> (u64, boo
     }
 }
 
-/// Sends and receives until both directions have ended, and records the result.
+/// Sends and receives until both directions are closed, and records the result.
 async fn talks(stream: TcpStream, seed: u64, number: u64, end: usize, stop: Stop, ends: Ends) {
     let (from, to) = stream.into_split();
     let ((sent, unbroken), (received, closed)) =
         tokio::join!(sends(to, seed, number, end, stop), receives(from, number, 1 - end));
-    // The kernel reports a reset only once. If the sender gets it, the receiver sees a regular
-    // close.
+    // The kernel reports a reset only once. If the write half sees it, the read half sees a
+    // graceful close.
     let end_of = End { sent, received, closed: closed && unbroken };
     ends.lock().unwrap().entry(number).or_default()[end] = Some(end_of);
 }
@@ -122,7 +121,7 @@ async fn target(listener: TcpListener, seed: u64, stop: Stop, ends: Ends) {
         let ends = Arc::clone(&ends);
         connections.spawn(async move {
             let mut number = [0; 8];
-            // The idle connection of the link sends nothing.
+            // The link's idle connection never sends anything.
             if stream.read_exact(&mut number).await.is_ok() {
                 let number = u64::from_le_bytes(number);
                 talks(stream, seed ^ !number, number, TARGET, stop, ends).await;
@@ -153,7 +152,7 @@ fn random_shape(rng: &mut ChaCha8Rng) -> Shape {
     shape
 }
 
-/// Runs the test once, and returns the numbers of connections and of received bytes.
+/// Runs the test once, and returns the number of connections and the bytes received.
 async fn run(seed: u64) -> (usize, u64) {
     let mut lab = Lab::new().await;
     let listener = lab.listener.take().unwrap();
@@ -175,7 +174,7 @@ async fn run(seed: u64) -> (usize, u64) {
     for _ in 1..=3 {
         within(tasks.join_next()).await.unwrap().unwrap();
     }
-    // The target's ends of connections that were reset end a little later.
+    // The target side of a reset connection closes slightly later.
     within(async {
         while lab.counters().connections_now != 0 {
             sleep(Duration::from_millis(1)).await;
@@ -212,5 +211,8 @@ async fn received_bytes_are_a_prefix_of_sent_bytes() {
         connections += more;
         received += bytes;
     }
-    assert!(connections > 50 && received > 1_000_000, "{connections} {received}: too little");
+    assert!(
+        connections > 50 && received > 1_000_000,
+        "only {connections} connections and {received} bytes"
+    );
 }

@@ -1,4 +1,4 @@
-//! The target is a process that the test kills, suspends and starts again.
+//! The target is a process that the test kills, suspends and restarts.
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener};
@@ -13,12 +13,13 @@ use tokio::net::TcpStream;
 
 use crate::support::{LINK, ends, hears, hears_nothing, is_refused, listen};
 
-/// This variable tells the program to act as the target. Its value is the address.
+/// This environment variable makes the test binary act as the target, listening on the given
+/// address.
 const BE_TARGET: &str = "TEST_ECHO_ADDRESS";
 
-/// If the process is killed, its connections and its port close, and clients of the link see both
-/// at once. When it starts again, the link opens again. While it is suspended, connections are
-/// accepted, but receive no data.
+/// Killing the process closes its connections and its port, and the link's clients see both
+/// immediately. When it restarts, the link reopens. While it is suspended, connections are accepted
+/// but receive no data.
 #[tokio::test]
 async fn a_process_is_seen_through_its_link() {
     if let Ok(address) = env::var(BE_TARGET) {
@@ -50,7 +51,7 @@ async fn a_process_is_seen_through_its_link() {
 
         drop(process);
         drop(ends(&mut client).await); // Closed, or reset if the process had not read everything.
-        assert!(is_refused(proxy).await, "whoever hears of it is refused");
+        assert!(is_refused(proxy).await, "the port must close before the connection");
         drop(ends(&mut late).await);
     }
     let counters = net.counters(LINK).unwrap();
@@ -62,8 +63,7 @@ async fn echoes(client: &mut TcpStream, what: &[u8]) {
     hears(client, what).await;
 }
 
-/// Sends everything back that it receives, until the process that started this process closes its
-/// standard input.
+/// Runs an echo server until the parent closes its standard input.
 fn echo(address: SocketAddr) {
     let listener = TcpListener::bind(address).unwrap();
     std::thread::spawn(move || {
@@ -94,10 +94,10 @@ impl Target {
         kill_process(Pid::from_child(&self.0), signal).unwrap();
     }
 
-    /// A signal takes effect some time after it was sent.
+    /// Signals take effect asynchronously.
     fn is_suspended(&self) -> bool {
         let task = format!("/proc/{}/task", self.0.id());
-        let stats = fs::read_dir(task).unwrap().map(|it| it.unwrap().path().join("stat"));
+        let stats = fs::read_dir(task).unwrap().map(|entry| entry.unwrap().path().join("stat"));
         stats.into_iter().all(|path| fs::read_to_string(path).unwrap().contains(") T "))
     }
 }

@@ -1,4 +1,4 @@
-//! Tests each shape together with its counters. The tests assert lower bounds of times only.
+//! Tests each shape together with its counters. Timing assertions check only lower bounds.
 
 use std::num::NonZeroU64;
 use std::time::Duration;
@@ -42,7 +42,7 @@ async fn jitter_keeps_the_order() {
     assert!(lab.counters().chunks_delayed > 0);
 }
 
-/// If the delay is removed, the link delivers the waiting bytes at once.
+/// Removing the delay delivers the buffered bytes immediately.
 #[tokio::test]
 async fn less_delay_counts_at_once() {
     let lab = Lab::new().await;
@@ -71,7 +71,7 @@ async fn some_connections_are_held_back_while_the_others_flow() {
     }
 
     let since = || lab.counters().since(&before);
-    until("each byte is held or passed on", async || {
+    until("each byte is held or forwarded", async || {
         since().chunks_stalled + since().bytes_towards == 40
     })
     .await;
@@ -84,7 +84,7 @@ async fn some_connections_are_held_back_while_the_others_flow() {
     }
 }
 
-/// A lost chunk arrives late, by the time of its retransmission.
+/// A lost chunk is delayed by the retransmission timeout.
 #[tokio::test]
 async fn losses_cost_time() {
     let lab = Lab::new().await;
@@ -95,12 +95,12 @@ async fn losses_cost_time() {
     while lab.counters().chunks_lost == 0 {
         says(&mut client, &mut target, b"ping").await;
         exchanged += 1;
-        assert!(exchanged < 100, "it never lost a chunk");
+        assert!(exchanged < 100, "no chunk was lost");
     }
     assert!(Duration::from_millis(200) <= begin.elapsed());
 }
 
-/// If a chunk is lost again and again, the connection ends, unless the link is healed before.
+/// Repeated loss of a chunk resets the connection, unless the link is healed first.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
 async fn repeated_loss_ends_the_connection() {
@@ -121,7 +121,7 @@ async fn repeated_loss_ends_the_connection() {
     hears(&mut other, b"pong").await;
 }
 
-/// The rate limits all connections of the link together.
+/// All of a link's connections share its rate limit.
 #[tokio::test]
 async fn rate_limits_all_connections_together() {
     let lab = Lab::new().await;
@@ -139,7 +139,7 @@ async fn rate_limits_all_connections_together() {
     assert!(lab.counters().chunks_limited > 0);
 }
 
-/// Bytes that arrive during a pause wait for its end.
+/// Bytes that arrive during a stall are delayed until it ends.
 #[tokio::test]
 async fn bytes_wait_for_the_end_of_a_stall() {
     let lab = Lab::new().await;
@@ -150,7 +150,7 @@ async fn bytes_wait_for_the_end_of_a_stall() {
     while lab.counters().chunks_stalled < 3 {
         says(&mut client, &mut target, b"ping").await;
         exchanged += 1;
-        assert!(exchanged < 100_000, "it never paused");
+        assert!(exchanged < 100_000, "the link never stalled");
     }
 }
 

@@ -1,4 +1,4 @@
-//! Links that share a port: each connection passes through the link of its own node.
+//! On a shared port, each connection is routed through the originating node's link.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -13,7 +13,7 @@ use tokio::task::JoinSet;
 
 use crate::support::{ends, is_refused, is_reset, listen};
 
-/// Nodes 1 and 2 dial node 3 at the same port.
+/// Nodes 1 and 2 dial node 3 on the same port.
 struct SharedPort {
     net: Net,
     proxy: SocketAddr,
@@ -39,7 +39,7 @@ impl SharedPort {
         std::net::TcpStream::connect(self.proxy).is_err()
     }
 
-    /// Opens a connection from this node, and sends the number of the node.
+    /// Opens a connection from `node`, and sends the node ID.
     async fn dial(&self, node: u64) -> TcpStream {
         let socket = TcpSocket::new_v4().unwrap();
         socket.bind((std::net::Ipv4Addr::LOCALHOST, 0).into()).unwrap();
@@ -54,7 +54,7 @@ impl SharedPort {
     }
 }
 
-/// Sends the first byte of each connection back.
+/// Echoes the first byte of each connection.
 async fn echo(listener: TcpListener) {
     let mut answering = JoinSet::new();
     loop {
@@ -91,7 +91,7 @@ async fn each_dialler_meets_its_own_link() {
     within(more.read_exact(&mut heard)).await.unwrap();
     assert_eq!((heard, port.carried(1), port.carried(2)), ([2], 1, 2));
 
-    // The link of node 1 hangs: it accepts a connection, but the target receives the data only
+    // Node 1's link is hanging: it accepts a connection, but the target receives the data only
     // after healing.
     port.net.shape(Link::new(1, 3), Shape::hang()).await.unwrap();
     let mut late = port.dial(1).await;
@@ -111,7 +111,7 @@ async fn strangers_are_reset() {
     assert_eq!((port.carried(1), port.carried(2)), (0, 0));
 }
 
-/// The port is open whenever the target's port is, and the net leaves nothing behind.
+/// The port is open whenever the target's port is, and shutdown leaks nothing.
 #[tokio::test]
 async fn shared_port_is_open_while_its_target_is() {
     let (port, listener) = SharedPort::new().await;

@@ -1,4 +1,4 @@
-//! A net with a link to a target that tests can stop and start.
+//! A test fixture with one link to a target that tests can stop and start.
 
 use std::cell::RefCell;
 use std::io::{self, ErrorKind};
@@ -11,10 +11,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::{sleep, timeout};
 
-/// The link of these tests.
+/// The link under test.
 pub(crate) const LINK: Link = Link { from: 1, to: 2 };
 
-/// A net with a link to a target.
+/// A network with one link and its target.
 pub(crate) struct Lab {
     pub(crate) net: Net,
     pub(crate) proxy: SocketAddr,
@@ -47,15 +47,15 @@ impl Lab {
         counters
     }
 
-    /// Opens a connection through the link, and returns the ends of the client and of the target.
+    /// Opens a connection through the link, and returns its client and target ends.
     pub(crate) async fn connect(&self) -> (TcpStream, TcpStream) {
         let mut client = within(TcpStream::connect(self.proxy)).await.unwrap();
         client.write_all(b"hello").await.unwrap();
         (client, self.accept().await)
     }
 
-    /// Accepts the next connection on which a client says hello. Leaves alone the idle connections
-    /// with which a link watches its target.
+    /// Accepts the next connection on which a client sends "hello". Skips the idle connections that
+    /// the link uses to watch its target.
     pub(crate) async fn accept(&self) -> TcpStream {
         let listener = self.listener.as_ref().unwrap();
         let mut idle = Vec::new();
@@ -73,14 +73,16 @@ impl Lab {
         let stream = within(accepted).await;
         let mut kept = self.idle.borrow_mut();
         kept.extend(idle);
-        // The link replaces its idle connection whenever it probes the target, and resets the old one.
+        // The link replaces its idle connection whenever it probes the target, and resets the old
+        // one.
         kept.retain(|stream| stream.peer_addr().is_ok());
         stream
     }
 
     /// Closes the target's port and its idle connections.
     pub(crate) fn down(&mut self) {
-        // A child that another test is starting has a copy of the descriptor, and would keep the port open.
+        // A child that another test is starting has a copy of the descriptor, and would keep the
+        // port open.
         if let Some(listener) = self.listener.take() {
             rustix::net::shutdown(listener, rustix::net::Shutdown::Read).unwrap();
         }
@@ -120,7 +122,7 @@ pub(crate) async fn says(from: &mut TcpStream, to: &mut TcpStream, what: &[u8]) 
 pub(crate) async fn hears(at: &mut TcpStream, what: &[u8]) {
     let mut heard = vec![0; what.len()];
     within(at.read_exact(&mut heard)).await.unwrap();
-    assert!(heard == what, "other bytes came");
+    assert!(heard == what, "received unexpected bytes");
 }
 
 /// Checks that no data arrives for a while.
@@ -130,7 +132,7 @@ pub(crate) async fn hears_nothing(at: &mut TcpStream) {
     assert!(heard.is_err(), "{heard:?}");
 }
 
-/// Reads until the end of a stream. Returns the bytes before its close, or the error.
+/// Reads a stream to EOF, and returns the bytes or the error.
 pub(crate) async fn ends(at: &mut TcpStream) -> io::Result<Vec<u8>> {
     let mut heard = Vec::new();
     within(at.read_to_end(&mut heard)).await.map(|_| heard)
