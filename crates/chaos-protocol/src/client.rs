@@ -1,4 +1,4 @@
-//! A client that is started when needed, and again after it exits or hangs.
+//! A client process that is started lazily, and restarted after it exits or hangs.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -9,32 +9,32 @@ use tokio::time::Instant;
 use crate::process::{NoLine, Process};
 use crate::protocol::{Answer, Call, ClientError, Request};
 
-/// A client counts as hung if it has not answered after this time.
+/// A client counts as hung if it does not respond within this time.
 pub const ANSWER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// A client that exits this often without an answer in between violates the protocol.
+/// A client that exits this many times in a row without responding violates the protocol.
 const EXITS_MAX: u32 = 3;
 
-/// A program that runs operations, each after the end of the previous operation. It runs in its own
-/// process group, which is killed on drop.
+/// A subprocess that executes operations one at a time. It runs in its own process group, which is
+/// killed on drop.
 #[derive(Debug)]
 pub struct Client {
     command: String,
     log: Option<PathBuf>,
     timeout: Duration,
-    /// `None` while no process runs. The next call then starts one.
+    /// `None` while no process is running. The next call then starts one.
     process: Option<Process>,
-    /// The call that the process has not answered yet, with its deadline.
+    /// The in-flight call and its deadline.
     pending: Option<(Call, Instant)>,
     calls: u64,
-    /// Number of exits since the last answer.
+    /// Number of exits since the last response.
     exits_in_a_row: u32,
     all_exits: u64,
     has_answered: bool,
 }
 
 impl Client {
-    /// Creates a client for a command of `sh -c`. Its standard error is appended to `log`.
+    /// Creates a client that runs `command` with `sh -c`. Its standard error is appended to `log`.
     pub fn new(command: &str, log: Option<&Path>) -> Self {
         Self {
             command: command.to_owned(),
@@ -49,20 +49,20 @@ impl Client {
         }
     }
 
-    /// Whether the program has ever answered, with any result.
+    /// Whether the client has ever responded, with any result.
     pub fn has_answered(&self) -> bool {
         self.has_answered
     }
 
-    /// How often the program has exited by itself.
+    /// How many times the client has exited on its own.
     pub fn exits(&self) -> u64 {
         self.all_exits
     }
 
-    /// Sends a request once, and waits for its answer.
+    /// Sends a request once, and waits for the response.
     ///
-    /// If the future is dropped, the request may still take effect. The next call then first waits
-    /// for the old answer, so a caller with a short timeout does not restart a slow client.
+    /// If the future is dropped, the request may still take effect. The next call first waits for
+    /// the outstanding response, so a caller with a short timeout does not restart a slow client.
     pub async fn ask(&mut self, request: &Request) -> Result<Answer, ClientError> {
         if self.pending.is_some() {
             self.receive().await?;
@@ -79,8 +79,8 @@ impl Client {
         self.receive().await
     }
 
-    /// Kills the process if it still works on the request of a dropped future, so that the next
-    /// call does not wait for the old answer.
+    /// Kills the process if a cancelled request is still in flight, so that the next call does not
+    /// wait for its response.
     pub fn abandon(&mut self) {
         if self.pending.take().is_some() {
             self.process = None;
@@ -118,14 +118,14 @@ impl Client {
         ended
     }
 
-    /// A client that has never answered may have forgotten to flush its output, which is an error.
-    /// A client that has answered before probably waits for its node.
+    /// A client that has never responded may not be flushing its output, which is an error. One
+    /// that has responded before is probably waiting for its node.
     fn on_timeout(&self) -> Result<Answer, ClientError> {
-        let error = format!("the client did not answer in {} s", self.timeout.as_secs_f64());
+        let error = format!("the client did not respond within {} s", self.timeout.as_secs_f64());
         if self.has_answered {
             return Ok(Answer::Unknown(error));
         }
-        let hint = "flush standard output after each answer, and give each call a timeout";
+        let hint = "flush standard output after each response, and give each call a timeout";
         Err(ClientError::new(error, hint))
     }
 
@@ -137,8 +137,8 @@ impl Client {
         }
         let log = self.log.as_ref().map(|log| format!("; its log is {}", log.display()));
         let hint = format!(
-            "the client must start while its node is down, and if a call fails, it must catch the \
-             error and answer `unknown`{}",
+            "the client must start even if its node is down; if a call fails, it must catch the \
+             error and respond with `unknown`{}",
             log.unwrap_or_default()
         );
         Err(ClientError::new(format!("the client exited three times in a row: {cause}"), hint))
@@ -153,7 +153,7 @@ mod tests {
     use crate::Reply;
     use crate::process::LOG_BYTES_MAX;
 
-    /// A client that runs `script` for each request. `ok VALUE` answers a get.
+    /// A client that runs `script` for each request. `ok VALUE` responds to a get.
     fn client(script: &str, log: Option<&Path>) -> Client {
         let ok = r#"ok() { echo "{\"id\":$id,\"result\":\"ok\",\"value\":\"$1\"}"; }"#;
         let loop_start = "while read -r line; do id=${line#*:}; id=${id%%,*}";
@@ -175,7 +175,7 @@ mod tests {
         let stat = || std::fs::read_to_string(format!("/proc/{pid}/stat"));
         let deadline = Instant::now() + ANSWER_TIMEOUT;
         while stat().is_ok_and(|stat| !stat.contains(") Z ")) {
-            assert!(Instant::now() < deadline, "process {pid} still runs");
+            assert!(Instant::now() < deadline, "process {pid} is still running");
             sleep(Duration::from_millis(5)).await;
         }
     }
@@ -192,7 +192,7 @@ mod tests {
         }
         let ClientError { error, hint } = get(&mut client).await.unwrap_err();
         assert_eq!(error, "the client exited three times in a row: refused");
-        assert!(hint.unwrap().contains("catch the error and answer `unknown`"));
+        assert!(hint.unwrap().contains("catch the error and respond with `unknown`"));
         assert_eq!(std::fs::read_to_string(log).unwrap(), "trace\nrefused\n".repeat(5));
     }
 
@@ -211,7 +211,7 @@ mod tests {
                 break ended;
             }
         };
-        assert_eq!(ended.unwrap_err().error, "the client did not answer in 0.1 s");
+        assert_eq!(ended.unwrap_err().error, "the client did not respond within 0.1 s");
     }
 
     #[tokio::test]
@@ -250,7 +250,7 @@ mod tests {
             head -c 17000000 /dev/zero | tr '\0' a; echo '"]}'"#;
         let mut client = client(script, None);
         let Ok(Answer::Ok(Reply::Values(values))) = client.ask(&Request::List).await else {
-            panic!("the list was refused");
+            panic!("the list was rejected");
         };
         assert_eq!(values[0].len(), 17_000_000);
         assert!(get(&mut client).await.unwrap_err().error.ends_with("is longer than 16 MiB"));

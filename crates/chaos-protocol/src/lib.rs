@@ -1,8 +1,8 @@
-//! The protocol between the laboratory and the client of any system. This crate is internal: its
-//! items may change in any version.
+//! The JSON Lines protocol between the chaos tools and a client of the system under test. This
+//! crate is internal: its items may change in any version.
 //!
-//! A client is a program that reads a line of JSON for each request, and writes a line of JSON as
-//! the answer:
+//! A client is a process that reads one line of JSON per request, and responds with one line of
+//! JSON:
 //!
 //! ```text
 //! > {"id":7,"op":"put","key":"k1","value":"3-17"}

@@ -1,4 +1,4 @@
-//! The process of a client, with its pipes and its log.
+//! A client subprocess, with its pipes and log file.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -14,43 +14,43 @@ use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::protocol::quote;
 
-/// A log of this size gets no more text. All clients that write to the same file share the limit.
+/// Maximum log file size. All clients that write to the same file share the limit.
 pub(crate) const LOG_BYTES_MAX: u64 = 16 << 20;
 
-/// The end of standard error that is kept for a message.
+/// How much of the tail of standard error is kept for error messages.
 const TAIL_BYTES_MAX: usize = 8 << 10;
 
-/// Maximum time between the exit of a process and the end of its pipes.
+/// Maximum time between a process exiting and its pipes closing.
 const EXIT_WAIT: Duration = Duration::from_secs(1);
 
-/// A script that kills the process group of a client if this program dies without dropping the
-/// client. The script notices that death as the end of its standard input. Its pause lets a
-/// launcher end its descendants first.
+/// A script that kills the client's process group if this process dies without dropping the client.
+/// It detects this by EOF on its standard input. The sleep gives a launcher time to terminate its
+/// descendants first.
 const WATCHDOG: &str = "read -r line; sleep 0.2; kill -s KILL 0";
-/// With this group number, a child leads a new process group whose number is its pid.
+/// This group ID makes a child the leader of a new process group, whose ID is the child's PID.
 const NEW_GROUP: i32 = 0;
 
 /// A running client. Dropping it kills its process group.
 #[derive(Debug)]
 pub(crate) struct Process {
     child: Child,
-    /// As a member of the group, the watchdog also keeps the group's number from being reused.
+    /// As a group member, the watchdog also keeps the group ID from being reused.
     _watchdog: Child,
     /// `None` after the group was killed.
     group: Option<Pid>,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
-    /// Copies standard error to the log, and returns its end.
+    /// Copies standard error to the log file, and returns its tail.
     stderr: JoinSet<Vec<u8>>,
     unsent: Vec<u8>,
-    /// The beginning of the next line.
+    /// The partial line received so far.
     received: Vec<u8>,
 }
 
-/// The reason why a client delivered no line.
+/// Why no line was received from a client.
 #[derive(Debug)]
 pub(crate) enum NoLine {
-    /// The text is the last line of standard error, or else the exit status.
+    /// Holds the last line of standard error, or else the exit status.
     Exited(String),
     TimedOut,
     TooLong,
@@ -64,13 +64,13 @@ impl Process {
             shell.stdin(Stdio::piped()).stdout(output()).stderr(output()).spawn()
         };
         let mut child = shell(command, NEW_GROUP, Stdio::piped)?;
-        let group = child.id().expect("nobody has waited for the child").cast_signed();
+        let group = child.id().expect("the child has not been reaped").cast_signed();
         let watchdog = shell(WATCHDOG, group, Stdio::null)?;
         let mut stderr = JoinSet::new();
-        stderr.spawn(copy_to_log(child.stderr.take().expect("it is piped"), log));
+        stderr.spawn(copy_to_log(child.stderr.take().expect("stdio is piped"), log));
         Ok(Self {
-            stdin: child.stdin.take().expect("it is piped"),
-            stdout: BufReader::new(child.stdout.take().expect("it is piped")),
+            stdin: child.stdin.take().expect("stdio is piped"),
+            stdout: BufReader::new(child.stdout.take().expect("stdio is piped")),
             child,
             _watchdog: watchdog,
             group: Some(Pid::from_raw(group)),
@@ -85,7 +85,7 @@ impl Process {
         self.unsent = line;
     }
 
-    /// Waits for the next line. No data is lost if the future is dropped.
+    /// Waits for the next line. This is cancel safe: dropping the future loses no data.
     pub(crate) async fn receive(
         &mut self,
         bytes_max: usize,
@@ -136,7 +136,7 @@ impl Process {
 
     fn kill(&mut self) {
         if let Some(group) = self.group.take() {
-            // The only possible error is that the group has already ended.
+            // This fails only if the whole group has already exited.
             killpg(group, Signal::SIGKILL).ok();
         }
     }
@@ -148,7 +148,7 @@ impl Drop for Process {
     }
 }
 
-/// Reads until the end, also if the log is full, so that the client never blocks.
+/// Reads to EOF even if the log file is full, so that the client never blocks.
 async fn copy_to_log(mut stderr: ChildStderr, mut log: Option<File>) -> Vec<u8> {
     let mut tail = Vec::new();
     let mut chunk = vec![0; TAIL_BYTES_MAX];
@@ -164,7 +164,7 @@ async fn copy_to_log(mut stderr: ChildStderr, mut log: Option<File>) -> Vec<u8> 
     tail
 }
 
-/// Returns whether the log had room.
+/// Returns `false` if the log file was already full.
 fn append(mut log: &File, text: &[u8]) -> io::Result<bool> {
     let size = log.metadata()?.len();
     if size >= LOG_BYTES_MAX {
@@ -172,7 +172,7 @@ fn append(mut log: &File, text: &[u8]) -> io::Result<bool> {
     }
     log.write_all(text)?;
     if size + text.len() as u64 >= LOG_BYTES_MAX {
-        log.write_all(b"\nthe log is full; later output of the clients is dropped\n")?;
+        log.write_all(b"\nthe log is full; later client output is dropped\n")?;
     }
     Ok(true)
 }

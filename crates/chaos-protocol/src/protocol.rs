@@ -1,11 +1,11 @@
-//! Requests and answers, and their lines of JSON.
+//! Requests, responses, and their JSON Lines encoding.
 
 use std::fmt;
 
 use serde::Serialize;
 use serde_json::{Map, Value};
 
-/// Maximum length of an answer, and of an answer to `list`.
+/// Maximum response sizes. `list` has a higher limit.
 const ANSWER_BYTES_MAX: usize = 16 << 20;
 const LIST_BYTES_MAX: usize = 128 << 20;
 
@@ -42,14 +42,14 @@ pub enum Request {
         /// The key.
         key: String,
     },
-    /// Appends to the only list of the system.
+    /// Appends to the system's single list.
     Append {
         /// The new element.
         value: String,
     },
-    /// Reads the values that the client's node has applied, in their order.
+    /// Reads the values that the client's node has applied, in order.
     List,
-    /// Asks for the state of the client's node.
+    /// Queries the status of the client's node.
     Status,
 }
 
@@ -58,25 +58,25 @@ pub enum Request {
 pub enum Answer {
     /// The operation succeeded.
     Ok(Reply),
-    /// The operation never takes effect. The text is the client's `error`, and may be empty.
+    /// The operation never takes effect. Holds the client's `error`, which may be empty.
     Fail(String),
-    /// The operation may take effect. The text is the client's `error`, or says that the client
+    /// The operation may take effect. Holds the client's `error`, or a message that the client
     /// exited or hung.
     Unknown(String),
 }
 
-/// The result of a successful operation. It is always the variant that fits the request.
+/// The result of a successful operation. The variant always matches the request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reply {
-    /// Answers `put`, `delete` and `append`.
+    /// The result of `put`, `delete` and `append`.
     Done,
-    /// Answers `get`.
+    /// The result of `get`.
     Value(Option<String>),
-    /// Answers `cas`.
+    /// The result of `cas`.
     Swapped(bool),
-    /// Answers `list`.
+    /// The result of `list`.
     Values(Vec<String>),
-    /// Answers `status`.
+    /// The result of `status`.
     Status(Status),
 }
 
@@ -87,18 +87,18 @@ pub struct Status {
     pub leader: bool,
     /// The node's term.
     pub term: Option<u64>,
-    /// The position of the last write that the node has applied.
+    /// The index of the last write that the node has applied.
     pub applied: Option<u64>,
-    /// A hash of the node's state at this position.
+    /// A hash of the node's state at that index.
     pub hash: Option<String>,
 }
 
-/// The client breaks the protocol. This says nothing about the system under test.
+/// A protocol violation by the client. It says nothing about the system under test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientError {
     /// What the client did.
     pub error: String,
-    /// How its author can correct it.
+    /// How to fix the client.
     pub hint: Option<String>,
 }
 
@@ -116,7 +116,7 @@ impl fmt::Display for ClientError {
 
 impl std::error::Error for ClientError {}
 
-/// A request with its number.
+/// A request with its ID.
 #[derive(Debug, Serialize)]
 pub(crate) struct Call {
     pub(crate) id: u64,
@@ -125,7 +125,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    /// The line for the client, with its line break.
+    /// Encodes the call as a newline-terminated line.
     pub(crate) fn line(&self) -> Vec<u8> {
         let mut line = serde_json::to_vec(self).expect("a call has only strings and numbers");
         line.push(b'\n');
@@ -139,11 +139,11 @@ impl Call {
     pub(crate) fn too_long(&self) -> ClientError {
         let limit = self.answer_bytes_max() >> 20;
         let call = quote(&self.line());
-        let error = format!("the client's answer to {call} is longer than {limit} MiB");
-        ClientError::new(error, "end each answer with a line break")
+        let error = format!("the client's response to {call} is longer than {limit} MiB");
+        ClientError::new(error, "end each response with a newline")
     }
 
-    /// Reads the client's answer to this call.
+    /// Parses the client's response to this call.
     pub(crate) fn parse(&self, line: &[u8]) -> Result<Answer, ClientError> {
         let mut fields = match serde_json::from_slice(line) {
             Ok(Value::Object(all)) if all.contains_key("id") || all.contains_key("result") => all,
@@ -152,13 +152,13 @@ impl Call {
         let wrong = |problem: &str, hint: String| {
             let call = quote(&self.line());
             let line = quote(line);
-            ClientError::new(format!("the client answered {call} with {line}, {problem}"), hint)
+            ClientError::new(format!("the client responded to {call} with {line}, {problem}"), hint)
         };
         if fields.get("id").and_then(Value::as_u64) != Some(self.id) {
-            let hint = "answer each request once, and repeat its `id` as a number";
+            let hint = "respond to each request once, and echo its `id` as a number";
             return Err(wrong(&format!("whose `id` is not {}", self.id), hint.to_owned()));
         }
-        // With this internal result, the laboratory's own client reports an error in a system file.
+        // The built-in client uses this internal result to report an error in a system file.
         if fields.get("result").is_some_and(|result| result == "abort")
             && let Some(error) = fields.remove("error").and_then(text)
         {
@@ -178,11 +178,12 @@ impl Call {
     fn no_answer(&self, line: &[u8]) -> ClientError {
         let call = quote(&self.line());
         let line = quote(line);
-        let error = format!("the client printed \"{line}\", which is not an answer to {call}");
+        let error = format!("the client printed \"{line}\", which is not a response to {call}");
         if line.starts_with('{') {
             let example = format!(r#"{{"id":{},"result":"ok"}}"#, self.id);
-            let hint =
-                format!("write each answer as one line like {example}, and logs to standard error");
+            let hint = format!(
+                "write each response as one line like {example}, and logs to standard error"
+            );
             return ClientError::new(error, hint);
         }
         ClientError::new(error, "write logs to standard error")
@@ -194,7 +195,8 @@ impl Call {
             Some(Value::String(text)) => quote(text.as_bytes()),
             Some(other) => quote(other.to_string().as_bytes()),
         };
-        let known = |it| text(it).filter(|it| matches!(&**it, "ok" | "fail" | "unknown"));
+        let known =
+            |json| text(json).filter(|result| matches!(&**result, "ok" | "fail" | "unknown"));
         match &*required(fields, "result", r#""ok", "fail" or "unknown""#, known)? {
             "ok" => self.reply(fields).map(Answer::Ok),
             "fail" => Ok(Answer::Fail(error)),
@@ -202,15 +204,16 @@ impl Call {
         }
     }
 
-    /// Reads the result of a successful operation. A missing field never gets a default, because
-    /// the checker could blame the system under test for the invented value.
+    /// Parses the result of a successful operation. Missing fields have no defaults, because the
+    /// checker could blame the system under test for an invented value.
     fn reply(&self, fields: &mut Map<String, Value>) -> Result<Reply, WrongField> {
-        let flag = |it: Value| it.as_bool();
-        let number = |it: Value| it.as_u64();
+        let flag = |json: Value| json.as_bool();
+        let number = |json: Value| json.as_u64();
         Ok(match self.request {
             Request::Put { .. } | Request::Delete { .. } | Request::Append { .. } => Reply::Done,
             Request::Get { .. } => {
-                let value = |it: Value| if it.is_null() { Some(None) } else { text(it).map(Some) };
+                let value =
+                    |json: Value| if json.is_null() { Some(None) } else { text(json).map(Some) };
                 Reply::Value(required(
                     fields,
                     "value",
@@ -226,11 +229,13 @@ impl Call {
                 Reply::Values(required(fields, "values", wanted, texts)?)
             }
             Request::Status => {
-                let hash = |it: Value| if it.is_number() { Some(it.to_string()) } else { text(it) };
+                let hash = |json: Value| {
+                    if json.is_number() { Some(json.to_string()) } else { text(json) }
+                };
                 Reply::Status(Status {
                     leader: required(fields, "leader", "true or false", flag)?,
-                    term: optional(fields, "term", "an integer from 0", number)?,
-                    applied: optional(fields, "applied", "an integer from 0", number)?,
+                    term: optional(fields, "term", "a non-negative integer", number)?,
+                    applied: optional(fields, "applied", "a non-negative integer", number)?,
                     hash: optional(fields, "hash", "a string or a number", hash)?,
                 })
             }
@@ -274,7 +279,7 @@ fn texts(value: Value) -> Option<Vec<String>> {
     if let Value::Array(all) = value { all.into_iter().map(text).collect() } else { None }
 }
 
-/// The beginning of a text, as a single line without control characters.
+/// Truncates `text` and formats it as a single line without control characters.
 pub(crate) fn quote(text: &[u8]) -> String {
     let text = text.trim_ascii();
     let beginning = String::from_utf8_lossy(&text[..text.len().min(QUOTE_BYTES_MAX)]);
@@ -348,7 +353,7 @@ mod tests {
     fn line_that_is_no_answer_is_quoted() {
         let call = Call { id: 1, request: Request::List };
         let error =
-            r#"the client printed "connecting", which is not an answer to {"id":1,"op":"list"}"#;
+            r#"the client printed "connecting", which is not a response to {"id":1,"op":"list"}"#;
         let expected = ClientError::new(error.to_owned(), "write logs to standard error");
         assert_eq!(call.parse(b"connecting\n"), Err(expected));
         assert!(call.parse(&vec![0xff; 1 << 20]).unwrap_err().error.len() < 1100);
