@@ -1,6 +1,6 @@
 //! Writes the report of a run: `cargo run -p chaos-report --example report -- RUN_DIR`.
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "it is a command")]
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool")]
 
 use std::error::Error;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Compares two runs: two versions of a server, two systems, or a calm run and a run with faults.
+//! Compares two runs: two server versions, two systems, or a baseline and a run with faults.
 
 mod names;
 
@@ -16,14 +16,13 @@ use crate::run::{Run, clients, throughput};
 use crate::text::{micros, real};
 use crate::{ReportError, page};
 
-/// Internal: the directory of the calm run, in the directory of the run with faults.
+/// Internal: the subdirectory of a run that holds its baseline.
 pub const CALM_DIR: &str = "calm";
 
-/// Internal: the names of a calm run and of a run with faults.
-pub const CALM_NAMES: [&str; 2] = ["calm", "chaos"];
+/// Internal: the display names of a baseline and a run with faults.
+pub const CALM_NAMES: [&str; 2] = ["baseline", "chaos"];
 
-/// The figures in the order for readers. A comparison with a calm run has only the first
-/// [`CALM_FIGURES`].
+/// The metrics in display order. A baseline comparison shows only the first [`CALM_FIGURES`].
 const SHOWN_FIGURES: [&str; 10] = [
     "operations_per_s",
     "latency_mean_us",
@@ -38,7 +37,7 @@ const SHOWN_FIGURES: [&str; 10] = [
 ];
 const CALM_FIGURES: usize = 3;
 
-/// Two runs and their figures.
+/// Two runs and their metrics.
 pub struct Comparison {
     runs: [Run; 2],
     names: [String; 2],
@@ -47,32 +46,32 @@ pub struct Comparison {
     notes: Vec<String>,
 }
 
-/// Identifies a run, and says how it ended.
+/// The identity and outcome of a run.
 #[derive(Clone, Debug, Serialize)]
 pub struct RunSummary {
     /// Directory of the run.
     pub dir: PathBuf,
     /// Name of the scenario.
     pub scenario: String,
-    /// The system under test, as `raft` or `etcd`.
+    /// The system under test, such as `raft` or `etcd`.
     pub system: String,
-    /// The verdict on the run, as `PASS`.
+    /// The run's verdict, such as `PASS`.
     pub verdict: String,
     /// The reason for the verdict.
     pub why: String,
 }
 
-/// A figure of both runs. Its name ends in the unit.
+/// A metric of both runs. Its name ends in the unit.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figure {
-    /// Name in JSON, as `median_outage_us`.
+    /// The name in JSON, such as `median_outage_us`.
     pub name: &'static str,
-    /// Name for readers.
+    /// The human-readable name.
     #[serde(skip)]
     pub title: &'static str,
-    /// The figure of the first run, or `None` if it was not measured.
+    /// The value in the first run, or `None` if it was not measured.
     pub before: Option<u64>,
-    /// The figure of the second run.
+    /// The value in the second run.
     pub after: Option<u64>,
     /// The change from the first run to the second: 0.1 is 10 % more. For a count, it is the change
     /// per fault or per write, because runs differ in length.
@@ -82,7 +81,7 @@ pub struct Figure {
 }
 
 impl Comparison {
-    /// Reads two runs. The timelines of both get the same time axis.
+    /// Reads two runs. Their timelines share a time axis.
     pub fn read(dirs: [&Path; 2]) -> Result<Self, ReportError> {
         let length = |dir: &Path| -> Result<u64, ReportError> {
             Ok(Span::of(&crate::run::read_results(dir)?).length_us)
@@ -102,7 +101,7 @@ impl Comparison {
         Ok(Self { runs, names, summaries, figures, notes })
     }
 
-    /// Internal: short names that tell the runs apart, as `raft` and `etcd`.
+    /// Internal: short names that distinguish the runs, such as `raft` and `etcd`.
     #[doc(hidden)]
     pub fn names(&self) -> [&str; 2] {
         self.names.each_ref().map(String::as_str)
@@ -111,11 +110,13 @@ impl Comparison {
     /// Internal: the system of each run, with its settings.
     #[doc(hidden)]
     pub fn systems(&self) -> [String; 2] {
-        let title = |it: &Results| it.foreign_title().unwrap_or_else(|| it.system.to_string());
+        let title = |results: &Results| {
+            results.foreign_title().unwrap_or_else(|| results.system.to_string())
+        };
         self.runs.each_ref().map(|run| title(&run.results))
     }
 
-    /// Internal: the figures in the order for readers.
+    /// Internal: the metrics in display order.
     #[doc(hidden)]
     pub fn shown(&self) -> Vec<Figure> {
         select(&self.figures, &SHOWN_FIGURES)
@@ -126,17 +127,17 @@ impl Comparison {
         &self.summaries
     }
 
-    /// The compared figures.
+    /// The compared metrics.
     pub fn figures(&self) -> &[Figure] {
         &self.figures
     }
 
-    /// Other differences of the runs, which can explain the figures.
+    /// Other differences between the runs that may explain the results.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
 
-    /// Says from which difference on a figure is better or worse.
+    /// Describes how large a difference must be to count as better or worse.
     pub fn limits(&self) -> String {
         noise_rule()
     }
@@ -152,7 +153,7 @@ impl Comparison {
         })
     }
 
-    /// Writes a page with the figures and both timelines.
+    /// Writes a page with the results and both timelines.
     pub fn write(&self, file: &Path) -> Result<(), ReportError> {
         crate::write_whole(file, &page::compare::render(self))
     }
@@ -162,8 +163,8 @@ impl Comparison {
     }
 }
 
-/// Internal: the figures of the calm run and of the run with faults, from the text of `results.json`.
-/// Empty if there was no calm run.
+/// Internal: compares a run with its baseline, given the contents of `results.json`. Empty if there
+/// was no baseline.
 pub fn calm_figures(results: &str) -> Vec<Figure> {
     Results::parse(results.as_bytes()).map(|results| against_calm(&results)).unwrap_or_default()
 }
@@ -173,7 +174,7 @@ pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
     select(&figures([calm, chaos], [None; 2]), &SHOWN_FIGURES[..CALM_FIGURES])
 }
 
-/// Explains the words of [`Figure::difference`].
+/// Explains the terms used by [`Figure::difference`].
 pub(crate) fn noise_rule() -> String {
     format!(
         "Values that differ by a factor of up to {:.1} are \"within noise\". A difference \"may be \
@@ -184,7 +185,11 @@ pub(crate) fn noise_rule() -> String {
 }
 
 fn select(figures: &[Figure], names: &[&str]) -> Vec<Figure> {
-    names.iter().filter_map(|name| figures.iter().find(|it| it.name == *name)).cloned().collect()
+    names
+        .iter()
+        .filter_map(|name| figures.iter().find(|figure| figure.name == *name))
+        .cloned()
+        .collect()
 }
 
 fn summary(dir: &Path, run: &Run) -> RunSummary {
@@ -198,28 +203,30 @@ fn summary(dir: &Path, run: &Run) -> RunSummary {
     }
 }
 
-/// Programs may rely on the order of the figures, so new figures go to the end.
+/// Consumers may rely on the order of the metrics, so append new ones.
 fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figure> {
     let outages = results.map(Results::outages);
-    let outage = |of: fn(&[u64]) -> Option<Estimate>| outages.each_ref().map(|it| of(it));
-    // `above` is the share of the operations that are slower than the figure.
+    let outage =
+        |of: fn(&[u64]) -> Option<Estimate>| outages.each_ref().map(|durations| of(durations));
+    // `above` is the fraction of operations that are slower than the value.
     let latency = |name: &str, above, of: fn(&Latency) -> u64| {
-        results.map(|it| {
-            let report = clients::recorded(it).report.filter(|it| of(&it.latency_us) > 0)?;
+        results.map(|run| {
+            let report =
+                clients::recorded(run).report.filter(|report| of(&report.latency_us) > 0)?;
             let us = of(&report.latency_us);
             Some(Estimate::latency(us, report.ok, above, report.variation.get(name)))
         })
     };
-    let counts = outages.each_ref().map(|it| Some(it.len() as u64));
-    let without_write = results.map(|it| it.lists.as_ref().map(|it| it.longest_gap_us));
-    let faults = results.map(|it| it.faults.iter().filter(|it| it.took_effect()).count() as u64);
-    let lost = results.map(|it| it.writes_lost);
+    let counts = outages.each_ref().map(|durations| Some(durations.len() as u64));
+    let without_write = results.map(|run| run.lists.as_ref().map(|report| report.longest_gap_us));
+    let faults =
+        results.map(|run| run.faults.iter().filter(|fault| fault.took_effect()).count() as u64);
+    let lost = results.map(|run| run.writes_lost);
 
     let time = |name, title, both| Figure::judged(name, title, both, Prefer::Lower);
-    let mut longest_outage =
-        time("longest_outage_us", "longest outage of a fault", outage(Estimate::maximum));
+    let mut longest_outage = time("longest_outage_us", "longest outage", outage(Estimate::maximum));
     // The maximum of a much larger sample is higher by chance alone.
-    let sizes = outages.each_ref().map(|it| real(it.len() as u64));
+    let sizes = outages.each_ref().map(|durations| real(durations.len() as u64));
     let size_trend = statistics::apparent_trend(sizes, Prefer::Lower, NOISE);
     if size_trend != Trend::Same && size_trend == longest_outage.verdict {
         longest_outage.verdict = Trend::TooFew;
@@ -227,7 +234,7 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
 
     let mut figures = vec![
         Figure::count("write_outages", "faults with an outage", counts, faults),
-        time("median_outage_us", "median outage of a fault", outage(Estimate::median)),
+        time("median_outage_us", "median outage", outage(Estimate::median)),
         longest_outage,
         Figure::judged(
             "operations_per_s",
@@ -235,11 +242,15 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
             results.map(rate),
             Prefer::Higher,
         ),
-        time("latency_p50_us", "p50 latency", latency("p50", 0.5, |it| it.p50)),
-        time("latency_p99_us", "p99 latency", latency("p99", 0.01, |it| it.p99)),
+        time("latency_p50_us", "p50 latency", latency("p50", 0.5, |latency_us| latency_us.p50)),
+        time("latency_p99_us", "p99 latency", latency("p99", 0.01, |latency_us| latency_us.p99)),
         Figure::count("leader_changes", "leader changes", leader_changes, faults),
-        time("latency_mean_us", "average latency", latency("mean", 0.5, |it| it.mean)),
-        // A single value does not show how much equal runs differ.
+        time(
+            "latency_mean_us",
+            "average latency",
+            latency("mean", 0.5, |latency_us| latency_us.mean),
+        ),
+        // A single value does not reveal the run-to-run variance.
         Figure::new(
             "longest_without_write_us",
             "longest time without a write",
@@ -248,9 +259,9 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
         ),
         Figure::count("writes_lost", "writes lost", lost, results.map(writes_checked)),
     ];
-    // Other programs on the machine slow a run down, and the variation within that run does not
+    // Other processes on the machine slow a run down, and the variation within that run does not
     // show by how much.
-    if results.into_iter().any(|it| it.busy.is_some()) {
+    if results.into_iter().any(|run| run.busy.is_some()) {
         for figure in &mut figures {
             figure.verdict = Trend::NotCompared;
         }
@@ -258,23 +269,23 @@ fn figures(results: [&Results; 2], leader_changes: [Option<u64>; 2]) -> Vec<Figu
     figures
 }
 
-/// The rate of all clients. Its variation is taken from the first load generator.
+/// The total throughput. Its variation is taken from the first load generator.
 fn rate(results: &Results) -> Option<Estimate> {
     let clients = results.clients();
-    let count = clients.iter().map(|it| it.ok).fold(0, u64::saturating_add);
+    let count = clients.iter().map(|report| report.ok).fold(0, u64::saturating_add);
     Some(Estimate::rate(throughput::average(results), count, &clients.first()?.variation))
 }
 
 /// The number of acknowledged writes that the clients read back.
 pub(crate) fn writes_checked(results: &Results) -> u64 {
-    match results.lists.as_ref().and_then(|it| it.verify.as_ref()) {
+    match results.lists.as_ref().and_then(|report| report.verify.as_ref()) {
         Some(Verification::Done(found)) => found.checked,
         _ => 0,
     }
 }
 
 impl Figure {
-    /// A count, whose change is that of its share of `totals`.
+    /// A count, whose change is normalised by `totals`.
     fn count(
         name: &'static str,
         title: &'static str,
@@ -283,7 +294,7 @@ impl Figure {
     ) -> Self {
         let figure = Self::new(name, title, both, Trend::NotCompared);
         let change = figure.change.filter(|_| !totals.contains(&0));
-        let change = change.map(|it| (1.0 + it) * real(totals[0]) / real(totals[1]) - 1.0);
+        let change = change.map(|change| (1.0 + change) * real(totals[0]) / real(totals[1]) - 1.0);
         Self { change, ..figure }
     }
 
@@ -297,7 +308,7 @@ impl Figure {
             [Some(before), Some(after)] => statistics::trend([before, after], prefer, NOISE),
             _ => Trend::NotCompared,
         };
-        Self::new(name, title, both.map(|it| Some(rounded(it?.value))), verdict)
+        Self::new(name, title, both.map(|estimate| Some(rounded(estimate?.value))), verdict)
     }
 
     fn new(
@@ -316,7 +327,7 @@ impl Figure {
         Self { name, title, before, after, change, verdict }
     }
 
-    /// Both values for readers.
+    /// Both values, formatted for display.
     pub fn values(&self) -> [String; 2] {
         [self.before, self.after].map(|value| match value {
             None => "-".to_owned(),
@@ -325,7 +336,7 @@ impl Figure {
         })
     }
 
-    /// The difference for readers: `+70 %, worse`, `25 times worse`, `no change`,
+    /// The human-readable difference: `+70 %, worse`, `25 times worse`, `no change`,
     /// `+20 %, within noise`, `2.7 times as high, may be noise`, or `+10 % per fault` for a count.
     /// The text is empty without a ratio.
     pub fn difference(&self) -> String {
@@ -374,7 +385,7 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
         for check in results.not_promised() {
             notes.push(format!("{name}: \"{}\" failed, but is not promised", check.id.title()));
         }
-        if results.debug_build || results.clients().iter().any(|it| it.client_debug_build) {
+        if results.debug_build || results.clients().iter().any(|report| report.client_debug_build) {
             notes.push(format!("{name}: the servers or the clients were slow debug builds"));
         }
     }
@@ -384,14 +395,15 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
             clients::recorded(&run.results).report.and_then(LoadReport::notable_lag_us)
         {
             notes.push(format!(
-                "{name}: the clients could not keep their rate, so the latencies include a median wait of {} \
-                 before an operation was sent. The timeline leaves this wait out",
+                "{name}: the clients could not sustain their target rate, so the latencies \
+                 include a median queueing delay of {}. The timeline excludes this delay",
                 micros(lag_us)
             ));
         }
         if let Some(percent) = run.results.busy.map(|busy| busy.percent) {
             notes.push(format!(
-                "{name}: other programs used {percent} % of the processor time, so no figure is called better or worse"
+                "{name}: other processes used {percent} % of the CPU time, so no result is rated \
+                 better or worse"
             ));
         }
     }

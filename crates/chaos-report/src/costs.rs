@@ -1,4 +1,4 @@
-//! Says in a few sentences what the faults of a run cost. The terminal and the report show the same ones.
+//! Summarises the impact of a run's faults, for both the terminal and the report.
 
 use std::collections::BTreeMap;
 
@@ -8,19 +8,20 @@ use chaos_files::outage::Spread;
 use chaos_files::results::Results;
 use raft_console::numbers::{HumanMicros, counted, grouped};
 
-/// Internal: a sentence for each kind of fault, and one for the writes, as far as they were measured.
+/// Internal: one sentence per fault type, and one about the writes, where measured.
 pub fn costs(results: &Results) -> Vec<String> {
     let mut groups: BTreeMap<_, Vec<&FaultResult>> = BTreeMap::new();
-    let is_measured = |it: &FaultResult| it.pause_us.or(it.gap_us).is_some();
-    for fault in results.faults.iter().filter(|it| it.took_effect() && is_measured(it)) {
+    let is_measured = |fault: &FaultResult| fault.pause_us.or(fault.gap_us).is_some();
+    for fault in results.faults.iter().filter(|fault| fault.took_effect() && is_measured(fault)) {
         let of_leader = fault.leader_hit && fault.nodes.len() == 1;
         groups.entry((fault.kind, of_leader)).or_default().push(fault);
     }
     let sentences = groups.into_iter().map(|((kind, of_leader), faults)| {
         let whose = if of_leader { "leader " } else { "" };
         let name = counted(faults.len(), &format!("{whose}{}", kind.noun()));
-        let is_replaced =
-            |it: &&FaultResult| it.leader_after.is_some_and(|new| !it.nodes.contains(&new));
+        let is_replaced = |fault: &&FaultResult| {
+            fault.leader_after.is_some_and(|new| !fault.nodes.contains(&new))
+        };
         let has_timed_out = kind == FaultKind::Pause
             && of_leader
             && !results.is_foreign()
@@ -32,9 +33,10 @@ pub fn costs(results: &Results) -> Vec<String> {
 }
 
 fn outages(faults: &[&FaultResult]) -> String {
-    let Some(spread) = Spread::of(faults.iter().filter_map(|it| it.outage_us())) else {
-        let is_shared = faults.iter().any(|it| it.same_outage_as.is_some());
-        return if is_shared { "no further outage" } else { "writes had no outage" }.to_owned();
+    let Some(spread) = Spread::of(faults.iter().filter_map(|fault| fault.outage_us())) else {
+        let is_shared = faults.iter().any(|fault| fault.same_outage_as.is_some());
+        return if is_shared { "no additional outage" } else { "there was no write outage" }
+            .to_owned();
     };
     let [min, median, max] = [spread.min_us, spread.median_us, spread.max_us].map(HumanMicros);
     let often = if spread.count == faults.len() {
@@ -51,7 +53,7 @@ fn writes(results: &Results) -> Option<String> {
     let Some(Verification::Done(found)) = &results.lists.as_ref()?.verify else { return None };
     let lost = grouped(results.writes_lost?);
     let all = grouped(found.checked);
-    // The keys of another system do not show whether a write was applied twice.
+    // A third-party system's keys do not show whether a write was applied twice.
     let is_unknown = results.is_foreign() && found.applied_twice == 0;
     let twice = if is_unknown {
         String::new()

@@ -1,5 +1,4 @@
-//! The live page of a run. The browser draws the same timeline as in the report, from events that
-//! the server of the page sends.
+//! The dashboard. The browser draws the same timeline as the report, from Server-Sent Events.
 
 use chaos_files::fault::FaultKind;
 
@@ -8,7 +7,7 @@ use crate::page::STYLE;
 use crate::page::replay::PLAYER;
 use crate::text::{Escaped, put};
 
-/// The parts of the page, and then the script that uses them.
+/// The components, followed by the main script.
 const SCRIPTS: [&str; 6] = [
     include_str!("page/raft-picture.js"),
     include_str!("page/time-player.js"),
@@ -19,94 +18,101 @@ const SCRIPTS: [&str; 6] = [
 ];
 const LIVE_STYLE: &str = include_str!("page/dashboard.css");
 
-/// Content security policy: as strict as the report's, except that the page may connect to the
-/// server that it came from.
+/// Content security policy: as strict as the report's, except that the page may connect to its
+/// origin.
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
     img-src data:; connect-src 'self'; base-uri 'none'; form-action 'none'";
 
-/// Buttons that act on the whole cluster: the action, its target, and the label of the button.
+/// The action, target and label of each cluster-wide button.
 const CLUSTER_BUTTONS: [[&str; 3]; 5] = [
     ["kill", "leader", "kill the leader"],
     ["pause", "leader", "pause the leader"],
-    ["partition", "leader", "cut off the leader"],
-    ["partition", "minority", "cut off a minority"],
-    ["heal", "all", "end all faults"],
+    ["partition", "leader", "isolate the leader"],
+    ["partition", "minority", "isolate a minority"],
+    ["heal", "all", "heal all faults"],
 ];
 
-/// The content of the page above its events. The script fills the elements that have an id.
+/// The page content above the events. The script fills in the elements that have an ID.
 const CONTENT: &str = r#"<main>
 <p id="cost" class="none" role="status">No fault yet</p>
 <ul class="tiles">
-<li id="state"><b>The cluster is starting</b><span>state of the cluster</span></li>
-<li><b id="rate">no load</b><span>requests per second</span></li>
+<li id="state"><b>The cluster is starting</b><span>cluster state</span></li>
+<li><b id="rate">idle</b><span>requests per second</span></li>
 <li><b id="p99">–</b><span>p99 latency</span></li>
 <li><b id="errors">0 / 0</b><span>failed / unknown</span></li>
 <li><b id="age">0 s</b><span>run time</span></li>
 </ul>
-<section id="actions" aria-label="Load and faults"><p class="acts">
+<section id="actions" aria-label="Workload and faults"><p class="acts">
 <button type="button" id="load" hidden></button>
-<button type="button" class="lesson" data-lesson="leader" title="needs a leader, and no other fault" hidden>▶ a leader is cut off</button>
-<button type="button" class="lesson" data-lesson="vote" title="needs a leader, and no other fault" hidden>▶ a vote is refused</button>
+<button type="button" class="lesson" data-lesson="leader" title="requires a leader and no active fault" hidden>▶ a leader is cut off</button>
+<button type="button" class="lesson" data-lesson="vote" title="requires a leader and no active fault" hidden>▶ a vote is rejected</button>
 <button type="button" id="write" hidden>write a key</button> "#;
 
-/// The sections that only the slow motion shows, besides its picture.
+/// The sections shown only in slow motion, apart from the diagram.
 const SLOW_MOTION: &str = r#"<section id="entries" hidden><h2>Logs</h2><div id="logs"></div><table id="writes"><tbody></tbody></table></section>
 <section id="terms" hidden><h2>What you see</h2>
-<p class="hint">Each node is a real server process on this machine, and each message takes 0.8 s. The <b>leader</b> sends its new entries (<b>append</b>),
-and otherwise <b>heartbeats</b> (♥). A dashed link is cut, and a cross marks a message that it drops or holds back.</p>
-<p class="hint">The <b>ring</b> is the election timer, which each message of the leader restarts. When it runs out, the node becomes a <b>candidate</b>.
-It first asks who would vote for it (<b>pre-vote</b>), and then for real votes. A majority makes it the leader of a new <b>term</b>.
-A log is <b>newer</b> if its last entry has a higher term, or the same term and a higher number.</p>
-<p class="hint">Each box is an entry of a node's log, in the colour of its term. An entry is <b>committed</b>, and so final, when the leader knows that a majority stores it.
-A box is <b>filled</b> once its node knows this, and <b>dashed</b> before. Each new leader begins with an entry without a write, whose commit settles the entries before it.</p></section>
+<p class="hint">Each node is a real server process on this machine, and each message takes 0.8 s. The <b>leader</b> replicates new entries with <b>AppendEntries</b>,
+and otherwise sends <b>heartbeats</b> (♥). A dashed link is cut, and a cross marks a message that it drops or holds back.</p>
+<p class="hint">The <b>ring</b> is the election timer, which every message from the leader resets. When it expires, the node becomes a <b>candidate</b>.
+It first asks who would vote for it (<b>PreVote</b>), and then requests real votes (<b>RequestVote</b>). A majority makes it the leader of a new <b>term</b>.
+A log is <b>newer</b> if its last entry has a higher term, or the same term and a higher index.</p>
+<p class="hint">Each box is an entry in a node's log, coloured by term. An entry is <b>committed</b>, and therefore final, once the leader knows that a majority stores it.
+A box is <b>filled</b> once its node knows this, and <b>dashed</b> until then. Each new leader first appends a no-op entry. Committing it also commits all earlier entries.</p></section>
 "#;
 
 /// Returns a page that shows the current state of a cluster and has buttons to inject faults and to
 /// heal them.
 ///
 /// The page reads Server-Sent Events from `/events?token=…`. The data of each event is one JSON
-/// object. The page tells the kinds of objects apart by their fields:
+/// object, whose fields determine its type:
 ///
-/// * `{"mono_us":…,"status":{…}}` contains the texts of the page. `cluster` is the state of the
-///   cluster, `fault` says what the latest fault was and what it cost, and each of them has a `tone`
-///   (`good`, `degraded`, `bad` or `neutral`) and a `text`. `nodes` has a row for each node: its id
-///   `node`, a `text`, and the actions `acts` that are useful now. `acts` lists the useful actions on the whole
-///   cluster, for example `kill leader`. `own_load` tells whether the load of the page runs; it is
-///   `null` if the page cannot start one. `system` names a foreign system with its settings. In slow motion,
-///   `slow` has the logs, the timers and the writes. `POST /write?token=…` then writes a key, and
-///   `POST /lesson/leader?token=…` and `POST /lesson/vote?token=…` play a lesson;
-/// * `{"mono_us":…,"message":{…},"words":…}` is a message of the slow motion, as in `messages.jsonl`. `words` says
-///   why a node refuses its vote;
-/// * `{"mono_us":…,"is_present":true}` follows the objects from the time before the page was opened;
+/// * `{"mono_us":…,"status":{…}}` contains the text to display. `cluster` is the cluster state, and
+///   `fault` describes the latest fault and its impact. Each has a `tone` (`good`, `degraded`,
+///   `bad` or `neutral`) and a `text`. `nodes` has one row per node: its ID `node`, a `text`, and
+///   the currently available actions `acts`. `acts` lists the available cluster-wide actions, such
+///   as `kill leader`. `own_load` indicates whether the dashboard's workload is running; it is
+///   `null` if the page cannot start one. `system` identifies a third-party system and its
+///   settings. In slow motion, `slow` holds the logs, timers and writes. `POST /write?token=…` then
+///   writes a key, and `POST /lesson/leader?token=…` and `POST /lesson/vote?token=…` play a lesson;
+/// * `{"mono_us":…,"message":{…},"words":…}` is a Raft message in slow motion, as in
+///   `messages.jsonl`. `words` explains why a node rejected a vote request;
+/// * `{"mono_us":…,"is_present":true}` ends the backlog from before the page was opened;
 /// * `{"mono_us":…,"node":1,"state":"up","role":"leader","term":3,"commit":…,"applied":…}` is the
 ///   state of a node, as in `states.jsonl`;
-/// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us` is the
-///   time since the start of the run, which the page shows. The page lists the field `words`, a sentence. An event of kind `step` belongs to an election.
-///   `stopped` and `verdict` end the run. An event of kind `verdict` has
-///   the fields `verdict` and `why`. After it, an event of kind `report` may contain the report of the
-///   run in the field `html`;
-/// * `{"mono_us":…,"length_us":…,"ok":…,"failed":…,"unknown":…,"p50_us":…,"p99_us":…,"max_us":…}`
-///   counts the operations of the clients in an interval of `length_us` that ended at `mono_us`.
-///   Percentiles may be `null`. The page draws the load only if it receives such objects.
+/// * `{"mono_ns":…,"at_us":…,"kind":"kill","node":1,…}` is an event, as in `events.jsonl`. `at_us`
+///   is the time since the start of the run, which the page shows. The page lists the field
+///   `words`, a sentence. An event of kind `step` belongs to an election. `stopped` and `verdict`
+///   end the run. An event of kind `verdict` has the fields `verdict` and `why`. After it, an event
+///   of kind `report` may contain the report of the run in the field `html`;
+/// * `{"mono_us":…,"length_us":…,"ok":…,"failed":…,"unknown":…,
+///   "p50_us":…,"p99_us":…,"max_us":…}` counts the operations of the clients in an interval of `length_us` that ended at `mono_us`. Percentiles may be `null`.
+///   The page draws the workload only if it receives such objects.
 ///
 /// A button sends `POST /do?token=…` with the JSON body `{"do":"kill","target":"n1"}`. The action
 /// is `kill`, `pause`, `resume`, `start`, `partition` or `heal`; the target is a node, `leader`,
-/// `minority` or `all`. `POST /load/start?token=…` and `POST /load/stop?token=…` control the load of
-/// the page. If the server answers with an error, the page shows the body of the answer.
+/// `minority` or `all`. `POST /load/start?token=…` and `POST /load/stop?token=…` control the
+/// dashboard's workload. If the server returns an error, the page shows the response body.
 ///
-/// The server must refuse requests without the token, and with any host name but `localhost`.
-/// It must also send `Content-Security-Policy: frame-ancestors 'none'`, because
-/// browsers ignore this directive in the page itself.
+/// The server must reject requests without the token, or with a host name other than `localhost`.
+/// It must also send `Content-Security-Policy: frame-ancestors 'none'`, because browsers ignore
+/// this directive in the page itself.
 pub fn dashboard_page(token: &str) -> String {
     let mut out = String::with_capacity(1 << 15);
     put!(
         out,
-        "<!DOCTYPE html>\n<html lang=\"en\" data-token=\"{}\">\n<head>\n<meta charset=\"utf-8\">\n\
+        "<!DOCTYPE html>\n\
+         <html lang=\"en\" data-token=\"{}\">\n\
+         <head>\n\
+         <meta charset=\"utf-8\">\n\
          <meta http-equiv=\"Content-Security-Policy\" content=\"{POLICY}\">\n\
          <meta name=\"referrer\" content=\"no-referrer\">\n\
          <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
-         <meta name=\"color-scheme\" content=\"light dark\">\n<title>A cluster, live</title>\n\
-         <link rel=\"icon\" href=\"data:,\">\n<style>\n{STYLE}{LIVE_STYLE}</style>\n</head>\n\
+         <meta name=\"color-scheme\" content=\"light dark\">\n\
+         <title>Cluster dashboard</title>\n\
+         <link rel=\"icon\" href=\"data:,\">\n\
+         <style>\n\
+         {STYLE}{LIVE_STYLE}</style>\n\
+         </head>\n\
          <body class=\"live\">\n\
          <svg class=\"defs\" width=\"0\" height=\"0\" aria-hidden=\"true\"><defs>",
         Escaped(token)
@@ -137,18 +143,23 @@ pub fn dashboard_page(token: &str) -> String {
          <svg id=\"raft\" class=\"raft\" role=\"img\" aria-label=\"the nodes and their messages\"></svg>\n\
          <p class=\"player\" id=\"player\">{PLAYER}</p></section>\n{SLOW_MOTION}"
     );
-    out.push_str("\
-         <section id=\"members\" aria-label=\"Nodes\"><h2>Nodes</h2><table id=\"nodes\"><tbody></tbody></table></section>\n\
-         <section id=\"election\" hidden><h2>Latest election</h2><table class=\"events steps\"><tbody></tbody></table></section>\n\
-         <section id=\"history\" aria-label=\"Timeline\"><svg id=\"live\" class=\"chart\" role=\"img\" \
-         aria-label=\"timeline of the last minutes\"></svg>\n\
-         <p class=\"hint\">L: leader, F: follower, C: candidate, N: learner, U: up, x: down, P: paused, S: no answer. \
-         t2: term 2. \
-         Entries behind are dark if the node lacks them, and light if it has not committed them. A node catches up by \
-         receiving these entries, or a snapshot of the whole state.</p></section>\n\
-         <section aria-label=\"Events\"><h2>Events</h2><table class=\"events\"><tbody id=\"log\"></tbody></table></section>\n\
-         <noscript><p class=\"missing\">This page needs JavaScript. The report of the run does not.</p></noscript>\n\
-         </main>\n<script>\n",
+    out.push_str(
+        "<section id=\"members\" aria-label=\"Nodes\"><h2>Nodes</h2><table \
+         id=\"nodes\"><tbody></tbody></table></section>\n\
+         <section id=\"election\" hidden><h2>Latest election</h2><table class=\"events \
+         steps\"><tbody></tbody></table></section>\n\
+         <section id=\"history\" aria-label=\"Timeline\"><svg id=\"live\" class=\"chart\" \
+         role=\"img\" aria-label=\"timeline of the last few minutes\"></svg>\n\
+         <p class=\"hint\">L: leader, F: follower, C: candidate, N: learner, U: up, x: down, P: \
+         paused, S: unresponsive. t2: term 2. Lag is dark if the node is missing the entries, and \
+         light if it has not committed them. A node catches up by receiving these entries, or a \
+         snapshot of the whole state.</p></section>\n\
+         <section aria-label=\"Events\"><h2>Events</h2><table class=\"events\"><tbody \
+         id=\"log\"></tbody></table></section>\n\
+         <noscript><p class=\"missing\">This page needs JavaScript. The run report does \
+         not.</p></noscript>\n\
+         </main>\n\
+         <script>\n",
     );
     out.extend(SCRIPTS);
     out.push_str("</script>\n</body>\n</html>\n");

@@ -1,16 +1,14 @@
-//! The report of a chaos run: [`write()`] reads the directory of a run and writes a self-contained
-//! page, `report.html`, into it. [`write_pictures()`] writes only the timeline, for other documents.
+//! The report of a chaos run: [`write()`] reads a run directory and writes a self-contained page,
+//! `report.html`, into it. [`write_pictures()`] writes only the timeline, for other documents.
 //! [`Comparison`] compares two runs.
 //!
-//! * Users can send the page by mail and open it anywhere: the page loads nothing, and its content
-//!   security policy forbids all loading. Without JavaScript the page shows everything; with
-//!   JavaScript users can zoom the timeline.
-//! * The report needs `results.json`. If any other file is missing or damaged, the page leaves out
-//!   the section that needs this file, and says so.
-//! * The page shows everything that it reads as text, never as markup, because names and messages
-//!   come from processes that were being broken.
-//! * The same files always give the same page, byte for byte. Memory and page size are bounded for
-//!   runs of any length, because the reader counts long histories into bins line by line.
+//! * The page can be emailed and opened anywhere: it loads no resources, and its content security
+//!   policy enforces that. JavaScript is optional, and lets users zoom the timeline.
+//! * Only `results.json` is required. If any other file is missing or corrupt, the page replaces
+//!   the affected section with a note.
+//! * All input is escaped, because names and messages come from processes under fault injection.
+//! * The output is deterministic, byte for byte. Memory and page size are bounded for runs of any
+//!   length, because histories are streamed into bins.
 
 mod chart;
 mod compare;
@@ -44,65 +42,65 @@ pub use run::clients::{client_findings, client_groups};
 use run::span::Span;
 pub use violation::{account, found, in_short, title, without_name};
 
-/// Name of the page in the directory of the run.
+/// The report's file name in the run directory.
 pub const FILE_NAME: &str = "report.html";
 
-/// Why [`write()`] wrote no report.
+/// An error returned by [`write()`].
 #[derive(Debug, thiserror::Error)]
 pub enum ReportError {
-    /// `results.json` is missing or cannot be read, and the report needs it.
+    /// The required `results.json` is missing or unreadable.
     #[error("could not read {path}", path = path.display())]
     NoResults {
         /// Path of `results.json`.
         path: PathBuf,
-        /// Error of the operating system.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
-    /// `results.json` does not have the form that `chaos-ctl` writes.
-    #[error("{path} is damaged", path = path.display())]
+    /// `results.json` is not in the format that `chaos-ctl` writes.
+    #[error("{path} is corrupt", path = path.display())]
     Damaged {
         /// Path of `results.json`.
         path: PathBuf,
-        /// Error of the JSON parser.
+        /// The JSON parse error.
         source: serde_json::Error,
     },
     /// Another version of `chaos-ctl` wrote the results.
-    #[error("{path} has schema {found:?}, but this program reads {expected:?}", path = path.display(), expected = chaos_files::results::SCHEMA)]
+    #[error("{path} has schema {found:?}, but this version reads {expected:?}", path = path.display(), expected = chaos_files::results::SCHEMA)]
     Schema {
         /// Path of `results.json`.
         path: PathBuf,
-        /// Schema that the file names.
+        /// The schema that the file declares.
         found: String,
     },
-    /// The page or a picture could not be written.
+    /// The page or an image could not be written.
     #[error("could not write {path}", path = path.display())]
     NotWritten {
-        /// Path of the page or picture.
+        /// Path of the page or image.
         path: PathBuf,
-        /// Error of the operating system.
+        /// The underlying I/O error.
         source: std::io::Error,
     },
 }
 
-/// Writes `report.html` into the directory of a run, replaces an older report, and returns the path
-/// of the page. If the run was compared with a calm run, the page shows both.
+/// Writes or overwrites `report.html` in a run directory, and returns its path. If the run has a
+/// baseline, the page shows both.
 pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
     let calm_results = run::read_results(dir)?.calm;
-    // The timelines of both runs get the same time axis.
-    let calm_length_us = calm_results.as_ref().map_or(0, |calm| Span::of(calm).length_us);
+    // Both timelines share a time axis.
+    let calm_length_us = calm_results.as_ref().map_or(0, |results| Span::of(results).length_us);
     let run = Run::read_at_least(dir, calm_length_us)?;
-    let calm = calm_results.is_some().then(|| {
+    let baseline = calm_results.is_some().then(|| {
         Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us)
-            .map_err(|error| format!("the calm run is missing: {error}"))
+            .map_err(|error| format!("the baseline run is missing: {error}"))
     });
     let path = dir.join(FILE_NAME);
-    write_whole(&path, &page::render(&run, calm.as_ref()))?;
+    write_whole(&path, &page::render(&run, baseline.as_ref()))?;
     Ok(path)
 }
 
-/// Writes the timeline of a run as an SVG picture in light colours to `file`, and in dark colours to
+/// Writes the timeline of a run as an SVG image in light colours to `file`, and in dark colours to
 /// a second file, whose name ends in `-dark`. Returns the paths of both. If `file` is a device or a
-/// FIFO, only the light picture is written there, and no path is returned.
+/// FIFO, only the light image is written there, and no path is returned.
 pub fn write_pictures(dir: &Path, file: &Path) -> Result<Vec<PathBuf>, ReportError> {
     let run = Run::read(dir)?;
     write_whole(file, &picture::draw(&run, Scheme::Light))?;
@@ -120,14 +118,14 @@ pub fn write_pictures(dir: &Path, file: &Path) -> Result<Vec<PathBuf>, ReportErr
     Ok(vec![file.to_owned(), dark_file])
 }
 
-/// Internal: the scenario of a run, with the name of a foreign system: `power-loss on redis`.
+/// Internal: the scenario of a run, with the name of a third-party system: `power-loss on redis`.
 #[doc(hidden)]
 pub fn run_name(results: &Results) -> String {
     let Results { scenario, system, .. } = results;
     if results.is_foreign() { format!("{scenario} on {system}") } else { scenario.clone() }
 }
 
-/// Writes a file, and follows symbolic links.
+/// Writes a file, following symbolic links.
 fn write_whole(path: &Path, text: &str) -> Result<(), ReportError> {
     let written = match std::fs::canonicalize(path) {
         Ok(target) if target.is_file() => files::write_whole(&target, text.as_bytes()),

@@ -18,17 +18,17 @@ use crate::chart::{close_ups, curves, legend, outages, palette, timeline};
 use crate::run::{Part, Run, clients};
 use crate::text::{Escaped, put};
 
-/// Size limit of the page, in bytes. The page leaves out copies of files that would exceed it. Only
-/// extremely long texts in a run can make a page larger.
+/// The page size limit, in bytes. Files that would exceed it are not embedded. Only extremely long
+/// strings in a run can make a page larger.
 const BYTES_MAX: usize = 1_000_000;
 
-/// The part of that size that is reserved for the navigation and the list of files.
+/// The bytes reserved for the navigation and the file list.
 const FILE_LIST_BYTES: usize = 20 << 10;
 
 /// The colours in light mode. In dark mode, [`DARK`] replaces most of them.
 pub(crate) const LIGHT: &str = include_str!("page/light.css");
 pub(crate) const DARK: &str = include_str!("page/dark.css");
-/// The style of the charts, on a page and in a picture of their own.
+/// The chart styles, for pages and standalone images.
 pub(crate) const CHART: &str =
     concat!(include_str!("page/faults.css"), include_str!("page/chart.css"));
 
@@ -48,7 +48,7 @@ const SCRIPT: &str = include_str!("page/page.js");
 const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; \
     img-src data:; base-uri 'none'; form-action 'none'";
 
-/// The id of each section, and its label in the navigation.
+/// The ID and navigation label of each section.
 const SECTIONS: [(&str, &str); 11] = [
     ("over-time", "Overview"),
     ("violations", "What failed"),
@@ -63,8 +63,8 @@ const SECTIONS: [(&str, &str); 11] = [
     ("files", "Files"),
 ];
 
-/// `calm` is the calm run that this run was compared with, if there is one.
-pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
+/// `baseline` is the fault-free run that this run was compared with, if any.
+pub(crate) fn render(run: &Run, baseline: Option<&Part<Run>>) -> String {
     let mut out = String::with_capacity(1 << 18);
     let results = &run.results;
     head(
@@ -76,8 +76,8 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     out.push_str("<main class=\"report\">\n");
     overview::section(&mut out, run);
     violations::section(&mut out, results);
-    if let Some(calm) = calm {
-        compare::calm_and_chaos(&mut out, calm, run);
+    if let Some(baseline) = baseline {
+        compare::calm_and_chaos(&mut out, baseline, run);
     }
     close_up_section(&mut out, run);
     verdict::claims(&mut out, results);
@@ -99,7 +99,7 @@ pub(crate) fn render(run: &Run, calm: Option<&Part<Run>>) -> String {
     out
 }
 
-/// Links to those sections that the page has.
+/// Links to the sections that are present.
 fn navigation(page: &str) -> String {
     let mut links = String::new();
     for (id, label) in SECTIONS {
@@ -152,9 +152,8 @@ fn note(out: &mut String, why: &str) {
 /// What a cell shows if there is no value.
 const NO_VALUE: &str = "–";
 
-/// Writes a cell of a table with the class `stack`. On narrow screens, the cells of a row stand below
-/// each other, each with the name of its column, and cells without a value are hidden. The caller
-/// escapes the content.
+/// Writes a cell of a `stack` table. On narrow screens, a row's cells are stacked and labelled with
+/// their column names, and empty cells are hidden. The caller escapes the content.
 fn cell(out: &mut String, column: &str, class: &str, content: impl Display) {
     let content = content.to_string();
     let empty = if content == NO_VALUE || content.is_empty() { " empty" } else { "" };
@@ -172,7 +171,8 @@ fn close_up_section(out: &mut String, run: &Run) {
     legend::paragraph(out, &[run]);
     put!(
         out,
-        "<p class=\"lead\">{} Each chart shows the answered operations of the {} clients, and the nodes below. The line marks the fault.</p>\n",
+        "<p class=\"lead\">{} Each chart shows the successful operations of the {} clients, and \
+         the nodes below. The line marks the fault.</p>\n",
         close_ups::words(run, history),
         clients::recorded(&run.results).name
     );
@@ -192,7 +192,11 @@ fn distribution_section(out: &mut String, run: &Run) {
         Ok(all) => out.push_str(&curves::percentiles(all)),
         Err(why) => note(out, why),
     }
-    out.push_str("</figure>\n<figure><figcaption><b>Write outages by kind of fault</b><span>a dot for each outage; the line marks the median of five or more</span></figcaption>\n");
+    out.push_str(
+        "</figure>\n\
+         <figure><figcaption><b>Write outages by fault type</b><span>a dot for each outage; the \
+         line marks the median of five or more</span></figcaption>\n",
+    );
     match outages::by_kind(&run.results) {
         Some(plot) => out.push_str(&plot),
         None if run.results.faults.iter().any(FaultResult::took_effect) => {

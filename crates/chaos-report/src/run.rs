@@ -102,7 +102,7 @@ impl Run {
         })
     }
 
-    /// Notes on the files of the charts that are missing or damaged.
+    /// Notes about missing or corrupt input files.
     pub(crate) fn damage(&self) -> Vec<String> {
         let note = |name: &str, line_counts: LineCounts| {
             Some(format!("{name}: {}", damage_note(line_counts)?))
@@ -123,40 +123,40 @@ impl Run {
         notes
     }
 
-    /// The states of the nodes, unless the system never named a leader.
+    /// The node states, unless the system never reported a leader.
     pub(crate) fn states_with_leaders(&self) -> Option<&States> {
         let states = self.states.as_ref().ok();
-        states.filter(|it| !self.results.is_foreign() || !it.leader_terms.is_empty())
+        states.filter(|states| !self.results.is_foreign() || !states.leader_terms.is_empty())
     }
 
-    /// Whether the scenario asked for stale reads, which may return old values.
+    /// Whether the scenario requested stale reads, which may return old values.
     pub(crate) fn asked_for_stale_reads(&self) -> bool {
         let scenario = self.files.iter().find(|file| file.path == "scenario.yaml");
         let content = scenario.and_then(|file| file.content.as_deref()).unwrap_or_default();
-        // A run writes this file itself, with one key in each line.
+        // The run generates this file, with one key per line.
         content.split(|byte| *byte == b'\n').any(|line| line.trim_ascii() == b"consistency: stale")
     }
 }
 
-/// Reads the results in the directory of a run, if they have the known schema.
+/// Reads the results in a run directory, if their schema is supported.
 pub(crate) fn read_results(dir: &Path) -> Result<Results, ReportError> {
     let path = dir.join(results::FILE_NAME);
-    let damaged = |source| ReportError::Damaged { path: path.clone(), source };
+    let corrupt = |source| ReportError::Damaged { path: path.clone(), source };
     let json = std::fs::read(&path)
         .map_err(|source| ReportError::NoResults { path: path.clone(), source })?;
-    let value: serde_json::Value = serde_json::from_slice(&json).map_err(damaged)?;
+    let value: serde_json::Value = serde_json::from_slice(&json).map_err(corrupt)?;
     match value["schema"].as_str().unwrap_or_default() {
-        results::SCHEMA => Results::parse(&json).map_err(damaged),
+        results::SCHEMA => Results::parse(&json).map_err(corrupt),
         found => Err(ReportError::Schema { path, found: found.to_owned() }),
     }
 }
 
-/// A note for readers about damaged and missing lines, if there are any.
+/// A note about corrupt and missing lines, if any.
 fn damage_note(lines: LineCounts) -> Option<String> {
     let mut notes = Vec::new();
     if lines.damaged > 0 {
-        let damaged = text::counted(lines.damaged, "damaged line");
-        notes.push(format!("{damaged} left out, of {}", text::count(lines.read)));
+        let corrupt = text::counted(lines.damaged, "corrupt line");
+        notes.push(format!("{corrupt} skipped, out of {}", text::count(lines.read)));
     }
     if lines.missing > 0 {
         notes.push(text::counted(lines.missing, "missing line"));
@@ -164,7 +164,7 @@ fn damage_note(lines: LineCounts) -> Option<String> {
     if notes.is_empty() { None } else { Some(notes.join("; ")) }
 }
 
-/// The faults that took effect and caused the longest outages, in the order of time.
+/// The faults that took effect and caused the longest outages, in chronological order.
 fn worst(faults: &[FaultResult]) -> Vec<usize> {
     let mut places: Vec<usize> =
         (0..faults.len()).filter(|place| faults[*place].has_evidence()).collect();

@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Write as _};
 pub(crate) use raft_console::numbers::as_float as real;
 use raft_console::numbers::{HumanMicros, grouped};
 
-/// Escapes text from a file for a place between tags or in a quoted attribute.
+/// Escapes text from a file for use between tags or in a quoted attribute.
 ///
 /// Control characters other than tab and newline become U+FFFD: some of them end a document, and
 /// others reverse the direction of the text after them.
@@ -44,7 +44,7 @@ impl fmt::Write for Escaper<'_, '_> {
 /// Turns a relative path into a link. Percent-encodes every character that has a meaning in URLs.
 pub(crate) fn link(path: &str) -> String {
     let mut out = String::with_capacity(path.len() + 2);
-    // Browsers would take the start of a name like `javascript:x` for a scheme.
+    // Browsers would parse a name like `javascript:x` as having a scheme.
     out.push_str("./");
     for byte in path.bytes() {
         match byte {
@@ -70,7 +70,7 @@ pub(crate) fn count(number: u64) -> String {
     grouped(number).replace(' ', "\u{202f}")
 }
 
-/// Shortens a text after a word, so that it has at most `length` characters.
+/// Truncates text at a word boundary to at most `length` characters.
 pub(crate) fn shortened(text: &str, length: usize) -> String {
     if text.chars().count() <= length {
         return text.to_owned();
@@ -125,7 +125,7 @@ pub(crate) fn px(value: f64) -> String {
 macro_rules! put {
     ($out:expr, $($part:tt)*) => {{
         use std::fmt::Write as _;
-        $out.write_fmt(format_args!($($part)*)).expect("memory takes text")
+        $out.write_fmt(format_args!($($part)*)).expect("writing to a String cannot fail")
     }};
 }
 pub(crate) use put;

@@ -1,10 +1,11 @@
-//! Formats the sentences in the results of versions up to 0.1.2, for programs that read these files themselves.
+//! Formats the sentences in the results of versions up to 0.1.2, for applications that read these
+//! files directly.
 
 use chaos_files::check::CheckId;
 use chaos_files::sentences;
 
-/// Splits a description into one line for each operation, followed by the conclusion. Leaves out
-/// the middle of a long description.
+/// Splits a description into one line for each operation, followed by the conclusion. Omits the
+/// middle of a long description.
 pub fn account(words: &str) -> Vec<String> {
     sentences::violation(words).lines()
 }
@@ -15,7 +16,7 @@ pub fn in_short(words: &str) -> &str {
     sentences::in_short(words)
 }
 
-/// The evidence of a check, without the name of the check, and in short.
+/// The abridged evidence of a check, without the check's name.
 pub fn found<'a>(claim: &str, words: &'a str) -> &'a str {
     in_short(without_name(claim, words))
 }
@@ -25,8 +26,7 @@ pub fn without_name<'a>(claim: &str, words: &'a str) -> &'a str {
     sentences::without_name(claim, words)
 }
 
-/// The name of a check for readers. In the files of a run, a check keeps the name of earlier
-/// versions.
+/// The display name of a check. Run files keep the names from earlier versions.
 pub fn title(claim: &str) -> &str {
     let known = CheckId::ALL.iter().find(|id| id.name() == claim);
     known.map_or(claim, |id| id.title())
@@ -48,7 +48,7 @@ mod tests {
                 "it does not show it"
             ]
         );
-        let many: Vec<String> = (0..700).map(|it| format!("client 1 wrote k={it}")).collect();
+        let many: Vec<String> = (0..700).map(|value| format!("client 1 wrote k={value}")).collect();
         let many = format!("{}: no order", many.join("; "));
         let lines = account(&many);
         assert_eq!(lines.len(), 14);

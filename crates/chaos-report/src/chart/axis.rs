@@ -10,7 +10,7 @@ pub(super) fn decades(least: f64, most: f64) -> (f64, f64) {
     (floor, (ceiling - floor).max(1.0))
 }
 
-/// A line for each power of ten: its place on the axis, from 0 to 1, and its label.
+/// One grid line per power of ten: its position on the axis, from 0 to 1, and its label.
 pub(super) fn lines(floor: f64, decades: f64) -> Vec<(f64, String)> {
     let mut found = Vec::new();
     for up in (0..=13_u8).map(f64::from).take_while(|up| *up <= decades) {

@@ -18,7 +18,7 @@ const LANE: f64 = 9.0;
 const NODES_MAX: usize = 9;
 const INTERVALS_MAX: usize = 100;
 
-/// The maximum number of steps below a chart. After split votes, the last steps remain.
+/// The maximum number of steps below a chart. After split votes, only the last steps are kept.
 const STEPS_MAX: usize = 24;
 
 /// Draws a figure for each fault that has a close-up.
@@ -43,11 +43,11 @@ fn figure(out: &mut String, run: &Run, fault: &FaultResult, window: &Window) {
         Some(us) if Some(us) != first_us => format!(", and later {}", text::micros(us)),
         _ => String::new(),
     };
-    let gap = first_us.map_or_else(|| "unknown time".to_owned(), text::micros);
+    let gap = first_us.map_or_else(|| "an unknown time".to_owned(), text::micros);
     put!(
         out,
         "<figure><figcaption><b>#{} {}</b><span>{gap} without an acknowledged write{later}</span></figcaption>\
-         <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations answered around fault {}\">",
+         <svg class=\"chart\" viewBox=\"0 0 {} {}\" role=\"img\" aria-label=\"operations completed around fault {}\">",
         ordinal(fault.number),
         Escaped(&fault.what),
         px(LEFT + WIDTH + 4.0),
@@ -88,7 +88,8 @@ fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
     let all = run.events.as_ref().map_or(&[][..], |events| &events.steps);
     let during = fault.at_mono_us..fault.until_mono_us.unwrap_or(fault.at_mono_us);
     let steps: Vec<_> = all.iter().filter(|step| during.contains(&step.mono_us)).collect();
-    let Some(steps) = steps.split_inclusive(|it| it.kind == StepKind::FirstCommit).next() else {
+    let Some(steps) = steps.split_inclusive(|step| step.kind == StepKind::FirstCommit).next()
+    else {
         return;
     };
     let open = if is_open { " open" } else { "" };
@@ -107,8 +108,7 @@ fn election(out: &mut String, run: &Run, fault: &FaultResult, is_open: bool) {
     out.push_str("</table></details>");
 }
 
-/// Draws how many operations were answered in each bin, and how many failed or had an unknown
-/// outcome.
+/// Draws the number of successful, failed and unknown operations in each bin.
 fn bars(out: &mut String, window: &Window) {
     let most = window.bins.iter().map(|bin| bin.ok).max().unwrap_or(0).max(1);
     let across = WIDTH / real(window.bins.len() as u64);
@@ -155,8 +155,9 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
             px(LEFT - 4.0),
             px(y + 8.0)
         );
-        let seen =
-            intervals.iter().filter(|it| from_us < it.to_us && it.from_us < from_us + length_us);
+        let seen = intervals
+            .iter()
+            .filter(|interval| from_us < interval.to_us && interval.from_us < from_us + length_us);
         for interval in seen.take(INTERVALS_MAX) {
             let place =
                 |us: u64| real(us.saturating_sub(from_us).min(length_us)) / real(length_us) * WIDTH;
@@ -182,7 +183,7 @@ pub(crate) fn words(run: &Run, history: &History) -> String {
     let shown = history.windows.len();
     let all = run.results.faults.iter().filter(|fault| fault.took_effect()).count();
     if shown == all {
-        return "Every confirmed fault, in intervals of 10 ms.".to_owned();
+        return "Every confirmed fault, in 10 ms intervals.".to_owned();
     }
-    format!("The {shown} faults of {all} with the longest outages, in intervals of 10 ms.")
+    format!("The {shown} of {all} faults with the longest outages, in 10 ms intervals.")
 }

@@ -1,4 +1,4 @@
-//! The latency percentiles, with a curve for each type of operation.
+//! The latency percentile plot, with one curve per operation type.
 
 use super::axis::{decades, lines};
 use super::palette;
@@ -15,8 +15,7 @@ struct Curve {
     points: Vec<(f64, f64)>,
 }
 
-/// A plot with its grid lines. The positions of the lines go from 0 to 1, and each line has a
-/// label.
+/// A plot with labelled grid lines, whose positions range from 0 to 1.
 struct Plot {
     label: &'static str,
     across: Vec<(f64, String)>,
@@ -24,16 +23,16 @@ struct Plot {
     curves: Vec<Curve>,
 }
 
-/// Plots milliseconds over `1 / (1 - percentile)`. Both axes are logarithmic.
+/// Plots milliseconds against `1 / (1 - percentile)`. Both axes are logarithmic.
 pub(crate) fn percentiles(all: &[Percentiles]) -> String {
-    let points = || all.iter().flat_map(|it| it.points.iter());
+    let points = || all.iter().flat_map(|series| series.points.iter());
     let right = points().map(|&(inverse, _)| inverse).fold(10.0, f64::max).log10().ceil().min(9.0);
-    let least = points().map(|&(_, ms)| ms).filter(|it| *it > 0.0).fold(f64::MAX, f64::min);
+    let least = points().map(|&(_, ms)| ms).filter(|ms| *ms > 0.0).fold(f64::MAX, f64::min);
     let most = points().map(|&(_, ms)| ms).fold(least.min(1e9), f64::max);
     let (floor, decade_count) = decades(least * 1e3, most * 1e3);
 
     let names = [
-        // Without a label, because it would overlap the label of the next line.
+        // A label here would overlap the next one.
         (1.0, ""),
         (2.0, "50 %"),
         (10.0, "90 %"),
@@ -50,9 +49,9 @@ pub(crate) fn percentiles(all: &[Percentiles]) -> String {
     let place = |(inverse, ms): &(f64, f64)| {
         (inverse.log10() / right, ((ms * 1e3).max(1.0).log10() - floor) / decade_count)
     };
-    let curves = all.iter().map(|it| Curve {
-        name: format!("{} ({})", it.operation, text::count(it.count)),
-        points: it.points.iter().map(place).collect(),
+    let curves = all.iter().map(|series| Curve {
+        name: format!("{} ({})", series.operation, text::count(series.count)),
+        points: series.points.iter().map(place).collect(),
     });
     let curves = curves.collect();
     let label = "Latency by percentile, both axes logarithmic";

@@ -1,28 +1,27 @@
 //! The frame of the timeline: its time axis, and the position of the next row.
 //!
-//! Each row draws its shapes into an inner SVG, whose units are milliseconds across and pixels
-//! down. To zoom, the script changes the visible part of this SVG. Text stands outside of it,
-//! because zooming would stretch the text. The attributes `data-a` and `data-b` give the time
-//! interval of a text.
+//! Each row draws its shapes into a nested SVG, whose units are milliseconds horizontally and
+//! pixels vertically. The script zooms by changing its `viewBox`. Text stays outside, because
+//! zooming would stretch it. The `data-a` and `data-b` attributes hold a label's time interval.
 
 use crate::run::span::Span;
 use crate::text::{Escaped, put, px, real};
 
-/// Width of the column of names on the left of the plots.
+/// Width of the label column to the left of the plots.
 pub(crate) const LEFT: f64 = 76.0;
 
-/// Room for names on the right of the plots.
+/// Width of the label column to the right of the plots.
 const RIGHT: f64 = 54.0;
 
-/// Distance of two ticks of the time axis, at least.
+/// Minimum tick spacing on the time axis.
 const TICKS: f64 = 80.0;
 
-/// The rows that are drawn so far.
+/// The rows drawn so far.
 pub(crate) struct Frame {
     pub(crate) span: Span,
     /// Width of the plots.
     pub(crate) width: f64,
-    /// Begins the identifiers in this timeline, because a page can have several timelines.
+    /// The prefix for element IDs, because a page can have several timelines.
     pub(crate) prefix: &'static str,
     /// Top of the next row.
     pub(crate) y: f64,
@@ -129,7 +128,7 @@ impl Frame {
 fn step(length_us: u64, width: f64) -> u64 {
     let seconds = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 14400, 43200];
     let steps = [1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 200_000, 500_000];
-    let all = steps.into_iter().chain(seconds.map(|it| it * 1_000_000));
+    let all = steps.into_iter().chain(seconds.map(|secs| secs * 1_000_000));
     let fits = |step: &u64| real(length_us / step) <= width / TICKS;
     all.into_iter().find(fits).unwrap_or(length_us / 12)
 }

@@ -1,5 +1,4 @@
-//! Draws the states of the nodes, the leader terms and the faults over time, in a lane for each
-//! node and each kind of fault.
+//! Draws node states, leader terms and faults as swimlanes, one per node and per fault type.
 
 use std::collections::BTreeMap;
 
@@ -15,14 +14,14 @@ const NODE_HEIGHT: f64 = 22.0;
 const FAULT_HEIGHT: f64 = 16.0;
 const TERMS_HEIGHT: f64 = 20.0;
 
-/// Maximum number of intervals in all lanes together. Finer detail would be invisible.
+/// Maximum number of intervals across all lanes. Finer detail would be invisible.
 const INTERVALS_MAX: usize = 1_250;
 
-/// Up to this number of intervals, every interval of a lane gets a label, even if the label becomes
-/// visible only after zooming. In a lane with more intervals, only the long intervals get a label.
+/// In a lane with up to this many intervals, all are labelled, even if a label only appears after
+/// zooming. Otherwise only the long intervals are.
 const NAMED_MAX: usize = 150;
 
-/// With at most this many faults, each fault gets a line across all rows.
+/// With up to this many faults, each is marked by a line across all rows.
 const RULES_MAX: usize = 80;
 
 /// Maximum number of marked leader changes.
@@ -31,7 +30,7 @@ const LEADER_TERMS_MAX: usize = 600;
 /// Maximum number of faults in a lane.
 const FAULTS_MAX: usize = 1_000;
 
-/// Maximum number of lanes for faults.
+/// Maximum number of fault lanes.
 pub(super) const KINDS_MAX: usize = FaultKind::ALL.len();
 
 /// Maximum number of marked lost writes.
@@ -77,7 +76,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
     frame.y += TERMS_HEIGHT + 4.0;
 }
 
-/// The term behind a prefix. Empty if the system reports no terms.
+/// The prefixed term. Empty if the system does not report terms.
 fn term_text(prefix: &str, term: u64) -> String {
     if term == 0 { String::new() } else { format!("{prefix}{term}") }
 }
@@ -98,7 +97,7 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
         for interval in &drawn {
             rect(frame, *node, *interval);
         }
-        let hits = faults.iter().filter(|it| it.nodes.contains(node));
+        let hits = faults.iter().filter(|fault| fault.nodes.contains(node));
         let underlines = fault_paths(frame, "hit", hits, |x, width| {
             format!("M{x} {}h{width}", px(NODE_HEIGHT - 1.5))
         });
@@ -141,7 +140,7 @@ fn rect(frame: &mut Frame, node: u64, interval: StateInterval) {
     );
 }
 
-/// Writes the label of a time interval. The label is hidden until zooming makes enough room for it.
+/// Writes the label of a time interval. It stays hidden until zooming makes it fit.
 pub(super) fn label(
     frame: &mut Frame,
     time_us: [u64; 2],
@@ -159,9 +158,8 @@ pub(super) fn label(
     );
 }
 
-/// Reduces the intervals to at most `most`. First joins neighbours that look the same. If too many
-/// remain, divides the time into `most` equal parts and draws each part in the state that took the
-/// largest share of it.
+/// Downsamples to at most `most` intervals. First merges neighbours that look the same. If too many
+/// remain, splits the time into `most` equal buckets and draws each in its dominant state.
 fn thinned(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<StateInterval> {
     let joined = join(intervals.iter().copied());
     if joined.len() <= most {
@@ -173,11 +171,12 @@ fn thinned(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<Stat
     for part in 0..parts {
         let from_us = length_us * part / parts;
         let to_us = length_us * (part + 1) / parts;
-        while joined.get(first).is_some_and(|it| it.to_us <= from_us) {
+        while joined.get(first).is_some_and(|interval| interval.to_us <= from_us) {
             first += 1;
         }
-        let inside = joined[first..].iter().take_while(|it| it.from_us < to_us);
-        let share = |it: &&StateInterval| it.to_us.min(to_us) - it.from_us.max(from_us);
+        let inside = joined[first..].iter().take_while(|interval| interval.from_us < to_us);
+        let share =
+            |interval: &&StateInterval| interval.to_us.min(to_us) - interval.from_us.max(from_us);
         if let Some(longest) = inside.max_by_key(share) {
             let mode_and_term = *longest;
             shown.push(StateInterval { from_us, to_us, ..mode_and_term });
@@ -186,7 +185,7 @@ fn thinned(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<Stat
     join(shown.into_iter())
 }
 
-/// Joins neighbouring intervals that look the same. The term matters only for leaders.
+/// Merges adjacent intervals that look the same. The term matters only for leaders.
 fn join(intervals: impl Iterator<Item = StateInterval>) -> Vec<StateInterval> {
     let mut joined: Vec<StateInterval> = Vec::new();
     for interval in intervals {
@@ -211,7 +210,7 @@ fn during(frame: &Frame, fault: &FaultResult) -> [u64; 2] {
     [from, to.max(from)]
 }
 
-/// Draws a path for each kind of fault, in its colour. `shape` gets a fault's start and length.
+/// Draws one path per fault type, in its colour. `shape` takes a fault's start and duration.
 fn fault_paths<'a>(
     frame: &Frame,
     class: &str,
@@ -231,7 +230,7 @@ fn fault_paths<'a>(
     out
 }
 
-/// Draws a lane for each kind of fault.
+/// Draws a lane for each fault type.
 pub(crate) fn faults(frame: &mut Frame, results: &Results) {
     for kind in results.kinds().into_iter().take(KINDS_MAX) {
         frame.side(frame.y + 12.0, "tick", &shortened(kind.name()));
@@ -243,7 +242,7 @@ pub(crate) fn faults(frame: &mut Frame, results: &Results) {
             px(FAULT_HEIGHT)
         );
         put!(frame.body, "<g {}>", palette::fault(kind));
-        let these = results.faults.iter().filter(|it| it.kind == kind);
+        let these = results.faults.iter().filter(|fault| fault.kind == kind);
         for fault in these.take(FAULTS_MAX) {
             let [from, to] = during(frame, fault);
             let x = px(real(from) / 1e3);
@@ -328,24 +327,25 @@ mod tests {
             interval(50, 60, Mode::Leader, 4),
         ];
         let shown = thinned(&intervals, 60, 10);
-        let ends: Vec<_> = shown.iter().map(|it| (it.from_us, it.to_us)).collect();
-        assert_eq!(ends, [(0, 20), (20, 30), (30, 40), (50, 60)], "nor is a hole filled");
+        let ends: Vec<_> =
+            shown.iter().map(|interval| (interval.from_us, interval.to_us)).collect();
+        assert_eq!(ends, [(0, 20), (20, 30), (30, 40), (50, 60)], "gaps are not filled");
     }
 
     /// A node that leads for half of the time must fill half of the lane.
     #[test]
     fn short_intervals_are_shown_by_share() {
-        let mode = |it: u64| if it % 100 < 50 { Mode::Leader } else { Mode::Down };
-        let fine = (0..10_000).map(|it| {
-            let odd = if it % 10 == 0 { Mode::Paused } else { mode(it) };
-            interval(it * 10, it * 10 + 10, odd, it)
+        let mode = |step: u64| if step % 100 < 50 { Mode::Leader } else { Mode::Down };
+        let fine = (0..10_000).map(|step| {
+            let odd = if step % 10 == 0 { Mode::Paused } else { mode(step) };
+            interval(step * 10, step * 10 + 10, odd, step)
         });
         let shown = thinned(&fine.collect::<Vec<_>>(), 100_000, 1_000);
         assert!(shown.len() <= 1_000);
-        let led = shown.iter().filter(|it| it.mode == Mode::Leader);
-        let led: u64 = led.map(|it| it.to_us - it.from_us).sum();
+        let led = shown.iter().filter(|interval| interval.mode == Mode::Leader);
+        let led: u64 = led.map(|interval| interval.to_us - interval.from_us).sum();
         assert!((40_000..=55_000).contains(&led), "{led} of 100000");
-        let whole: u64 = shown.iter().map(|it| it.to_us - it.from_us).sum();
+        let whole: u64 = shown.iter().map(|interval| interval.to_us - interval.from_us).sum();
         assert_eq!(whole, 100_000);
     }
 }

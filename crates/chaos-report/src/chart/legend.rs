@@ -1,4 +1,4 @@
-//! Explains the colours of the timeline, each with its letter and its name.
+//! The timeline's legend: each colour with its letter and name.
 
 use std::collections::BTreeSet;
 
@@ -7,22 +7,25 @@ use crate::run::Run;
 use crate::run::states::Mode;
 use crate::text::{Escaped, put, px, real};
 
-/// Size of a sample of a colour.
+/// Size of a colour swatch.
 const SAMPLE_WIDTH: f64 = 22.0;
 const SAMPLE_HEIGHT: f64 = 14.0;
 
-/// A colour of the timeline.
+/// A legend entry.
 struct Entry {
     word: &'static str,
     letter: &'static str,
-    /// The attribute that fills the sample.
+    /// The attribute that fills the swatch.
     fill: String,
 }
 
 /// The colours that the timelines of these runs use.
 fn entries(runs: &[&Run]) -> Vec<Entry> {
-    let nodes = || runs.iter().filter_map(|run| run.states.as_ref().ok()).flat_map(|it| &it.nodes);
-    let seen = |mode: Mode| nodes().flat_map(|(_, intervals)| intervals).any(|it| it.mode == mode);
+    let nodes =
+        || runs.iter().filter_map(|run| run.states.as_ref().ok()).flat_map(|states| &states.nodes);
+    let seen = |mode: Mode| {
+        nodes().flat_map(|(_, intervals)| intervals).any(|interval| interval.mode == mode)
+    };
     let modes = Mode::ALL.into_iter().filter(|mode| seen(*mode));
     let modes = modes.map(|mode| Entry {
         word: mode.word(),
@@ -41,9 +44,9 @@ fn entries(runs: &[&Run]) -> Vec<Entry> {
 }
 
 impl Entry {
-    /// Draws the sample with its letter.
+    /// Draws the swatch with its letter.
     fn sample(&self, out: &mut String) {
-        // The colours of operations have no letter. In the charts, they are areas of any height.
+        // Operation colours have no letter, because the charts draw them as areas of any height.
         let margin = if self.letter.is_empty() { 2.0 } else { 0.0 };
         put!(
             out,
@@ -87,7 +90,7 @@ pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
     out.push_str("</p>\n");
 }
 
-/// Draws the legend as a row of a picture. `x` and `y` are its left end and its top.
+/// Draws the legend as a row of a standalone image. `x` and `y` are its top left corner.
 pub(crate) fn row(out: &mut String, run: &Run, mut x: f64, y: f64) {
     for entry in entries(&[run]) {
         put!(out, "<g transform=\"translate({} {})\">", px(x), px(y));

@@ -1,5 +1,4 @@
-//! Draws the operations of the clients over time: answered operations, other outcomes, and
-//! latencies.
+//! Draws client throughput, errors and latency over time.
 
 use chaos_files::results::Results;
 use raft_console::numbers::rounded;
@@ -13,19 +12,19 @@ use crate::text::{self, micros, put, px, real};
 const HEIGHT: f64 = 110.0;
 const STRIP: f64 = 24.0;
 
-/// Selects a figure from a latency histogram, or `None` if the histogram is empty.
+/// Extracts a value from a latency histogram, or `None` if the histogram is empty.
 type Percentile = fn(&Latencies) -> Option<u64>;
 
-/// The vertical scales. Timelines that stand side by side have the same.
+/// The vertical scales. Side-by-side timelines share them.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scales {
-    /// The most answered operations in a bin.
+    /// The highest number of successful operations in a bin.
     ok_most: u64,
-    /// The most other operations in a bin.
+    /// The highest number of failed and unknown operations in a bin.
     not_ok_most: u64,
-    /// The lowest median of a bin, and the longest latency. `None` without any answer.
+    /// The lowest median of any bin, and the maximum latency. `None` if there was no response.
     latency_us: Option<(u64, u64)>,
-    /// The most entries that a node has lacked.
+    /// The maximum replication lag, in entries.
     pub(crate) missing_most: u64,
 }
 
@@ -143,7 +142,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
     let Some((least, most)) = range_us else {
         put!(
             frame.body,
-            "<text class=\"dim\" x=\"{}\" y=\"{}\">no answers</text>\n",
+            "<text class=\"dim\" x=\"{}\" y=\"{}\">no responses</text>\n",
             px(LEFT + 6.0),
             px(frame.y + 16.0)
         );
@@ -165,9 +164,9 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
 
     let value = |bin: &Bin, of: Percentile| of(&bin.latencies);
     let curves: [(&str, Percentile); 3] = [
-        ("max", |it| (it.max_us > 0).then_some(it.max_us)),
-        ("p99", |it| it.quantile(0.99)),
-        ("p50", |it| it.quantile(0.5)),
+        ("max", |latencies| (latencies.max_us > 0).then_some(latencies.max_us)),
+        ("p99", |latencies| latencies.quantile(0.99)),
+        ("p50", |latencies| latencies.quantile(0.5)),
     ];
     open(frame, HEIGHT);
     let mut ends: Vec<(f64, &str)> = Vec::new();
@@ -182,7 +181,7 @@ fn latency(frame: &mut Frame, history: &History, range_us: Option<(u64, u64)>) {
     frame.y += HEIGHT;
 }
 
-/// Writes the names of the curves at their right ends, with enough distance between them.
+/// Labels the curves at their right ends, without overlaps.
 fn names(frame: &mut Frame, mut ends: Vec<(f64, &str)>) {
     ends.sort_by(|(y, _), (other_y, _)| y.total_cmp(other_y));
     let mut lowest = 4.0;
@@ -212,13 +211,17 @@ fn steps(heights: impl Iterator<Item = Option<f64>>) -> String {
     path
 }
 
-/// Rounds `most` up to the end of a scale, and returns this end and the grid lines up to it.
+/// Rounds `most` up to an axis maximum, and returns it with the grid lines.
 pub(super) fn scale(most: f64) -> (f64, Vec<f64>) {
     let power = 10_f64.powf(most.max(1e-9).log10().floor());
-    let step = [0.2, 0.5, 1.0, 2.0].map(|it| it * power).into_iter().find(|it| most / it <= 5.0);
+    let step = [0.2, 0.5, 1.0, 2.0]
+        .map(|factor| factor * power)
+        .into_iter()
+        .find(|step| most / step <= 5.0);
     let step = step.unwrap_or(5.0 * power);
     let count = (most / step).ceil().clamp(1.0, 10.0);
-    let lines = (0..=10_u8).map(f64::from).take_while(|it| *it <= count).map(|it| it * step);
+    let lines =
+        (0..=10_u8).map(f64::from).take_while(|line| *line <= count).map(|line| line * step);
     (count * step, lines.collect())
 }
 

@@ -1,4 +1,4 @@
-//! Draws how far each node's log and commit index are behind the longest log.
+//! Draws replication lag: how far each node's log and commit index are behind the longest log.
 
 use super::frame::{Frame, LEFT};
 use super::lanes::label;
@@ -10,18 +10,18 @@ const HEIGHT: f64 = 30.0;
 /// The maximum number of labels in a lane.
 const LABELS_MAX: usize = 50;
 
-/// For each bin, how far an index of a node is behind the longest log.
+/// For each bin, how far a node's index lags behind the longest log.
 fn behind(logs: &Logs, points: &[LogPoint], index: fn(&LogPoint) -> u64) -> Vec<u64> {
     let bins = points.iter().enumerate();
     bins.map(|(bin, point)| logs.longest(bin).saturating_sub(index(point))).collect()
 }
 
-/// The most entries that a node has lacked. `None` if no node has reported its log.
+/// The maximum replication lag, in entries. `None` if no node has reported its log.
 pub(crate) fn most_missing(logs: &Logs) -> Option<u64> {
-    logs.nodes.values().flat_map(|points| behind(logs, points, |it| it.last)).max()
+    logs.nodes.values().flat_map(|points| behind(logs, points, |point| point.last)).max()
 }
 
-/// Draws a lane for each node. Its height stands for `most` entries.
+/// Draws one lane per node. Its full height represents `most` entries.
 pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
     if most_missing(logs).is_none() {
         return;
@@ -39,8 +39,8 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
             "<rect class=\"well\" width=\"{}\" height=\"{HEIGHT}\"/>",
             px(frame.length_ms())
         );
-        let missing = behind(logs, points, |it| it.last);
-        let uncommitted = behind(logs, points, |it| it.commit);
+        let missing = behind(logs, points, |point| point.last);
+        let uncommitted = behind(logs, points, |point| point.commit);
         for (class, entries) in [("uncommitted", &uncommitted), ("missing-entries", &missing)] {
             let path = area(entries, most.max(1));
             put!(
@@ -52,16 +52,16 @@ pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
         catch_ups(frame, points, &missing, most);
         let x = px(LEFT + frame.width + 4.0);
         let y = px(frame.y + 19.0);
-        let end = count(points.last().map_or(0, |it| it.last));
+        let end = count(points.last().map_or(0, |point| point.last));
         put!(
             frame.body,
-            "<text class=\"tick\" x=\"{x}\" y=\"{y}\"><title>the last entry</title>{end}</text>\n"
+            "<text class=\"tick\" x=\"{x}\" y=\"{y}\"><title>last log index</title>{end}</text>\n"
         );
         frame.y += HEIGHT + 3.0;
     }
 }
 
-/// An area with a step for each change of its height. Its horizontal unit is one bin.
+/// A stepped area, whose horizontal unit is one bin.
 fn area(entries: &[u64], most: u64) -> String {
     let mut path = format!("M0 {HEIGHT}");
     let mut before = HEIGHT.to_string();
@@ -75,7 +75,7 @@ fn area(entries: &[u64], most: u64) -> String {
     format!("{path}H{}V{HEIGHT}Z", entries.len())
 }
 
-/// Says how the node has caught up after each time in which it was visibly behind.
+/// Labels how the node caught up after each period of visible lag.
 fn catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], most: u64) {
     let is_behind = |entries: &u64| most / 4 < *entries;
     let mut bin = 0;
@@ -86,7 +86,7 @@ fn catch_ups(frame: &mut Frame, points: &[LogPoint], missing: &[u64], most: u64)
         let is_over = bin < points.len();
         if is_behind(&period[0]) && period.len() > 1 && is_over && labels < LABELS_MAX {
             labels += 1;
-            let by_snapshot = points[from..=bin].iter().any(|it| it.has_snapshot);
+            let by_snapshot = points[from..=bin].iter().any(|point| point.has_snapshot);
             let name = if by_snapshot { "by snapshot" } else { "by entries" };
             let at_us = bin as u64 * frame.span.bin_us;
             let until_us = at_us + frame.span.length_us / 12;

@@ -1,5 +1,5 @@
-//! The outages by kind of fault: a row for each kind, with a dot for each outage on a logarithmic
-//! time axis.
+//! A strip plot of outages: one row per fault type, with one dot per outage on a logarithmic time
+//! axis.
 
 use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::results::Results;
@@ -8,7 +8,7 @@ use super::axis::{decades, lines};
 use super::palette;
 use crate::text::{self, Escaped, micros, put, px, real};
 
-/// The minimum width of the names, and the width that a character of a longer name needs.
+/// The minimum width of the label column, and the width per character for longer labels.
 const NAMES_MIN: f64 = 124.0;
 const CHARACTER: f64 = 7.0;
 const WIDTH: f64 = 240.0;
@@ -17,14 +17,14 @@ const TOP: f64 = 20.0;
 const ROW: f64 = 26.0;
 const RADIUS: f64 = 3.5;
 
-/// Dots that would cover each other are moved up or down, to the first free of these places.
+/// Overlapping dots move to the first free one of these vertical offsets.
 const SHIFTS: [f64; 5] = [0.0, -6.0, 6.0, -3.0, 3.0];
 
-/// A median of fewer outages says little, so the chart leaves it out.
+/// The median of fewer outages is not meaningful, so the chart omits it.
 const MEDIAN_FROM: usize = 5;
 
-/// Up to this number, each dot of a row tells its fault when a reader points at it. More dots are too
-/// close to each other, and would make the page large.
+/// In a row with up to this many dots, each has a tooltip. More dots are too close together, and
+/// their tooltips would bloat the page.
 const NAMED_MAX: usize = 60;
 
 /// A row of the chart.
@@ -36,7 +36,7 @@ pub(crate) struct Row<'a> {
     pub(crate) faults: Vec<&'a FaultResult>,
 }
 
-/// Draws a row for each kind of fault. `None` if there was no outage.
+/// Draws a row for each fault type. `None` if there was no outage.
 pub(crate) fn by_kind(results: &Results) -> Option<String> {
     let rows = results.kinds().into_iter().map(|kind| Row {
         name: kind.title(),
@@ -62,7 +62,7 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
     put!(
         out,
         "<svg class=\"chart outages\" viewBox=\"0 0 {} {}\" role=\"img\" \
-         aria-label=\"Outages by kind of fault, on a logarithmic time axis\">\n",
+         aria-label=\"Outages by fault type, on a logarithmic time axis\">\n",
         px(left + WIDTH + RIGHT),
         px(bottom + 24.0)
     );

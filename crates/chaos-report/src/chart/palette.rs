@@ -1,13 +1,12 @@
-//! Colours that colour-blind readers can distinguish (after Okabe and Ito). Each colour comes with
-//! a second sign: a letter, a pattern or a dash. `page.css` defines the colours for light and for
-//! dark mode.
+//! A colour-blind-safe palette (after Okabe and Ito). Each colour is paired with a second cue: a
+//! letter, a pattern or a dash. `light.css` and `dark.css` define the colours.
 
 use chaos_files::fault::FaultKind;
 
 use crate::run::states::Mode;
 use crate::text::{Escaped, put, px};
 
-/// Number of different curve styles. Further curves reuse them from the first on.
+/// Number of distinct curve styles. Additional curves cycle through them.
 pub(crate) const CURVES: usize = 6;
 
 /// CSS class of a curve.
@@ -15,16 +14,16 @@ pub(crate) fn curve(place: usize) -> String {
     format!("k{}", place % CURVES)
 }
 
-/// The attribute that gives an element the colour of a kind of fault, from `faults.css`.
+/// The attribute that gives an element its fault type's colour from `faults.css`.
 pub(crate) fn fault(kind: FaultKind) -> String {
     format!("data-fault=\"{}\"", Escaped(kind.name()))
 }
 
-/// Defines the fill patterns of nodes that do not work. `unit` is the number of horizontal units in
-/// a pixel; the timeline needs it because its inner SVG is stretched.
+/// Defines the fill patterns of unavailable nodes. `unit` is the number of horizontal units per
+/// pixel; the timeline needs it because its inner SVG is stretched.
 pub(crate) fn patterns(out: &mut String, prefix: &str, unit: f64) {
     let stripes = [
-        // Slanted stripes, upright stripes and dots are different without colour, too.
+        // Diagonal stripes, vertical stripes and dots are distinguishable even without colour.
         (Mode::Down, "M.7 0H1V.3L.3 1H0V.7ZM0 0H.3L0 .3ZM1 1V.7L.7 1Z"),
         (Mode::Paused, "M0 0H.4V1H0Z"),
         (Mode::Silent, "M.1 .1H.5V.5H.1ZM.6 .6H1V1H.6Z"),

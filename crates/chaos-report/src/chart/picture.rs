@@ -1,4 +1,4 @@
-//! The timeline as a picture of its own, for documents that cannot contain the whole page.
+//! The timeline as a standalone image, for documents that cannot embed the whole page.
 
 use super::timeline::Layout;
 use super::{legend, timeline};
@@ -6,20 +6,20 @@ use crate::page::{CHART, DARK, LIGHT};
 use crate::run::Run;
 use crate::text::{Escaped, put, px, real, shortened};
 
-/// Width of the plots. The whole picture fits into a README without being scaled down.
+/// Width of the plots. The image fits in a README without scaling.
 const WIDTH: f64 = 740.0;
 const MARGIN: f64 = 14.0;
 /// Height of the title and the legend.
 const HEAD: f64 = 62.0;
 
-/// The colours of a picture.
+/// The colour scheme of an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scheme {
     Light,
     Dark,
 }
 
-/// Draws the picture. It contains its style and loads nothing.
+/// Draws a self-contained image with inline styles.
 pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let layout = Layout { width: WIDTH, prefix: "t-", scales: timeline::scales(&[run]) };
     let rows = timeline::rows(run, layout);
@@ -31,7 +31,7 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     };
     let results = &run.results;
     let name = crate::run_name(results);
-    // The average widths of a character in both sizes of the title.
+    // The factors are the average character widths of the title's two font sizes.
     let room_px = width - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most hundreds")]
     let characters = (room_px / 6.8) as usize;

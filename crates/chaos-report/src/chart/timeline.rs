@@ -11,8 +11,7 @@ use crate::text::{self, put, px, real};
 /// Width of the plots in the report.
 const WIDTH: f64 = 1000.0;
 
-/// The page contains the log indexes of each node in each bin, unless there are more such points
-/// than this.
+/// The page embeds the log indexes per node and bin, unless there are more points than this.
 const LOG_POINTS_MAX: usize = 6000;
 
 /// How to draw a timeline. Two timelines side by side differ only in their prefix.
@@ -20,14 +19,14 @@ const LOG_POINTS_MAX: usize = 6000;
 pub(crate) struct Layout {
     /// Width of the plots.
     pub(crate) width: f64,
-    /// Begins the identifiers in this timeline.
+    /// The prefix for element IDs.
     pub(crate) prefix: &'static str,
     pub(crate) scales: Scales,
 }
 
 /// The rows of a timeline.
 pub(crate) struct Rows {
-    /// The shapes and texts, without the SVG element around them.
+    /// The shapes and labels, without the enclosing SVG element.
     pub(crate) body: String,
     pub(crate) width: f64,
     pub(crate) height: f64,
@@ -35,13 +34,13 @@ pub(crate) struct Rows {
     plots: f64,
 }
 
-/// Draws the rows. Leaves out the rows whose file is missing; [`crate::page`] says why.
+/// Draws the rows. Omits the rows whose file is missing; [`crate::page`] says why.
 pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     let mut frame = Frame::new(run.span, layout.width, layout.prefix);
     frame.y = 4.0;
     if let Ok(history) = &run.history {
         load::draw(&mut frame, history, &run.results, layout.scales);
-        // The axis at the bottom is not on the first screen.
+        // The bottom axis is below the fold.
         frame.axis();
     }
     frame.title("Faults", if run.results.faults.is_empty() { "none" } else { "from start to end" });
@@ -49,7 +48,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
     let lost = clients::lost_mono_us(&run.results);
     if !lost.is_empty() {
         frame.y += 8.0;
-        frame.title("Lost writes", "at the time of their acknowledgement");
+        frame.title("Lost writes", "by acknowledgement time");
         lanes::lost_writes(&mut frame, &lost);
     }
     if let Ok(states) = &run.states {
@@ -105,7 +104,7 @@ pub(crate) fn draw(run: &Run) -> String {
     out
 }
 
-/// Description for readers who cannot see the timeline.
+/// A description for screen readers.
 pub(crate) fn words(run: &Run) -> String {
     let faults = text::counted(run.results.faults.len() as u64, "fault");
     // The time axis can be longer than the run.
@@ -118,7 +117,7 @@ pub(crate) fn words(run: &Run) -> String {
     format!("{duration} with {faults} and {leaders}.")
 }
 
-/// The values of the bins as JSON. The script shows them beside the pointer.
+/// The bin values as JSON, for the script's tooltip.
 pub(crate) fn numbers(run: &Run) -> String {
     let Ok(history) = &run.history else { return "{}".to_owned() };
     let list = |of: &dyn Fn(&Bin) -> u64| {
@@ -147,7 +146,7 @@ pub(crate) fn numbers(run: &Run) -> String {
         && (1..=LOG_POINTS_MAX).contains(&points)
     {
         let nodes = logs.iter().map(|(node, points)| {
-            (node, points.iter().map(|it| [it.last, it.commit]).collect::<Vec<_>>())
+            (node, points.iter().map(|point| [point.last, point.commit]).collect::<Vec<_>>())
         });
         put!(out, ",\"logs\":{}", serde_json::json!(nodes.collect::<Vec<_>>()));
     }

@@ -8,12 +8,12 @@ use super::{CALM_NAMES, RunSummary};
 const LENGTH_MAX: usize = 12;
 
 pub(super) fn of(runs: &[RunSummary; 2], results: [&Results; 2]) -> [String; 2] {
-    let [calm, chaos] = CALM_NAMES;
+    let [baseline, chaos] = CALM_NAMES;
     let dir = |run: &RunSummary| run.dir.file_name().unwrap_or_default().display().to_string();
     let properties = [
         runs.each_ref().map(|run| run.system.clone()),
         setting(results),
-        results.map(|it| if it.faults.is_empty() { calm } else { chaos }.to_owned()),
+        results.map(|run| if run.faults.is_empty() { baseline } else { chaos }.to_owned()),
         runs.each_ref().map(|run| run.scenario.clone()),
         runs.each_ref().map(dir),
     ];
@@ -22,16 +22,17 @@ pub(super) fn of(runs: &[RunSummary; 2], results: [&Results; 2]) -> [String; 2] 
     names.unwrap_or_else(|| ["first", "second"].map(str::to_owned))
 }
 
-/// The first setting in which the runs differ, or only its values if it is long. Empty if there is none.
+/// The first setting in which the runs differ, or only its values if it is long. Empty if there is
+/// none.
 fn setting(results: [&Results; 2]) -> [String; 2] {
     let values =
-        |name: &String| results.map(|it| it.settings.get(name).cloned().unwrap_or_default());
+        |name: &String| results.map(|run| run.settings.get(name).cloned().unwrap_or_default());
     let mut settings = results[0].settings.keys().map(|name| (name, values(name)));
     let Some((name, values)) = settings.find(|(_, [one, other])| one != other) else {
         return Default::default();
     };
     let named = values.each_ref().map(|value| format!("{name}={value}"));
-    if named.iter().all(|it| it.chars().count() <= LENGTH_MAX) { named } else { values }
+    if named.iter().all(|label| label.chars().count() <= LENGTH_MAX) { named } else { values }
 }
 
 fn shortened(name: String) -> String {

@@ -1,4 +1,4 @@
-//! Shows two runs side by side: on a page of their own, or in the report of a run with faults.
+//! Shows two runs side by side, on a standalone page or in the report of a run with faults.
 
 use super::{cell, close, head, note, open};
 use crate::Trend;
@@ -44,26 +44,27 @@ pub(crate) fn render(comparison: &Comparison) -> String {
     out
 }
 
-/// The section of a report that compares a run with its calm run.
-pub(super) fn calm_and_chaos(out: &mut String, calm: &Part<Run>, chaos: &Run) {
-    open(out, "calm", "Calm and chaos");
+/// The report section that compares a run with its baseline.
+pub(super) fn calm_and_chaos(out: &mut String, baseline: &Part<Run>, chaos: &Run) {
+    open(out, "calm", "Baseline and chaos");
     out.push_str(
-        "<p class=\"lead\">The same load ran for the same time on two new clusters: without faults (calm), and with them (chaos). \
-         The rest of this page shows the run with faults.</p>\n",
+        "<p class=\"lead\">The same workload ran for the same duration on two fresh clusters: \
+         without faults (baseline), and with them (chaos). The rest of this page shows the run \
+         with faults.</p>\n",
     );
     let both = chaos.results.calm.as_deref().into_iter().chain([&chaos.results]);
     if let Some(percent) = both.filter_map(|results| Some(results.busy?.percent)).max() {
-        let why = format!("other programs used {percent} % of the processor time");
-        note(out, &format!("{why}, so no figure is called better or worse"));
+        let why = format!("other processes used {percent} % of the CPU time");
+        note(out, &format!("{why}, so no result is rated better or worse"));
     }
     table(out, &against_calm(&chaos.results), CALM_NAMES);
     put!(out, "<p class=\"lead\">{}</p>\n", noise_rule());
-    match calm {
-        Ok(calm) => {
-            for why in calm.damage() {
-                note(out, &format!("calm run: {why}"));
+    match baseline {
+        Ok(baseline) => {
+            for why in baseline.damage() {
+                note(out, &format!("baseline run: {why}"));
             }
-            timelines(out, [calm, chaos], CALM_NAMES);
+            timelines(out, [baseline, chaos], CALM_NAMES);
         }
         Err(why) => note(out, why),
     }
@@ -71,7 +72,7 @@ pub(super) fn calm_and_chaos(out: &mut String, calm: &Part<Run>, chaos: &Run) {
 }
 
 fn figures(out: &mut String, comparison: &Comparison) {
-    open(out, "figures", "Figures");
+    open(out, "figures", "Results");
     for why in comparison.notes() {
         note(out, why);
     }
@@ -84,7 +85,7 @@ fn table(out: &mut String, figures: &[Figure], names: [&str; 2]) {
     let [first, second] = names.map(|name| Escaped(name).to_string());
     put!(
         out,
-        "<table class=\"figures-of-both stack\">\n<thead><tr><th>Figure</th><th>{first}</th><th>{second}</th><th>{second} compared with {first}</th></tr></thead>\n<tbody>\n"
+        "<table class=\"figures-of-both stack\">\n<thead><tr><th>Metric</th><th>{first}</th><th>{second}</th><th>{second} compared with {first}</th></tr></thead>\n<tbody>\n"
     );
     for figure in figures {
         let [before, after] = figure.values();
@@ -106,9 +107,9 @@ pub(super) fn trend_class(trend: Trend) -> &'static str {
     }
 }
 
-/// The outages of both runs on one time axis, with two rows for each kind of fault.
+/// The outages of both runs on one time axis, with two rows for each fault type.
 fn all_outages(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
-    open(out, "outages", "Write outages by kind of fault");
+    open(out, "outages", "Write outages by fault type");
     let mut kinds: Vec<_> = runs.into_iter().flat_map(|run| run.results.kinds()).collect();
     kinds.sort_unstable();
     kinds.dedup();

@@ -1,15 +1,15 @@
 'use strict';
 /**
- * The chart of the live page: load, latency, roles of the nodes, and faults on one time axis.
+ * The dashboard chart: throughput, latency, node roles and faults on one time axis.
  *
  * @typedef {{mono_us: number, length_us: number, ok: number, failed: number, unknown: number,
- *   p50_us: ?number, p99_us: ?number, max_us: ?number}} Sample The load in a short interval.
+ *   p50_us: ?number, p99_us: ?number, max_us: ?number}} Sample Workload results for a short interval.
  * @typedef {{mono_us: number, node: number, state: string, role: string, term: number,
  *   commit: number, last?: number, snapshot_bytes?: number}} NodeState
  * @typedef {{at: number, last: number, commit: number, longest: number, bytes: number, hasSnapshot: boolean}} LogPoint
  * @typedef {{mono_ns: number, at_us?: number, kind: string, node?: number, number?: number, fault?: string,
  *   what?: string, words?: string, role?: string, step?: {mono_us: number, kind: string}}} ClusterEvent
- * @typedef {{from: number, to: number, is: string, term: number}} Span The time of a node in a role.
+ * @typedef {{from: number, to: number, is: string, term: number}} Span A period that a node spent in one role.
  *
  * @param {SVGElement} svg
  */
@@ -20,7 +20,7 @@ function liveChart(svg) {
   /** On a narrow screen, the chart shows less time. */
   const NARROW = 600, NARROW_US = 30e6;
   const RIGHT = 40;
-  /** The heights are so small that a laptop shows the whole chart. */
+  /** Small enough for the whole chart to fit on a laptop screen. */
   const PLOT = 75, LANE = 19, ROW = 22;
   /** @type {Map<number, Span[]>} */
   const nodes = new Map();
@@ -29,7 +29,7 @@ function liveChart(svg) {
   /** @type {{samples: Sample[], leaderTerms: {at: number, node: number, term: number}[],
    *   faults: {kind: string, number?: number, node?: number, from: number, to: number, what: string}[]}} */
   const kept = { samples: [], leaderTerms: [], faults: [] };
-  /** The visible part of what is kept. */
+  /** The visible subset of the retained data. */
   let samples = [], leaderTerms = [], faults = [];
   let now = 0, begun = 0, shown = KEPT_US, left = 76, wide = 1000;
 
@@ -39,7 +39,7 @@ function liveChart(svg) {
     if (!line.role) return 'up';
     return line.role in LETTER ? line.role : line.role === 'pre-candidate' ? 'candidate' : 'other';
   }
-  /** A node that does not answer keeps the end of its log. @param {NodeState} line */
+  /** An unresponsive node keeps its last log index. @param {NodeState} line */
   function onLog(line) {
     const points = logs.get(line.node) || [], before = points[points.length - 1];
     if (!line.last && !before) return;
@@ -47,10 +47,10 @@ function liveChart(svg) {
     const point = { at: line.mono_us, last: last, commit: commit, longest: last, bytes: bytes, hasSnapshot: bytes > 0 && !!before && bytes !== before.bytes };
     logs.set(line.node, points);
     points.push(point);
-    // All states of one poll have the same time.
-    const latest = Array.from(logs.values(), function (it) { return it[it.length - 1]; }).filter(function (it) { return it.at === point.at; });
-    const longest = Math.max(...latest.map(function (it) { return it.last; }));
-    for (const it of latest) it.longest = longest;
+    // All states from one poll share a timestamp.
+    const latest = Array.from(logs.values(), function (series) { return series[series.length - 1]; }).filter(function (other) { return other.at === point.at; });
+    const longest = Math.max(...latest.map(function (other) { return other.last; }));
+    for (const other of latest) other.longest = longest;
   }
   /** @param {NodeState} line */
   function onState(line) {
@@ -61,7 +61,7 @@ function liveChart(svg) {
     if (last && last.is === is && last.term === line.term && last.to === line.mono_us) last.to += 1e6;
     else spans.push({ from: line.mono_us, to: line.mono_us + 1e6, is: is, term: line.term });
     const newest = kept.leaderTerms[kept.leaderTerms.length - 1];
-    // Without terms, the node that began to lead last is the new leader.
+    // Without terms, the last node to claim leadership is the new leader.
     const isNew = !newest || (line.term ? newest.term < line.term : newest.node !== line.node && !(last && last.is === is));
     if (is === 'leader' && isNew) kept.leaderTerms.push({ at: line.mono_us, node: line.node, term: line.term });
   }
@@ -78,15 +78,15 @@ function liveChart(svg) {
       kept.faults.push({ kind: line.fault || line.kind, number: line.number, node: line.node, from: at, to: Infinity, what: line.words || line.kind });
     }
   }
-  /** What belongs to the time since `start`. The latest leader stays, however old it is. */
+  /** The data since `start`. The latest leader is kept, however old it is. */
   function since(start) {
     return {
-      samples: kept.samples.filter(function (it) { return it.mono_us >= start; }),
-      leaderTerms: kept.leaderTerms.filter(function (it, place, all) { return !all[place + 1] || all[place + 1].at >= start; }),
-      faults: kept.faults.filter(function (it) { return it.to >= start; }),
+      samples: kept.samples.filter(function (sample) { return sample.mono_us >= start; }),
+      leaderTerms: kept.leaderTerms.filter(function (leader, position, all) { return !all[position + 1] || all[position + 1].at >= start; }),
+      faults: kept.faults.filter(function (fault) { return fault.to >= start; }),
     };
   }
-  /** Forgets what no screen shows, and selects what this one shows. A wider screen shows more. */
+  /** Evicts expired data, and selects the visible range. A wider screen shows more. */
   function select() {
     const start = now - KEPT_US;
     nodes.forEach(function (spans) { while (spans.length && spans[0].to < start) spans.shift(); });
@@ -119,60 +119,60 @@ function liveChart(svg) {
   function head(y, text) { make(svg, 'text', { class: 'name', x: left, y: y }, text); }
   function well(y, high) { make(svg, 'rect', { class: 'well', x: left, y: y, width: wide, height: high }); }
 
-  /** The steps of a value over time, with holes where there is none. */
+  /** A step line, with gaps where the value is missing. */
   function steps(height, isClosed, y) {
     let path = '', end = 0;
     const close = function () { return isClosed && end ? 'V' + y + 'Z' : ''; };
-    for (const it of samples) {
-      const up = height(it), from = Math.max(it.mono_us - it.length_us, now - shown);
+    for (const sample of samples) {
+      const up = height(sample), from = Math.max(sample.mono_us - sample.length_us, now - shown);
       if (up === null) { path += close(); end = 0; continue; }
       const joins = end && Math.abs(end - from) < 1e5;
       if (!joins) path += close() + 'M' + x(from).toFixed(1) + ' ' + (isClosed ? y : up.toFixed(1));
-      path += 'V' + up.toFixed(1) + 'H' + x(it.mono_us).toFixed(1);
-      end = it.mono_us;
+      path += 'V' + up.toFixed(1) + 'H' + x(sample.mono_us).toFixed(1);
+      end = sample.mono_us;
     }
     return path + close();
   }
   function throughput(y) {
-    const rate = function (it) { return it.ok * 1e6 / it.length_us; };
+    const rate = function (sample) { return sample.ok * 1e6 / sample.length_us; };
     const most = Math.max.apply(null, samples.map(rate).concat(1));
     head(y - 6, 'Requests per second');
     side(y + 10, Math.round(most)); side(y + PLOT, 0);
     well(y, PLOT);
-    make(svg, 'path', { class: 'ok', d: steps(function (it) { return y + PLOT - rate(it) / most * (PLOT - 4); }, true, y + PLOT) });
-    for (const it of samples) {
-      if (it.failed + it.unknown) block(y + PLOT + 5, 8, it.mono_us - it.length_us, it.mono_us, { class: it.failed ? 'failed' : 'unknown' }, it.failed + ' failed, ' + it.unknown + ' unknown');
+    make(svg, 'path', { class: 'ok', d: steps(function (sample) { return y + PLOT - rate(sample) / most * (PLOT - 4); }, true, y + PLOT) });
+    for (const sample of samples) {
+      if (sample.failed + sample.unknown) block(y + PLOT + 5, 8, sample.mono_us - sample.length_us, sample.mono_us, { class: sample.failed ? 'failed' : 'unknown' }, sample.failed + ' failed, ' + sample.unknown + ' unknown');
     }
     side(y + PLOT + 13, 'errors');
   }
   function latency(y) {
     const high = function (us) { return PLOT - Math.min(Math.max(Math.log10(Math.max(us, 1)) - 2, 0), 5) / 5 * PLOT; };
-    head(y - 6, 'Latency, logarithmic');
-    ['100 µs', '1 ms', '10 ms', '100 ms', '1 s', '10 s'].forEach(function (name, place) {
-      make(svg, 'path', { class: 'grid', d: 'M' + left + ' ' + (y + PLOT - place * PLOT / 5) + 'h' + wide });
-      side(y + PLOT + 4 - place * PLOT / 5, name);
+    head(y - 6, 'Latency, log scale');
+    ['100 µs', '1 ms', '10 ms', '100 ms', '1 s', '10 s'].forEach(function (name, position) {
+      make(svg, 'path', { class: 'grid', d: 'M' + left + ' ' + (y + PLOT - position * PLOT / 5) + 'h' + wide });
+      side(y + PLOT + 4 - position * PLOT / 5, name);
     });
-    ['max', 'p99', 'p50'].forEach(function (name, place) {
-      const value = function (it) { return it.ok && it[name + '_us'] ? y + high(it[name + '_us']) : null; };
+    ['max', 'p99', 'p50'].forEach(function (name, position) {
+      const value = function (sample) { return sample.ok && sample[name + '_us'] ? y + high(sample[name + '_us']) : null; };
       make(svg, 'path', { class: 'line ' + name, d: steps(value, false, y) });
-      make(svg, 'text', { class: 'tag ' + name, x: left + wide + 6, y: y + 24 + place * 14 }, name);
+      make(svg, 'text', { class: 'tag ' + name, x: left + wide + 6, y: y + 24 + position * 14 }, name);
     });
   }
   function lane(y, id, spans) {
     side(y + 14, 'n' + id, true);
     well(y, LANE);
-    for (const it of spans) {
-      if (it.to < now - shown) continue;
-      const paint = /down|paused|silent/.test(it.is) ? { fill: 'url(#c-' + it.is + ')' } : { class: it.is === 'up' ? 'follower' : it.is };
-      const end = Math.min(it.to, now), width = block(y, LANE, it.from, end, paint, 'n' + id + ' ' + it.is + (it.term ? ' in term ' + it.term : ''));
-      const name = it.is === 'leader' && it.term ? 'L t' + it.term : LETTER[it.is];
-      if (width > 7 * name.length + 6) make(svg, 'text', { class: 'in ' + it.is, x: (x(Math.max(it.from, now - shown)) + x(end)) / 2, y: y + 14 }, name);
+    for (const span of spans) {
+      if (span.to < now - shown) continue;
+      const paint = /down|paused|silent/.test(span.is) ? { fill: 'url(#c-' + span.is + ')' } : { class: span.is === 'up' ? 'follower' : span.is };
+      const end = Math.min(span.to, now), width = block(y, LANE, span.from, end, paint, 'n' + id + ' ' + span.is + (span.term ? ' in term ' + span.term : ''));
+      const name = span.is === 'leader' && span.term ? 'L t' + span.term : LETTER[span.is];
+      if (width > 7 * name.length + 6) make(svg, 'text', { class: 'in ' + span.is, x: (x(Math.max(span.from, now - shown)) + x(end)) / 2, y: y + 14 }, name);
     }
   }
   /** Draws how far each node is behind the longest log. @param {number} y @returns {number} The next free y. */
   function logLanes(y) {
-    const visible = function (it) { return it.at >= now - shown; };
-    const most = Array.from(logs.values()).flat().filter(visible).reduce(function (most, it) { return Math.max(most, it.longest - it.last); }, 1);
+    const visible = function (point) { return point.at >= now - shown; };
+    const most = Array.from(logs.values()).flat().filter(visible).reduce(function (most, point) { return Math.max(most, point.longest - point.last); }, 1);
     head(y + 12, 'Entries behind the longest log, up to ' + most);
     y += 18;
     for (const id of Array.from(logs.keys()).sort(function (a, b) { return a - b; })) {
@@ -180,14 +180,14 @@ function liveChart(svg) {
       side(y + 14, 'n' + id, true);
       well(y, LANE);
       for (const [name, index] of points.length ? [['uncommitted', 'commit'], ['missing-entries', 'last']] : []) {
-        const path = points.map(function (it) { return 'H' + x(it.at).toFixed(1) + 'V' + (y + LANE - Math.min((it.longest - it[index]) / most, 1) * LANE).toFixed(0); });
+        const path = points.map(function (point) { return 'H' + x(point.at).toFixed(1) + 'V' + (y + LANE - Math.min((point.longest - point[index]) / most, 1) * LANE).toFixed(0); });
         make(svg, 'path', { class: name, d: 'M' + x(points[0].at) + ' ' + (y + LANE) + path.join('') + 'V' + (y + LANE) + 'Z' });
       }
       let since = 0, hasSnapshot = false;
-      for (const it of points) {
-        hasSnapshot = hasSnapshot || it.hasSnapshot;
-        if (it.longest - it.last > most / 4) { since = since || it.at; continue; }
-        if (since && it.at - since > 5e5 && x(it.at) + 70 < left + wide + RIGHT) make(svg, 'text', { class: 'tick', x: x(it.at) + 3, y: y + 14 }, hasSnapshot ? 'by snapshot' : 'by entries');
+      for (const point of points) {
+        hasSnapshot = hasSnapshot || point.hasSnapshot;
+        if (point.longest - point.last > most / 4) { since = since || point.at; continue; }
+        if (since && point.at - since > 5e5 && x(point.at) + 70 < left + wide + RIGHT) make(svg, 'text', { class: 'tick', x: x(point.at) + 3, y: y + 14 }, hasSnapshot ? 'by snapshot' : 'by entries');
         [since, hasSnapshot] = [0, false];
       }
       y += ROW;
@@ -198,33 +198,33 @@ function liveChart(svg) {
     const width = Math.max(svg.parentElement.clientWidth, 300), isNarrow = width < NARROW;
     shown = Math.min(Math.max(now - begun, 20e6), isNarrow ? NARROW_US : KEPT_US);
     select();
-    // The names of the faults are the longest labels.
-    left = Math.max.apply(null, faults.map(function (it) { return 12 + 7 * it.kind.length; }).concat(isNarrow ? 52 : 76));
+    // Fault names are the longest labels.
+    left = Math.max.apply(null, faults.map(function (fault) { return 12 + 7 * fault.kind.length; }).concat(isNarrow ? 52 : 76));
     wide = width - left - RIGHT;
     svg.textContent = '';
     if (leaderTerms.length) side(14, 'leader');
     let y = 40, free = 0;
-    for (const it of leaderTerms) {
-      if (it.at >= now - shown) make(svg, 'path', { class: 'term-start', d: 'M' + x(it.at) + ' 0v20' });
+    for (const leader of leaderTerms) {
+      if (leader.at >= now - shown) make(svg, 'path', { class: 'term-start', d: 'M' + x(leader.at) + ' 0v20' });
       // A later label replaces an earlier one that it would cover.
-      const next = leaderTerms[leaderTerms.indexOf(it) + 1];
-      if (x(it.at) >= free && !(next && x(next.at) < x(it.at) + 48)) {
-        make(svg, 'text', { class: 'leader-terms', x: x(it.at) + 4, y: 14 }, 'n' + it.node + (it.term ? ' t' + it.term : ''));
-        free = x(it.at) + 48;
+      const next = leaderTerms[leaderTerms.indexOf(leader) + 1];
+      if (x(leader.at) >= free && !(next && x(next.at) < x(leader.at) + 48)) {
+        make(svg, 'text', { class: 'leader-terms', x: x(leader.at) + 4, y: 14 }, 'n' + leader.node + (leader.term ? ' t' + leader.term : ''));
+        free = x(leader.at) + 48;
       }
     }
     const top = y;
     if (samples.length) { throughput(y); y += PLOT + 42; latency(y); y += PLOT + 28; }
-    for (const it of faults) if (samples.length && it.from >= now - shown) make(svg, 'path', { class: 'rule near', 'data-fault': it.kind, d: 'M' + x(it.from) + ' ' + top + 'V' + (y - 28) });
+    for (const fault of faults) if (samples.length && fault.from >= now - shown) make(svg, 'path', { class: 'rule near', 'data-fault': fault.kind, d: 'M' + x(fault.from) + ' ' + top + 'V' + (y - 28) });
     head(y - 6, 'Nodes');
     for (const id of Array.from(nodes.keys()).sort(function (a, b) { return a - b; })) { lane(y, id, nodes.get(id)); y += ROW; }
     if (logs.size) y = logLanes(y);
     y += 18;
     if (faults.length) head(y - 6, 'Faults');
-    for (const kind of Array.from(new Set(faults.map(function (it) { return it.kind; }))).sort()) {
+    for (const kind of Array.from(new Set(faults.map(function (fault) { return fault.kind; }))).sort()) {
       side(y + 12, kind.replace(/_/g, ' '));
       well(y, 16);
-      for (const it of faults) if (it.kind === kind) block(y + 2, 12, it.from, Math.min(it.to, now), { class: 'fault', 'data-fault': kind }, it.what);
+      for (const fault of faults) if (fault.kind === kind) block(y + 2, 12, fault.from, Math.min(fault.to, now), { class: 'fault', 'data-fault': kind }, fault.what);
       y += 19;
     }
     make(svg, 'path', { class: 'axis', d: 'M' + left + ' ' + y + 'h' + wide });
@@ -245,24 +245,24 @@ function liveChart(svg) {
     /** @param {number} node @returns {LogPoint|undefined} */
     log: function (node) { return (logs.get(node) || []).slice(-1)[0]; },
     /**
-     * The load in the last second, or in the latest sample if it is longer. Errors are of the whole
+     * The results of the last second, or of the latest sample if it is longer. Errors cover the whole
      * chart.
      */
     load: function () {
       const sum = { rate: 0, p99_us: 0, failed: 0, unknown: 0, runs: false };
       let length = 0;
-      for (const it of samples.slice().reverse()) {
-        sum.failed += it.failed;
-        sum.unknown += it.unknown;
-        if (length >= 1e6 || now - it.mono_us > 2 * it.length_us + 1e6) continue;
+      for (const sample of samples.slice().reverse()) {
+        sum.failed += sample.failed;
+        sum.unknown += sample.unknown;
+        if (length >= 1e6 || now - sample.mono_us > 2 * sample.length_us + 1e6) continue;
         sum.runs = true;
-        sum.rate = (sum.rate * length + it.ok * 1e6) / (length + it.length_us);
-        sum.p99_us = Math.max(sum.p99_us, it.p99_us || 0);
-        length += it.length_us;
+        sum.rate = (sum.rate * length + sample.ok * 1e6) / (length + sample.length_us);
+        sum.p99_us = Math.max(sum.p99_us, sample.p99_us || 0);
+        length += sample.length_us;
       }
       return sum;
     },
-    /** The time since the start of the run, as the supervisor counts it. @param {number} [us] */
+    /** The time since the start of the run, on the supervisor's clock. @param {number} [us] */
     since: function (us) { return (us || now) - begun; },
   };
 }

@@ -1,6 +1,6 @@
 'use strict';
 /**
- * The list of the steps of the latest election, after the fault that caused it.
+ * Lists the steps of the latest election, starting with the fault that caused it.
  *
  * @typedef {{at: number, kind: string, words: string}} ElectionLine The kind of a fault is `cause`.
  *
@@ -10,7 +10,7 @@
 function electionList(section, time) {
   const LINES_MAX = 1000, STEPS_MAX = 24;
   const FIRST_STEPS = ['timeout', 'exit_noticed', 'quorum_lost', 'vote_request'];
-  /** @type {ElectionLine[]} In the order of their times. */
+  /** @type {ElectionLine[]} In chronological order. */
   const lines = [];
   let drawn = '';
 
@@ -18,10 +18,10 @@ function electionList(section, time) {
   function latestElection(until) {
     let latest = [];
     let steps = [];
-    /** The latest fault that has caused no election yet. */
+    /** The latest fault that has not caused an election yet. */
     let cause = null;
     let isElected = true;
-    for (const line of lines.filter(function (it) { return it.at <= until; })) {
+    for (const line of lines.filter(function (entry) { return entry.at <= until; })) {
       if (line.kind === 'cause') {
         cause = line;
         continue;
@@ -33,11 +33,11 @@ function electionList(section, time) {
       }
       if (isElected) continue;
       steps.push(line);
-      // A node that is cut off asks for pre-votes in vain. That is no election, and must not hide the last one.
+      // An isolated node's failed PreVote is not an election, and must not hide the last one.
       if (line.kind === 'pre_vote' || line.kind === 'vote_request') latest = steps;
       isElected = line.kind === 'first_commit' || line.kind === 'follower' && latest !== steps;
     }
-    // After split votes, the first line and the last steps remain.
+    // After split votes, keep the first line and the last steps.
     return latest.length > STEPS_MAX ? [latest[0], ...latest.slice(1 - STEPS_MAX)] : latest;
   }
 
@@ -56,9 +56,9 @@ function electionList(section, time) {
       if (drawn === JSON.stringify(steps)) return;
       drawn = JSON.stringify(steps);
       section.hidden = !steps.length;
-      section.querySelector('tbody').replaceChildren(...steps.map(function (it) {
+      section.querySelector('tbody').replaceChildren(...steps.map(function (step) {
         const row = document.createElement('tr');
-        for (const text of ['+' + time(Math.round(it.at - steps[0].at)), it.words]) row.insertCell().textContent = text;
+        for (const text of ['+' + time(Math.round(step.at - steps[0].at)), step.words]) row.insertCell().textContent = text;
         return row;
       }));
     },

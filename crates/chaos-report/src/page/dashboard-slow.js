@@ -1,7 +1,7 @@
 'use strict';
 /**
- * The view of the slow motion: the picture, the last entries of each node, and the writes of the page, all at the time
- * of the slider.
+ * The slow-motion view: the diagram, each node's last entries, and the dashboard's writes, all at
+ * the slider's position.
  *
  * @typedef {PictureNode & {is_apart: boolean, commit: number, entries: {index: number, term: number, name: string}[]}} SlowNode
  * @typedef {{news: string, lesson: ?string, can_write: boolean, allows_lesson: boolean, cuts: number[][], nodes: SlowNode[],
@@ -12,15 +12,15 @@
 function slowMotion(onTime) {
   const STAGES = ['appended', 'replicated', 'committed', 'acknowledged'];
   const NAME_PX = 40, ENTRY_PX = 54;
-  /** The picture is this far behind the nodes, so that the page knows of a message before it draws it. */
+  /** The diagram lags by this much, so that a message is known before it is drawn. */
   const LAG_US = 250000;
   /** A sentence waits this long for the next poll, which brings the state that it describes. */
   const TEXT_DELAY_US = 200000;
-  /** A picture that is less far behind counts as live. */
+  /** A smaller lag counts as live. */
   const LIVE_US = 1e6;
   /** The slider reaches back this far. */
   const KEPT_US = 600e6;
-  /** A page that has missed the first election plays it, from this time before its first step. */
+  /** A page that missed the first election replays it, starting this long before its first step. */
   const LEAD_IN_US = 4e6;
   /** @param {string} id */
   const by = function (id) { return document.getElementById(id); };
@@ -30,11 +30,11 @@ function slowMotion(onTime) {
   /** @type {Cue[]} */
   const cues = [];
   let latest = 0;
-  /** The supervisor's clock minus that of the page. */
+  /** The supervisor's clock minus the page's. */
   let offset = -Infinity;
   /** @type {?{from: number, to: number}} */
   let firstElection = null;
-  /** Whether the page plays the first election, and then goes to the present. */
+  /** Whether the page is replaying the first election before going live. */
   let catchesUp = false;
   let hasConnected = false;
   /** @type {?Slow} */
@@ -55,7 +55,7 @@ function slowMotion(onTime) {
   /** @param {number} at */
   function isLive(at) { return present() - at < LIVE_US; }
 
-  /** A message that is late has waited in a cut link, or at a paused node. @param {Message} message */
+  /** A late message was held up by a cut link or a paused node. @param {Message} message */
   function arrivalOf(message) {
     if (message.arrived !== null && message.arrived < message.sent + 1.5 * TRAVEL_US) return message.arrived;
     const frame = frameAt(recording, message.sent + TRAVEL_US / 2);
@@ -73,29 +73,29 @@ function slowMotion(onTime) {
   /** @param {SlowNode[]} nodes */
   function drawLogs(nodes) {
     const logs = by('logs');
-    const last = Math.max(1, ...nodes.flatMap(function (it) { return it.entries.map(function (entry) { return entry.index; }); }));
-    const room = Math.min(Math.max(Math.floor((logs.clientWidth - NAME_PX) / ENTRY_PX), 3), 10);
-    const indexes = Array.from({ length: room }, function (_, place) { return Math.max(last - room, 0) + place + 1; });
-    const rows = nodes.map(function (it) {
+    const last = Math.max(1, ...nodes.flatMap(function (member) { return member.entries.map(function (entry) { return entry.index; }); }));
+    const columns = Math.min(Math.max(Math.floor((logs.clientWidth - NAME_PX) / ENTRY_PX), 3), 10);
+    const indexes = Array.from({ length: columns }, function (_, position) { return Math.max(last - columns, 0) + position + 1; });
+    const rows = nodes.map(function (member) {
       const cells = indexes.map(function (index) {
-        const entry = it.entries.find(function (entry) { return entry.index === index; });
+        const entry = member.entries.find(function (entry) { return entry.index === index; });
         if (!entry) return make('div', 'cell');
-        const classes = 'cell entry k' + entry.term % 5 + (index <= it.commit ? ' committed' : '');
+        const classes = 'cell entry k' + entry.term % 5 + (index <= member.commit ? ' committed' : '');
         return make('div', classes, make('b', '', entry.name), make('small', '', 'term ' + entry.term));
       });
-      return make('div', it.is_apart ? 'log apart' : 'log', make('b', 'who', 'n' + it.node), ...cells);
+      return make('div', member.is_apart ? 'log apart' : 'log', make('b', 'who', 'n' + member.node), ...cells);
     });
     const numbers = indexes.map(function (index) { return make('small', 'index', String(index)); });
     logs.replaceChildren(make('div', 'log', make('small', 'who', 'entry'), ...numbers), ...rows);
   }
 
-  /** The sentence of a write is left out while it is the headline. @param {Slow} slow */
+  /** A write's description is omitted while it is the headline. @param {Slow} slow */
   function drawWrites(slow) {
-    by('writes').querySelector('tbody').replaceChildren(...slow.writes.map(function (it) {
-      const stages = STAGES.map(function (name, place) { return make('span', it.stages[place] ? 'mark pass' : 'mark not-yet', name); });
-      if (it.is_lost) stages.splice(2, 2, make('span', 'mark fail', 'never committed'));
-      const text = make('div', '', it.text === slow.news ? '' : it.text);
-      return make('tr', '', make('th', '', it.name), make('td', '', ...stages, text));
+    by('writes').querySelector('tbody').replaceChildren(...slow.writes.map(function (write) {
+      const stages = STAGES.map(function (name, position) { return make('span', write.stages[position] ? 'mark pass' : 'mark not-yet', name); });
+      if (write.is_lost) stages.splice(2, 2, make('span', 'mark fail', 'never committed'));
+      const text = make('div', '', write.text === slow.news ? '' : write.text);
+      return make('tr', '', make('th', '', write.name), make('td', '', ...stages, text));
     }));
   }
 
@@ -105,7 +105,7 @@ function slowMotion(onTime) {
     drawPicture(at);
     onTime(at - TEXT_DELAY_US);
     document.body.classList.toggle('is-past', !isLive(at));
-    const caption = catchesUp ? 'This is the recording of the first election.' : '';
+    const caption = catchesUp ? 'This is a recording of the first election.' : '';
     const frame = frameAt(recording, at);
     if (!frame) return;
     const texts = frameAt(recording, at - TEXT_DELAY_US);
@@ -128,7 +128,7 @@ function slowMotion(onTime) {
     const wasConnected = hasConnected;
     hasConnected = true;
     if (wasConnected || !recording.frames.length) return;
-    const isUsed = recording.frames.some(function (it) { return it.writes.length || it.nodes.some(function (node) { return node.is_apart; }); });
+    const isUsed = recording.frames.some(function (frame) { return frame.writes.length || frame.nodes.some(function (node) { return node.is_apart; }); });
     if (isUsed || !firstElection || present() < firstElection.from || firstElection.from < recording.frames[0].at) return;
     catchesUp = true;
     player.seek(firstElection.from - LEAD_IN_US, true);
@@ -150,7 +150,7 @@ function slowMotion(onTime) {
   return {
     goLive: goLive,
     catchUp: catchUp,
-    /** @param {number} at The time of any line of the supervisor. */
+    /** @param {number} at The timestamp of any line from the supervisor. */
     tick: function (at) {
       latest = Math.max(latest, at);
       offset = Math.max(offset, at - performance.now() * 1e3);

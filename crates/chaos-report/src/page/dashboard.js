@@ -1,7 +1,7 @@
 'use strict';
 /**
- * The live page: it shows what the supervisor says, and sends the user's commands. The supervisor writes the
- * sentences, so that this script only places them.
+ * The dashboard: shows the supervisor's status, and sends the user's commands. The supervisor
+ * generates the text, and this script only displays it.
  *
  * @typedef {{tone: 'good'|'degraded'|'bad'|'neutral', text: string}} Headline
  * @typedef {{cluster: Headline, fault: ?Headline, nodes: {node: number, text: string, acts: string[]}[],
@@ -10,16 +10,16 @@
 (function () {
   const LOG_MAX = 100;
   /** The labels of the actions on a node. */
-  const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'cut off', heal: 'heal' };
+  const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'isolate', heal: 'heal' };
   const HARMFUL = ['kill', 'pause', 'partition'];
-  /** The class and the word of the header for each tone of the cluster. */
+  /** The header's class and label for each cluster tone. */
   const HEADER = { good: ['pass', 'LIVE'], degraded: ['degraded', 'DEGRADED'], bad: ['fail', 'NO LEADER'], neutral: ['harness', 'LIVE'] };
   const token = encodeURIComponent(document.documentElement.dataset.token);
   const by = function (id) { return document.getElementById(id); };
   const chart = liveChart(document.querySelector('svg#live'));
   const election = electionList(by('election'), time);
   const slow = slowMotion(election.draw);
-  /** The commands without an answer yet. */
+  /** In-flight commands. */
   const pending = new Set();
   /** @type {?Status} */
   let status = null;
@@ -40,7 +40,7 @@
       const isUseful = !button.closest('.acts') || status && status.acts.includes(command);
       setDisabled(button, isOver || pending.has(command) || !isUseful);
     }
-    // Only a cluster of `up` can have a load of the page. The links of a scenario depend on its faults.
+    // Only `up` clusters support the dashboard workload. A scenario's links depend on its faults.
     by('lab').hidden = isOver || !status || status.own_load === null || status.nodes.length < 3 || status.acts.includes('partition minority');
     by('write').hidden = !(status && status.slow);
     setDisabled(by('write'), isOver || by('write').hidden || !status.slow.can_write || pending.has('write'));
@@ -51,7 +51,7 @@
     const load = by('load'), runs = status && status.own_load;
     load.hidden = !status || status.own_load === null;
     setDisabled(load, isOver || !status || pending.has('load'));
-    load.textContent = runs ? 'stop the load' : 'start a load';
+    load.textContent = runs ? 'stop workload' : 'start workload';
   }
   /** @param {Status} next */
   function onStatus(next) {
@@ -67,29 +67,29 @@
       by('cost').className = '';
     } else if (next.fault) {
       by('cost').className = next.fault.tone;
-      // A screen reader waits until the sentence does not count any more.
+      // Screen readers wait until the duration in the sentence stops changing.
       by('cost').setAttribute('aria-busy', String(next.fault.tone === 'bad'));
       by('cost').textContent = next.fault.text;
     }
     const body = by('nodes').querySelector('tbody');
-    next.nodes.forEach(function (it, place) {
-      const row = body.rows[place] || body.insertRow(), buttons = it.node + ' ' + it.acts;
-      // Buttons stay while they are useful, so that no click gets lost.
+    next.nodes.forEach(function (member, position) {
+      const row = body.rows[position] || body.insertRow(), buttons = member.node + ' ' + member.acts;
+      // Rebuild the buttons only when they change, so that no click is lost.
       if (row.dataset.buttons !== buttons) {
         row.dataset.buttons = buttons;
         const hadFocus = row.contains(document.activeElement);
         row.textContent = '';
         const name = document.createElement('th');
-        name.textContent = 'n' + it.node;
+        name.textContent = 'n' + member.node;
         row.append(name);
         row.insertCell();
         const cell = row.insertCell();
-        for (const act of it.acts) cell.append(button(act, 'n' + it.node), ' ');
+        for (const act of member.acts) cell.append(button(act, 'n' + member.node), ' ');
         if (hadFocus) cell.querySelector('button')?.focus({ preventScroll: true });
       }
-      const log = chart.log(it.node), detail = document.createElement('small');
-      detail.textContent = log ? 'log ends at ' + log.last + ', committed ' + log.commit : '';
-      row.cells[1].replaceChildren(it.text, detail);
+      const log = chart.log(member.node), detail = document.createElement('small');
+      detail.textContent = log ? 'last index ' + log.last + ', committed ' + log.commit : '';
+      row.cells[1].replaceChildren(member.text, detail);
     });
     while (body.rows.length > next.nodes.length) body.deleteRow(-1);
     by('nodes').parentElement.hidden = !next.nodes.length;
@@ -121,7 +121,7 @@
       while (by('log').childElementCount > LOG_MAX) by('log').lastElementChild.remove();
     }
     if (line.kind === 'verdict') finish(line.verdict, line.why);
-    if (line.kind === 'stopped') finish('STOPPED', 'The cluster has stopped. To start it again, repeat the command in the terminal.');
+    if (line.kind === 'stopped') finish('STOPPED', 'The cluster has stopped. To start it again, rerun the command in the terminal.');
   }
   /** @param {string} verdict @param {string} why */
   function finish(verdict, why) {
@@ -134,7 +134,7 @@
     by('state').firstElementChild.textContent = 'The cluster has stopped';
     enable();
   }
-  /** Offers the report of the run. The page keeps it, because the server ends. @param {string} html */
+  /** Links to an in-memory copy of the report, because the server exits. @param {string} html */
   function link(html) {
     const report = /** @type {HTMLAnchorElement} */ (by('report'));
     report.href = URL.createObjectURL(new Blob([html], { type: 'text/html' }));
@@ -148,8 +148,8 @@
     pending.add(command);
     enable();
     fetch(path + '?token=' + token, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) })
-      .then(function (answer) { return answer.text().then(function (text) { return answer.ok ? '' : 'The supervisor refused “' + command + '”: ' + text; }); })
-      .catch(function () { return isOver ? '' : 'The supervisor did not answer “' + command + '”.'; })
+      .then(function (response) { return response.text().then(function (text) { return response.ok ? '' : 'The supervisor rejected “' + command + '”: ' + text; }); })
+      .catch(function () { return isOver ? '' : 'The supervisor did not respond to “' + command + '”.'; })
       .then(function (text) { said.textContent = text; pending.delete(command); enable(); });
   }
   document.addEventListener('click', function (event) {
@@ -163,10 +163,10 @@
     send(body.do + ' ' + body.target, '/do', body);
   });
 
-  /** Fills the cards beside the state of the cluster. */
+  /** Fills in the cards next to the cluster state. */
   function cards() {
     const load = chart.load();
-    by('rate').textContent = load.runs ? String(Math.round(load.rate)) : 'no load';
+    by('rate').textContent = load.runs ? String(Math.round(load.rate)) : 'idle';
     by('p99').textContent = load.p99_us ? time(load.p99_us) : '–';
     by('errors').textContent = load.failed + ' / ' + load.unknown;
     by('age').textContent = Math.floor(chart.since() / 1e6) + ' s';
@@ -193,7 +193,7 @@
     else if (line.state) chart.state(line);
     else if (line.ok !== undefined && line.length_us > 0) chart.sample(line);
     if (line.status && line.status.slow) slow.frame(at, line.status.slow);
-    // As the browser finds time, four times a second at most.
+    // Throttle redraws to four per second.
     if (!isDrawn) { isDrawn = true; setTimeout(draw, 250); }
   }
   source = new EventSource('/events?token=' + token);
@@ -201,7 +201,7 @@
   source.onmessage = take;
   source.onerror = function () {
     if (isOver) source.close();
-    else by('why').textContent = 'The connection is lost. The page connects again as soon as the supervisor answers.';
+    else by('why').textContent = 'Connection lost. The dashboard will reconnect as soon as the supervisor responds.';
   };
   enable();
 })();

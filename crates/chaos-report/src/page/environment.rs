@@ -1,5 +1,4 @@
-//! The sections on the machine, on the faults that the run did not cover, and on the files of the
-//! run.
+//! The Environment, Coverage and Files sections.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -20,12 +19,12 @@ pub(super) fn environment(out: &mut String, run: &Run) {
     out.push_str("<dl class=\"environment\">\n");
     let build = match results.debug_build {
         _ if results.is_foreign() => "",
-        true => "debug build, which is slow",
+        true => "debug build (slow)",
         false => "optimised build",
     };
-    let slow = results.clients().iter().any(|it| it.client_debug_build);
-    let clients = if slow { "debug build, which is slow" } else { "optimised build" };
-    let server = Some(&results.program).filter(|it| results.system_file.as_ref() != Some(it));
+    let slow = results.clients().iter().any(|report| report.client_debug_build);
+    let clients = if slow { "debug build (slow)" } else { "optimised build" };
+    let server = Some(&results.program).filter(|path| results.system_file.as_ref() != Some(path));
     let mut lines: Vec<(String, String)> = vec![
         ("system".to_owned(), results.foreign_title().unwrap_or_default()),
         ("system file".to_owned(), results.system_file.clone().unwrap_or_default()),
@@ -45,14 +44,14 @@ pub(super) fn environment(out: &mut String, run: &Run) {
     }
     out.push_str("</dl>\n");
 
-    // A foreign system does not read the cluster file.
+    // A third-party system does not read the cluster file.
     for name in
         SHOWN_FILES.into_iter().filter(|name| !results.is_foreign() || *name != "cluster.yaml")
     {
         let file = run.files.iter().find(|file| file.path == name);
         let Some(content) = file.and_then(|file| file.content.as_ref()) else { continue };
-        // `executed.yaml` names every fault and can be very long. Its purpose is to repeat the run,
-        // so the first characters are enough here.
+        // `executed.yaml` lists every fault and can be very long. It exists to reproduce the run,
+        // so an excerpt is enough here.
         let head: String = String::from_utf8_lossy(content).chars().take(8_000).collect();
         put!(out, "<details><summary>{name}</summary><pre>{}</pre></details>\n", Escaped(head));
     }
@@ -64,7 +63,10 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
     open(out, "coverage", "Coverage");
     if !coverage.kinds.is_empty() {
         out.push_str(
-            "<div class=\"wide\"><table class=\"kinds\">\n<thead><tr><th>Kind of fault</th><th>Confirmed</th><th>Skipped</th><th>Not confirmed</th></tr></thead>\n<tbody>\n",
+            "<div class=\"wide\"><table class=\"kinds\">\n\
+             <thead><tr><th>Fault type</th><th>Confirmed</th><th>Skipped</th><th>Not \
+             confirmed</th></tr></thead>\n\
+             <tbody>\n",
         );
         for (kind, counts) in coverage.kinds.iter().take(60) {
             put!(
@@ -95,18 +97,23 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
     }
     out.push_str(
         "<li>several machines: all processes share one kernel, one clock and one disk</li>\n\
-         <li>real hardware failures and crashes of the operating system: data is only dropped by the simulated disks</li>\n\
-         <li>malicious nodes: the protocol does not protect against them</li>\n</ul>\n",
+         <li>real hardware failures and OS crashes: data is only dropped by the simulated \
+         disks</li>\n\
+         <li>malicious nodes: the protocol does not protect against them</li>\n\
+         </ul>\n",
     );
     close(out);
 }
 
-/// Links to all files, and also puts the content of small files into the page while `room` is left.
+/// Links to all files, and embeds small ones until `budget` is exhausted.
 pub(super) fn files(out: &mut String, files: &[RawFile], mut room: usize) {
     open(out, "files", "Files");
     out.push_str(
-        "<p class=\"lead\">The files are in the directory of this page. The page also contains the small ones.</p>\n\
-         <div class=\"wide\"><table class=\"files\">\n<thead><tr><th>File</th><th>Bytes</th><th>Copy in this page</th></tr></thead>\n<tbody>\n",
+        "<p class=\"lead\">The files are in the same directory as this page. Small ones are also \
+         embedded in it.</p>\n\
+         <div class=\"wide\"><table class=\"files\">\n\
+         <thead><tr><th>File</th><th>Bytes</th><th>Embedded copy</th></tr></thead>\n\
+         <tbody>\n",
     );
     for file in files {
         put!(

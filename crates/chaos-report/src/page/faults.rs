@@ -25,13 +25,14 @@ pub(super) fn table(out: &mut String, results: &Results) {
     open(out, "faults", "Faults and failovers");
     let shown = shown(&results.faults);
     if shown.is_empty() {
-        super::note(out, "there was no fault");
+        super::note(out, "no fault occurred");
         close(out);
         return;
     }
     if shown.len() < results.faults.len() {
         let note = format!(
-            "{} of {} faults: those without an effect, and those with the longest write outages. results.json has all faults.",
+            "{} of {} faults: those without an effect, and those with the longest write outages. \
+             results.json lists all faults.",
             shown.len(),
             results.faults.len()
         );
@@ -40,20 +41,22 @@ pub(super) fn table(out: &mut String, results: &Results) {
 
     let writers = clients::writers(results).name;
     let healthy = if results.is_foreign() {
-        "all nodes run and answer, and writes succeed"
+        "all nodes are running and responding, and writes succeed"
     } else {
-        "all nodes run, have caught up, and know the leader"
+        "all nodes are running, have caught up, and know the leader"
     };
-    // A foreign system may not report what a column needs.
+    // A third-party system may not report what a column needs.
     let columns = LEADER_COLUMNS.into_iter().filter(|(_, _, content)| {
         !results.is_foreign() || results.faults.iter().any(|fault| content(fault) != NO_VALUE)
     });
     let columns: Vec<Column> = columns.collect();
     put!(
         out,
-        "<p class=\"lead\">In a write outage, the {writers} clients waited longer than usual for an acknowledged write. The table has the \
-         longest one during each fault, and after it, before the next fault. The cluster is healthy when {healthy}.</p>\n\
-         <div class=\"wide\"><table class=\"faults stack\">\n<thead><tr><th>#</th><th>At</th><th>What</th>"
+        "<p class=\"lead\">In a write outage, the {writers} clients waited longer than usual for \
+         an acknowledged write. The table shows the longest one during each fault, and after it, \
+         before the next fault. The cluster is healthy when {healthy}.</p>\n\
+         <div class=\"wide\"><table class=\"faults stack\">\n\
+         <thead><tr><th>#</th><th>At</th><th>What</th>"
     );
     for (name, ..) in &columns {
         put!(out, "<th>{name}</th>");
@@ -80,7 +83,7 @@ fn shown(faults: &[FaultResult]) -> Vec<usize> {
     places
 }
 
-/// Writes a row. Its link is the address of the fault in this page, and can be reached by keyboard.
+/// Writes a row, with a keyboard-accessible permalink to the fault.
 fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Column], longest: u64) {
     let at_us = fault.at_mono_us.saturating_sub(results.begun_mono_us);
     let until =
@@ -112,7 +115,7 @@ fn row(out: &mut String, results: &Results, fault: &FaultResult, columns: &[Colu
     let outcome = Escaped(fault.outcome.title());
     cell(out, "Outcome", "", format!("<span class=\"mark {class}\">{outcome}</span>"));
     let evidence = [counters(fault), fault.reason.clone()];
-    let evidence: Vec<String> = evidence.into_iter().filter(|it| !it.is_empty()).collect();
+    let evidence: Vec<String> = evidence.into_iter().filter(|text| !text.is_empty()).collect();
     cell(out, "Evidence", "said", Escaped(evidence.join("; ")));
     out.push_str("</tr>\n");
 }
@@ -133,7 +136,7 @@ fn duration(us: Option<u64>) -> String {
     us.map_or_else(|| NO_VALUE.to_owned(), micros)
 }
 
-/// The outage that began with the fault, and a longer outage if one followed. A bar compares the
+/// The outage that started with the fault, and a longer outage if one followed. A bar compares the
 /// fault's longest outage with the longest outage of the run.
 fn outage(fault: &FaultResult, longest: u64) -> String {
     if let Some(other) = fault.same_outage_as
@@ -164,7 +167,7 @@ fn healthy(fault: &FaultResult) -> String {
     }
 }
 
-/// The leaders before and after the fault, or one name if the leader stayed.
+/// The leaders before and after the fault, or one name if the leader did not change.
 fn leader(fault: &FaultResult) -> String {
     match (fault.leader_before, fault.leader_after) {
         (None, None) => NO_VALUE.to_owned(),
@@ -175,7 +178,7 @@ fn leader(fault: &FaultResult) -> String {
     }
 }
 
-/// The terms before and after the fault, as far as they are known.
+/// The terms before and after the fault, where known.
 fn term(fault: &FaultResult) -> String {
     match (fault.term_before, fault.term_after) {
         (None, None) => NO_VALUE.to_owned(),

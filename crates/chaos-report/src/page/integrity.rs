@@ -1,4 +1,4 @@
-//! The section on data integrity, with the counts of the checker and of the clients.
+//! The Integrity section, with the checker's and the clients' counts.
 
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::results::HistoryResult;
@@ -29,7 +29,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
         let lines: Vec<&str> = results.summary.lines().map(str::trim).collect();
         states.push(("cluster", lines.join("\n").replace("  ", "\n")));
     }
-    card(out, "The nodes", &states);
+    card(out, "Node state", &states);
     out.push_str("</div>\n");
     agreement(out, run);
     close(out);
@@ -45,13 +45,13 @@ fn card(out: &mut String, title: &str, lines: &[(&str, String)]) {
 }
 
 fn checker_lines(judgement: &HistoryResult) -> Vec<(&'static str, String)> {
-    let took = judgement.took_effect.map_or_else(|| "not known".to_owned(), count);
+    let took = judgement.took_effect.map_or_else(|| "unknown".to_owned(), count);
     vec![
         ("verdict", judgement.verdict.to_string()),
         ("method", judgement.method.clone()),
         ("operations", count(judgement.operations)),
         ("keys", count(judgement.keys)),
-        ("answered", count(judgement.answered)),
+        ("successful", count(judgement.answered)),
         ("failed", count(judgement.failed)),
         ("writes with unknown outcome", count(judgement.unknown_writes)),
         ("of these, applied", took),
@@ -70,7 +70,8 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
     ];
     if let Some(lag_us) = clients.notable_lag_us() {
         let words = format!(
-            "the clients could not keep the rate: half of the operations waited {} or longer to be sent",
+            "the clients could not sustain the target rate: half of the operations waited {} or \
+             longer to be sent",
             micros(lag_us)
         );
         lines.push(("sent late", words));
@@ -89,8 +90,8 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
             ("unexpected values", count(verified.unexpected)),
         ]);
     }
-    // For a foreign system, a zero says nothing here: its clients never repeat a write, and its
-    // keys do not show whether a write was applied twice.
+    // A zero is meaningless for a third-party system: its clients never retry a write, and its keys
+    // do not show whether a write was applied twice.
     if is_foreign {
         lines.retain(|(name, value)| {
             !matches!((*name, value.as_str()), ("retries" | "applied twice", "0"))
@@ -99,13 +100,13 @@ fn client_lines(clients: &LoadReport, is_foreign: bool) -> Vec<(&'static str, St
     lines
 }
 
-/// Compares the operations in `history.jsonl` with the counts that the clients reported, because
-/// both must agree.
+/// Cross-checks the operations in `history.jsonl` against the counts that the clients reported.
 fn agreement(out: &mut String, run: &Run) {
     if let Some((at_us, length_us)) = run.history.as_ref().ok().and_then(History::silence) {
         put!(
             out,
-            "<p class=\"hint\">The longest time in which the {} clients got no answer at all, not even to a read, was {}. It began at {}.</p>\n",
+            "<p class=\"hint\">The longest period in which the {} clients received no response, \
+             not even to a read, was {}. It started at {}.</p>\n",
             clients::recorded(&run.results).name,
             micros(length_us),
             crate::text::at(at_us)
@@ -118,19 +119,22 @@ fn agreement(out: &mut String, run: &Run) {
     let ok = count(seen.ok);
     let failed = count(seen.failed);
     let unknown = count(seen.unknown);
-    let keys = run.results.judgement.as_ref().map_or(0, |it| it.keys);
+    let keys = run.results.judgement.as_ref().map_or(0, |judgement| judgement.keys);
     let has_final_reads = keys > 0 && seen.ok.checked_sub(clients.ok) == Some(keys);
     let errors_agree = seen.failed == clients.failed && seen.unknown == clients.unknown;
     if errors_agree && has_final_reads {
         put!(
             out,
-            "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome. These are the numbers of the clients, and {} final reads of all keys.</p>\n",
+            "<p class=\"hint\">history.jsonl has {ok} successful operations, {failed} failed, and \
+             {unknown} with unknown outcome. This matches the clients' counts, plus {} final \
+             reads of all keys.</p>\n",
             count(keys)
         );
     } else if errors_agree && seen.ok == clients.ok {
         put!(
             out,
-            "<p class=\"hint\">history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome, as the clients report.</p>\n"
+            "<p class=\"hint\">history.jsonl has {ok} successful operations, {failed} failed, and \
+             {unknown} with unknown outcome, as the clients report.</p>\n"
         );
     } else {
         let their_ok = count(clients.ok);
@@ -139,7 +143,9 @@ fn agreement(out: &mut String, run: &Run) {
         super::note(
             out,
             &format!(
-                "history.jsonl has {ok} answered operations, {failed} failed ones, and {unknown} with unknown outcome, but the clients report {their_ok}, {their_failed} and {their_unknown}"
+                "history.jsonl has {ok} successful operations, {failed} failed, and {unknown} \
+                 with unknown outcome, but the clients report {their_ok}, {their_failed} and \
+                 {their_unknown}"
             ),
         );
     }

@@ -1,4 +1,4 @@
-//! The row of key numbers at the top of the overview.
+//! The row of key metrics at the top of the overview.
 
 use chaos_files::load_report::LoadReport;
 use chaos_files::outage::Spread;
@@ -10,7 +10,7 @@ use crate::compare::{against_calm, writes_checked};
 use crate::run::{Run, clients, throughput};
 use crate::text::{count, counted, micros, put};
 
-/// Writes a tile for each number that the run has measured.
+/// Writes one tile per measured metric.
 pub(super) fn write(out: &mut String, run: &Run) {
     out.push_str("<ul class=\"tiles\">\n");
     performance(out, &run.results);
@@ -19,19 +19,19 @@ pub(super) fn write(out: &mut String, run: &Run) {
     out.push_str("</ul>\n");
 }
 
-/// All texts are markup.
+/// All arguments are raw HTML.
 fn tile(out: &mut String, value: &str, name: &str, detail: &str) {
     put!(out, "<li><b>{value}</b><span>{name}</span><small>{detail}</small></li>\n");
 }
 
-/// Throughput and latency, each compared with the calm run if there is one.
+/// Throughput and latency, each compared with the baseline if there is one.
 fn performance(out: &mut String, results: &Results) {
     let figures = against_calm(results);
     let comparison = |name: &str| {
-        let figure = figures.iter().find(|it| it.name == name)?;
-        let [calm, _] = figure.values();
+        let figure = figures.iter().find(|figure| figure.name == name)?;
+        let [baseline, _] = figure.values();
         let class = trend_class(figure.verdict);
-        Some(format!("{calm} without faults<em class=\"{class}\">{}</em>", figure.difference()))
+        Some(format!("{baseline} without faults<em class=\"{class}\">{}</em>", figure.difference()))
     };
     if !results.clients().is_empty() {
         let average = count(rounded(throughput::average(results)));
@@ -55,7 +55,8 @@ fn faults(out: &mut String, run: &Run) {
     let all = run.results.faults.len();
     let confirmed = run.results.faults.iter().filter(|fault| fault.took_effect()).count();
     let value = if confirmed == all { all.to_string() } else { format!("{confirmed} of {all}") };
-    let changes = run.states_with_leaders().map(|it| counted(it.leader_changes(), "leader change"));
+    let changes =
+        run.states_with_leaders().map(|states| counted(states.leader_changes(), "leader change"));
     tile(out, &value, "faults confirmed", &changes.unwrap_or_default());
 
     if let Some(outages) = Spread::of(run.results.outages()) {
@@ -73,8 +74,8 @@ fn outcomes(out: &mut String, results: &Results) {
         count(clients.iter().copied().map(of).fold(0, u64::saturating_add))
     };
     if !clients.is_empty() {
-        let errors = format!("{} / {}", sum(|it| it.failed), sum(|it| it.unknown));
-        tile(out, &errors, "failed / unknown", &format!("{} succeeded", sum(|it| it.ok)));
+        let errors = format!("{} / {}", sum(|report| report.failed), sum(|report| report.unknown));
+        tile(out, &errors, "failed / unknown", &format!("{} succeeded", sum(|report| report.ok)));
     }
     if let Some(lost) = results.writes_lost {
         let value = match lost {

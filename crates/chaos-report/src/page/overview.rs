@@ -1,4 +1,4 @@
-//! The first section: the key numbers, and the timeline with its legend and its events.
+//! The first section: the key metrics, and the timeline with its legend and its events.
 
 use super::{close, key_numbers, missing, note, open};
 use crate::chart::{legend, timeline};
@@ -9,10 +9,12 @@ pub(super) fn section(out: &mut String, run: &Run) {
     open(out, "over-time", "Overview");
     key_numbers::write(out, run);
     let results = &run.results;
-    if results.busy.is_some() || results.calm.as_ref().is_some_and(|calm| calm.busy.is_some()) {
+    if results.busy.is_some()
+        || results.calm.as_ref().is_some_and(|baseline| baseline.busy.is_some())
+    {
         note(
             out,
-            "Other programs kept the machine busy, so throughput and latency are unreliable.",
+            "Other processes kept the machine busy, so throughput and latency are unreliable.",
         );
     }
     if has_queueing_delay(run) {
@@ -31,7 +33,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
         let outside = text::counted(history.outside, "operation");
         note(
             out,
-            &format!("{outside} ended outside the time of the run, and are not in the chart"),
+            &format!("{outside} completed outside the run's time range, and are not in the chart"),
         );
     }
     out.push_str("<div class=\"together\">\n");
@@ -46,7 +48,10 @@ pub(super) fn section(out: &mut String, run: &Run) {
         let bin = text::micros(run.span.bin_us);
         put!(
             out,
-            "<p class=\"hint\">Each step of the chart covers {bin}. A request counts at the time of its response, so requests that waited through an outage appear at its end. The last requests are the final reads of the checks, after the load has stopped.</p>\n",
+            "<p class=\"hint\">Each step of the chart covers {bin}. A request counts at the time \
+             of its response, so requests that waited through an outage appear at its end. The \
+             last requests are the final reads of the checks, after the workload has \
+             stopped.</p>\n",
         );
     }
     events(out, run);
@@ -59,7 +64,7 @@ fn has_queueing_delay(run: &Run) -> bool {
     let Ok(history) = &run.history else { return false };
     // The margin covers the rounding of the clients' histogram.
     let exceeds_chart =
-        history.bins.iter().all(|it| it.latencies.max_us < report.latency_us.p99 / 10 * 9);
+        history.bins.iter().all(|bin| bin.latencies.max_us < report.latency_us.p99 / 10 * 9);
     report.notable_lag_us().is_some() || (exceeds_chart && history.line_counts.is_intact())
 }
 

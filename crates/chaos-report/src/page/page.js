@@ -40,7 +40,7 @@
   }
   /** @param {SVGElement} axis */
   function drawAxis(axis) {
-    const y = +axis.dataset.y, step = steps.find(function (it) { return (to - from) / it <= 12; }) || steps[steps.length - 1];
+    const y = +axis.dataset.y, step = steps.find(function (ms) { return (to - from) / ms <= 12; }) || steps[steps.length - 1];
     axis.textContent = '';
     add(axis, 'path', { class: 'axis', d: 'M' + left + ' ' + y + 'h' + wide });
     for (let at = Math.ceil(from / step) * step; at <= to; at += step) {
@@ -58,9 +58,9 @@
     for (const text of texts) {
       const isTerm = text.classList.contains('leader-terms');
       const a = Math.max(+text.dataset.a, from), b = Math.min(+text.dataset.b, to);
-      const x0 = px(a), x1 = px(b), room = 7 * text.textContent.length + 6;
-      let seen = b > a && (isTerm ? x0 >= free : x1 - x0 >= room);
-      if (seen && isTerm) free = x0 + room + 2;
+      const x0 = px(a), x1 = px(b), space = 7 * text.textContent.length + 6;
+      let seen = b > a && (isTerm ? x0 >= free : x1 - x0 >= space);
+      if (seen && isTerm) free = x0 + space + 2;
       text.style.display = seen ? '' : 'none';
       text.setAttribute('x', String(isTerm ? x0 + 4 : (x0 + x1) / 2));
     }
@@ -81,7 +81,7 @@
       if (bins.max[bin]) text += '\np50 ' + us(bins.p50[bin]) + '   p99 ' + us(bins.p99[bin]) + '   max ' + us(bins.max[bin]);
     }
     for (const [node, points] of bins.logs || []) {
-      if (points[bin]) text += '\nn' + node + ' log ends at ' + points[bin][0] + ', committed ' + points[bin][1];
+      if (points[bin]) text += '\nn' + node + ' last index ' + points[bin][0] + ', committed ' + points[bin][1];
     }
     reading.textContent = text;
     reading.hidden = false;
@@ -115,7 +115,7 @@
     const a = +row.dataset.a, b = +row.dataset.b, more = Math.max(400, (b - a) * 0.4);
     zoom(a - more, b + more);
   }
-  // The address of a fault, as `report.html#fault-14`, also selects it in the timeline.
+  // A fault's permalink, like `report.html#fault-14`, also selects it in the timeline.
   function follow() {
     const row = location.hash && document.getElementById(location.hash.slice(1));
     if (row && row.dataset.a) zoomTo(row);

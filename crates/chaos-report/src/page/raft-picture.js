@@ -1,7 +1,7 @@
 'use strict';
 /**
- * The picture of a cluster: the nodes in a circle, and the messages on their links. It is a function of a recording and
- * a time. The live page and the report both use it. Times are in microseconds.
+ * The cluster diagram: the nodes in a circle, and the messages on their links. It is a function of a recording and
+ * a time. The dashboard and the report both use it. Times are in microseconds.
  *
  * @typedef {{node: number, mode: string, term: number, timeout_us?: ?number}} PictureNode
  * @typedef {{at: number, nodes: PictureNode[], cuts?: number[][]}} Frame
@@ -11,21 +11,21 @@
  * @typedef {{x: number, y: number}} Point
  */
 
-/** The time in which a message travels, if its arrival is unknown. */
+/** A message's travel time, if its arrival is unknown. */
 const TRAVEL_US = 800000;
 
 /**
- * Adds the line of a sender as a message. The line of a recipient belongs to the latest equal message on its way.
- * @param {Recording} recording @param {MessageLine} line @param {?string} reason Why the sender refuses its vote.
+ * Records a sender's line as a message. A recipient's line completes the latest match in flight.
+ * @param {Recording} recording @param {MessageLine} line @param {?string} reason Why the sender rejected the vote request.
  */
 function recordMessage(recording, line, reason) {
   if (line.node === line.from) {
     recording.messages.push({ line: line, sent: line.mono_us, arrived: null, reason: reason });
     return;
   }
-  const message = recording.messages.findLast(function (it) {
-    const isEqual = ['kind', 'from', 'to', 'term', 'index'].every(function (field) { return it.line[field] === line[field]; });
-    return isEqual && it.arrived === null && it.sent <= line.mono_us;
+  const message = recording.messages.findLast(function (other) {
+    const isEqual = ['kind', 'from', 'to', 'term', 'index'].every(function (field) { return other.line[field] === line[field]; });
+    return isEqual && other.arrived === null && other.sent <= line.mono_us;
   });
   if (message) message.arrived = line.mono_us;
 }
@@ -35,7 +35,7 @@ function recordMessage(recording, line, reason) {
  * @param {{frames: F[]}} recording @param {number} at @returns {F|undefined}
  */
 function frameAt(recording, at) {
-  return recording.frames.findLast(function (it) { return it.at <= at; }) || recording.frames[0];
+  return recording.frames.findLast(function (frame) { return frame.at <= at; }) || recording.frames[0];
 }
 
 /** @param {Frame} frame @param {number} from @param {number} to */
@@ -46,21 +46,21 @@ function isCut(frame, from, to) {
 /**
  * @param {SVGSVGElement} svg
  * @param {Recording} recording
- * @param {function(Message): ?number} arrivalOf When a message ends its way. `null` if it is dropped.
- * @returns {function(number): void} Draws the picture of a time.
+ * @param {function(Message): ?number} arrivalOf When a message arrives. `null` if it is dropped.
+ * @returns {function(number): void} Draws the diagram at a given time.
  */
 function raftPicture(svg, recording, arrivalOf) {
   const WIDTH = 480, HEIGHT = 420;
-  /** The distance of each direction of a link from its middle. */
+  /** The offset of each direction from a link's centre line. */
   const LANE = 13;
-  /** A full ring is the longest election timeout of the slow motion. */
+  /** A full ring is the longest election timeout in slow motion. */
   const RING_US = 16e6;
   const DROP_SHOWN_US = 900000, REASON_SHOWN_US = 5e6;
-  /** The class and the label of each kind of message. */
+  /** The class and the label of each message type. */
   const LOOKS = {
-    pre_vote_request: ['ask', 'pre-vote?'], pre_vote: ['yes', 'I would'], pre_vote_refused: ['no', 'no'],
-    vote_request: ['ask', 'vote?'], vote: ['yes', 'my vote'], vote_refused: ['no', 'no'],
-    append: ['entries', 'append'], append_accepted: ['stored', 'stored'], append_refused: ['no', 'mismatch'],
+    pre_vote_request: ['ask', 'PreVote'], pre_vote: ['yes', 'would vote'], pre_vote_refused: ['no', 'rejected'],
+    vote_request: ['ask', 'RequestVote'], vote: ['yes', 'granted'], vote_refused: ['no', 'rejected'],
+    append: ['entries', 'AppendEntries'], append_accepted: ['stored', 'stored'], append_refused: ['no', 'mismatch'],
     heartbeat: ['entries', '♥'], heartbeat_answer: ['stored', '♥'],
   };
 
@@ -76,13 +76,13 @@ function raftPicture(svg, recording, arrivalOf) {
 
   /** The first node is at the top. The circle is stretched to fill the picture. @param {PictureNode[]} nodes */
   function places(nodes) {
-    const angles = nodes.map(function (_, place) { return 2 * Math.PI * place / nodes.length; });
+    const angles = nodes.map(function (_, position) { return 2 * Math.PI * position / nodes.length; });
     const right = Math.max(0.5, ...angles.map(Math.sin));
     const bottom = Math.max(0.5, ...angles.map(function (angle) { return -Math.cos(angle); }));
-    return new Map(nodes.map(function (it, place) {
-      const x = WIDTH / 2 + 165 * Math.sin(angles[place]) / right;
-      const y = 98 + 224 * (1 - Math.cos(angles[place])) / (1 + bottom);
-      return [it.node, { x: x, y: y }];
+    return new Map(nodes.map(function (member, position) {
+      const x = WIDTH / 2 + 165 * Math.sin(angles[position]) / right;
+      const y = 98 + 224 * (1 - Math.cos(angles[position])) / (1 + bottom);
+      return [member.node, { x: x, y: y }];
     }));
   }
 
@@ -147,14 +147,14 @@ function raftPicture(svg, recording, arrivalOf) {
     if (isDropped) add(group, 'path', { d: 'M-10-10L10 10M10-10L-10 10' });
   }
 
-  /** Shows beside a node why it has refused its vote. @param {Message} message @param {Point} point @param {number} radius */
+  /** Shows why a node rejected a vote request. @param {Message} message @param {Point} point @param {number} radius */
   function drawReason(message, point, radius) {
     const width = Math.max(150, 18 + 7.2 * message.reason.length);
     const x = Math.min(Math.max(point.x, width / 2 + 2), WIDTH - width / 2 - 2);
     const y = point.y + (point.y < HEIGHT / 2 ? -1 : 1) * (radius + 24);
     const group = add(svg, 'g', { class: 'reason', transform: moveTo({ x: x, y: y }) });
     add(group, 'rect', { x: -width / 2, y: -20, width: width, height: 40, rx: 8 });
-    add(group, 'text', { y: -4 }, 'refuses n' + message.line.to + ', because ');
+    add(group, 'text', { y: -4 }, 'rejects n' + message.line.to + ', because ');
     add(group, 'text', { class: 'name', y: 12 }, message.reason);
   }
 
@@ -168,16 +168,16 @@ function raftPicture(svg, recording, arrivalOf) {
     drawLinks(frame, points, radius);
     for (const node of frame.nodes) drawNode(node, points.get(node.node), radius, at);
 
-    const sent = recording.messages.filter(function (it) {
-      return it.sent <= at && points.has(it.line.from) && points.has(it.line.to);
+    const sent = recording.messages.filter(function (message) {
+      return message.sent <= at && points.has(message.line.from) && points.has(message.line.to);
     });
     for (const message of sent) drawMessage(message, points, radius, at);
     for (const [node, point] of points) {
-      const answer = sent.findLast(function (it) { return it.line.from === node && /vote(_refused)?$/.test(it.line.kind); });
-      if (!answer || !answer.reason || answer.sent + REASON_SHOWN_US <= at) continue;
+      const response = sent.findLast(function (message) { return message.line.from === node && /vote(_refused)?$/.test(message.line.kind); });
+      if (!response || !response.reason || response.sent + REASON_SHOWN_US <= at) continue;
       // When the candidate has given up, the reason may no longer be true.
-      const stillAsks = frame.nodes.some(function (it) { return it.node === answer.line.to && it.mode === 'candidate'; });
-      if (stillAsks) drawReason(answer, point, radius);
+      const isCampaigning = frame.nodes.some(function (member) { return member.node === response.line.to && member.mode === 'candidate'; });
+      if (isCampaigning) drawReason(response, point, radius);
     }
   };
 }

@@ -1,4 +1,5 @@
-//! The replay of each failover: its steps, its messages, and the states of the nodes. `replay.js` draws them.
+//! The replay of each failover: its steps, its messages, and the node states. `replay.js` draws
+//! them.
 
 use chaos_files::fault::{FaultResult, ordinal};
 use chaos_files::messages::MessageLine;
@@ -20,10 +21,10 @@ pub(crate) const PLAYER: &str = "<button type=\"button\">play</button>\
     <button type=\"button\" hidden>now</button>\
     <small><kbd>←</kbd> <kbd>→</kbd> step between events, <kbd>space</kbd> plays and pauses</small>";
 
-/// The replays of a page have at most this size. The first failovers get them.
+/// The size budget for a page's replays. Earlier failovers take precedence.
 const BYTES_MAX: usize = 250_000;
 
-/// After split votes, a replay has only the last steps.
+/// After split votes, a replay keeps only the last steps.
 const STEPS_MAX: usize = 30;
 const MESSAGES_MAX: usize = 200;
 const FRAMES_MAX: usize = 100;
@@ -32,7 +33,7 @@ const NODES_MAX: usize = 9;
 /// A message has arrived if its recipient reports it within this time after the failover.
 const ARRIVAL_US_MAX: u64 = 1_000_000;
 
-/// The first picture is from this time before the fault.
+/// The first frame precedes the fault by this long.
 const LEAD_IN_US: u64 = 2_000;
 
 /// An election, from its cause to the first commit of the new leader.
@@ -48,7 +49,7 @@ pub(super) fn write(out: &mut String, run: &Run) {
     let Ok(events) = &run.events else { return };
     let Ok(states) = &run.states else { return };
     if !run.messages.line_counts.is_intact() {
-        super::note(out, "messages.jsonl is damaged, so no failover is replayed");
+        super::note(out, "messages.jsonl is corrupt, so no failover is replayed");
         return;
     }
     let terms = events.steps.split_inclusive(|step| step.kind == StepKind::FirstCommit);
@@ -64,7 +65,7 @@ pub(super) fn write(out: &mut String, run: &Run) {
     let mut replays = Vec::new();
     let mut bytes = 0;
     for failover in &failovers {
-        // No text may end the element that contains the data.
+        // No string may close the enclosing script element.
         let replay = failover.json(run, states).to_string().replace('<', "\\u003c");
         bytes += replay.len();
         if bytes > BYTES_MAX {
@@ -78,20 +79,24 @@ pub(super) fn write(out: &mut String, run: &Run) {
     }
 
     let count = if replays.len() < failovers.len() {
-        format!(" The list has the first {} of {} failovers.", replays.len(), failovers.len())
+        format!(" The list shows the first {} of {} failovers.", replays.len(), failovers.len())
     } else {
         String::new()
     };
     put!(
         out,
         "<div id=\"replay\" class=\"only-script\"><h3>Replay a failover</h3>\n\
-         <p class=\"lead\"><select aria-label=\"failover\">{options}</select> The nodes have really sent these messages. \
-         The replay stretches the time between them, and its clock has the true time. It leaves out heartbeats, and \
-         all appends but the first of a term. A cross marks a message whose arrival no node has reported. A node may report \
-         nothing shortly after its start, and before its exit.{count}</p>\n\
-         <div class=\"pair\"><div><p class=\"player\">{PLAYER}</p>\
-         <svg class=\"raft\" role=\"img\" aria-label=\"the nodes and their messages\"></svg></div><table class=\"events steps\"><tbody></tbody></table></div></div>\n\
-         <script type=\"application/json\" id=\"replays\">[{}]</script>\n<script>\n{}</script>\n",
+         <p class=\"lead\"><select aria-label=\"failover\">{options}</select> The nodes actually \
+         sent these messages. The replay stretches the time between them, and its clock shows the \
+         real time. It omits heartbeats, and all but the first AppendEntries of a term. A cross \
+         marks a message whose arrival no node has reported. A node may report nothing just after \
+         it starts or before it exits.{count}</p>\n\
+         <div class=\"pair\"><div><p class=\"player\">{PLAYER}</p><svg class=\"raft\" \
+         role=\"img\" aria-label=\"the nodes and their messages\"></svg></div><table \
+         class=\"events steps\"><tbody></tbody></table></div></div>\n\
+         <script type=\"application/json\" id=\"replays\">[{}]</script>\n\
+         <script>\n\
+         {}</script>\n",
         replays.join(","),
         SCRIPTS.concat()
     );
@@ -144,7 +149,8 @@ impl<'a> Failover<'a> {
         for line in near.take(MESSAGES_MAX) {
             let is_sent = line.node == line.from && line.mono_us <= end_us;
             let is_its_arrival = |sent: &&MessageLine| {
-                let id = |it: &MessageLine| (it.from, it.to, it.term, it.index);
+                let id =
+                    |message: &MessageLine| (message.from, message.to, message.term, message.index);
                 line.node == line.to && sent.kind == line.kind && id(sent) == id(line)
             };
             if is_sent || lines.iter().any(is_its_arrival) {
@@ -154,13 +160,13 @@ impl<'a> Failover<'a> {
         lines
     }
 
-    /// The times in the data count from the beginning of the failover.
+    /// Timestamps are relative to the start of the failover.
     fn json(&self, run: &Run, states: &States) -> Value {
         let since = |mono_us: u64| mono_us.cast_signed().wrapping_sub(self.from_us.cast_signed());
         let cause = self.fault.map(|fault| json!({"at": 0, "words": fault.what}));
         let left_out = self.steps.len() - self.last_steps().len();
         let gap = (left_out > 0)
-            .then(|| json!({"at": 0, "words": format!("({left_out} steps are left out)")}));
+            .then(|| json!({"at": 0, "words": format!("({left_out} steps omitted)")}));
         let steps = self.last_steps().iter();
         let steps = steps.map(|step| json!({"at": since(step.mono_us), "words": step.sentence()}));
         let messages = self.messages(&run.messages.lines).into_iter().map(|line| {
@@ -183,7 +189,8 @@ impl<'a> Failover<'a> {
     }
 }
 
-/// The states of all nodes at the start of a window and after each change in it, with the times since the run began.
+/// The node states at the start of a window and after each change in it. Times are relative to the
+/// start of the run.
 fn frames(states: &States, [from_us, to_us]: [u64; 2]) -> impl Iterator<Item = (u64, Vec<Value>)> {
     let nodes = || states.nodes.iter().take(NODES_MAX);
     let changes = nodes().flat_map(|(_, intervals)| intervals).map(|interval| interval.from_us);
@@ -193,8 +200,10 @@ fn frames(states: &States, [from_us, to_us]: [u64; 2]) -> impl Iterator<Item = (
     let last_times = times.split_off(times.len().saturating_sub(FRAMES_MAX));
     std::iter::once(from_us).chain(last_times).map(move |at_us| {
         let state = |(node, intervals): (&u64, &Vec<StateInterval>)| {
-            let interval =
-                intervals.iter().rfind(|it| it.from_us <= at_us).filter(|it| at_us <= it.to_us)?;
+            let interval = intervals
+                .iter()
+                .rfind(|interval| interval.from_us <= at_us)
+                .filter(|interval| at_us <= interval.to_us)?;
             Some(json!({"node": node, "mode": interval.mode.word(), "term": interval.term}))
         };
         (at_us, nodes().filter_map(state).collect())

@@ -15,7 +15,7 @@
  */
 
 /**
- * How long a text must stay: a second to notice it, and then 20 characters per second.
+ * How long text must stay visible: a second to notice it, and then 20 characters per second.
  * @param {string} words
  */
 function readingMs(words) {
@@ -23,7 +23,7 @@ function readingMs(words) {
 }
 
 /**
- * Unlike the attribute `disabled`, this lets the button keep the keyboard focus.
+ * Unlike the `disabled` attribute, this lets the button keep the keyboard focus.
  * @param {Element} button
  * @param {boolean} isDisabled
  */
@@ -34,7 +34,7 @@ function setDisabled(button, isDisabled) {
 /**
  * Binds the space bar and the arrow keys while a player's picture is on screen.
  * @param {HTMLElement} controls
- * @param {Record<string, () => void>} actions By the name of the key.
+ * @param {Record<string, () => void>} actions By key name.
  */
 function bindPlayerKeys(controls, actions) {
   const picture = controls.parentElement ?? controls;
@@ -70,7 +70,7 @@ function playhead(source) {
   const LINGER_MS = 2000;
   let at = 0;
   let unreadMs = 0;
-  /** After a jump into the past, the playback has its normal speed until the next cue. */
+  /** After seeking backwards, playback runs at normal speed until the next cue. */
   let idleSpeed = 1;
 
   function time() { return Math.max(Math.min(at, source.to()), source.from()); }

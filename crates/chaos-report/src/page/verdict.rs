@@ -9,7 +9,7 @@ use crate::run::Run;
 use crate::run::span::Span;
 use crate::text::{self, Escaped, micros, put};
 
-/// How the page names and colours the result of a run.
+/// The label and colour of a run's result.
 pub(super) struct Headline {
     pub(super) word: &'static str,
     /// CSS class of the header, and of the failed checks.
@@ -18,7 +18,8 @@ pub(super) struct Headline {
 }
 
 impl Headline {
-    /// Tells an unsafe cluster from a slow one, as the terminal does. Both have the verdict `FAIL`.
+    /// Distinguishes an unsafe cluster from a slow one, as the terminal does. Both have the verdict
+    /// `FAIL`.
     pub(super) fn of(results: &Results) -> Self {
         let word = results.verdict.name();
         let (word, class, sign) = match results.verdict {
@@ -55,8 +56,8 @@ pub(super) fn strip(out: &mut String, run: &Run) {
     }
     if run.asked_for_stale_reads() {
         out.push_str(
-            "<p class=\"shows\"><b>This run asked for stale reads</b>, so its clients may get old values, and the linearizability \
-             check can fail.</p>\n",
+            "<p class=\"shows\"><b>This run requested stale reads</b>, so its clients may see old \
+             values, and the linearizability check can fail.</p>\n",
         );
     }
     out.push_str("</div>\n<dl class=\"facts\">\n");
@@ -79,7 +80,7 @@ pub(super) fn strip(out: &mut String, run: &Run) {
     if !results.command.is_empty() {
         put!(
             out,
-            "<p class=\"again\"><span>repeat</span> <code id=\"command\">{}</code> \
+            "<p class=\"again\"><span>rerun</span> <code id=\"command\">{}</code> \
              <button id=\"copy\" class=\"only-script\" type=\"button\">copy</button></p>\n",
             Escaped(&results.command)
         );
@@ -95,7 +96,8 @@ pub(super) fn claims(out: &mut String, results: &Results) {
         close(out);
         return;
     }
-    let passed = results.checks.iter().filter(|it| it.verdict == CheckResult::Pass).count() as u64;
+    let passed =
+        results.checks.iter().filter(|check| check.verdict == CheckResult::Pass).count() as u64;
     put!(
         out,
         "<p class=\"lead\">{passed} of {} passed.</p>\n\

@@ -10,14 +10,14 @@ use super::verdict::Headline;
 use crate::run::clients::{client_findings, clock_note, lost_mono_us};
 use crate::text::{self, Escaped, put};
 
-/// Maximum number of faults that the list of lost writes names.
+/// Maximum number of faults in the list of lost writes.
 const FAULTS_MAX: usize = 20;
 
 pub(super) fn section(out: &mut String, results: &Results) {
     let judgement = results.judgement.as_ref();
-    let broken = judgement.filter(|it| it.result() == CheckResult::Fail);
-    let failed: Vec<&Check> = results.checks.iter().filter(|it| it.has_failed()).collect();
-    // The answers of a wrong client say nothing about the system.
+    let broken = judgement.filter(|judgement| judgement.result() == CheckResult::Fail);
+    let failed: Vec<&Check> = results.checks.iter().filter(|check| check.has_failed()).collect();
+    // A faulty client's responses say nothing about the system.
     let has_wrong_client =
         results.is_foreign() && results.code == Some(ProgramExit::Usage.exit_code());
     let has_failure = broken.is_some() || !failed.is_empty();
@@ -62,7 +62,7 @@ pub(super) fn section(out: &mut String, results: &Results) {
             Escaped(&check.evidence)
         );
     }
-    if let Some(store) = results.store.as_ref().filter(|it| !it.violations.is_empty()) {
+    if let Some(store) = results.store.as_ref().filter(|store| !store.violations.is_empty()) {
         preformatted(out, &store.account().join("\n"));
     }
 
@@ -90,8 +90,9 @@ fn lost_writes(out: &mut String, results: &Results) {
     }
     let is_sample = results.writes_lost != Some(lost.len() as u64);
     let place = |mono_us: u64| {
-        let is_open = |it: &&FaultResult| mono_us < it.until_mono_us.unwrap_or(it.at_mono_us);
-        let fault = results.faults.iter().filter(|it| it.took_effect()).find(is_open);
+        let is_open =
+            |fault: &&FaultResult| mono_us < fault.until_mono_us.unwrap_or(fault.at_mono_us);
+        let fault = results.faults.iter().filter(|fault| fault.took_effect()).find(is_open);
         let Some(fault) = fault else { return "after the last fault".to_owned() };
         let when = if mono_us < fault.at_mono_us { "before" } else { "during" };
         format!("{when} fault #{} ({})", ordinal(fault.number), fault.what)

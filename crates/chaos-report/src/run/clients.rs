@@ -1,13 +1,13 @@
-//! Names the groups of clients of a run. A run of our server has read-write clients and append
-//! clients. A run of a foreign system has either read-write clients and write-once clients, which
-//! write each key once, or only append clients.
+//! Names a run's client groups. A run of our server has read-write clients and append clients. A
+//! run of a third-party system has either read-write clients and write-once clients, which write
+//! each key once, or only append clients.
 
 use chaos_files::load_report::{LoadReport, Verification};
 use chaos_files::results::Results;
 
 use crate::text;
 
-/// The clients of a run that send the same kind of load.
+/// The clients that run the same workload.
 pub(crate) struct ClientGroup<'a> {
     pub(crate) name: &'static str,
     pub(crate) report: Option<&'a LoadReport>,
@@ -33,7 +33,7 @@ pub(crate) fn writers(results: &Results) -> ClientGroup<'_> {
     ClientGroup { name, report: results.lists.as_ref() }
 }
 
-/// Internal: the name of each group of clients, with its report if there is one.
+/// Internal: the name of each client group, with its report if there is one.
 pub fn client_groups(results: &Results) -> Vec<(&'static str, Option<&LoadReport>)> {
     if only_appends(results) && results.lists.is_none() {
         // Without any report, the groups are unknown.
@@ -47,10 +47,10 @@ pub fn client_groups(results: &Results) -> Vec<(&'static str, Option<&LoadReport
     groups.into_iter().map(|group| (group.name, group.report)).collect()
 }
 
-/// Internal: the descriptions of the first errors that the clients found when they read back.
+/// Internal: the first errors that the clients found when reading their writes back.
 pub fn client_findings(results: &Results) -> Vec<&str> {
     if only_appends(results) && results.judgement.is_some() {
-        // The checks of the history name the same values.
+        // The history checks report the same values.
         return Vec::new();
     }
     let findings = results.clients().into_iter().filter_map(|clients| match &clients.verify {
@@ -60,24 +60,26 @@ pub fn client_findings(results: &Results) -> Vec<&str> {
     findings.flatten().map(String::as_str).collect()
 }
 
-/// The clients of a foreign system start late. The page mentions a delay of at least this length.
+/// The clients of a third-party system start late. The page mentions a delay of at least this
+/// length.
 const LATE_US_MIN: u64 = 100_000;
 
-/// A note for readers if the times in the clients' findings count from the start of the clients,
-/// unlike the times of the faults. This is so in the runs of earlier versions.
+/// A note if the timestamps in the clients' findings are relative to client startup, unlike those
+/// of the faults. This applies to runs of earlier versions.
 pub(crate) fn clock_note(results: &Results) -> Option<String> {
     let late_us = recorded(results).report?.started_mono_us.saturating_sub(results.begun_mono_us);
-    let is_shifted = results.judgement.as_ref().is_some_and(|it| it.offset_us.is_some());
+    let is_shifted =
+        results.judgement.as_ref().is_some_and(|judgement| judgement.offset_us.is_some());
     (results.is_foreign() && !is_shifted && late_us >= LATE_US_MIN).then(|| {
         format!(
-            "The times of these operations count from the start of the clients, at {} of the run.",
+            "These timestamps are relative to client startup, {} into the run.",
             text::at(late_us)
         )
     })
 }
 
-/// When the lost writes were acknowledged, on the monotonic clock and in ascending order. Of many
-/// lost writes, the clients report only a sample.
+/// When the lost writes were acknowledged, on the monotonic clock and in ascending order. If many
+/// writes were lost, the clients report only a sample.
 pub(crate) fn lost_mono_us(results: &Results) -> Vec<u64> {
     let Some(LoadReport { started_mono_us, lost_at_us, .. }) = &results.lists else {
         return Vec::new();

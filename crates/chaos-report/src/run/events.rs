@@ -16,7 +16,7 @@ use super::span::Span;
 /// Maximum number of events on the page.
 const EVENTS_MAX: usize = 300;
 
-/// Maximum number of steps, and of changes of a state.
+/// Maximum number of steps, and of state changes.
 const STEPS_MAX: usize = 100_000;
 
 /// Maximum length of an event on the page, in characters.
@@ -29,19 +29,19 @@ pub(crate) struct Event {
     pub(crate) words: String,
 }
 
-/// The first events of a run, and the number of all events. Steps do not count as events.
+/// The first events of a run, and the total count. Steps do not count as events.
 #[derive(Default)]
 pub(crate) struct Events {
     pub(crate) shown: Vec<Event>,
     pub(crate) count: u64,
     pub(crate) line_counts: lines::LineCounts,
-    /// The steps of elections, in the order of their times.
+    /// The election steps, in chronological order.
     pub(crate) steps: Vec<ElectionStep>,
-    /// The state of a node after each kill, pause or change of its role, sorted by the exact time.
+    /// A node's state after each kill, pause or role change, sorted by exact time.
     pub(crate) changes: Vec<StateLine>,
 }
 
-/// An event of any kind, also of a later version.
+/// An event of any type, even from a later version.
 #[derive(Deserialize)]
 struct AnyEvent {
     kind: String,
@@ -49,8 +49,8 @@ struct AnyEvent {
     more: Map<String, Value>,
 }
 
-/// Fields that the page leaves out, because they do not help a reader. The `number` of a fault
-/// counts from 0, unlike the numbers on the page.
+/// Fields that the page omits, because they do not help a reader. The `number` of a fault counts
+/// from 0, unlike the numbers on the page.
 const OMITTED_FIELDS: [&str; 3] = ["pid", "config", "number"];
 
 /// Fields that are 0 if the system does not report them.
@@ -59,7 +59,8 @@ const OPTIONAL_FIELDS: [&str; 3] = ["node", "term", "entries"];
 pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
     let mut events = Events::default();
     events.line_counts = lines::each(path, |line: EventLine<AnyEvent>| {
-        let step = line.event.more.get("step").and_then(|it| ElectionStep::deserialize(it).ok());
+        let step =
+            line.event.more.get("step").and_then(|value| ElectionStep::deserialize(value).ok());
         let change = match step {
             Some(step) => role_after(step),
             None => line.event.signal(line.mono_ns / 1_000),
@@ -88,7 +89,7 @@ pub(crate) fn read(path: &Path, span: Span) -> Part<Events> {
 
 /// The state of a node after a step that changes its role.
 fn role_after(ElectionStep { mono_us, node, kind, term, .. }: ElectionStep) -> Option<StateLine> {
-    // A pre-vote is about the next term.
+    // A PreVote carries the next term.
     let term = if kind == StepKind::PreVoteRequest { term.saturating_sub(1) } else { term };
     let role = match kind {
         StepKind::PreVoteRequest | StepKind::VoteRequest => Role::Candidate,

@@ -1,15 +1,14 @@
-//! Lists the files of a run. The page links to all of them, and also contains the small ones.
+//! Lists the files of a run. The page links to all of them, and embeds the small ones.
 
 use std::path::Path;
 
 /// Maximum number of files in the list.
 const FILES_MAX: usize = 200;
 
-/// Size of the largest file that the page contains.
+/// Maximum size of an embedded file.
 const EMBEDDED_BYTES_MAX: u64 = 48 << 10;
 
-/// Folders of a run whose files the page lists. The data directories of the nodes are not among
-/// them.
+/// The directories whose files the page lists. The nodes' data directories are excluded.
 const FOLDERS: [&str; 4] = ["", "load", "load/bench", "logs"];
 
 /// A file of the run.
@@ -35,7 +34,7 @@ pub(crate) fn list(dir: &Path) -> Vec<RawFile> {
         names.sort();
         for name in names {
             let path = if folder.is_empty() { name } else { format!("{folder}/{name}") };
-            let bytes = std::fs::metadata(dir.join(&path)).map_or(0, |it| it.len());
+            let bytes = std::fs::metadata(dir.join(&path)).map_or(0, |metadata| metadata.len());
             let small = bytes <= EMBEDDED_BYTES_MAX;
             let content = if small { std::fs::read(dir.join(&path)).ok() } else { None };
             files.push(RawFile { path, bytes, content });

@@ -1,4 +1,4 @@
-//! Reads `history.jsonl` and counts its operations into bins of time, line by line.
+//! Streams the operations in `history.jsonl` into time bins.
 //!
 //! An operation counts in the bin in which the client learned the outcome. If the client never
 //! learned it, the operation counts when the client gave up, or, without that time, when the client
@@ -18,11 +18,11 @@ use super::span::Span;
 /// Width of a bin in a close-up of a fault.
 pub(crate) const FINE_US: u64 = 10_000;
 
-/// Maximum number of fine bins that record answers: one day. [`History::silence`] does not see
+/// Maximum number of fine bins that record responses: one day. [`History::silence`] does not see
 /// later silences.
 const FINE_MAX: u64 = 24 * 3600 * 100;
 
-/// Numbers of operations by outcome.
+/// Operation counts by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct OutcomeCounts {
     pub(crate) ok: u64,
@@ -74,23 +74,23 @@ impl Window {
 /// A bin of the whole run.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Bin {
-    /// Includes the second load, which [`super::throughput`] adds.
+    /// Includes the second workload, which [`super::throughput`] adds.
     pub(crate) outcomes: OutcomeCounts,
-    /// Latencies of the operations that were answered.
+    /// Latencies of the successful operations.
     pub(crate) latencies: Latencies,
 }
 
-/// The operations of the clients, counted by time.
+/// Client operations, binned by time.
 pub(crate) struct History {
     pub(crate) bins: Vec<Bin>,
-    /// Whether the bins count only a part of the clients.
+    /// Whether the bins cover only some of the clients.
     pub(crate) lacks_second_load: bool,
     pub(crate) windows: Vec<Window>,
     /// All operations, including those outside the span.
     pub(crate) total: OutcomeCounts,
     pub(crate) outside: u64,
     pub(crate) line_counts: lines::LineCounts,
-    /// For each fine bin of the span, whether any operation was answered in it.
+    /// For each fine bin of the span, whether any operation succeeded in it.
     answered: Vec<bool>,
 }
 
@@ -111,7 +111,7 @@ enum OperationOutcome {
 }
 
 impl History {
-    /// The times in the file count from `zero_us` on the monotonic clock.
+    /// Timestamps in the file are relative to `zero_us` on the monotonic clock.
     pub(crate) fn read(
         path: &Path,
         zero_us: u64,
@@ -167,7 +167,7 @@ impl History {
         }
     }
 
-    /// The longest period without any answer, between the first answer and the last: its start,
+    /// The longest period without any response, between the first response and the last: its start,
     /// relative to the start of the run, and its length. Both are accurate to 10 ms.
     pub(crate) fn silence(&self) -> Option<(u64, u64)> {
         let answers = self.answered.iter().enumerate().filter(|(_, answered)| **answered);

@@ -1,4 +1,4 @@
-//! Where the log of each node ends and what the node has committed, at the end of each bin.
+//! Each node's last log index and commit index at the end of each bin.
 
 use std::collections::BTreeMap;
 
@@ -6,23 +6,23 @@ use chaos_files::states::{NodeState, StateLine};
 
 use super::span::Span;
 
-/// The log of a node. A node that does not answer keeps its last values.
+/// A node's log indexes. An unresponsive node keeps its last values.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LogPoint {
     pub(crate) last: u64,
     pub(crate) commit: u64,
-    /// Whether the node has received a part of a snapshot in this bin.
+    /// Whether the node received a snapshot chunk in this bin.
     pub(crate) has_snapshot: bool,
     snapshot_bytes: u64,
 }
 
-/// A point for each node and bin. Empty if the system does not report the ends of its logs.
+/// One point per node and bin. Empty if the system does not report its last log indexes.
 #[derive(Debug, Default)]
 pub(crate) struct Logs {
     pub(crate) nodes: BTreeMap<u64, Vec<LogPoint>>,
 }
 
-/// The page has room for the logs of this many nodes.
+/// Maximum number of nodes whose logs fit on the page.
 const NODES_MAX: usize = 9;
 
 impl Logs {
@@ -42,13 +42,13 @@ impl Logs {
         points[bin] = LogPoint { has_snapshot: before.has_snapshot || has_received, ..first };
     }
 
-    /// Gives all nodes the same number of points.
+    /// Pads all nodes to the same number of points.
     pub(super) fn complete(&mut self) {
         let bins = self.nodes.values().map(Vec::len).max().unwrap_or(0);
         self.nodes.values_mut().for_each(|points| extend(points, bins, LogPoint::default()));
     }
 
-    /// The end of the longest log in a bin.
+    /// The highest last log index in a bin.
     pub(crate) fn longest(&self, bin: usize) -> u64 {
         self.nodes.values().map(|points| points[bin].last).max().unwrap_or(0)
     }

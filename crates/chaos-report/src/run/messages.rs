@@ -9,7 +9,7 @@ use chaos_files::messages::{FILE_NAME, MessageLine};
 const LINES_MAX: usize = 100_000;
 
 pub(crate) struct Messages {
-    /// The lines in the order of their times.
+    /// The lines in chronological order.
     pub(crate) lines: Vec<MessageLine>,
     pub(crate) line_counts: LineCounts,
 }

@@ -1,5 +1,5 @@
-//! Reads `load/bench/*.hgrm`: the latencies of one type of operation in each file, in the text
-//! format of HdrHistogram.
+//! Reads `load/bench/*.hgrm`: one latency distribution per operation type, in HdrHistogram's text
+//! format.
 
 use std::fs::File;
 use std::io::Read as _;
@@ -13,12 +13,12 @@ const CURVES_MAX: usize = 8;
 /// Maximum number of bytes to read from a file. The benchmark writes much smaller files.
 const BYTES_MAX: u64 = 1 << 20;
 
-/// The latency distribution of one type of operation.
+/// The latency distribution of one operation type.
 #[derive(Debug, PartialEq)]
 pub(crate) struct Percentiles {
     pub(crate) operation: String,
     pub(crate) count: u64,
-    /// Pairs of `1 / (1 - percentile)` and milliseconds. Both values rise.
+    /// Pairs of `1 / (1 - percentile)` and milliseconds, both ascending.
     pub(crate) points: Vec<(f64, f64)>,
 }
 
@@ -44,8 +44,8 @@ pub(crate) fn read(dir: &Path) -> Part<Vec<Percentiles>> {
     Ok(curves)
 }
 
-/// Returns `None` if the text has no line of numbers. The last line has the percentile 1, for which
-/// the x value would be infinite. So the number of operations is its x value.
+/// Returns `None` if the text has no data rows. The last row has percentile 1, whose x value would
+/// be infinite, so the operation count is used instead.
 fn parse(operation: String, text: &str) -> Option<Percentiles> {
     let mut points: Vec<(f64, f64)> = Vec::new();
     let mut count: u64 = 0;

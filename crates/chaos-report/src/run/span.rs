@@ -1,11 +1,11 @@
-//! The time that the page covers, and its division into bins.
+//! The time range that the page covers, and its division into bins.
 
 use chaos_files::results::Results;
 
 /// Maximum number of points in a series.
 pub(crate) const POINTS_MAX: u64 = 4_000;
 
-/// Possible widths of a bin, the finest first.
+/// The possible bin widths, finest first.
 const BINS_MS: [u64; 13] = [
     100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 60_000, 120_000, 300_000, 600_000,
     3_600_000,
@@ -13,7 +13,7 @@ const BINS_MS: [u64; 13] = [
 
 /// The time from the start of a run to its end, on the machine's monotonic clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(clippy::struct_field_names, reason = "all are microseconds, and say so")]
+#[expect(clippy::struct_field_names, reason = "the suffix is the unit")]
 pub(crate) struct Span {
     pub(crate) from_us: u64,
     pub(crate) length_us: u64,
@@ -24,7 +24,8 @@ impl Span {
     /// Takes the start and the end from the results. If these times are missing or contradict each
     /// other, the span covers the known faults.
     pub(crate) fn of(results: &Results) -> Self {
-        let known = results.faults.iter().flat_map(|it| [Some(it.at_mono_us), it.until_mono_us]);
+        let known =
+            results.faults.iter().flat_map(|fault| [Some(fault.at_mono_us), fault.until_mono_us]);
         let known: Vec<u64> = known.flatten().collect();
         let first = known.iter().min().copied().unwrap_or_default();
         let last = known.iter().max().copied().unwrap_or_default();
@@ -51,17 +52,17 @@ impl Span {
         usize::try_from(self.length_us.div_ceil(self.bin_us)).expect("at most POINTS_MAX")
     }
 
-    /// Microseconds from the start of the run to `mono_us`, limited to the span.
+    /// Microseconds from the start of the run to `mono_us`, clamped to the span.
     pub(crate) fn offset(self, mono_us: u64) -> u64 {
         mono_us.saturating_sub(self.from_us).min(self.length_us)
     }
 
-    /// Limits an instant to the span.
+    /// Clamps an instant to the span.
     pub(crate) fn clamped(self, mono_us: u64) -> u64 {
         self.from_us + self.offset(mono_us)
     }
 
-    /// The bin of an instant, or `None` if the instant lies outside the span.
+    /// The bin of an instant, or `None` if the instant is outside the span.
     pub(crate) fn bin(self, mono_us: u64) -> Option<usize> {
         let offset = mono_us.checked_sub(self.from_us)?;
         let bin = usize::try_from(offset / self.bin_us).ok()?;
@@ -86,6 +87,6 @@ mod tests {
         assert_eq!(endless.bins(), 4_000);
         let short = Span::new(1_000_000, 250_000);
         let bins = [999_999, 1_000_000, 1_249_999, 1_299_999, 1_300_000].map(|us| short.bin(us));
-        assert_eq!(bins, [None, Some(0), Some(2), Some(2), None], "the last bin is not cut");
+        assert_eq!(bins, [None, Some(0), Some(2), Some(2), None], "the last bin is not truncated");
     }
 }

@@ -1,5 +1,5 @@
-//! Reads `states.jsonl`, which has the state of each node ten times a second, and joins equal
-//! states into intervals.
+//! Reads `states.jsonl`, which samples each node ten times a second, and merges equal states into
+//! intervals.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,7 +10,7 @@ use chaos_files::states::{NodeState, Role, StateLine};
 use super::logs::Logs;
 use super::span::Span;
 
-/// How long the last observed state of a node counts, unless a new observation arrives.
+/// How long a node's last observed state remains valid without a new sample.
 const HOLD_US: u64 = 1_000_000;
 
 /// Maximum number of intervals for a node. A page could not show more.
@@ -26,13 +26,13 @@ pub(crate) enum Mode {
     Follower,
     Candidate,
     Learner,
-    /// The node answers, and the system reports no roles.
+    /// The node is responding, and the system does not report roles.
     Up,
     Down,
     Paused,
-    /// The process runs, but does not answer.
+    /// The process is running but unresponsive.
     Silent,
-    /// The node answered with a role that this version does not know.
+    /// The node reported a role unknown to this version.
     Other,
 }
 
@@ -126,14 +126,14 @@ impl States {
         let mut changes = changes.iter().peekable();
         let mut outdated = BTreeSet::new();
         states.line_counts = lines::each(path, |line: StateLine| {
-            while let Some(change) = changes.next_if(|it| it.mono_us <= line.mono_us) {
+            while let Some(change) = changes.next_if(|change| change.mono_us <= line.mono_us) {
                 if states.nodes.contains_key(&change.node) {
                     states.add(change, span);
                     outdated.insert(change.node);
                 }
             }
             states.logs.add(&line, span);
-            // The node may have answered the poll before the change.
+            // The node may have responded to the poll before the change.
             if !outdated.remove(&line.node) {
                 states.add(&line, span);
             }
@@ -145,7 +145,7 @@ impl States {
         Ok(states)
     }
 
-    /// How often another leader or another term followed.
+    /// How often the leader or its term changed.
     pub(crate) fn leader_changes(&self) -> u64 {
         (self.leader_terms.len() as u64).saturating_sub(1)
     }
@@ -168,7 +168,7 @@ impl States {
             intervals.push(StateInterval { from_us: at_us, to_us: hold_us, mode, term });
         }
 
-        // Without terms, the node that claimed to lead last is the new leader.
+        // Without terms, the last node to claim leadership is the new leader.
         let new = self.leader_terms.last().is_none_or(|newest| match state.term {
             0 => newest.node != state.node,
             term => (newest.term, newest.node) < (term, state.node),

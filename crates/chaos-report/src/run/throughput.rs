@@ -1,7 +1,7 @@
-//! The requests of all clients over time.
+//! Total throughput over time.
 //!
-//! A run has two loads, and only the first records its operations in `history.jsonl`. The second
-//! reports counts per interval, which this module adds to the bins of the history.
+//! A run has two workloads, and only the first records its operations in `history.jsonl`. The
+//! second reports counts per interval, which this module adds to the history's bins.
 
 use std::path::Path;
 
@@ -16,7 +16,8 @@ use super::history::{History, OutcomeCounts};
 use super::span::Span;
 use crate::text::{count, real};
 
-/// A load reports ten times a second. A file that ends longer before its load is incomplete.
+/// A workload reports ten times a second. If its file stops earlier than this before the workload
+/// does, the file is incomplete.
 const UNREPORTED_US_MAX: u64 = 1_000_000;
 
 struct Interval {
@@ -26,7 +27,7 @@ struct Interval {
     outcomes: OutcomeCounts,
 }
 
-/// Adds the second load to the counts of the bins. Runs of older releases lack its progress.
+/// Adds the second workload to the bins. Older releases did not record its progress.
 pub(super) fn add_second_load(history: &mut History, dir: &Path, results: &Results, span: Span) {
     let [_, second] = results.clients()[..] else { return };
     let Some(counts) = read(&dir.join(PROGRESS_FILE), second, span) else {
@@ -38,23 +39,23 @@ pub(super) fn add_second_load(history: &mut History, dir: &Path, results: &Resul
     }
 }
 
-/// Says whose requests the bins count.
+/// Describes which clients the bins cover.
 pub(crate) fn caption(history: &History, results: &Results) -> String {
     if !history.lacks_second_load {
         return "successful requests per second, all clients".to_owned();
     }
     let recorded = clients::recorded(results);
-    let part = count(rounded(recorded.report.map_or(0.0, |it| it.ops_per_s)));
+    let part = count(rounded(recorded.report.map_or(0.0, |report| report.ops_per_s)));
     let whole = count(rounded(average(results)));
     format!("{} clients only: {part} of {whole} requests per second", recorded.name)
 }
 
 /// The successful requests per second of all clients.
 pub(crate) fn average(results: &Results) -> f64 {
-    results.clients().iter().map(|it| it.ops_per_s).sum()
+    results.clients().iter().map(|report| report.ops_per_s).sum()
 }
 
-/// The counts for each bin. `None` unless the file is intact and agrees with the load's report.
+/// The counts per bin. `None` unless the file is intact and matches the workload's report.
 fn read(path: &Path, report: &LoadReport, span: Span) -> Option<Vec<OutcomeCounts>> {
     // Only a corrupt report has larger counts, and they would overflow the bins.
     u32::try_from(report.ok.max(report.failed).max(report.unknown)).ok()?;

@@ -68,7 +68,7 @@ fn report_opens_in_a_browser() {
     assert!(seen.dom.contains("data-near=\"600 0 1300 "), "{:?}", seen.dom.find("data-near"));
     assert!(seen.dom.contains("data-all=\"0 0 3000 "));
 
-    // A link to a fault zooms to it as well. The keyboard reaches the link of each fault.
+    // A link to a fault zooms to it as well. Each link is keyboard-accessible.
     let act = "<script>document.querySelector('#fault-1 a').click();\
         document.body.dataset.near = document.querySelector('svg.z').getAttribute('viewBox');\
         document.body.dataset.focus = document.activeElement.hash + ' ' + location.hash;</script></body>";
@@ -82,16 +82,16 @@ fn report_opens_in_a_browser() {
         "<script>fetch('http://127.0.0.1:9/x'); nothing.at.all;</script></body>",
     );
     let seen = open(&browser, dir.path(), &bad);
-    assert!(seen.said.contains("CONSOLE"), "an error goes unseen:\n{}", seen.said);
+    assert!(seen.said.contains("CONSOLE"), "the error went undetected:\n{}", seen.said);
     assert!(
         seen.said.contains("Content Security Policy"),
-        "the policy lets it leave:\n{}",
+        "the policy did not block the request:\n{}",
         seen.said
     );
-    assert!(asked(&seen.net).is_empty(), "the policy stops it before the network");
+    assert!(asked(&seen.net).is_empty(), "the request must not reach the network");
     let loose = bad.replace("http-equiv=\"Content-Security-Policy\"", "name=\"none\"");
     let seen = open(&browser, dir.path(), &loose);
-    assert!(asked(&seen.net).contains(&"http://127.0.0.1:9/x"), "a request goes unseen");
+    assert!(asked(&seen.net).contains(&"http://127.0.0.1:9/x"), "the request went undetected");
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn report_is_complete_without_javascript() {
     }
 }
 
-/// Opens the address of a fault, as a reader does who got it from somebody else.
+/// Opens a fault's permalink directly, as if it had been shared.
 #[test]
 fn fault_link_zooms_to_the_fault() {
     let Some(browser) = chromium() else { return };
@@ -125,8 +125,8 @@ fn fault_link_zooms_to_the_fault() {
     assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
 }
 
-/// Loads the page in frames of several widths, because the window of a browser has a minimum width.
-/// The script of the test measures the page and reports by the console.
+/// Loads the page in frames of several widths, because a browser window has a minimum width. An
+/// injected script measures the page and logs to the console.
 pub(crate) fn widths(browser: &Path, dir: &Path, page: &str) {
     let measure = "<script>const all = document.documentElement;\
         console.log('width', innerWidth, all.scrollWidth <= innerWidth ? 'fits' : 'scrolls sideways');</script></body>";

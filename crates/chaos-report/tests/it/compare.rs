@@ -30,7 +30,7 @@ fn compared(before: &tempfile::TempDir, after: &tempfile::TempDir) -> Comparison
 }
 
 fn trend(comparison: &Comparison, name: &str) -> (Trend, String) {
-    let figure = comparison.figures().iter().find(|it| it.name == name).unwrap();
+    let figure = comparison.figures().iter().find(|figure| figure.name == name).unwrap();
     (figure.verdict, figure.difference())
 }
 
@@ -47,7 +47,7 @@ fn clear_differences_are_better_or_worse() {
     assert_eq!(judged("write_outages"), (Trend::NotCompared, "no change per fault".to_owned()));
     assert_eq!(judged("median_outage_us"), (Trend::Worse, "70 times worse".to_owned()));
     assert_eq!(judged("longest_outage_us"), (Trend::Worse, "57 times worse".to_owned()));
-    // 45 operations per second of each type of clients, and then 5 and 45.
+    // 45 operations per second from each client group, and then 5 and 45.
     assert_eq!(judged("operations_per_s"), (Trend::Worse, "-44 %, worse".to_owned()));
     assert_eq!(judged("latency_p50_us"), (Trend::Same, "+4 %, within noise".to_owned()));
     assert_eq!(judged("latency_p99_us"), (Trend::Better, "-65 %, better".to_owned()));
@@ -112,7 +112,7 @@ fn the_page_shows_both_runs_on_the_same_axes() {
     assert!(page.contains("<th>raft</th><th>etcd</th><th>etcd compared with raft</th>"));
     let ids: Vec<&str> =
         page.split(" id=\"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
-    assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), ids.len(), "an identifier occurs twice");
+    assert_eq!(ids.iter().collect::<BTreeSet<_>>().len(), ids.len(), "duplicate element ID");
     if let Some(browser) = test_support::chromium() {
         crate::browser::widths(&browser, long.path(), &page);
     }
@@ -148,8 +148,8 @@ fn a_busy_machine_allows_no_verdict() {
         results["environment"]["other_programs"] = "63 % of the processor time".into();
     });
     let comparison = compared(&before, &after);
-    assert!(comparison.figures().iter().all(|it| it.verdict == Trend::NotCompared));
-    assert!(comparison.notes()[0].starts_with("etcd: other programs used 63 % of the processor"));
+    assert!(comparison.figures().iter().all(|figure| figure.verdict == Trend::NotCompared));
+    assert!(comparison.notes()[0].starts_with("etcd: other processes used 63 % of the CPU time"));
     assert_eq!(trend(&comparison, "median_outage_us").1, "70 times as high, may be noise");
 }
 
@@ -157,13 +157,13 @@ fn a_busy_machine_allows_no_verdict() {
 fn the_runs_are_named_after_their_difference() {
     let usual = run(3, 13_000, |_| ());
     let names = |other: &tempfile::TempDir| compared(other, &usual).names().join(" ");
-    assert_eq!(names(&run(0, 0, |_| ())), "calm chaos");
+    assert_eq!(names(&run(0, 0, |_| ())), "baseline chaos");
     let renamed = run(3, 13_000, |results| results["scenario"] = "<b>\"mine".into());
     assert_eq!(names(&renamed), "<b>\"mine three-secon…");
     assert_eq!(names(&usual), "first second");
     let file = usual.path().join("compare.html");
     compared(&renamed, &usual).write(&file).unwrap();
-    assert!(!std::fs::read_to_string(file).unwrap().contains("\"mine"), "a name is text");
+    assert!(!std::fs::read_to_string(file).unwrap().contains("\"mine"), "names are escaped");
 }
 
 #[test]
@@ -190,16 +190,17 @@ fn a_longer_run_is_not_worse_for_its_length() {
 
 #[test]
 fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
-    let calm = run(0, 0, |results| {
+    let baseline = run(0, 0, |results| {
         results["registers"]["latency_us"]["mean"] = 1_000.into();
     });
     let chaos = run(8, 13_000, |chaos| {
         chaos["registers"]["latency_us"]["mean"] = 1_250.into();
-        chaos["calm"] = results(calm.path());
+        chaos["calm"] = results(baseline.path());
     });
     let figures = chaos_report::calm_figures(&results(chaos.path()).to_string());
-    let rows =
-        figures.iter().map(|it| [it.title, &it.values().join("|"), &it.difference()].join("|"));
+    let rows = figures
+        .iter()
+        .map(|figure| [figure.title, &figure.values().join("|"), &figure.difference()].join("|"));
     let expected = [
         "requests per second|90|90|no change",
         "average latency|1.00 ms|1.25 ms|+25 %, within noise",
@@ -209,10 +210,12 @@ fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
 
     let section = |page: &str| between(page, "<section id=\"calm\"", "</section>").to_owned();
     let without_files = section(&report(chaos.path()));
-    assert!(without_files.contains("1.25 ms") && without_files.contains("the calm run is missing"));
-    std::fs::rename(calm.path(), chaos.path().join("calm")).unwrap();
+    assert!(
+        without_files.contains("1.25 ms") && without_files.contains("the baseline run is missing")
+    );
+    std::fs::rename(baseline.path(), chaos.path().join("calm")).unwrap();
     let page = report(chaos.path());
-    assert!(section(&page).contains("Timeline of calm: 3.00 s with 0 faults"));
+    assert!(section(&page).contains("Timeline of baseline: 3.00 s with 0 faults"));
     assert!(section(&page).contains("Timeline of chaos: 3.00 s with 8 faults"));
     if let Some(browser) = test_support::chromium() {
         crate::browser::widths(&browser, chaos.path(), &page);

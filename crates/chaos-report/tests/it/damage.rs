@@ -1,5 +1,5 @@
-//! If a file of the run is missing or damaged, the page leaves out the section that needs it, and
-//! says so. Without `results.json` there is no page, but one clear error.
+//! If a run file is missing or corrupt, the page replaces the affected section with a note. A
+//! missing `results.json` is a clear error.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -20,7 +20,7 @@ fn missing_file_drops_only_its_section() {
     ];
     for (name, note, lost) in parts {
         let dir = copy();
-        assert!(report(dir.path()).contains(lost), "{lost} belongs to the page");
+        assert!(report(dir.path()).contains(lost), "{lost} should be on the page");
         let path = dir.path().join(name);
         let removed = if path.is_dir() {
             std::fs::remove_dir_all(&path)
@@ -31,10 +31,7 @@ fn missing_file_drops_only_its_section() {
         let page = report(dir.path());
         assert!(page.contains(note), "{name}");
         assert!(!page.contains(lost), "{name}");
-        assert!(
-            page.contains(CLAIM) && page.contains(">Faults<"),
-            "{name} costs more than its panel"
-        );
+        assert!(page.contains(CLAIM) && page.contains(">Faults<"), "{name} affects other sections");
     }
 }
 
@@ -48,7 +45,7 @@ fn results_alone_are_enough() {
     let least = serde_json::json!({"schema": "raft-chaos/1", "scenario": "s", "verdict": "FAIL", "why": "w"});
     set_results(alone.path(), &least);
     let page = report(alone.path());
-    assert!(page.contains("there was no fault") && page.contains("the run has no checks"));
+    assert!(page.contains("no fault occurred") && page.contains("the run has no checks"));
 }
 
 #[test]
@@ -62,8 +59,11 @@ fn damaged_lines_are_left_out_and_counted() {
         std::fs::write(path, text).unwrap();
     }
     let page = report(dir.path());
-    assert!(page.contains("history.jsonl: 4 damaged lines left out, of 148"), "torn at both ends");
-    assert!(page.contains("states.jsonl: 4 damaged lines left out, of 91"));
+    assert!(
+        page.contains("history.jsonl: 4 corrupt lines skipped, out of 148"),
+        "torn at both ends"
+    );
+    assert!(page.contains("states.jsonl: 4 corrupt lines skipped, out of 91"));
     assert!(page.contains(">Throughput<") && page.contains(">Nodes<"));
 }
 
@@ -126,7 +126,7 @@ fn without_results_there_is_one_clear_error() {
     assert!(matches!(fails("{"), ReportError::Damaged { .. }));
     let schema = fails("{\"schema\":\"raft-chaos/2\"}").to_string();
     assert!(
-        schema.ends_with("has schema \"raft-chaos/2\", but this program reads \"raft-chaos/1\""),
+        schema.ends_with("has schema \"raft-chaos/2\", but this version reads \"raft-chaos/1\""),
         "{schema}"
     );
     assert!(matches!(

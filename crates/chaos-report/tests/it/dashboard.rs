@@ -1,6 +1,5 @@
-//! Serves the live page as `chaos-ctl` does. The page must draw the events that it receives, and
-//! its buttons must send the right commands. The test needs Chromium. On a machine without Chromium
-//! it reports that it was skipped.
+//! Serves the dashboard as `chaos-ctl` does. It must draw the events that it receives, and its
+//! buttons must send the right commands. Skipped without Chromium.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -37,7 +36,7 @@ const PRESS: &str = "<script>const look = setInterval(function () {\
     clearInterval(look); document.querySelector('#nodes button').click(); }, 20);</script>\
     <img src=\"/late\" alt=\"\"></body>";
 
-/// The state that the threads of the server share.
+/// State shared by the server threads.
 struct Server {
     page: String,
     /// The body of the command that the page has sent.
@@ -51,16 +50,16 @@ impl Server {
         thread::scope(|scope| {
             wait_for("the browser to exit", || {
                 while let Ok((stream, _)) = listener.accept() {
-                    scope.spawn(move || self.answer(stream));
+                    scope.spawn(move || self.respond(stream));
                 }
                 browser.is_finished()
             });
         });
     }
 
-    /// Answers one request. The answer to `/late` waits until the page has sent its command,
-    /// because the browser ends the test as soon as the page has loaded completely.
-    fn answer(&self, mut stream: TcpStream) {
+    /// Handles one request. `/late` blocks until the page has sent its command, because the browser
+    /// exits as soon as the page has finished loading.
+    fn respond(&self, mut stream: TcpStream) {
         stream.set_read_timeout(Some(TIME_LIMIT)).unwrap();
         let Some((path, body)) = request(&stream) else { return };
         let (kind, reply) = match path.as_str() {
@@ -73,14 +72,14 @@ impl Server {
                 ("text/event-stream", lines.concat())
             }
             "GET /late" => {
-                wait_for("the command of the page", || self.pressed.get());
+                wait_for("the page's command", || self.pressed.get());
                 ("text/plain", String::new())
             }
             "GET /" => ("text/html", self.page.clone()),
             _ => ("text/plain", String::new()),
         };
         let head = format!("HTTP/1.1 200 OK\r\nContent-Type: {kind}\r\nConnection: close\r\n\r\n");
-        // The browser may have closed the connection, and then it needs no answer.
+        // The browser may already have closed the connection.
         drop(stream.write_all(format!("{head}{reply}").as_bytes()));
     }
 }
@@ -95,7 +94,7 @@ fn request(stream: &TcpStream) -> Option<(String, String)> {
         lines.push(std::mem::take(&mut line).to_ascii_lowercase());
     }
     let length = lines.iter().find_map(|line| line.strip_prefix("content-length:"));
-    let mut body = vec![0; length.map_or(0, |it| it.trim().parse().unwrap())];
+    let mut body = vec![0; length.map_or(0, |value| value.trim().parse().unwrap())];
     reader.read_exact(&mut body).ok()?;
     let mut words = lines.first()?.split(' ');
     let verb = words.next()?.to_ascii_uppercase();
@@ -133,7 +132,7 @@ fn page_draws_its_feed_and_sends_commands() {
         "n1 leads (term 3)",
         "n2 paused; writes did not stop",
         "data-do=\"resume\" data-target=\"n2\"",
-        "start a load",
+        "start workload",
         "<strong id=\"verdict\">LIVE</strong>",
     ] {
         assert!(seen.dom.contains(part), "{part} is missing in {}", seen.dom);
@@ -154,7 +153,7 @@ const RESIZE: &str = "<script>const box = document.createElement('div');\
     chart.tick(1e6); chart.sample({ mono_us: 2e6, length_us: 1e6, ok: 1, failed: 7, unknown: 0 });\
     chart.event({ mono_ns: 9e10, kind: 'fault', fault: 'partition', number: 1 }); chart.tick(1e8);\
     for (const width of [350, 1000]) { box.style.width = width + 'px'; chart.draw();\
-    const isCut = Array.from(svg.querySelectorAll('text')).some((it) => it.getBBox().x < 0);\
+    const isCut = Array.from(svg.querySelectorAll('text')).some((text) => text.getBBox().x < 0);\
     seen.push(svg.textContent.includes('7 failed') + (isCut ? ' cut' : ' whole')); }\
     document.title = 'seen: ' + seen;</script></body>";
 

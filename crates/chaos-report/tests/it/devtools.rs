@@ -24,7 +24,8 @@ pub(crate) struct Tab(String);
 
 impl Browser {
     pub(crate) fn start(program: &Path, profile: &Path) -> Self {
-        // The browser reads its commands from descriptor 3, and writes the answers to descriptor 4.
+        // The browser reads its commands from descriptor 3, and writes the responses to
+        // descriptor 4.
         let mut command = Command::new("sh");
         command.args(["-c", "exec \"$@\" 3<&0 4>&1 </dev/null >&2", "sh"]).arg(program);
         command.args(chromium_flags(profile)).arg("--remote-debugging-pipe");
@@ -54,7 +55,7 @@ impl Browser {
         let input = self.child.0.stdin.as_mut().unwrap();
         write!(input, "{command}\0").unwrap();
         loop {
-            let mut message = self.messages.recv_timeout(TIME_LIMIT).expect("the browser answers");
+            let mut message = self.messages.recv_timeout(TIME_LIMIT).expect("the browser responds");
             if message["id"] == self.number {
                 assert!(message["error"].is_null(), "{method}: {message}");
                 return message["result"].take();
@@ -94,10 +95,10 @@ impl Browser {
         result["result"]["value"].clone()
     }
 
-    /// The text of an element, as soon as it meets a condition.
+    /// Waits until an element's text satisfies a predicate, and returns it.
     pub(crate) fn text(&mut self, tab: &Tab, of: &str, is: impl Fn(&str) -> bool) -> String {
         let expression = format!("document.querySelector({of:?})?.innerText ?? ''");
-        wait_for(&format!("the right text of {of}"), || {
+        wait_for(&format!("the expected text in {of}"), || {
             let value = self.value(tab, &expression);
             value.as_str().filter(|text| is(text)).map(str::to_owned)
         })
@@ -119,7 +120,7 @@ impl Browser {
         }
     }
 
-    /// Clicks on a button, as soon as it is there and enabled.
+    /// Clicks a button once it exists and is enabled.
     pub(crate) fn click(&mut self, tab: &Tab, button: &str) {
         let expression = format!(
             "(button => button && button.ariaDisabled !== 'true' && (button.click(), true))(document.querySelector({button:?}))"

@@ -1,4 +1,4 @@
-//! The steps of elections and the logs of the nodes.
+//! Election steps and replication lag.
 
 use std::io::Write as _;
 
@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::support::{between, copy, report};
 
-/// The fault of the handmade run kills n1 at this time.
+/// The fixture's fault kills n1 at this time.
 pub(crate) const KILL_US: u64 = 5_001_000_000;
 
 #[test]
@@ -27,7 +27,7 @@ fn a_close_up_has_the_true_times_of_the_steps() {
     }
     let page = report(dir.path());
     let steps = between(&page, "The election, step by step", "</table>");
-    assert!(steps.contains("+9.00 ms</td><td>n2 has a majority of the votes"), "{steps}");
+    assert!(steps.contains("+9.00 ms</td><td>n2 wins a majority of the votes"), "{steps}");
     for interval in
         ["n1 down, 1.00 s to ", "n2 candidate, 1.00 s to 1.01 s", "n2 leader in term 2, 1.01 s"]
     {
@@ -54,7 +54,7 @@ fn no_text_of_a_message_ends_the_data_of_the_replay() {
     let message =
         json!({"mono_us": KILL_US + 500, "node": 2, "from": 2, "to": 3, "kind": "</script>"});
     std::fs::write(dir.path().join("messages.jsonl"), format!("damaged\n{message}\n")).unwrap();
-    assert!(report(dir.path()).contains("messages.jsonl is damaged, so no failover is replayed"));
+    assert!(report(dir.path()).contains("messages.jsonl is corrupt, so no failover is replayed"));
     std::fs::write(dir.path().join("messages.jsonl"), format!("{message}\n")).unwrap();
     let page = report(dir.path());
     let data = between(&page, "id=\"replays\">", "</script>").trim_start_matches("id=\"replays\">");

@@ -1,4 +1,4 @@
-//! The report of a foreign system shows only what the system reports and promises.
+//! The report of a third-party system shows only what the system reports and promises.
 
 use std::path::Path;
 
@@ -8,7 +8,7 @@ use tempfile::TempDir;
 
 use crate::support::{between, copy, report, results, set_results};
 
-/// The handmade run as the run of a system without terms.
+/// The fixture, converted to a run of a system without terms.
 fn foreign(change: impl Fn(&mut Value)) -> TempDir {
     let dir = copy();
     let mut results = results(dir.path());
@@ -61,7 +61,7 @@ fn report_of_appends_charts_the_only_clients() {
         results["judgement"]["verdict"] = "violation".into();
     });
     let page = report(dir.path());
-    assert!(page.contains("count from the start of the clients, at 0.50 s of the run"));
+    assert!(page.contains("relative to client startup, 0.50 s into the run"));
     assert!(page.contains(">append clients, from request to response"));
     assert!(!page.contains("read-write") && !page.contains("no report"));
 }
@@ -85,5 +85,5 @@ fn unpromised_loss_is_shown_beside_its_fault() {
     let comparison = Comparison::read([dir.path(), safe.path()]).unwrap();
     assert_eq!(comparison.names(), ["everysec", "always"]);
     let note = "everysec: \"no acknowledged write lost\" failed, but is not promised";
-    assert!(comparison.notes().iter().any(|it| it == note), "{:?}", comparison.notes());
+    assert!(comparison.notes().iter().any(|actual| actual == note), "{:?}", comparison.notes());
 }

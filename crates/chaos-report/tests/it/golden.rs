@@ -1,9 +1,8 @@
-//! The same run always gives the same page, byte for byte. The test compares the page with
-//! `tests/golden.html`.
+//! The page is deterministic, byte for byte, and matches `tests/golden.html`.
 //!
-//! `UPDATE_GOLDENFILES=1 cargo test -p chaos-report golden` replaces that file. Open the new file
-//! in a browser before you commit it. It does not contain the style sheet and the script, because
-//! both are files of their own.
+//! `UPDATE_GOLDENFILES=1 cargo test -p chaos-report golden` regenerates that file. Open it in a
+//! browser before you commit it. It excludes the style sheet and the script, which are separate
+//! files.
 
 use std::path::Path;
 
@@ -27,8 +26,7 @@ fn page_matches_the_golden_file() {
     assert!(markup == kept, "the page differs from tests/golden.html, first in {differs:?}");
 }
 
-/// The page must not contain a scheme with a host, because a browser could load something from
-/// there.
+/// The page must not contain an absolute URL, because a browser could load it.
 #[test]
 fn the_page_names_no_host() {
     let page = support::report(support::copy().path());

@@ -1,4 +1,4 @@
-//! The page shows names and messages from a run as text, because broken processes wrote them.
+//! The page escapes names and messages from a run, because faulty processes wrote them.
 
 use serde_json::Value;
 
@@ -16,8 +16,8 @@ fn poison(value: &mut Value, keep: &[&str]) {
                 *text = format!("{text}{HOSTILE}");
             }
         }
-        Value::Array(all) => all.iter_mut().for_each(|it| poison(it, keep)),
-        Value::Object(fields) => fields.values_mut().for_each(|it| poison(it, keep)),
+        Value::Array(all) => all.iter_mut().for_each(|item| poison(item, keep)),
+        Value::Object(fields) => fields.values_mut().for_each(|field| poison(field, keep)),
         Value::Null | Value::Bool(_) | Value::Number(_) => (),
     }
 }
@@ -50,10 +50,10 @@ fn no_text_becomes_markup() {
     std::fs::write(dir.path().join("scenario.yaml"), HOSTILE).unwrap();
 
     let page = report(dir.path());
-    assert_eq!(tags(&page), 2, "a name has become a script");
+    assert_eq!(tags(&page), 2, "a name injected a script");
     assert!(!page.contains("<img") && !page.contains('\0') && !page.contains('\u{202e}'));
     assert!(!page.contains("href=\"javascript:"));
-    assert!(page.contains("&lt;/script&gt;&lt;script&gt;alert(1)"), "it is shown as what it is");
+    assert!(page.contains("&lt;/script&gt;&lt;script&gt;alert(1)"), "it is displayed verbatim");
     assert!(page.contains("&lt;img src=x onerror=alert(3)&gt;"));
     assert!(page.contains("href=\"./javascript%3Aalert%284%29\""));
 }
@@ -71,10 +71,10 @@ fn violation_precedes_the_checks() {
     results["claims"][0]["evidence"] = words.into();
     set_results(dir.path(), &results);
     let page = report(dir.path());
-    let account = page.find(words).expect("the words of the judge");
-    let claims = page.find("id=\"claims\"").expect("the claims");
-    assert!(account < claims, "the account comes first");
-    assert_eq!(page.matches(words).count(), 2, "in the account, and as evidence of the claim");
+    let account = page.find(words).expect("the checker's explanation");
+    let claims = page.find("id=\"claims\"").expect("the checks");
+    assert!(account < claims, "the explanation comes first");
+    assert_eq!(page.matches(words).count(), 2, "in the explanation, and as the check's evidence");
     assert!(page.contains("<header class=\"fail\">"));
 }
 

@@ -1,4 +1,4 @@
-//! The report of an hour with a thousand faults stays small enough to send by mail.
+//! The report of a one-hour run with a thousand faults stays small enough to email.
 
 use std::fmt::Write as _;
 
@@ -78,6 +78,6 @@ fn an_hour_is_not_longer_than_a_megabyte() {
         between(&page, "<table class=\"faults stack\">", "</table>").matches("<tr id=").count();
     assert_eq!(rows, 300);
     let saved = page.matches(">save</a>").count();
-    assert!(saved < 150, "what does not fit is not carried: {saved}");
-    assert_eq!(page.matches("<a href=\"./file").count(), 150, "and yet is named");
+    assert!(saved < 150, "files over the budget are not embedded: {saved}");
+    assert_eq!(page.matches("<a href=\"./file").count(), 150, "all files are listed");
 }

@@ -1,4 +1,4 @@
-//! Counts the numbers of the page a second time, directly from the files of the run.
+//! Recomputes the page's numbers directly from the run files.
 
 use serde_json::Value;
 
@@ -6,11 +6,11 @@ use crate::support::{between, kept, report, results};
 
 fn bins(page: &str) -> Value {
     let text = between(page, "<script type=\"application/json\" id=\"bins\">", "</script>");
-    serde_json::from_str(text).expect("the page carries its bins as JSON")
+    serde_json::from_str(text).expect("the page embeds its bins as JSON")
 }
 
 fn numbers(value: &Value) -> Vec<u64> {
-    value.as_array().expect("a list").iter().map(|it| it.as_u64().expect("a count")).collect()
+    value.as_array().expect("a list").iter().map(|item| item.as_u64().expect("a count")).collect()
 }
 
 fn history() -> Vec<Value> {
@@ -24,14 +24,13 @@ fn every_operation_is_in_one_bin() {
     assert_eq!(bins["bin"], 100);
     let [ok, failed, unknown] = ["ok", "failed", "unknown"].map(|name| numbers(&bins[name]));
     assert_eq!([ok.len(), failed.len(), unknown.len()], [30; 3], "three seconds of 100 ms");
-    let ends = |word: &str| history().iter().filter(|it| it["outcome"] == *word).count() as u64;
-    let answered = history().iter().filter(|it| it["outcome"].is_object()).count() as u64;
+    let ends = |word: &str| history().iter().filter(|op| op["outcome"] == *word).count() as u64;
+    let answered = history().iter().filter(|op| op["outcome"].is_object()).count() as u64;
     assert_eq!(ok.iter().sum::<u64>(), answered);
     assert_eq!(failed.iter().sum::<u64>(), ends("fail"));
     assert_eq!(unknown.iter().sum::<u64>(), ends("unknown"));
-    // Counted by hand: the clients sent an operation every 20 ms, and none was answered from 1.00 s
-    // to 1.24 s.
-    assert_eq!(ok[8..14], [5, 5, 0, 0, 3, 5], "by the time of return");
+    // The clients sent an operation every 20 ms, and none succeeded from 1.00 s to 1.24 s.
+    assert_eq!(ok[8..14], [5, 5, 0, 0, 3, 5], "binned by return time");
 }
 
 /// Quantiles may be off by 3 %, the width of a bucket. The longest latency is exact.
@@ -41,7 +40,7 @@ fn latencies_are_those_of_the_history() {
     let [p50, longest] = ["p50", "max"].map(|name| numbers(&bins[name]));
     for bin in [0, 5, 13, 28] {
         let mut took: Vec<u64> = Vec::new();
-        for operation in history().iter().filter(|it| it["outcome"].is_object()) {
+        for operation in history().iter().filter(|op| op["outcome"].is_object()) {
             let time = |name: &str| operation[name].as_u64().unwrap() / 1000;
             if time("returned_ns") / 100_000 == bin as u64 {
                 took.push(time("returned_ns") - time("called_ns"));
@@ -63,7 +62,7 @@ fn the_costs_count_confirmed_faults() {
     let mut gaps: Vec<u64> = confirmed.map(|fault| fault["gap_us"].as_u64().unwrap()).collect();
     gaps.sort_unstable();
     assert_eq!(gaps, [30_000, 50_000, 240_000]);
-    assert_eq!(results["gaps"]["median_us"], gaps[1], "and as the run itself says");
+    assert_eq!(results["gaps"]["median_us"], gaps[1], "matches the run's own median");
     let page = report(dir.path());
     for cost in ["1 kill: writes stopped for 50 ms", "1 leader kill: writes stopped for 240 ms"] {
         assert!(page.contains(cost), "{cost}");
@@ -77,17 +76,14 @@ fn the_costs_count_confirmed_faults() {
 #[test]
 fn the_longest_silence_is_that_of_the_history() {
     let mut ends: Vec<u64> = Vec::new();
-    for operation in history().iter().filter(|it| it["outcome"].is_object()) {
+    for operation in history().iter().filter(|op| op["outcome"].is_object()) {
         ends.push(operation["returned_ns"].as_u64().unwrap() / 1000);
     }
     ends.sort_unstable();
     let exact = ends.windows(2).map(|pair| pair[1] - pair[0]).max().unwrap();
-    assert_eq!(
-        exact, 259_581,
-        "between answers, of which the silence is what fills whole hundredths"
-    );
+    assert_eq!(exact, 259_581, "the exact gap; the report counts only whole 10 ms bins");
     let page = report(crate::support::copy().path());
-    assert!(page.contains("was 250 ms. It began at 0.99 s."));
+    assert!(page.contains("was 250 ms. It started at 0.99 s."));
 }
 
 #[test]
@@ -99,8 +95,8 @@ fn different_operation_counts_get_a_note() {
     crate::support::set_results(dir.path(), &results);
     let page = report(dir.path());
     assert!(page.contains(
-        "129 answered operations, 10 failed ones, and 5 with unknown outcome, but the clients report 7, \
-         10 and 5"
+        "129 successful operations, 10 failed, and 5 with unknown outcome, but the clients report \
+         7, 10 and 5"
     ));
 }
 

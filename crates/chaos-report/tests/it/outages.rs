@@ -1,4 +1,4 @@
-//! Overlapping faults have a common outage. It counts once.
+//! An outage shared by overlapping faults counts once.
 
 use serde_json::json;
 
@@ -19,10 +19,10 @@ fn an_outage_of_two_faults_counts_once() {
     assert_eq!(dots(&page), 2);
     let row = between(&page, "<tr id=\"fault-4\"", "</tr>");
     assert!(row.contains(">same outage as #2</td>"), "{row}");
-    assert!(page.contains("1 kill: no further outage"));
+    assert!(page.contains("1 kill: no additional outage"));
 }
 
-/// Each kind has a row with its name, so that no two kinds look the same.
+/// Each fault type has a labelled row, so that no two types look the same.
 #[test]
 fn ten_kinds_have_ten_rows() {
     let kinds = [
@@ -55,6 +55,7 @@ fn ten_kinds_have_ten_rows() {
         let name = format!(">{}<tspan class=\"dim\" dx=\"5\">6</tspan>", kind.replace('_', " "));
         assert!(chart.contains(&name), "{name}");
     }
-    // Kill: 2, 402, 802, 1202, 1602 and 2002 ms. Of two values in the middle, the higher is the median.
+    // Kill: 2, 402, 802, 1202, 1602 and 2002 ms. Of two values in the middle, the higher is the
+    // median.
     assert!(chart.contains(">1.20 s</text>"), "{chart}");
 }

@@ -21,7 +21,7 @@ fn the_overview_fits_the_first_screen() {
     let Some(program) = chromium() else { return };
     let dir = copy();
     let passed = results(dir.path());
-    // The tallest overview: a failure with long texts, a comparison, and every kind of fault.
+    // The tallest overview: a failure with long texts, a comparison, and every fault type.
     let mut failed = passed.clone();
     failed["verdict"] = "FAIL".into();
     failed["claims"][0]["verdict"] = "fail".into();
@@ -37,7 +37,7 @@ fn the_overview_fits_the_first_screen() {
         let tab = browser.open(&format!("file://{}", path.display()), [1280, 800]);
         assert_eq!(browser.value(&tab, OFF_SCREEN), json!([]), "{}", results["verdict"]);
         let links = "[...document.querySelectorAll('nav a')].map(link => link.hash)";
-        let sections = "[...document.querySelectorAll('section')].map(it => '#' + it.id)";
+        let sections = "[...document.querySelectorAll('section')].map(section => '#' + section.id)";
         assert_eq!(browser.value(&tab, links), browser.value(&tab, sections));
     }
 }

@@ -1,4 +1,4 @@
-//! The timeline as a picture of its own.
+//! The timeline as a standalone image.
 
 use std::os::unix::fs::{FileTypeExt as _, symlink};
 use std::process::Command;
@@ -16,10 +16,10 @@ fn the_picture_stands_alone_in_both_schemes() {
     assert_ne!(light, dark);
     for picture in [light, dark] {
         assert!(picture.starts_with("<svg xmlns=\"http://www.w3.org/2000/svg\""));
-        // Nothing but the namespace has an address, so the picture loads nothing.
+        // The namespace is the only URL, so the image loads nothing.
         assert_eq!(picture.matches("//").count(), 1);
         assert!(!picture.contains("<script") && !picture.contains("@import"));
-        // Every pattern that a shape uses is in the picture.
+        // Every pattern that a shape uses is in the image.
         for id in picture.split("url(#").skip(1).filter_map(|rest| rest.split(')').next()) {
             assert!(picture.contains(&format!("id=\"{id}\"")), "{id}");
         }
@@ -50,7 +50,7 @@ fn picture_keeps_symlinks_and_fifos() {
     let dir = copy();
     let [target, link, fifo] = ["target.svg", "link.svg", "fifo"].map(|name| dir.path().join(name));
     symlink("target.svg", &link).unwrap();
-    // The target is first missing, and then an older picture.
+    // The target is first missing, and then an older image.
     for _ in 0..2 {
         chaos_report::write_pictures(dir.path(), &link).unwrap();
         assert!(link.is_symlink());

@@ -1,4 +1,4 @@
-//! Stepping, pausing and pacing in the report's replay and in the slow motion. Needs Chromium.
+//! Stepping, pausing and pacing in the report's replay and in slow motion. Needs Chromium.
 
 use std::path::Path;
 

@@ -40,7 +40,7 @@ fn the_heading_names_the_reason_of_a_failure() {
 #[test]
 fn a_run_with_stale_reads_says_so_above() {
     let dir = copy();
-    let words = "This run asked for stale reads";
+    let words = "This run requested stale reads";
     assert!(!report(dir.path()).contains(words));
     let scenario = "name: three-seconds\nload:\n  read_from: any\n  consistency: stale\n";
     std::fs::write(dir.path().join("scenario.yaml"), scenario).unwrap();
@@ -60,8 +60,9 @@ fn cells_of_stacked_tables_name_their_column() {
         let row = between(body, "<tr", "</tr>");
         let names = row.split("data-column=\"").skip(1).filter_map(|rest| rest.split('"').next());
         let names: Vec<&str> = names.collect();
-        let expected =
-            columns[columns.len() - names.len()..].iter().map(|it| it.replace('#', "Fault"));
+        let expected = columns[columns.len() - names.len()..]
+            .iter()
+            .map(|column| column.replace('#', "Fault"));
         assert_eq!(names, expected.collect::<Vec<_>>());
     }
 }

@@ -1,5 +1,5 @@
-//! A handmade run of three seconds. n1 leads in term 1, and is killed after one second. Then n2
-//! leads in term 2, and n3 is first paused and later killed.
+//! The fixture: a synthetic three-second run. n1 leads in term 1, and is killed after one second.
+//! Then n2 leads in term 2, and n3 is first paused and later killed.
 
 use std::path::{Path, PathBuf};
 
@@ -32,7 +32,7 @@ fn copy_into(from: &Path, to: &Path) {
 
 /// Writes the report of a run and returns the page.
 pub(crate) fn report(dir: &Path) -> String {
-    let path = chaos_report::write(dir).expect("there is enough for a report");
+    let path = chaos_report::write(dir).expect("the run files suffice for a report");
     assert_eq!(path, dir.join("report.html"));
     std::fs::read_to_string(path).unwrap()
 }
