@@ -4,11 +4,10 @@
 //! cargo bench -p lin-check
 //! ```
 //!
-//! The history comes from 64 clients on 1000 keys. Half of the operations are reads. One operation
-//! in a hundred has no answer, and every other one of these took effect. Each part runs in a
-//! process of its own, so that its peak memory can be measured. For this, the program starts itself
-//! again with the name of the part.
-#![expect(clippy::print_stdout, reason = "prints its figures")]
+//! The history comes from 64 clients on 1000 keys. Half of the operations are reads. One in a
+//! hundred has no response, and half of those took effect. The benchmark re-executes itself for
+//! each part, so that peak memory can be measured separately.
+#![expect(clippy::print_stdout, reason = "prints its results")]
 
 use std::hint::black_box;
 use std::path::{Path, PathBuf};
@@ -36,16 +35,16 @@ fn main() {
 /// Runs each part `RUNS` times.
 fn parent() {
     let dir = std::env::temp_dir().join(format!("lin-check-million-{}", std::process::id()));
-    std::fs::create_dir_all(&dir).expect("a temporary folder can be made");
+    std::fs::create_dir_all(&dir).expect("the temporary directory is writable");
     for part in ["write", "read", "judge", "tampered", "search"] {
         for _ in 0..RUNS {
-            let this = std::env::current_exe().expect("this program has a path");
+            let this = std::env::current_exe().expect("the executable has a path");
             let status = Command::new(this).args(["--part", part]).arg(&dir).status();
-            assert!(status.expect("this program can be started").success(), "{part}");
+            assert!(status.expect("the executable can be spawned").success(), "{part}");
         }
     }
     println!("history.jsonl: {} MB", size_mb(&history_file(&dir)));
-    std::fs::remove_dir_all(&dir).expect("what was made can be removed");
+    std::fs::remove_dir_all(&dir).expect("the directory can be removed");
 }
 
 fn run(part: &str, dir: &Path) {
@@ -53,7 +52,7 @@ fn run(part: &str, dir: &Path) {
     let took = match part {
         "write" => {
             let history = generate();
-            timed(|| history.save(&path).expect("the folder can be written"))
+            timed(|| history.save(&path).expect("the directory is writable"))
         }
         "read" => timed(|| black_box(load(&path))),
         "judge" => {
@@ -62,7 +61,7 @@ fn run(part: &str, dir: &Path) {
                 let judgement = judge(&history, Budget::default());
                 assert_eq!(judgement.method, Method::Certificate, "{judgement}");
                 let certificate: Certificate = judgement.certificate.expect("it passes");
-                certificate.save(dir.join("certificate.json")).expect("the folder can be written");
+                certificate.save(dir.join("certificate.json")).expect("the directory is writable");
             })
         }
         "tampered" => {
@@ -76,7 +75,7 @@ fn run(part: &str, dir: &Path) {
             let history = load(&path);
             timed(|| assert!(check(&history, Budget::default()).is_pass()))
         }
-        other => panic!("no part is called {other}"),
+        other => panic!("unknown part {other}"),
     };
     println!("{part:>8}: {:5.2} s, peak {:4} MiB", took.as_secs_f64(), peak_mib());
 }
@@ -92,7 +91,7 @@ fn history_file(dir: &Path) -> PathBuf {
 }
 
 fn load(path: &Path) -> History {
-    History::load(path).expect("what was written can be read")
+    History::load(path).expect("the saved history is valid")
 }
 
 fn size_mb(path: &Path) -> u64 {
@@ -123,14 +122,14 @@ impl Random {
 /// instant within its interval.
 fn generate() -> History {
     let mut random = Random(1);
-    let mut held: Vec<Option<String>> = vec![None; usize::try_from(KEYS).expect("it is small")];
+    let mut held: Vec<Option<String>> = vec![None; usize::try_from(KEYS).expect("fits in usize")];
     let mut processes: Vec<u64> = (0..CLIENTS).collect();
     let mut history = History::new();
     for number in 0..OPERATIONS {
         let key = random.below(KEYS);
-        let client = usize::try_from(number % CLIENTS).expect("it is small");
+        let client = usize::try_from(number % CLIENTS).expect("fits in usize");
         let unanswered = random.below(100) == 0;
-        let state = &mut held[usize::try_from(key).expect("it is small")];
+        let state = &mut held[usize::try_from(key).expect("fits in usize")];
         let (input, output, after) = step(&mut random, number, state.as_deref());
         if !unanswered || random.below(2) == 0 {
             *state = after;
@@ -151,7 +150,7 @@ fn generate() -> History {
         if unanswered {
             processes[client] += CLIENTS;
         }
-        history.push(operation).expect("it makes sense");
+        history.push(operation).expect("the operation is valid");
     }
     history
 }
@@ -191,7 +190,7 @@ fn tampered(history: &History) -> History {
         if position == late {
             operation.outcome = early.outcome.clone();
         }
-        copy.push(operation).expect("it makes sense");
+        copy.push(operation).expect("the operation is valid");
     }
     copy
 }

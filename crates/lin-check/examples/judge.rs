@@ -6,7 +6,7 @@
 //!
 //! Exit codes: 0 the history is linearizable, 5 it is not, 10 the check could not decide, 2 a file
 //! could not be read or written.
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a program for the command line")]
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command-line tool")]
 
 use std::process::ExitCode;
 use std::time::Instant;
@@ -37,7 +37,7 @@ fn run(history: &str, certificate: Option<&String>) -> Result<ExitCode, FileErro
     let judgement = judge(&history, Budget::default());
     let judged = start.elapsed();
     println!("{judgement}");
-    println!("read in {read:.2?}, judged in {judged:.2?}");
+    println!("read in {read:.2?}, checked in {judged:.2?}");
     if let Some(path) = certificate
         && let Some(proof) = &judgement.certificate
     {

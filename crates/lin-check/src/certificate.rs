@@ -1,15 +1,15 @@
-//! Proves that a history is linearizable by verifying a given order, without a search.
+//! Proves that a history is linearizable by verifying a given linearization, without a search.
 //!
-//! The servers know the order, because every answer carries the log index at which the operation
+//! The servers know the order, because every response carries the log index at which the operation
 //! took effect. Sorting by index gives the order that the servers claim. Two passes verify it:
 //!
-//! * a sequential replay of the operations must give every answer that a client received;
-//! * the order must respect the times: if operation A returned before operation B was called, A
-//!   must stand before B.
+//! * a sequential replay must reproduce every response that a client received;
+//! * the order must respect real time: if operation A returned before operation B was called, A
+//!   must precede B.
 //!
 //! An order that passes proves the history linearizable by definition, because neither pass trusts
 //! a server. If the order fails, the history may still be linearizable: the indexes may be wrong,
-//! which is a bug of its own. The verification takes O(n log n), for all keys together.
+//! which is a separate bug. Verification takes O(n log n) across all keys.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,41 +18,41 @@ use crate::complete_greedy::complete_greedily;
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::replay::{KeyNumbers, Store};
 
-/// An order of the operations of a history. It is a proof as soon as it is verified.
+/// A candidate linearization of a history. Once verified, it is a proof.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Certificate {
-    /// Every operation with an answer, and the operations of unknown outcome that took effect.
+    /// Every operation with a response, and the operations of unknown outcome that took effect.
     pub order: Vec<OpId>,
 }
 
-/// Why an order proves nothing.
+/// Why a certificate failed verification.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// The operation was answered, but without a log index.
-    #[error("the answer to operation {} has no log index", .0.0)]
+    /// The operation's response has no log index.
+    #[error("the response to operation {} has no log index", .0.0)]
     NoIndex(OpId),
-    /// Two operations that changed something have the same log index.
+    /// Two state-changing operations have the same log index.
     #[error("operations {} and {} have the same log index {index}", .first.0, .second.0)]
     SharedIndex {
         /// The first operation.
         first: OpId,
         /// The second operation.
         second: OpId,
-        /// The index of both.
+        /// The shared index.
         index: u64,
     },
-    /// The order contains an operation that the history does not have, that failed, or that stands
-    /// in the order twice.
-    #[error("operation {} must not be in the order: it is a repetition, failed, or is not in the history", .0.0)]
+    /// The order contains a nonexistent, failed or duplicate operation.
+    #[error("operation {} must not be in the order: it is a duplicate, failed, or is not in the \
+         history", .0.0)]
     Misplaced(OpId),
-    /// The order does not contain an operation that was answered.
-    #[error("operation {} was answered, but is missing from the order", .0.0)]
+    /// A completed operation is missing from the order.
+    #[error("operation {} completed, but is missing from the order", .0.0)]
     Missing(OpId),
-    /// At its place in the order, the operation would have received another answer.
-    #[error("operation {} would have had another answer at its place in the order", .0.0)]
+    /// At its position in the order, the operation would have received a different response.
+    #[error("operation {} would have had a different response at its position in the order", .0.0)]
     WrongAnswer(OpId),
-    /// The order contradicts the times of the history.
+    /// The order violates real-time order.
     #[error("operation {} comes before operation {} in the order, but was called after that operation had returned", .first.0, .second.0)]
     AgainstTime {
         /// The earlier operation in the order.
@@ -64,11 +64,11 @@ pub enum Refusal {
 
 /// Sorts a history by its log indexes ([`History::place`]) and verifies that order.
 ///
-/// Every answered operation needs an index. Operations of unknown outcome have an index only if it
-/// was read from the servers' log. The function places other unknown writes directly before the
-/// first operation that saw their effect, and leaves out the writes whose effect no operation saw.
-/// The verification does not depend on these guesses. The function takes O(n log n), and some
-/// seconds more if values repeat, because there may then be several places for a write.
+/// Every completed operation needs an index. Operations of unknown outcome have one only if it was
+/// read from the servers' log. Other unknown writes are placed directly before the first operation
+/// that observed them, or omitted if none did. Verification does not trust these guesses. Takes O(n
+/// log n), plus a few seconds if values repeat, because a write may then have several possible
+/// positions.
 pub fn certify(history: &History) -> Result<Certificate, Refusal> {
     certify_within(history, STEPS_MAX).map_err(|unproven| unproven.refusal)
 }
@@ -77,12 +77,12 @@ pub fn certify(history: &History) -> Result<Certificate, Refusal> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Unproven {
     pub(crate) refusal: Refusal,
-    /// Whether the log indexes are certainly wrong. If the budget ran out before the search found
-    /// places for the unanswered writes, the indexes may be right.
+    /// Whether the log indexes are definitely wrong. If the budget ran out before the pending
+    /// writes were placed, the indexes may be correct.
     pub(crate) is_certain: bool,
 }
 
-/// Does the work of [`certify`], with a budget for the search for places of unanswered writes.
+/// Like [`certify`], with a search budget for placing pending writes.
 pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certificate, Unproven> {
     let certain = |refusal| Unproven { refusal, is_certain: true };
     let keys = KeyNumbers::of(history.operations());
@@ -107,7 +107,7 @@ pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certif
     }
 }
 
-/// The place of an operation in the servers' order. Places sort by their fields, in this order.
+/// An operation's position in the servers' order. Sorts lexicographically by field.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Place {
     index: u64,
@@ -130,10 +130,10 @@ fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
         };
         places.push(Place { index, changed_nothing, called_ns: operation.called_ns, op });
     }
-    // At the same index, reads stand after the write, because they saw it. So do writes without an
-    // effect: servers that count changes instead of log entries give them no index of their own.
-    // Reads with the same index stand in the order of their calls, which never contradicts the
-    // times.
+    // At the same index, reads follow the write, because they observed it. The same applies to
+    // no-op writes: servers that count changes instead of log entries do not assign them a new
+    // index. Reads with the same index are sorted by call time, which never violates real-time
+    // order.
     places.sort_unstable();
     for pair in places.windows(2) {
         if let [first, second] = pair
@@ -152,10 +152,10 @@ fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
 }
 
 impl Certificate {
-    /// Merges the orders of all keys into a single order. Every operation gets an instant: its
-    /// call, or the instant of the previous operation on its key if that is later. If the order of
-    /// each key respects the times, this instant lies before the return of the operation. So the
-    /// order of the instants respects the times, too (Herlihy and Wing, 1990, call this locality).
+    /// Merges the per-key orders. Each operation's linearization point is its call, or that of the
+    /// previous operation on its key if that is later. If each key's order respects real time, this
+    /// point precedes the operation's return, so the merged order respects real time too (locality:
+    /// Herlihy and Wing, 1990).
     pub(crate) fn merged(history: &History, orders: &[Vec<OpId>]) -> Certificate {
         let mut instants = Vec::new();
         for (key, order) in orders.iter().enumerate() {
@@ -180,7 +180,7 @@ impl Certificate {
         self.verify_time(history)
     }
 
-    /// Checks that the order contains every answered operation once, each operation of unknown
+    /// Checks that the order contains every completed operation once, each operation of unknown
     /// outcome at most once, and no other operations.
     fn verify_complete(&self, history: &History) -> Result<(), Refusal> {
         let operations = history.operations();
@@ -203,7 +203,7 @@ impl Certificate {
         }
     }
 
-    /// Replays the order and compares the answers.
+    /// Replays the order and compares the responses.
     fn verify_answers(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
         let mut store = Store::new(keys);
         for op in &self.order {
@@ -214,9 +214,8 @@ impl Certificate {
         Ok(())
     }
 
-    /// Walks through the order from its end and remembers the earliest return so far. If any later
-    /// operation returned before this operation was called, the operation with the earliest return
-    /// did so, too.
+    /// Scans the order backwards, tracking the earliest return. If any later operation returned
+    /// before this one was called, so did the one with the earliest return.
     fn verify_time(&self, history: &History) -> Result<(), Refusal> {
         let mut earliest: Option<(u64, OpId)> = None;
         for first in self.order.iter().rev().copied() {
@@ -226,7 +225,7 @@ impl Certificate {
             {
                 return Err(Refusal::AgainstTime { first, second });
             }
-            // An unanswered operation may have taken effect long after its client gave up, so its
+            // A pending operation may have taken effect long after its client gave up, so its
             // return does not count.
             if let Some((_, returned_ns)) = operation.answer() {
                 let candidate = (returned_ns, first);

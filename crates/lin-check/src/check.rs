@@ -1,10 +1,10 @@
 //! Checks a history by search, key by key, and describes a violation.
 //!
-//! Each key is checked alone: a history is linearizable if and only if the history of each key is
-//! (Herlihy and Wing, 1990; Horn and Kroening use this to avoid the exponential growth of the
-//! search in "Faster linearizability checking via P-compositionality", 2015). A range counts as a
-//! read of each of its keys. The search cannot decide whether a range saw all of its keys at one
-//! instant, so a history with ranges passes only by certificate.
+//! Keys are checked independently: a history is linearizable if and only if each key's history is
+//! (Herlihy and Wing, 1990; Horn and Kroening use this to avoid exponential blow-up in "Faster
+//! linearizability checking via P-compositionality", 2015). A range counts as a read of each of its
+//! keys. The search cannot decide whether a range read was atomic, so a history with ranges passes
+//! only by certificate.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,15 +22,15 @@ use crate::search::{Answer, Budget, Call, Found};
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Verdict {
-    /// An order of the operations explains all answers.
+    /// An order of the operations explains all responses.
     Linearizable,
-    /// No order explains all answers, and this is why.
+    /// No order explains all responses. Contains a counterexample.
     Violation(Violation),
     /// No key shows a violation, but the search could not check everything. This is not a pass.
     Undecided {
         /// The keys whose search ran out of budget.
         keys: Vec<String>,
-        /// Number of operations on several keys. Only a certificate can check them.
+        /// Number of multi-key operations. Only a certificate can check them.
         across: usize,
     },
 }
@@ -54,7 +54,7 @@ impl fmt::Display for Verdict {
                 }
                 match across {
                     0 => Ok(()),
-                    _ => write!(f, ": a search cannot check the {across} reads of several keys"),
+                    _ => write!(f, ": a search cannot check the {across} multi-key reads"),
                 }
             }
         }
@@ -66,14 +66,14 @@ impl fmt::Display for Verdict {
 pub struct Violation {
     /// The key.
     pub key: String,
-    /// The operations whose answers no order explains, whatever the other operations on this key
-    /// did. Sorted by the time of the call.
+    /// The operations whose responses no order explains, whatever the other operations on this key
+    /// did. Sorted by call time.
     pub conflict: Vec<(OpId, Operation)>,
-    /// Other operations that could have written the values in these answers. They show that the
-    /// values did not come from nowhere. Sorted by the time of the call.
+    /// Other operations that could have written the values in these responses. They show that the
+    /// values did not come from nowhere. Sorted by call time.
     pub sources: Vec<(OpId, Operation)>,
-    /// Failed operations that would have written the values in these answers. Sorted by the time of
-    /// the call.
+    /// Failed operations that would have written the values in these responses. Sorted by call
+    /// time.
     pub failed: Vec<(OpId, Operation)>,
 }
 
@@ -82,12 +82,12 @@ const SOURCES_SHOWN_MAX: usize = 8;
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "key {:?} is not linearizable: no order explains these answers:", self.key)?;
+        write!(f, "key {:?} is not linearizable: no order explains these responses:", self.key)?;
         for (_, operation) in &self.conflict {
             write!(f, "\n  {operation}")?;
         }
         if !self.sources.is_empty() {
-            write!(f, "\nwhenever these writes took effect, if at all:")?;
+            write!(f, "\nregardless of whether and when these writes took effect:")?;
         }
         for (_, operation) in self.sources.iter().take(SOURCES_SHOWN_MAX) {
             write!(f, "\n  {operation}")?;
@@ -106,7 +106,7 @@ pub fn check(history: &History, budget: Budget) -> Verdict {
     verdict
 }
 
-/// Does the work of [`check`]. For a linearizable history it also returns an order that proves it.
+/// Like [`check`], but also returns a certificate if the history is linearizable.
 pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Certificate>) {
     let projected = projected(history);
     let mut by_key = history.by_key();
@@ -150,17 +150,17 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
     }
     let certificate = Certificate::merged(history, &orders);
     if let Err(refusal) = certificate.verify(history) {
-        panic!("an order that the search found does not hold: {refusal}");
+        panic!("the search found an invalid order: {refusal}");
     }
     (Verdict::Linearizable, Some(certificate))
 }
 
-/// Steps for each call that are enough for the usual linearizable history.
+/// The steps per call that suffice for a typical linearizable history.
 const USUAL_STEPS: u64 = 64;
 
-/// Searches for an order of the calls on one key. To show that none exists, the search must try all
-/// orders, and that is much faster with less precise answers. So if a short search does not
-/// decide, this function tries the less precise answers before it spends the whole budget.
+/// Searches for an order of the calls on one key. Proving that none exists requires an exhaustive
+/// search, which is much faster with less precise responses. If a short search is inconclusive,
+/// those are therefore tried before the whole budget is spent.
 fn decide(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
     let mut usual = budget.at_most(USUAL_STEPS * calls.len() as u64);
     match search_key(calls, &mut usual) {
@@ -172,7 +172,7 @@ fn decide(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
     }
 }
 
-/// Whether the operation is a range with an answer.
+/// Whether the operation is a range with a response.
 fn is_range(operation: &Operation) -> bool {
     matches!(&operation.outcome, Outcome::Ok(Output::Pairs { .. }))
 }

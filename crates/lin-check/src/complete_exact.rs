@@ -1,11 +1,10 @@
-//! Finds places for the writes without an answer by an exact search, if
-//! [`crate::complete_greedy`] found none.
+//! Places pending writes by exhaustive search, as a fallback for [`crate::complete_greedy`].
 //!
-//! The answered operations keep the order of their log indexes, so the search only has to place the
-//! unanswered writes. For the search, the time of an answered operation is its position in the
-//! order. An unanswered write may stand at any position after which no operation returned before
-//! the write was called. If the search finds no such order, there is none, and the servers' order
-//! is wrong. If the budget runs out first, the question stays open.
+//! Completed operations keep their log order, so only the pending writes need placing. The search
+//! uses a completed operation's position as its timestamp. A pending write may take any position
+//! that is not followed by an operation that returned before the write was called. If the search
+//! finds no such order, none exists, and the servers' order is wrong. If the budget runs out first,
+//! the result is undecided.
 
 use std::collections::BTreeMap;
 
@@ -15,23 +14,21 @@ use crate::model::{Input, Output, Register};
 use crate::replay::KeyNumbers;
 use crate::search::{Answer, Budget, Call, Found, search};
 
-/// Budget of the search for each key, in addition to one step for each operation that already has
-/// its place.
+/// The search budget per key, in addition to one step per already placed operation.
 pub(crate) const STEPS_MAX: u64 = 500_000;
 
-/// Whether the unanswered writes fit into the servers' order so that it explains all answers.
+/// Whether the pending writes fit into the servers' order so that it explains all responses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Completion {
-    /// The writes fit, and this order explains all answers.
+    /// The writes fit, and this order explains all responses.
     Found(Vec<OpId>),
     /// The writes do not fit, so the servers' order is wrong.
     Impossible,
-    /// The search did not decide this, because its budget ran out or because the history has
-    /// ranges.
+    /// The budget ran out, or the history has ranges.
     Undecided,
 }
 
-/// Places the unanswered writes in the order of `known`.
+/// Places the pending writes in the order of `known`.
 pub(crate) fn complete_exactly(
     history: &History,
     keys: &KeyNumbers<'_>,
@@ -45,7 +42,7 @@ pub(crate) fn complete_exactly(
     }
 
     let mut is_decided = true;
-    // For each place in `known`: the unanswered writes to insert there, and then its own operation.
+    // For each position in `known`: the pending writes to insert there, and then its own operation.
     let mut moves: Vec<Vec<OpId>> = vec![Vec::new(); known.len()];
     for KeyCalls { calls, places } in by_key(operations, keys, known).into_values() {
         if calls.iter().all(|call| call.answer.is_some()) {
@@ -77,7 +74,7 @@ pub(crate) fn complete_exactly(
     let mut order = Vec::with_capacity(operations.len());
     for (op, moved) in known.iter().zip(moves) {
         let answered = operations[op.0].answer().is_some();
-        // Keys without unanswered writes were not searched, so their operations keep their places.
+        // Keys without pending writes were not searched, so their operations keep their positions.
         if moved.is_empty() && answered {
             order.push(*op);
         }
@@ -90,7 +87,7 @@ pub(crate) fn complete_exactly(
 #[derive(Default)]
 struct KeyCalls<'h> {
     calls: Vec<Call<&'h Input, &'h Output>>,
-    /// For each call, its operation and its earliest possible place in the order.
+    /// For each call, its operation and its earliest possible position in the order.
     places: Vec<(OpId, usize)>,
 }
 

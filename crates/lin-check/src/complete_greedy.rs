@@ -1,17 +1,16 @@
-//! Finds places for the writes without an answer, with a fast greedy algorithm.
+//! Places pending writes with a fast greedy algorithm.
 //!
 //! After a timeout, a write has no log index, and its client does not know whether it took effect.
-//! But the answers of other operations can show it. The algorithm replays the answered operations
-//! in order. If an operation found a value that no earlier write had left, it inserts an unanswered
-//! write with that value directly before this operation. The latest possible place is as good as
-//! any other: the write must have been called before every later operation of the order returned,
-//! and the latest place has the fewest later operations. The algorithm leaves out the writes whose
-//! effect no operation saw.
+//! But the responses of other operations can show it. The algorithm replays the completed
+//! operations in order. If an operation found a value that no earlier write had left, it inserts a
+//! pending write with that value directly before this operation. The latest possible position is as
+//! good as any other: the write must have been called before every later operation of the order
+//! returned, and the latest position has the fewest later operations. The algorithm omits the
+//! writes whose effect no operation saw.
 //!
-//! If no value is written twice, the only choice is between writes whose values no operation saw.
-//! If values repeat, the choice may be bad. This never leads to a wrong proof, because the finished
-//! order is verified like any other. [`crate::complete_exact`] then continues the search. The
-//! algorithm takes O(n log n).
+//! If values are unique, the only choice is between unobserved writes. If values repeat, the choice
+//! may be wrong. This never yields a false proof, because the final order is verified like any
+//! other. [`crate::complete_exact`] then takes over. The algorithm takes O(n log n).
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,8 +19,7 @@ use crate::model::Input;
 use crate::precondition::Precondition;
 use crate::replay::{KeyNumbers, Store};
 
-/// Returns the order of `known`, with unanswered writes inserted where an answer shows their
-/// effect.
+/// Returns the order of `known`, with pending writes inserted where a response shows their effect.
 pub(crate) fn complete_greedily(
     history: &History,
     keys: &KeyNumbers<'_>,
@@ -40,12 +38,12 @@ pub(crate) fn complete_greedily(
         keys.preconditions(*op, operation, |key, precondition| {
             for unknown in pool.meet(precondition, key, store.value(key), deadline_ns) {
                 let stepped = store.step(unknown, &operations[unknown.0]);
-                debug_assert!(stepped, "a write without an answer can always take effect");
+                debug_assert!(stepped, "a write without a response can always take effect");
                 order.push(unknown);
             }
         });
         if !store.step(*op, operation) {
-            // The replay failed, so this order is no proof. The verification will report the
+            // The replay failed, so this order is not a proof. The verification will report the
             // reason.
             order.extend(&known[position..]);
             return order;
@@ -55,8 +53,8 @@ pub(crate) fn complete_greedily(
     order
 }
 
-/// For each place in the order, the earliest return from there on. An operation that was called
-/// later cannot stand before this place.
+/// For each position, the earliest return at or after it. An operation that was called later cannot
+/// precede this position.
 pub(crate) fn deadlines(operations: &[Operation], known: &[OpId]) -> Vec<u64> {
     let mut earliest_ns = u64::MAX;
     let mut deadlines: Vec<u64> = known
@@ -76,20 +74,20 @@ pub(crate) fn deadlines(operations: &[Operation], known: &[OpId]) -> Vec<u64> {
 /// Maximum number of equally good candidates that the algorithm considers.
 const SCAN_MAX: usize = 64;
 
-/// Maximum number of writes that the algorithm tries in order to explain a single answer. This
-/// limit keeps the total time within that of sorting.
+/// Maximum number of writes tried per response. This keeps the total time within that of sorting.
 const CHAIN_TRIES_MAX: usize = 256;
 
-/// The unanswered writes that do not have a place yet.
+/// The pending writes that are not placed yet.
 struct Pool<'h> {
     operations: &'h [Operation],
     /// The writes by key and by the value they leave. Each list ends with the write that was called
     /// first.
     writers: HashMap<(usize, Option<&'h str>), Vec<OpId>>,
-    /// By key, the writes whose value no answer shows. They can explain answers that only say that
-    /// there was a value, or another value. Each list ends with the write that was called first.
+    /// By key, the writes whose value no response shows. They can explain responses that only say
+    /// that there was a value, or a different value. Each list ends with the write that was called
+    /// first.
     spare: HashMap<usize, Vec<OpId>>,
-    /// Whether each operation already has a place.
+    /// Whether each operation is already placed.
     used: Vec<bool>,
 }
 
@@ -126,8 +124,8 @@ impl<'h> Pool<'h> {
         self.writers.is_empty()
     }
 
-    /// Finds writes, called by the deadline, that change the key so that it meets the precondition.
-    /// Returns them in order, or no writes if none are needed or possible.
+    /// Finds writes, called by the deadline, that make the key satisfy the precondition. Returns
+    /// them in order, or nothing if none are needed or possible.
     fn meet(
         &mut self,
         precondition: Precondition<'h>,
@@ -144,7 +142,7 @@ impl<'h> Pool<'h> {
         }
     }
 
-    /// Finds writes that lead from the held value to the wanted value.
+    /// Finds writes that lead from the current value to the wanted value.
     fn chain(
         &mut self,
         key: usize,
@@ -178,8 +176,8 @@ impl<'h> Pool<'h> {
     ) -> bool {
         let Goal { key, held, deadline_ns } = *goal;
         let operations = self.operations;
-        // Prefers a swap that can take effect on the held value, then writes without a
-        // precondition, then swaps that need a further write.
+        // Prefers a swap that can take effect on the current value, then writes without a
+        // precondition, then swaps that need another write.
         let cost = |op: &OpId| match &operations[op.0].input {
             Input::Cas { expected, .. } if expected.as_deref() == held => 0,
             Input::Cas { .. } => 2,
@@ -209,7 +207,7 @@ impl<'h> Pool<'h> {
         false
     }
 
-    /// Takes a write that changes the held value, and whose own value no answer shows.
+    /// Takes a write that changes the current value, and whose own value no response shows.
     fn change(&mut self, key: usize, held: Option<&str>, deadline_ns: u64) -> Option<OpId> {
         let list = self.spare.get_mut(&key)?;
         let operations = self.operations;
@@ -234,7 +232,7 @@ struct Goal<'h> {
     deadline_ns: u64,
 }
 
-/// The unused writes of a list that were called by the deadline, in the order of their calls.
+/// The unused writes of a list that were called by the deadline, in call order.
 fn candidates(
     list: &[OpId],
     operations: &[Operation],
@@ -256,8 +254,8 @@ fn prune(list: &mut Vec<OpId>, used: &[bool]) {
     }
 }
 
-/// By key, the values that unanswered writes may have to provide: values that an answer shows, and
-/// values that an unanswered swap to such a value expects.
+/// By key, the values that pending writes may have to provide: values that a response shows, and
+/// values that a pending swap to such a value expects.
 fn needed<'h>(
     operations: &'h [Operation],
     keys: &KeyNumbers<'h>,

@@ -1,27 +1,27 @@
-//! Reduces a history that is not linearizable to the few operations that contradict each other.
+//! Shrinks a non-linearizable history to a minimal counterexample (delta debugging).
 //!
 //! Simply removing operations would explain nothing, because any read is impossible without its
-//! write. So this module only weakens an operation: it forgets the answer, and with it the time by
-//! which the operation took effect. Every order that explains the whole history also explains the
-//! weakened history. So if no order explains the weakened history, none explains the whole. (A read
-//! without its answer says nothing, so the module does remove it.)
+//! write. Instead, an operation is only weakened: its response is dropped, and with it the time by
+//! which it took effect. Every order that explains the original history also explains the weakened
+//! one. Hence, if no order explains the weakened history, none explains the original. (A read
+//! without a response carries no information, so it is removed.)
 
 use crate::model::{Model, Output, Register};
 use crate::reduction::{KeyCall, search_key};
 use crate::search::{Budget, Call, Found};
 
-/// On keys with more calls than this, the search first uses less precise answers, if they already
+/// On keys with more calls than this, the search first uses less precise responses, if they already
 /// contradict each other.
 const PRECISE_CALLS_MAX: usize = 100;
 
-/// Returns the calls whose answers no order explains, even if every other call could take effect at
-/// any time after it was called, or never. The set is as small as the budget allows: with enough
+/// Returns the calls whose responses no order explains, even if every other call could take effect
+/// at any time after it was called, or never. The set is as small as the budget allows: with enough
 /// budget, an order would exist for every smaller subset.
 ///
-/// `blocked` is the result of the search of `calls`.
+/// `blocked` is the result of searching `calls`.
 pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget) -> Vec<usize> {
-    // With many calls, less precise answers make the search fast, because only few of the
-    // unanswered calls matter then.
+    // With many calls, less precise responses make the search fast, because only a few of the
+    // pending calls matter then.
     let vague_blocked = if calls.len() > PRECISE_CALLS_MAX {
         blocked_with_vague_answers(calls, budget)
     } else {
@@ -32,16 +32,16 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
         Some(blocked) => (&vague[..], blocked),
         None => (calls, blocked),
     };
-    // Calls after the return that blocked the search could not stand before it, so they do not
-    // belong to the explanation.
+    // Calls after the return that blocked the search could not precede it, so they do not belong to
+    // the explanation.
     let end_ns = calls[blocked].answer.as_ref().map(|answer| answer.returned_ns);
     let mut kept: Vec<usize> = (0..calls.len())
         .filter(|position| calls[*position].answer.is_some())
         .filter(|position| Some(calls[*position].called_ns) <= end_ns)
         .collect();
 
-    // If an answer is needed for the contradiction now, it is also needed later, when fewer answers
-    // are left. So one pass with shrinking chunks, down to single calls, is enough.
+    // A response that the contradiction needs now is still needed once fewer are left. One pass
+    // with shrinking chunks, down to single calls, is therefore enough.
     let mut chunk = kept.len().div_ceil(2);
     while chunk > 0 {
         let mut start = 0;
@@ -58,8 +58,8 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
     kept
 }
 
-/// Searches a weaker problem, with less precise answers. Returns the call that blocked this search,
-/// or `None` if an order exists or if the search takes too long.
+/// Searches a weaker problem, with less precise responses. Returns the call that blocked this
+/// search, or `None` if an order exists or if the search takes too long.
 pub(crate) fn blocked_with_vague_answers(
     calls: &[KeyCall<'_>],
     mut budget: Budget,
@@ -70,8 +70,8 @@ pub(crate) fn blocked_with_vague_answers(
     }
 }
 
-/// Makes answers less precise: drops "not swapped", and whether a put or a delete found a value.
-/// Afterwards, no answer merely excludes a value.
+/// Makes responses less precise: drops "not swapped", and whether a put or a delete found a value.
+/// Afterwards, no response merely excludes a value.
 fn vaguer<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
     let mut vague = calls.to_vec();
     for call in &mut vague {
@@ -83,7 +83,7 @@ fn vaguer<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
     vague
 }
 
-/// Keeps the answers of the `kept` calls only.
+/// Keeps the responses of the `kept` calls only.
 fn weaken<'h>(calls: &[KeyCall<'h>], kept: &[usize]) -> Vec<KeyCall<'h>> {
     let mut weakened: Vec<_> = calls.iter().map(|call| Call { answer: None, ..*call }).collect();
     for &position in kept {

@@ -1,4 +1,4 @@
-//! Describes a violation in plain English, for readers who see the report for the first time.
+//! Describes a violation in plain English, for first-time readers of the report.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -11,7 +11,7 @@ use crate::precondition::Precondition;
 /// If more writes than this could have produced the value, a list of them explains nothing.
 const ORIGINS_MAX: usize = 3;
 
-const NO_ORDER: &str = "no order of these operations explains all their answers";
+const NO_ORDER: &str = "no order of these operations explains all their responses";
 
 impl Violation {
     /// Describes the contradicting operations, and why they contradict each other, in one sentence.
@@ -43,7 +43,7 @@ impl Violation {
         all.map(|(_, operation)| operation)
     }
 
-    /// The reason why these answers are impossible together.
+    /// Why these responses are mutually inconsistent.
     fn conclusion(&self, clock: &Clock) -> String {
         let conflict = || self.conflict.iter().map(|(_, operation)| operation);
         let last = conflict()
@@ -72,7 +72,7 @@ impl Violation {
                 None => String::from(noun(missed)),
             };
             return format!(
-                "the {name} began after the {what} was acknowledged, but does not show it"
+                "the {name} started after the {what} was acknowledged, but did not observe it"
             );
         }
 
@@ -82,7 +82,8 @@ impl Violation {
         };
         if conflict().filter(before).any(saw_newer) {
             return format!(
-                "the last {name} began after another answer had shown a newer value, but shows an older one"
+                "the last {name} started after another operation had observed a newer value, but \
+                 observed an older one"
             );
         }
 
@@ -92,7 +93,7 @@ impl Violation {
         };
         if swaps_alike(&last) && conflict().filter(swaps_alike).count() > 1 {
             return String::from(
-                "several swaps replaced the same value, which only one of them can have found",
+                "several swaps replaced the same value, but only one of them could have found it",
             );
         }
         String::from(NO_ORDER)
@@ -105,7 +106,9 @@ impl Violation {
             && self.sources.is_empty()
         {
             let text = clock.describe(failed);
-            return Some(format!("the only write of this value failed without an effect ({text})"));
+            return Some(format!(
+                "the only write of this value failed without taking effect ({text})"
+            ));
         }
         let Some((_, first_source)) = self.sources.first() else {
             return Some(String::from("no client wrote this value"));
@@ -137,7 +140,7 @@ fn value(value: Option<&str>) -> String {
     value.map_or_else(|| String::from("no value"), plain)
 }
 
-/// The part of the answer that describes the state before the operation.
+/// The part of the response that describes the state before the operation.
 fn remark(outcome: &Outcome) -> String {
     let Outcome::Ok(output) = outcome else { return String::new() };
     match output {
@@ -146,7 +149,7 @@ fn remark(outcome: &Outcome) -> String {
         Output::Put { replaced: false } | Output::Deleted { existed: false } => {
             String::from(" and found no value")
         }
-        Output::Differs => String::from(" and found another value"),
+        Output::Differs => String::from(" and found a different value"),
         Output::DiffersFrom(found) => format!(" and found {}", value(found.as_deref())),
         Output::Done | Output::Swapped | Output::Value(_) | Output::Pairs { .. } => String::new(),
     }
@@ -182,7 +185,7 @@ impl Clock {
         exact[..exact.len() - (9 - self.digits)].to_owned()
     }
 
-    /// Describes an operation with its answer, its time, and the node that answered.
+    /// Describes an operation with its response, its time, and the node that responded.
     fn describe(&self, operation: &Operation) -> String {
         let key = plain(&operation.key);
         let mut text = format!("client {} ", operation.process.0);
@@ -218,7 +221,7 @@ impl Clock {
             [("node", operation.node), ("term", operation.term), ("index", operation.index)];
         for (name, number) in details {
             if let Some(number) = number {
-                write!(by, ", {name} {number}").expect("a string takes all");
+                write!(by, ", {name} {number}").expect("writing to a String cannot fail");
             }
         }
         match operation.outcome {
@@ -227,7 +230,7 @@ impl Clock {
             }
             Outcome::Ok(_) => format!(" (acknowledged at {returned} s{by})"),
             Outcome::Fail => format!(" (called at {called} s, failed)"),
-            Outcome::Unknown => format!(" (called at {called} s, never answered)"),
+            Outcome::Unknown => format!(" (called at {called} s, no response)"),
         }
     }
 }

@@ -1,13 +1,12 @@
 //! A history: the operations of all clients, each with its call, its return and its outcome.
 //!
-//! Intervals are closed: if an operation returns at the instant at which another operation is
-//! called, both overlap. This tolerates coarse clocks, but the checkers then accept both orders of
-//! the two operations. The recorder ([`History::invoke`] and the other methods) avoids this loss:
-//! its methods are called in the order of the events, and it keeps equal instants a nanosecond
-//! apart.
+//! Intervals are closed: if one operation returns at the instant another is called, they overlap.
+//! This tolerates coarse clocks, but the checkers then accept either order. The recorder
+//! ([`History::invoke`] and the other methods) avoids this loss of precision: its methods are
+//! called in event order, and it keeps equal timestamps a nanosecond apart.
 //!
-//! A process has at most one operation in flight. The checkers draw no conclusion from that; it
-//! only helps the reader of a report.
+//! A process has at most one operation in flight. The checkers do not rely on this; it only makes
+//! reports easier to read.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -16,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Input, Output};
 
-/// A thread of a client, with at most one operation in flight.
+/// A client thread, with at most one operation in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Process(pub u64);
@@ -31,9 +30,9 @@ pub struct OpId(pub usize);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Outcome {
-    /// The operation took effect, and the client received this answer.
+    /// The operation took effect, and the client received this response.
     Ok(Output),
-    /// The operation never took effect and never will. A timeout does not show that.
+    /// The operation never took effect and never will. A timeout does not guarantee this.
     Fail,
     /// The operation may have taken effect, may do so later, or never will. This is the outcome
     /// after a timeout or a broken connection, and of operations still in flight when the recording
@@ -64,10 +63,10 @@ pub struct Operation {
     /// that the checkers verify before they use it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub index: Option<u64>,
-    /// The node that answered. For the reader of a report.
+    /// The node that responded. Informational only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<u64>,
-    /// The term of the node that answered. For the reader of a report.
+    /// The term of the node that responded. Informational only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub term: Option<u64>,
 }
@@ -75,8 +74,8 @@ pub struct Operation {
 /// Why an operation is invalid, independently of the other operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
-    /// The operation has an answer, but no time of return.
-    #[error("an operation with an answer needs the field `returned_ns`")]
+    /// The operation has a response, but no return time.
+    #[error("an operation with a response needs the field `returned_ns`")]
     NoReturn,
     /// The operation returned before it was called.
     #[error("the operation returned at {returned_ns}, before it was called at {called_ns}")]
@@ -86,8 +85,8 @@ pub enum Malformed {
         /// Time of the return.
         returned_ns: u64,
     },
-    /// The answer belongs to another type of operation.
-    #[error("the answer belongs to another type of operation")]
+    /// The response does not match the operation type.
+    #[error("the response does not match the operation type")]
     WrongAnswer,
 }
 
@@ -108,7 +107,7 @@ impl Operation {
         }
     }
 
-    /// The content of the key after this operation, if the operation certainly changed the key.
+    /// The key's value after this operation, if the operation definitely changed the key.
     #[expect(clippy::option_option, reason = "nothing written, or no value left")]
     pub(crate) fn left(&self) -> Option<Option<&str>> {
         match &self.outcome {
@@ -119,8 +118,8 @@ impl Operation {
         }
     }
 
-    /// Whether the operation certainly changed nothing: it was a read, or its answer says that it
-    /// had no effect.
+    /// Whether the operation definitely changed nothing: it was a read, or its response says that
+    /// it had no effect.
     pub(crate) fn changed_nothing(&self) -> bool {
         let refused = Output::Deleted { existed: false };
         match &self.outcome {
@@ -130,7 +129,7 @@ impl Operation {
         }
     }
 
-    /// The answer and the time of the return, if the operation was answered.
+    /// The response and the time of the return, if the operation completed.
     pub(crate) fn answer(&self) -> Option<(&Output, u64)> {
         match (&self.outcome, self.returned_ns) {
             (Outcome::Ok(output), Some(returned_ns)) => Some((output, returned_ns)),
@@ -173,13 +172,13 @@ pub(crate) fn exact_seconds(nanos: u64) -> String {
 ///
 /// The times passed to the recording methods may repeat and may even go backwards, because only the
 /// order of the calls to the recorder counts. If threads share a recorder, they must hold a lock:
-/// record the call before the request is sent, and the return after the answer has arrived.
+/// record the call before the request is sent, and the return after the response has arrived.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     operations: Vec<Operation>,
     /// For each busy process, its operation in flight.
     in_flight: BTreeMap<Process, OpId>,
-    /// The reasons that the clients gave for outcomes without an answer.
+    /// The errors that clients reported for operations without a response.
     pub(crate) errors: BTreeMap<OpId, String>,
     /// The latest recorded instant.
     latest_ns: u64,
@@ -221,10 +220,9 @@ impl History {
         op
     }
 
-    /// Records that the operation took effect and was answered.
+    /// Records that the operation took effect and returned `output`.
     ///
-    /// Panics if the operation is not in flight, or if `output` is no answer to its type of
-    /// operation.
+    /// Panics if the operation is not in flight, or if `output` does not match its type.
     pub fn ok(&mut self, op: OpId, output: Output, now_ns: u64) {
         self.end_flight(op);
         let returned_ns = self.stamp(now_ns);
@@ -255,7 +253,7 @@ impl History {
         self.operations[op.0].index = Some(index);
     }
 
-    /// Records the node that answered, and its term.
+    /// Records the node that responded, and its term.
     pub fn answered_by(&mut self, op: OpId, node: u64, term: u64) {
         let operation = &mut self.operations[op.0];
         operation.node = Some(node);
@@ -272,19 +270,19 @@ impl History {
         Ok(OpId(self.operations.len() - 1))
     }
 
-    /// All operations in the order of their recording. [`OpId`] is the position in this slice.
+    /// All operations in recording order. [`OpId`] indexes this slice.
     pub fn operations(&self) -> &[Operation] {
         &self.operations
     }
 
-    /// The reason that the client gave for the outcome. Internal: for the messages of `chaos-ctl`.
+    /// The error that the client reported. Internal: used in `chaos-ctl`'s messages.
     #[doc(hidden)]
     pub fn error(&self, op: OpId) -> Option<&str> {
         self.errors.get(&op).map(String::as_str)
     }
 
-    /// Groups the operations by key, and keeps their order. Leaves out ranges, because they read
-    /// several keys.
+    /// Groups the operations by key, and keeps their order. Omits ranges, because they read several
+    /// keys.
     pub(crate) fn by_key(&self) -> BTreeMap<&str, Vec<(OpId, &Operation)>> {
         let mut keys: BTreeMap<&str, Vec<(OpId, &Operation)>> = BTreeMap::new();
         for (position, operation) in self.operations.iter().enumerate() {
@@ -303,8 +301,8 @@ impl History {
         assert_eq!(ended, Some(op), "process {} has another operation in flight", process.0);
     }
 
-    /// Returns an instant later than all previous instants, so that the times have the same order
-    /// as the calls to the recorder.
+    /// Returns a strictly increasing timestamp, so that times follow the order of the recorder
+    /// calls.
     fn stamp(&mut self, now_ns: u64) -> u64 {
         let next_ns = if self.operations.is_empty() {
             0

@@ -1,4 +1,4 @@
-//! Reads and writes histories as text, with one operation per line, as JSON.
+//! Reads and writes histories as JSON Lines, with one operation per line.
 //!
 //! ```text
 //! {"process":1,"key":"k","input":{"put":{"value":"a"}},"called_ns":10,"returned_ns":20,"outcome":{"ok":"done"},"index":7}
@@ -16,7 +16,7 @@ use crate::certificate::Certificate;
 use crate::history::{History, Malformed, Operation, Outcome, Process};
 use crate::model::Input;
 
-/// The fields of an [`Operation`], and the reason that the client gave for its outcome.
+/// The fields of an [`Operation`], and the error that the client reported.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, expecting = "an operation")]
 struct OperationLine {
@@ -38,23 +38,23 @@ pub enum ReadError {
     /// The input could not be read.
     #[error("could not read line {line} of the history: {source}")]
     Io {
-        /// Number of the line that the reader was about to read.
+        /// The line that was about to be read.
         line: usize,
-        /// Error of the reader.
+        /// The underlying I/O error.
         source: io::Error,
     },
     /// The line is not an operation. This also happens at the end of a truncated file.
     #[error("line {line} of the history is not a valid operation: {source}")]
     Syntax {
-        /// Number of the line.
+        /// The line number.
         line: usize,
-        /// Error of the JSON parser, with the column.
+        /// The JSON parse error, with the column.
         source: serde_json::Error,
     },
     /// The line is an invalid operation.
     #[error("line {line} of the history: {source}")]
     Malformed {
-        /// Number of the line.
+        /// The line number.
         line: usize,
         /// Why the operation is invalid.
         source: Malformed,
@@ -69,15 +69,15 @@ pub enum FileError {
     Io {
         /// Path of the file.
         path: PathBuf,
-        /// Error of the operating system.
+        /// The underlying I/O error.
         why: io::Error,
     },
-    /// The file contains a damaged history.
+    /// The file contains a corrupt history.
     #[error("{}: {why}", .path.display())]
     History {
         /// Path of the file.
         path: PathBuf,
-        /// Position and type of the damage.
+        /// The location and type of the corruption.
         why: ReadError,
     },
     /// The file does not contain a certificate.
@@ -85,7 +85,7 @@ pub enum FileError {
     Certificate {
         /// Path of the file.
         path: PathBuf,
-        /// Error of the JSON parser.
+        /// The JSON parse error.
         why: serde_json::Error,
     },
 }
@@ -149,8 +149,7 @@ impl History {
             if text.trim().is_empty() {
                 continue;
             }
-            // The line end is trimmed. Otherwise the parser would report a truncated line one line
-            // too late.
+            // Trim the newline, or the parser would report a truncated line one line too late.
             let read: OperationLine = serde_json::from_str(text.trim_end())
                 .map_err(|source| ReadError::Syntax { line, source })?;
             let operation = Operation {

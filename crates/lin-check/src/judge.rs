@@ -15,33 +15,32 @@ use crate::search::Budget;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Method {
-    /// The order of the log indexes was verified, without a search.
+    /// The log order was verified, without a search.
     Certificate,
-    /// The checker searched for an order, key by key, because the order of the log indexes is no
-    /// proof.
+    /// The checker searched for an order, key by key, because the log order failed verification.
     Search,
-    /// The order of the log indexes was verified, and the search found an order as well.
+    /// The log order was verified, and the search found an order as well.
     Both,
 }
 
-/// Numbers of operations and keys in the history.
+/// Operation and key counts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
     /// All operations.
     pub operations: usize,
-    /// Keys that occur in an operation or in an answer.
+    /// Keys that occur in an operation or in a response.
     pub keys: usize,
-    /// Operations that were answered.
+    /// Operations that completed successfully.
     pub answered: usize,
-    /// Operations that certainly never took effect.
+    /// Operations that definitely never took effect.
     pub failed: usize,
     /// Writes of unknown outcome.
     pub unknown_writes: usize,
-    /// Writes of unknown outcome that are part of the certificate, because an answer or the log
-    /// shows their effect. No answer shows an effect of the other unknown writes. `None` without a
-    /// certificate.
+    /// Writes of unknown outcome that are part of the certificate, because a response or the log
+    /// shows their effect. No response shows an effect of the other unknown writes. `None` without
+    /// a certificate.
     pub took_effect: Option<usize>,
-    /// Reads without an answer. They say nothing.
+    /// Reads without a response. They carry no information.
     pub unknown_reads: usize,
 }
 
@@ -53,13 +52,13 @@ pub struct Judgement {
     pub verdict: Verdict,
     /// How the checker found the verdict.
     pub method: Method,
-    /// The numbers of operations and keys.
+    /// Operation and key counts.
     pub counts: Counts,
-    /// The verified proof that the history is linearizable: the order of the log indexes, or the
-    /// order that the search found.
+    /// The verified proof that the history is linearizable: the log order, or the order that the
+    /// search found.
     pub certificate: Option<Certificate>,
-    /// Why the order of the log indexes is no proof. Also `None` if the order may be right, but the
-    /// checker found no places for the unanswered writes in it.
+    /// Why the log order failed verification. Also `None` if the order may be correct, but the
+    /// checker could not place the pending writes in it.
     pub refusal: Option<Refusal>,
 }
 
@@ -69,7 +68,7 @@ pub fn judge(history: &History, budget: Budget) -> Judgement {
     judge_within(history, budget, STEPS_MAX)
 }
 
-/// Does the work of [`judge`], with a budget for the certificate. Internal.
+/// Like [`judge`], with a budget for the certificate. Internal.
 #[doc(hidden)]
 pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
     match certify_within(history, steps_max) {
@@ -100,7 +99,7 @@ pub fn judge_twice(history: &History, budget: Budget) -> Judgement {
             Verdict::Linearizable => judgement.method = Method::Both,
             Verdict::Undecided { .. } => (),
             Verdict::Violation(violation) => {
-                panic!("a history that was proven linearizable is not: {violation}")
+                panic!("the search contradicts a verified certificate: {violation}")
             }
         }
     }
@@ -129,12 +128,12 @@ impl Judgement {
         {
             let others = unknown_writes - took_effect;
             parts.push(format!(
-                "{unknown_writes} writes with unknown outcome: {took_effect} took effect, {others} had no effect that a \
-                 client saw"
+                "{unknown_writes} writes with unknown outcome: {took_effect} took effect, \
+                 {others} had no visible effect"
             ));
         }
         if let Some(refusal) = self.wrong_hint() {
-            parts.push(format!("but the log indexes of the answers are wrong: {refusal}"));
+            parts.push(format!("but the log indexes in the responses are wrong: {refusal}"));
         }
         parts.join("; ")
     }

@@ -1,15 +1,17 @@
-//! Checks whether a history of client operations is linearizable (Herlihy and Wing, 1990): whether
-//! a single copy of the data could have given all answers, with each operation taking effect at one
-//! instant between its call and its return. The crate knows nothing of Raft, of servers or of real
-//! time. It only uses the observations of the clients.
+//! A linearizability checker for histories of client operations (Herlihy and Wing, 1990).
+//!
+//! A history is linearizable if a single copy of the data could have produced all responses, with
+//! each operation taking effect atomically between its call and its return. The crate is
+//! independent of Raft, servers and wall-clock time, and uses only what the clients observed. An
+//! operation is *completed* if it returned a result, and *pending* if its outcome is unknown.
 //!
 //! A [`History`] is recorded while clients run, or read from JSON lines. Two checkers examine it:
 //!
-//! * [`certify`] sorts the operations by the log index that the servers returned with each answer,
-//!   and verifies this order in O(n log n). The verification uses only the observations of the
-//!   clients. So an order that passes is a proof, even if the servers lied; an order that fails
+//! * [`certify`] sorts the operations by the log index that the servers returned with each
+//!   response, and verifies this order in O(n log n). Verification uses only what the clients
+//!   observed, so an order that passes is a proof even if the servers lied. An order that fails
 //!   proves nothing.
-//! * [`check()`] searches for an order, key by key, and needs no indexes. The search can take
+//! * [`check()`] searches for an order, key by key, and does not need indexes. The search can take
 //!   exponential time, so it has a [`Budget`]. If the budget runs out, the result is
 //!   [`Verdict::Undecided`], never a pass.
 //!

@@ -1,9 +1,8 @@
-//! Checks histories of appends to one replicated list. Internal: only the programs of this project
-//! use it.
+//! Checks list-append histories on one replicated list. Internal to this workspace.
 //!
 //! Clients append unique values. At the end, each node lists the values that it has applied. A node
 //! may lag, so its list may show any earlier state. The lists reveal the order of the appends, so
-//! the check needs no search.
+//! no search is needed.
 //!
 //! ```text
 //! {"process":1,"input":{"append":{"value":"a"}},"called_ns":1,"returned_ns":2,"outcome":{"ok":"done"}}
@@ -23,8 +22,7 @@ pub use self::findings::{Anomaly, ListFindings};
 use crate::history::{History, Malformed, OpId, Operation, Outcome, Process};
 use crate::model::{Input, Output};
 
-/// Values with this prefix are appended without a record. Only the comparison of the nodes uses
-/// them.
+/// Appends with this prefix are not recorded. They are only used to compare the nodes.
 pub const PROBE_PREFIX: &str = "probe-";
 
 /// An append, or the final list of a node.
@@ -41,10 +39,10 @@ pub struct ListOperation {
     pub returned_ns: u64,
     /// The outcome.
     pub outcome: ListOutcome,
-    /// The node that was asked.
+    /// The node that received the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<u64>,
-    /// The client's reason for an outcome without an answer.
+    /// The client's error, if there was no response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
@@ -55,7 +53,7 @@ pub struct ListOperation {
 pub enum ListInput {
     /// Add a value at the end of the list.
     Append {
-        /// The value. No other append has the same.
+        /// The value, which is unique.
         value: String,
     },
     /// Read the values that one node has applied.
@@ -66,7 +64,7 @@ pub enum ListInput {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ListOutcome {
-    /// The operation took effect, and the client received this answer.
+    /// The operation took effect, and the client received this response.
     Ok(ListOutput),
     /// The operation never takes effect.
     Fail,
@@ -74,7 +72,7 @@ pub enum ListOutcome {
     Unknown,
 }
 
-/// An answer.
+/// A response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ListOutput {
@@ -84,14 +82,14 @@ pub enum ListOutput {
     Values(Vec<String>),
 }
 
-/// Why a history cannot contain an operation.
+/// Why an operation cannot be added to a history.
 #[derive(Debug, thiserror::Error)]
 pub enum ListError {
     /// The operation is invalid on its own.
     #[error(transparent)]
     Malformed(#[from] Malformed),
     /// A list would not show which append wrote this value.
-    #[error("the value {0:?} is not unique, or begins with `{PROBE_PREFIX}`")]
+    #[error("the value {0:?} is not unique, or starts with `{PROBE_PREFIX}`")]
     Ambiguous(String),
 }
 
@@ -104,7 +102,7 @@ pub struct ListHistory {
 }
 
 impl ListHistory {
-    /// Whether the file begins with an operation on a list.
+    /// Whether the file starts with an operation on a list.
     pub fn is_in(path: &Path) -> bool {
         let Ok(file) = File::open(path) else { return false };
         let mut lines = BufReader::new(file).lines().map_while(Result::ok);

@@ -1,10 +1,10 @@
 //! The sequential specification: the result that each operation must have if the operations run in
 //! sequence.
 //!
-//! [`Register`] specifies one key of a key-value store. Keys are independent of each other. So a
-//! history is linearizable if and only if the history of each key is linearizable (Herlihy and Wing
-//! call this locality). Ranges break this rule, because they read several keys at one instant. Only
-//! a replay of the whole store can check them.
+//! [`Register`] specifies one key of a key-value store. Keys are independent, so a history is
+//! linearizable if and only if each key's history is (Herlihy and Wing call this locality). Ranges
+//! break this rule, because they read several keys atomically. Only a replay of the whole store can
+//! check them.
 
 use std::collections::HashSet;
 use std::fmt;
@@ -21,7 +21,7 @@ pub trait Model {
     type State: Clone + Eq + Hash;
     /// A requested operation.
     type Input: Clone;
-    /// An answer.
+    /// A response.
     type Output: Clone;
 
     /// The state before the first operation.
@@ -35,18 +35,18 @@ pub trait Model {
         output: Option<&Self::Output>,
     ) -> Option<Self::State>;
 
-    /// Whether `input` never changes the state. If the answer is unknown, too, the operation cannot
-    /// influence other answers.
+    /// Whether `input` never changes the state. If the response is unknown, too, the operation
+    /// cannot influence other responses.
     fn is_read(input: &Self::Input) -> bool;
 
-    /// An answer that says less: every order that explains `output` also explains this answer.
-    /// Returns `None` if there is no such answer.
+    /// A weaker response: every order that explains `output` also explains it. Returns `None` if
+    /// there is none.
     fn vaguer(output: &Self::Output) -> Option<Self::Output> {
         let _ = output;
         None
     }
 
-    /// Whether each unanswered input may help to explain these answers. The search may ignore the
+    /// Whether each pending input may help to explain these responses. The search may ignore the
     /// inputs marked `false`: this never changes whether an order exists. A model that cannot
     /// decide this marks all inputs `true`.
     fn helpful(answers: &[(Self::Input, Self::Output)], unanswered: &[Self::Input]) -> Vec<bool> {
@@ -75,9 +75,9 @@ pub enum Input {
         /// The new value.
         value: Option<String>,
     },
-    /// Read the keys from this key on in ascending order, with their values.
+    /// Read key-value pairs in ascending order, starting at this key.
     Range {
-        /// The first key after the range. `None` means that the range has no end.
+        /// The exclusive end of the range. `None` means unbounded.
         end: Option<String>,
         /// Maximum number of pairs to return. `None` leaves this to the servers.
         limit: Option<u32>,
@@ -100,7 +100,7 @@ impl Input {
         matches!(self, Input::Get | Input::Range { .. })
     }
 
-    /// The content of the key after this write changed it, or `None` if the operation is no write.
+    /// The key's value after this write changed it, or `None` if the operation is not a write.
     #[expect(clippy::option_option, reason = "no write, or a write that leaves no value")]
     pub(crate) fn leaves(&self) -> Option<Option<&str>> {
         match self {
@@ -111,7 +111,7 @@ impl Input {
         }
     }
 
-    /// Whether `output` is an answer to this type of operation.
+    /// Whether `output` is a response to this operation type.
     pub fn is_answered_by(&self, output: &Output) -> bool {
         match output {
             Output::Done => matches!(self, Input::Put { .. } | Input::Delete),
@@ -146,7 +146,7 @@ impl fmt::Display for Input {
                     None => write!(f, "range to the end")?,
                 }
                 if let Some(limit) = limit {
-                    write!(f, ", {limit} at most")?;
+                    write!(f, ", limit {limit}")?;
                 }
                 Ok(())
             }
@@ -154,11 +154,11 @@ impl fmt::Display for Input {
     }
 }
 
-/// The answer that a client received. Answers with more detail allow a stricter check.
+/// The response that a client received. Responses with more detail allow a stricter check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 pub enum Output {
-    /// The put or delete took effect. The answer does not say whether there was a value before.
+    /// The put or delete took effect. The response does not say whether there was a value before.
     Done,
     /// The put took effect.
     Put {
@@ -172,7 +172,7 @@ pub enum Output {
     },
     /// The compare-and-swap found the expected value and replaced it.
     Swapped,
-    /// The compare-and-swap found another value and changed nothing.
+    /// The compare-and-swap found a different value and changed nothing.
     Differs,
     /// The compare-and-swap found this value instead and changed nothing.
     DiffersFrom(Option<String>),
@@ -180,7 +180,7 @@ pub enum Output {
     Value(Option<String>),
     /// The range found these pairs.
     Pairs {
-        /// Keys and values, in ascending order of the keys.
+        /// Key-value pairs, in ascending key order.
         found: Vec<(String, String)>,
         /// Whether the range ended here. Servers may return fewer pairs than requested, but at
         /// least one pair, and then set this to `false`.
@@ -193,9 +193,9 @@ impl fmt::Display for Output {
         match self {
             Output::Done => write!(f, "done"),
             Output::Put { replaced: true } => write!(f, "done, replaced a value"),
-            Output::Put { replaced: false } => write!(f, "done, there was none before"),
+            Output::Put { replaced: false } => write!(f, "done, no previous value"),
             Output::Deleted { existed: true } => write!(f, "done, removed a value"),
-            Output::Deleted { existed: false } => write!(f, "done, there was none"),
+            Output::Deleted { existed: false } => write!(f, "done, key not found"),
             Output::Swapped => write!(f, "swapped"),
             Output::Differs => write!(f, "not swapped"),
             Output::DiffersFrom(value) => {
@@ -250,7 +250,7 @@ impl<'a> Model for Register<'a> {
             Some(Output::Differs) => !swaps,
             Some(Output::DiffersFrom(actual)) => !swaps && actual.as_deref() == *state,
             Some(Output::Value(value)) => value.as_deref() == *state,
-            Some(Output::Pairs { .. }) => false, // A register knows only its own key.
+            Some(Output::Pairs { .. }) => false, // A register models only one key.
         };
         if !explained {
             return None;
@@ -271,7 +271,7 @@ impl<'a> Model for Register<'a> {
         matches!(output, Output::Put { .. } | Output::Deleted { .. }).then_some(&Output::Done)
     }
 
-    /// A write helps if an answer shows its value, or if a helpful swap expects its value. Any
+    /// A write helps if a response shows its value, or if a helpful swap expects its value. Any
     /// other write can be removed from an order, because no operation depends on its value before
     /// the next write.
     fn helpful(answers: &[(Self::Input, Self::Output)], unanswered: &[Self::Input]) -> Vec<bool> {

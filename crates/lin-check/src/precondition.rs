@@ -1,4 +1,5 @@
-//! The precondition of an answer: the values of a key for which an operation could get this answer.
+//! The precondition of a response: the values of a key for which an operation could get this
+//! response.
 
 use crate::history::Operation;
 use crate::model::{Input, Output};
@@ -28,7 +29,7 @@ impl Operation {
     }
 }
 
-/// The precondition of this answer.
+/// The precondition of this response.
 pub(crate) fn precondition<'h>(input: &'h Input, output: &'h Output) -> Precondition<'h> {
     match (output, input) {
         (Output::Put { replaced: true } | Output::Deleted { existed: true }, _) => {

@@ -1,12 +1,12 @@
-//! Prepares the calls on one key for the search, so that thousands of unanswered writes cost little.
+//! Prunes the search space for one key, so that thousands of pending writes are cheap.
 //!
-//! An unanswered write stays open for ever, so the search would try it at each dead end. Three rules
+//! A pending write stays open forever, so the search would try it at each dead end. Three rules
 //! avoid that. None of them changes whether an order exists.
 //!
-//! 1. If an answer shows a value that only one write has, this write took effect before that answer.
-//!    It becomes an answered call.
-//! 2. A write whose value nobody saw matters only if it removes a value that an answer excludes, as
-//!    "not swapped" does. The other unseen writes are left out.
+//! 1. If a response shows a value that only one write has, this write took effect before that
+//!    response. It becomes a completed call.
+//! 2. A write whose value nobody saw matters only if it removes a value that a response excludes,
+//!    as "not swapped" does. The other unseen writes are omitted.
 //! 3. Writes whose values occur nowhere else are interchangeable if they have the same condition.
 //!    The search needs only the earliest that is still unused.
 
@@ -19,10 +19,10 @@ use crate::search::{Answer, Budget, Call, Found, search_with_pool};
 /// An operation on one key, as the search sees it.
 pub(crate) type KeyCall<'h> = Call<&'h Input, &'h Output>;
 
-/// The content of a key.
+/// A key's value, or `None` if it is absent.
 type Content<'h> = Option<&'h str>;
 
-/// Gives the verdict of [`crate::search()`] for a register.
+/// Returns the same verdict as [`crate::search()`] for a register.
 pub(crate) fn search_key(calls: &[KeyCall<'_>], budget: &mut Budget) -> Found {
     if !calls.iter().any(is_open_write) {
         return search_with_pool::<Register<'_>>(calls, calls.len(), budget);
@@ -48,10 +48,12 @@ fn is_open_write(call: &KeyCall<'_>) -> bool {
 }
 
 fn precondition_of<'h>(call: &KeyCall<'h>) -> Precondition<'h> {
-    call.answer.as_ref().map_or(Precondition::Anything, |it| precondition(call.input, it.output))
+    call.answer
+        .as_ref()
+        .map_or(Precondition::Anything, |response| precondition(call.input, response.output))
 }
 
-/// The calls that may write one content.
+/// The calls that may write a given value.
 #[derive(Default)]
 struct Writers {
     count: usize,
@@ -71,7 +73,7 @@ fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, Writers> {
     writers
 }
 
-/// Applies rule 1. Returns for each call the call whose answer shows that it took effect.
+/// Applies rule 1. Returns for each call the call whose response shows that it took effect.
 fn answer_seen_writes<'h>(
     calls: &mut [KeyCall<'h>],
     writers: &HashMap<Content<'h>, Writers>,
@@ -118,7 +120,8 @@ fn needed<'h>(
             answers.push((call.input, answer.output));
         }
     }
-    let mut open: Vec<usize> = (0..calls.len()).filter(|it| is_open_write(&calls[*it])).collect();
+    let mut open: Vec<usize> =
+        (0..calls.len()).filter(|position| is_open_write(&calls[*position])).collect();
     open.sort_by_key(|position| calls[*position].called_ns);
     let inputs: Vec<&Input> = open.iter().map(|position| calls[*position].input).collect();
     let helpful = Register::helpful(&answers, &inputs);
@@ -126,7 +129,7 @@ fn needed<'h>(
     let mut pool = Vec::new();
     let mut swaps: HashMap<Content<'h>, usize> = HashMap::new();
     for ((position, input), is_helpful) in open.into_iter().zip(inputs).zip(helpful) {
-        // No answer and no remaining swap distinguishes the values that are neither helpful nor
+        // No response and no remaining swap distinguishes the values that are neither helpful nor
         // excluded.
         let is_distinct = input.leaves().is_some_and(|left| excluded.contains(&left));
         match input {

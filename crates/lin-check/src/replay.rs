@@ -69,8 +69,8 @@ impl<'h> KeyNumbers<'h> {
         first..end.map_or(self.len(), before).max(first)
     }
 
-    /// Reports the values that keys must have had for this answer. An incomplete range says nothing
-    /// about the keys after the last pair that it returned.
+    /// Reports the values that keys must have had for this response. An incomplete range says
+    /// nothing about the keys after the last pair that it returned.
     pub(crate) fn preconditions(
         &self,
         op: OpId,
@@ -125,7 +125,7 @@ impl<'k, 'h> Store<'k, 'h> {
         self.values[key]
     }
 
-    /// Applies the operation. If its answer is impossible in this state, returns `false` and
+    /// Applies the operation. If its response is impossible in this state, returns `false` and
     /// changes nothing.
     #[must_use]
     pub(crate) fn step(&mut self, op: OpId, operation: &'h Operation) -> bool {
@@ -144,7 +144,7 @@ impl<'k, 'h> Store<'k, 'h> {
         }
     }
 
-    /// Whether a range over these keys could return this output now.
+    /// Whether a range over these keys could return this output in the current state.
     fn shows(&self, span: Range<usize>, limit: Option<u32>, output: &Output) -> bool {
         let Output::Pairs { found, complete } = output else { return false };
         let mut held = span.filter_map(|key| Some((self.keys.name(key), self.values[key]?)));

@@ -1,22 +1,21 @@
 //! Searches for a linearization with the algorithm of Wing and Gong ("Testing and Verifying
 //! Concurrent Objects", 1993) and the cache of Lowe ("Testing for Linearizability", 2017).
 //!
-//! Calls and returns stand in one list in the order of time. Any call before the first return may
-//! have taken effect first. The search tries such a call, removes it with its return from the list,
-//! and continues with the rest. If the search meets a return and has tried all calls before it, the
-//! operation of this return cannot be placed, and the search undoes its last choice.
+//! Calls and returns form one chronological list. Any call before the first return may have taken
+//! effect first. The search picks such a call, removes it and its return from the list, and
+//! continues with the rest. If it reaches a return after trying all earlier calls, that operation
+//! cannot be placed, and the search backtracks.
 //!
-//! Lowe's cache uses the fact that two orders of the same operations that end in the same state
-//! have the same continuations, so the search needs only the first of them. This implementation
-//! skips more orders. Operations without an answer may take effect at any time after their call, or
-//! never, so the search does not have to place them. They stand in a list of their own, and the
-//! search tries them last. If two orders lead to the same state with the same answered operations,
-//! and the first placed only some of the unanswered operations that the second placed, the second
-//! cannot reach more than the first, and the search skips it. So an unanswered operation usually
-//! costs time only if it explains an answer. Otherwise each would double the time.
+//! Lowe's memoization relies on the fact that two orders of the same operations that end in the
+//! same state have the same continuations, so only the first needs exploring. This implementation
+//! prunes more. Pending operations may take effect at any time after their call, or never, so they
+//! need not be placed. They are kept in a separate list and tried last. If two orders reach the
+//! same state with the same completed operations, and the first placed only a subset of the
+//! second's pending operations, the first dominates the second, which is skipped. A pending
+//! operation therefore usually costs time only if it explains a response. Otherwise each would
+//! double the time.
 //!
-//! The search takes exponential time in the worst case, because the problem is NP-complete. So it
-//! counts its steps.
+//! The problem is NP-complete and the worst case exponential, so the search has a step budget.
 
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -31,15 +30,14 @@ pub struct Call<I, O> {
     pub input: I,
     /// Time of the call.
     pub called_ns: u64,
-    /// The answer, if the operation was answered. Without an answer, the operation may never take
-    /// effect.
+    /// The response, if any. Without one, the operation may never take effect.
     pub answer: Option<Answer<O>>,
 }
 
-/// The answer to a call.
+/// The response to a call.
 #[derive(Clone, Debug)]
 pub struct Answer<O> {
-    /// The answer itself.
+    /// The response itself.
     pub output: O,
     /// Time of the return.
     pub returned_ns: u64,
@@ -53,7 +51,7 @@ pub struct Budget {
 
 impl Budget {
     /// Allows at most `steps` placements. A placement takes about a microsecond and stores at most
-    /// some hundred bytes.
+    /// a few hundred bytes.
     pub fn steps(steps: u64) -> Budget {
         Budget { steps }
     }
@@ -77,7 +75,7 @@ impl Budget {
 }
 
 impl Default for Budget {
-    /// Allows at most some seconds and some hundred megabytes.
+    /// Allows at most a few seconds and a few hundred megabytes.
     fn default() -> Budget {
         Budget::steps(4_000_000)
     }
@@ -86,26 +84,26 @@ impl Default for Budget {
 /// The result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Found {
-    /// An order that explains all answers, as positions in the slice of calls. It may leave out
-    /// calls without an answer.
+    /// An order that explains all responses, as positions in the slice of calls. It may omit calls
+    /// without a response.
     Linearization(Vec<usize>),
     /// No order exists. Even the operations that returned up to the return of this call have none.
     Nothing {
         /// Position of this call in the slice of calls.
         blocked: usize,
     },
-    /// The budget ran out, so the question stays open.
+    /// The budget ran out, so the result is undecided.
     GaveUp,
 }
 
 /// Searches for an order of `calls` in which each call takes effect between its call and its return
-/// and gets its answer. Spends the budget.
+/// and gets its response. Spends the budget.
 pub fn search<M: Model>(calls: &[Call<M::Input, M::Output>], budget: &mut Budget) -> Found {
     search_with_pool::<M>(calls, calls.len(), budget)
 }
 
-/// Does the work of [`search`]. The calls from `pool_start` on have no answer and are
-/// interchangeable, so the search tries only the earliest of them that is not placed yet.
+/// Like [`search`], but the calls in `pool_start..` are pending and interchangeable, so only the
+/// earliest unplaced one is tried.
 pub(crate) fn search_with_pool<M: Model>(
     calls: &[Call<M::Input, M::Output>],
     pool_start: usize,
@@ -114,31 +112,30 @@ pub(crate) fn search_with_pool<M: Model>(
     Search::<M>::new(calls, pool_start).run(budget)
 }
 
-/// The calls that are placed so far, with the data to undo each placement.
+/// The calls placed so far, with the state needed to backtrack.
 struct Search<'c, M: Model> {
     calls: &'c [Call<M::Input, M::Output>],
     lists: Lists,
     state: M::State,
-    /// The sets of placed calls, with and without an answer.
+    /// The sets of placed calls, with and without a response.
     answered: Set,
     unanswered: Set,
     placed: Vec<PlacedCall<M::State>>,
-    /// Number of answered calls that are not placed yet. The search ends when it reaches zero.
+    /// Number of completed calls that are not placed yet. The search ends when it reaches zero.
     missing: usize,
-    /// The first return in the list when the search last met a return. Undoing a choice does not
-    /// invalidate it: an unanswered call has no return to restore, and after an answered call the
-    /// search meets the first return again before it uses this field.
+    /// The first return in the list when the search last reached a return. Backtracking does not
+    /// invalidate it: a pending call has no return to restore, and after a completed call the
+    /// search reaches the first return again before it uses this field.
     first_return: usize,
-    /// The latest return at which the search had to undo a choice.
+    /// The latest return at which the search had to backtrack.
     furthest_return: usize,
-    /// The cache, by the hash of the state and of the answered set; see [`Search::is_new`].
+    /// The cache, keyed by the hash of the state and the completed set; see [`Search::is_new`].
     seen: HashMap<u64, Vec<Situation<M::State>>>,
     /// Words that the cache compared or stored since the last step.
     upkeep: u64,
 }
 
-/// The budget also pays for the work of the cache. Otherwise a step would have no limit in time or
-/// space.
+/// Cache work is also charged to the budget. Otherwise a step would be unbounded in time and space.
 const WORDS_PER_STEP: u64 = 32;
 
 /// A placed call.
@@ -147,7 +144,7 @@ struct PlacedCall<S> {
     state_before: S,
 }
 
-/// A situation that the search has explored or is exploring.
+/// A configuration that the search has explored or is exploring.
 struct Situation<S> {
     state: S,
     answered: Box<[u64]>,
@@ -208,15 +205,15 @@ impl<'c, M: Model> Search<'c, M> {
         Found::Linearization(self.placed.iter().map(call_of).collect())
     }
 
-    /// Whether the call came before the first return. This is always true for answered calls,
-    /// because the search meets them in the order of time.
+    /// Whether the call precedes the first return. Always true for completed calls, because the
+    /// search visits them chronologically.
     fn is_open(&self, entry: usize) -> bool {
         let call = self.lists.entries[entry].call;
         self.calls[call].answer.is_some() || entry < self.first_return
     }
 
-    /// Places the call next, unless its answer is impossible in this state or the placement leads
-    /// to a known situation.
+    /// Places the call next, unless its response is impossible in this state or the placement leads
+    /// to a known configuration.
     fn place(&mut self, entry: usize) -> bool {
         let Entry { call, kind, .. } = self.lists.entries[entry];
         let Call { input, answer, .. } = &self.calls[call];
@@ -240,8 +237,8 @@ impl<'c, M: Model> Search<'c, M> {
         true
     }
 
-    /// Whether the call leads to the same `state` without the unanswered call that was placed
-    /// directly before it. The search tries that shorter order elsewhere.
+    /// Whether the call leads to the same `state` without the pending call that was placed directly
+    /// before it. The search tries that shorter order elsewhere.
     fn is_detour(&self, call: usize, state: &M::State) -> bool {
         let Some(PlacedCall { entry, state_before }) = self.placed.last() else {
             return false;
@@ -271,9 +268,9 @@ impl<'c, M: Model> Search<'c, M> {
         }
     }
 
-    /// Stores the current situation in the cache. Returns `false` if the cache has a situation that
-    /// is at least as good: with the same answered calls, the same state, and only unanswered calls
-    /// that are placed here, too.
+    /// Stores the current configuration in the cache. Returns `false` if the cache has a
+    /// configuration that is at least as good: with the same completed calls, the same state, and
+    /// only pending calls that are placed here, too.
     fn is_new(&mut self) -> bool {
         let mut hasher = DefaultHasher::new();
         self.state.hash(&mut hasher);
@@ -297,15 +294,15 @@ impl<'c, M: Model> Search<'c, M> {
     }
 }
 
-/// Head of the list of answered calls and their returns.
+/// Head of the list of completed calls and their returns.
 const ANSWERED: usize = 0;
-/// Head of the list of unanswered calls.
+/// Head of the list of pending calls.
 const UNANSWERED: usize = 1;
-/// Head of the list of interchangeable unanswered calls.
+/// Head of the list of interchangeable pending calls.
 const POOL: usize = 2;
 
-/// Three circular, doubly linked lists of events. In each list, the positions of the entries follow
-/// the order of time.
+/// Three circular, doubly linked lists of events. Within each list, entry indexes increase with
+/// time.
 struct Lists {
     entries: Vec<Entry>,
 }
@@ -359,9 +356,10 @@ impl Lists {
         let end = |list| Entry { call: 0, list, kind: Kind::End, previous: list, next: list };
         let mut lists = Lists { entries: vec![end(ANSWERED), end(UNANSWERED), end(POOL)] };
         let mut called_at = vec![0; calls.len()];
-        // The next free bit for each list. The pool shares a set with the other unanswered calls,
-        // so its bits begin after theirs.
-        let mut bits = [0, 0, calls[..pool_start].iter().filter(|it| it.answer.is_none()).count()];
+        // The next free bit for each list. The pool shares a set with the other pending calls, so
+        // its bits start after theirs.
+        let mut bits =
+            [0, 0, calls[..pool_start].iter().filter(|call| call.answer.is_none()).count()];
         for (_, is_return, call) in events {
             let entry = lists.entries.len();
             let list = match calls[call].answer {
@@ -392,7 +390,7 @@ impl Lists {
         self.entries[entry].next
     }
 
-    /// The entry to try after this one. One call of the pool stands for all.
+    /// The entry to try after this one. One call represents the whole pool.
     fn candidate_after(&self, entry: usize) -> usize {
         if self.entries[entry].list == POOL { POOL } else { self.next(entry) }
     }
@@ -435,8 +433,7 @@ impl Lists {
     }
 }
 
-/// A set of small numbers with an incremental hash (Zobrist hashing: the exclusive or of a random
-/// word for each member).
+/// A bitset with an incremental hash (Zobrist hashing: the XOR of a random word per member).
 #[derive(Clone, Default)]
 struct Set {
     words: Vec<u64>,
@@ -461,9 +458,9 @@ impl Set {
         self.words.len() <= other.words.len() && self.words.iter().zip(&other.words).all(covered)
     }
 
-    /// A short and unique form of the set. Calls are numbered in the order of time and placed in
-    /// about this order, so large sets begin with many full words. The short form replaces these
-    /// words by their number.
+    /// A compact, canonical encoding of the set. Calls are numbered chronologically and placed
+    /// roughly in that order, so large sets start with many full words. Those are run-length
+    /// encoded.
     fn packed(&self) -> Box<[u64]> {
         let full = self.words.iter().take_while(|word| **word == u64::MAX).count();
         let rest = self.words.iter().skip(full).copied();

@@ -1,8 +1,7 @@
-//! Checks transactions, watches, leases and locks of a store with revisions. Internal to this
-//! workspace.
+//! Checks the transactions, watches, leases and locks of an MVCC store. Internal to this workspace.
 //!
-//! The answers name their revisions, so no search is needed: [`audit`] orders all writes by
-//! revision, replays them on a model, and compares each answer and each event with the model.
+//! Responses carry their revisions, so no search is needed: [`audit`] orders all writes by
+//! revision, replays them on a model, and compares each response and event with the model.
 //!
 //! The recorded keys must be absent at first, and only recorded calls may write them. Other clients
 //! may write other keys, so the revisions may have gaps.
@@ -28,7 +27,7 @@ pub use self::record::{
 use self::replay::Replay;
 pub use self::violation::{Rule, StoreViolation, Subject};
 
-/// How exact the timing of leases must be.
+/// The tolerance for lease timing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tolerance {
     /// How much faster a node's clock may run than the clock of the history, or the reverse.
@@ -49,34 +48,34 @@ pub struct Audit {
 /// How much of a history was checked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Checked {
-    /// Answered transactions that agree with the model.
+    /// Completed transactions that agree with the model.
     pub transactions: u64,
     /// Events that agree with the model.
     pub events: u64,
     /// Progress notifications.
     pub progress: u64,
-    /// Watches that continued an earlier watch of their client and received a response.
+    /// Watches that resumed an earlier watch of their client and received a response.
     pub resumed: u64,
     /// Watches that were cancelled as compacted.
     pub compacted: u64,
     /// Confirmed compactions.
     pub compactions: u64,
-    /// Serializable reads and new watches that showed no older state than their node had shown.
+    /// Serializable reads and new watches that were monotonic on their node.
     pub local_answers: u64,
-    /// Answers about the time that a lease had left.
+    /// Responses with a lease's remaining TTL.
     pub lease_times: u64,
     /// Confirmed renewals.
     pub renewals: u64,
-    /// Leases that ended without a revocation, and not early.
+    /// Leases that expired, and not prematurely.
     pub expiries: u64,
-    /// Acquisitions of a lock.
+    /// Lock acquisitions.
     pub locks: u64,
-    /// Answers and events that differ from the model, but that a write with an unknown outcome may
-    /// explain. That happens only at revisions that no watch of the key has covered.
+    /// Responses and events that differ from the model, but that a write with an unknown outcome
+    /// may explain. That happens only at revisions that no watch of the key has covered.
     pub undecided: u64,
 }
 
-/// The history does not meet the conditions of the check, so nothing is decided.
+/// The history violates the checker's preconditions, so there is no verdict.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the history cannot be checked, because {why}: {call}")]
 pub struct Unfit {
@@ -84,7 +83,7 @@ pub struct Unfit {
     call: String,
 }
 
-/// Checks a complete history. The records may have any order.
+/// Checks a complete history. The records may be in any order.
 pub fn audit(records: &[Record], tolerance: Tolerance) -> Result<Audit, Unfit> {
     let mut ledger = Ledger::new(records)?;
     let mut checked = Checked::default();

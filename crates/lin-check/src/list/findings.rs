@@ -7,7 +7,7 @@ use crate::certificate::Certificate;
 use crate::explanation::plain;
 use crate::history::{OpId, Seconds};
 
-/// Maximum number of values that a message names, and of characters in each.
+/// Maximum number of values in a message, and of characters per value.
 const VALUES_SHOWN_MAX: usize = 5;
 const VALUE_CHARS_MAX: usize = 40;
 
@@ -26,9 +26,10 @@ impl Anomaly {
         self.example.get_or_insert_with(example);
     }
 
-    /// Names the first values, and counts the others.
+    /// Lists the first values, and counts the rest.
     pub fn named(&self) -> String {
-        let first: Vec<_> = self.values.iter().take(VALUES_SHOWN_MAX).map(|it| shown(it)).collect();
+        let first: Vec<_> =
+            self.values.iter().take(VALUES_SHOWN_MAX).map(|value| shown(value)).collect();
         match self.values.len() - first.len() {
             0 => first.join(", "),
             more => format!("{} and {more} more", first.join(", ")),
@@ -40,21 +41,22 @@ impl Anomaly {
 /// failed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ListFindings {
-    /// Acknowledged values that the newest list lacks, although it has a later value.
+    /// Acknowledged values that are missing from the newest list, although it contains a later
+    /// value.
     pub lost: Anomaly,
-    /// Values that a list has more than once.
+    /// Values that are duplicated in a list.
     pub twice: Anomaly,
     /// Values that no client had appended when a node listed them.
     pub invented: Anomaly,
-    /// Values that stand after a value whose append began after they were acknowledged.
+    /// Values that follow a value whose append started after they were acknowledged.
     pub misplaced: Anomaly,
     /// Values at which a list stops being a prefix of the longest list, without the probes.
     pub diverged: Anomaly,
-    /// The same with the probes.
+    /// Like `diverged`, but including the probes.
     pub unequal: Anomaly,
     /// Appends that were reported as failed, but whose values are in a list.
     pub failed: BTreeSet<OpId>,
-    /// Number of acknowledged values that the newest list lacks, perhaps only because it lags.
+    /// Number of acknowledged values missing from the newest list, perhaps only because it lags.
     pub unconfirmed: usize,
     /// Number of acknowledged appends.
     pub acknowledged: usize,
@@ -62,7 +64,7 @@ pub struct ListFindings {
     pub took_effect: usize,
     /// The number of values in each list that was read, without the probes.
     pub lengths: Vec<usize>,
-    /// The requests for a list that got no answer.
+    /// The list requests that received no response.
     pub unread: Vec<OpId>,
     /// The appends in the order of the lists, with each list after its last value. `None` if there
     /// is an anomaly, or a failed or unconfirmed value, or no list.
@@ -77,7 +79,7 @@ impl ListFindings {
     }
 }
 
-/// The answer of a node.
+/// The response of a node.
 struct NodeList<'h> {
     op: OpId,
     operation: &'h ListOperation,
@@ -110,8 +112,9 @@ impl ListHistory {
         }
         found.diverged = divergence(&lists);
 
-        let age =
-            |list: &&NodeList<'_>| (self.latest(list).map(|it| it.called_ns), list.values.len());
+        let age = |list: &&NodeList<'_>| {
+            (self.latest(list).map(|append| append.called_ns), list.values.len())
+        };
         let Some(newest) = lists.iter().max_by_key(age) else {
             return ListFindings { unconfirmed: found.acknowledged, ..found };
         };
@@ -127,12 +130,15 @@ impl ListHistory {
         self.appends.get(value).map(|op| &self.operations[op.0])
     }
 
-    /// Of the appends whose values are in the list, the one that began last.
+    /// The most recently started append whose value is in the list.
     fn latest(&self, list: &NodeList<'_>) -> Option<&ListOperation> {
-        list.values.iter().filter_map(|value| self.append_of(value)).max_by_key(|it| it.called_ns)
+        list.values
+            .iter()
+            .filter_map(|value| self.append_of(value))
+            .max_by_key(|append| append.called_ns)
     }
 
-    /// Checks that each value of a list was appended, occurs once, and has a possible place.
+    /// Checks that each value of a list was appended, occurs once, and has a possible position.
     fn check_order(&self, list: &NodeList<'_>, found: &mut ListFindings) {
         let listed = || described(list.operation);
         let mut seen = HashSet::new();
@@ -140,14 +146,21 @@ impl ListHistory {
         for &value in &list.values {
             let name = || shown(value);
             if !seen.insert(value) {
-                found.twice.add(value, || format!("{}: the list has {} twice", listed(), name()));
+                found
+                    .twice
+                    .add(value, || format!("{}: the list contains {} twice", listed(), name()));
                 continue;
             }
             let append = self.append_of(value);
-            let Some(append) = append.filter(|it| it.called_ns <= list.operation.returned_ns)
+            let Some(append) =
+                append.filter(|append| append.called_ns <= list.operation.returned_ns)
             else {
                 found.invented.add(value, || {
-                    format!("{}: the list has {}, which no client had appended", listed(), name())
+                    format!(
+                        "{}: the list contains {}, which no client had appended",
+                        listed(),
+                        name()
+                    )
                 });
                 continue;
             };
@@ -157,10 +170,10 @@ impl ListHistory {
             if let Some(later) = latest.filter(|later| precedes(append, later)) {
                 found.misplaced.add(value, || {
                     let operations = [append, later, list.operation].map(described).join("; ");
-                    format!("{operations}: the list has {} after the later value", name())
+                    format!("{operations}: the list contains {} after the later value", name())
                 });
             }
-            if latest.is_none_or(|it| it.called_ns < append.called_ns) {
+            if latest.is_none_or(|latest| latest.called_ns < append.called_ns) {
                 latest = Some(append);
             }
         }
@@ -178,7 +191,10 @@ impl ListHistory {
             } else if let Some(later) = latest.filter(|later| precedes(append, later)) {
                 found.lost.add(value, || {
                     let operations = [append, later, newest.operation].map(described).join("; ");
-                    format!("{operations}: the list has the later value, but not {}", shown(value))
+                    format!(
+                        "{operations}: the list contains the later value, but not {}",
+                        shown(value)
+                    )
                 });
             } else if matches!(append.outcome, ListOutcome::Ok(_)) {
                 found.unconfirmed += 1;
@@ -189,7 +205,7 @@ impl ListHistory {
     fn certificate(&self, longest: &NodeList<'_>, lists: &[NodeList<'_>]) -> Certificate {
         // Sort by the length of the list. At the same length, the append comes before the reads.
         let appends =
-            (1..).zip(&longest.values).map(|(length, it)| (length, false, self.appends[*it]));
+            (1..).zip(&longest.values).map(|(length, value)| (length, false, self.appends[*value]));
         let lists = lists.iter().map(|list| (list.values.len(), true, list.op));
         let mut places: Vec<_> = appends.chain(lists).collect();
         places.sort_unstable();
@@ -197,7 +213,7 @@ impl ListHistory {
     }
 }
 
-/// Whether the first append was acknowledged before the second began.
+/// Whether the first append was acknowledged before the second started.
 fn precedes(first: &ListOperation, second: &ListOperation) -> bool {
     matches!(first.outcome, ListOutcome::Ok(_)) && first.returned_ns < second.called_ns
 }

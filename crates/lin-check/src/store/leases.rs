@@ -1,7 +1,7 @@
-//! Checks when leases end.
+//! Checks lease expiry and revocation.
 //!
-//! A client knows only bounds: a lease that a call found alive existed after the call began, and a
-//! lease that a call found ended had ended before the answer arrived.
+//! A client observes only bounds. If a call found a lease alive, it existed after the call started.
+//! If a call found it gone, it had ended before the response arrived.
 
 use std::collections::BTreeMap;
 
@@ -17,26 +17,26 @@ pub(super) struct LeaseEnd<'a> {
     pub(super) witness: &'a Record,
 }
 
-/// All that clients know of one lease.
+/// Everything that clients observed about one lease.
 #[derive(Default)]
 struct Life<'a> {
     /// The confirmed grant and the confirmed renewals, each with its TTL in milliseconds.
     confirmed: Vec<(&'a Record, u64)>,
-    /// The calls that learned how long the lease would still last, each with these milliseconds.
+    /// The calls that returned the remaining TTL, each with that TTL in milliseconds.
     reported: Vec<(&'a Record, u64)>,
-    /// The last time at which a client still waited for the grant or a renewal.
+    /// The last time at which a grant or renewal was still in flight.
     wanted_until_ns: u64,
     /// The revocations that may have ended the lease.
     revocations: Vec<&'a Record>,
     /// The calls that found the lease or one of its keys.
     alive: Vec<&'a Record>,
-    /// The calls that were told that the lease does not exist.
+    /// The calls that returned "lease not found".
     missing: Vec<&'a Record>,
     /// Times by which the lease had ended, each with the call that shows it.
     ends: Vec<(u64, &'a Record)>,
 }
 
-/// Checks all leases. `ends` are the ends of leases that the replay has inferred from deleted keys.
+/// Checks all leases. `ends` are the lease terminations that the replay inferred from deleted keys.
 pub(super) fn check<'a>(
     records: &'a [Record],
     ends: &[LeaseEnd<'a>],
@@ -47,13 +47,14 @@ pub(super) fn check<'a>(
     for end in ends {
         lives.entry(end.lease).or_default().ends.push((end.at_ns, end.witness));
     }
-    let stable: Vec<&Record> = records.iter().filter(|it| it.action == Action::Stable).collect();
+    let stable: Vec<&Record> =
+        records.iter().filter(|record| record.action == Action::Stable).collect();
     let terms = terms(records);
     for (lease, mut life) in lives {
         // Before its grant, a lease is missing without having ended.
         let granted_ns = life.confirmed.iter().map(|(call, _)| call.returned_ns).min();
         let missing =
-            life.missing.iter().filter(|it| granted_ns.is_some_and(|at| at < it.called_ns));
+            life.missing.iter().filter(|call| granted_ns.is_some_and(|at| at < call.called_ns));
         life.ends.extend(missing.map(|&call| (call.returned_ns, call)));
         checked.expiries += u64::from(life.check_end(lease, &terms, tolerance)?);
         stable.iter().try_for_each(|period| life.check_expiry(lease, period, tolerance))?;
@@ -69,12 +70,12 @@ pub(super) fn last_alive(records: &[Record]) -> BTreeMap<i64, &Record> {
     let lives = lives(records).into_iter();
     lives
         .filter_map(|(lease, life)| {
-            Some((lease, life.alive.into_iter().max_by_key(|it| it.called_ns)?))
+            Some((lease, life.alive.into_iter().max_by_key(|call| call.called_ns)?))
         })
         .collect()
 }
 
-/// For each term, a time at which it had not ended: the last call that a node answered in it.
+/// For each term, a time at which it had not yet ended: the last call served in it.
 fn terms(records: &[Record]) -> BTreeMap<u64, u64> {
     let mut terms = BTreeMap::new();
     for call in records {
@@ -93,7 +94,9 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
             Step::Put { lease, .. } => Some(*lease),
             Step::Delete(_) | Step::Range { .. } => None,
         });
-        for lease in call.found_alive().map(|kv| kv.lease).chain(attached).filter(|&it| it != 0) {
+        for lease in
+            call.found_alive().map(|kv| kv.lease).chain(attached).filter(|&lease| lease != 0)
+        {
             lives.entry(lease).or_default().alive.push(call);
         }
         let (Action::Grant { lease, .. }
@@ -134,7 +137,7 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
 }
 
 impl Life<'_> {
-    /// Checks that the lease did not end early, and stayed ended. Returns whether it expired.
+    /// Checks that the lease neither expired early nor reappeared. Returns whether it expired.
     fn check_end(
         &self,
         lease: i64,
@@ -170,15 +173,15 @@ impl Life<'_> {
                 && lasted_ns < shortest_ns
             {
                 let (rule, promise) = match call.action {
-                    // A later leader has its own timer, which may end sooner.
+                    // A later leader has its own timer, which may fire sooner.
                     Action::TimeToLive { term, .. } if terms[&term] < ended_ns => continue,
                     Action::TimeToLive { .. } => {
-                        (Rule::OverstatedTime, "reported a remaining time of")
+                        (Rule::OverstatedTime, "reported a remaining TTL of")
                     }
                     _ => (Rule::EarlyExpiry, "confirmed it for"),
                 };
                 let text = format!(
-                    "lease {lease:x} ended within {} ms after a client sent a request that {promise} \
+                    "lease {lease:x} expired within {} ms after a client sent a request that {promise} \
                      {ttl_ms} ms",
                     lasted_ns.div_ceil(NANOS_PER_MILLI)
                 );

@@ -1,7 +1,7 @@
 //! Finds the call that wrote each revision, and the revisions at which a write may be hidden.
 //!
-//! An answered write names its revision. A write with an unknown outcome is placed if any client
-//! saw one of its values, because each value is written once and carries its revision.
+//! A completed write reports its revision. A write with an unknown outcome is placed if any client
+//! saw one of its values, because each value is unique and carries its revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +10,7 @@ use super::{
     TxnResult, Unfit, Watch, lock_key,
 };
 
-/// The writer of a revision: a transaction with the branch that it took, or a call for a lock.
+/// The writer of a revision: a transaction with the branch that it took, or a lock call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Author {
     /// Position in the history.
@@ -35,15 +35,15 @@ struct Coverage<'a> {
 /// A history with lookup tables for its writes and revisions.
 pub(super) struct Ledger<'a> {
     pub(super) records: &'a [Record],
-    /// The writer of each revision, as far as it is known.
+    /// The writer of each revision, where known.
     pub(super) authors: BTreeMap<i64, Author>,
     /// Transactions with an unknown outcome and an unknown revision.
     pub(super) unplaced: BTreeMap<usize, &'a Txn>,
     /// The writer of each key and value.
     puts: BTreeMap<(&'a str, &'a str), Author>,
-    /// The calls for locks, by their key.
+    /// The lock calls, by key.
     locks: BTreeMap<String, Vec<usize>>,
-    /// Each time at which a client saw a higher revision than all before, with this revision.
+    /// Each advance of the highest observed revision, with its time.
     reached: Vec<SeenRevision<'a>>,
     /// The coverage of each watch, sorted by its first revision.
     covered: Vec<Coverage<'a>>,
@@ -52,7 +52,7 @@ pub(super) struct Ledger<'a> {
 }
 
 impl Record {
-    /// The transaction and its answer, if it has one.
+    /// The transaction and its response, if it has one.
     pub(super) fn answered(&self) -> Option<(&Txn, &TxnResult)> {
         match &self.action {
             Action::Txn { txn, reply: Reply::Done(result) } => Some((txn, result)),
@@ -60,19 +60,19 @@ impl Record {
         }
     }
 
-    /// The steps that an answered transaction ran, each with the keys that it found.
+    /// The steps that a completed transaction ran, each with the keys that it found.
     pub(super) fn steps(&self) -> impl Iterator<Item = (&Step, &Vec<KeyValue>)> {
         let answered = self.answered().into_iter();
         answered.flat_map(|(txn, result)| txn.branch(result.succeeded).iter().zip(&result.found))
     }
 
-    /// The versions that existed at some time after the call began.
+    /// The versions that existed at some time after the call started.
     pub(super) fn found_alive(&self) -> impl Iterator<Item = &KeyValue> {
         let present = |step: &Step| !matches!(step, Step::Range { revision: 1.., .. });
         self.steps().filter(move |(step, _)| present(step)).flat_map(|(_, found)| found)
     }
 
-    /// Whether the answer shows that the transaction changed a key.
+    /// Whether the response shows that the transaction changed a key.
     pub(super) fn has_written(&self) -> bool {
         self.steps().any(|(step, found)| match step {
             Step::Put { .. } => true,
@@ -81,7 +81,7 @@ impl Record {
         })
     }
 
-    /// All versions in the answer or in the events.
+    /// All versions in the response or in the events.
     fn versions(&self) -> Vec<&KeyValue> {
         let watch = match &self.action {
             Action::Watch(watch) => watch,
@@ -89,16 +89,18 @@ impl Record {
             _ => return self.steps().flat_map(|(_, found)| found).collect(),
         };
         let events = watch.events().map(|(_, event)| event);
-        events.flat_map(|it| it.prev_kv.iter().chain((!it.deleted).then_some(&it.kv))).collect()
+        events
+            .flat_map(|event| event.prev_kv.iter().chain((!event.deleted).then_some(&event.kv)))
+            .collect()
     }
 }
 
 impl Watch {
-    /// All events, each with the time of its arrival.
+    /// All events, each with its arrival time.
     pub(super) fn events(&self) -> impl Iterator<Item = (u64, &Event)> {
         self.responses
             .iter()
-            .flat_map(|(at_ns, it)| it.events().iter().map(|event| (*at_ns, event)))
+            .flat_map(|(at_ns, notice)| notice.events().iter().map(|event| (*at_ns, event)))
     }
 }
 
@@ -133,16 +135,16 @@ impl<'a> Ledger<'a> {
         for (position, record) in records.iter().enumerate() {
             let unfit = |why| Unfit { why, call: record.to_string() };
             if record.returned_ns < record.called_ns {
-                return Err(unfit("a call returned before it began"));
+                return Err(unfit("a call returned before it started"));
             }
             match &record.action {
                 Action::Txn { txn, reply } => {
                     ledger.add_puts(position, txn).map_err(unfit)?;
                     match reply {
-                        Reply::Done(it) => {
+                        Reply::Done(result) => {
                             ledger.reached.push(SeenRevision {
                                 at_ns: record.returned_ns,
-                                revision: it.revision,
+                                revision: result.revision,
                                 witness: record,
                             });
                         }
@@ -156,7 +158,7 @@ impl<'a> Ledger<'a> {
                 }
                 Action::Grant { reply: Reply::Failed, .. } => {}
                 Action::Grant { lease, .. } if !granted.insert(*lease) => {
-                    return Err(unfit("two grants have the same id"));
+                    return Err(unfit("two grants have the same lease ID"));
                 }
                 Action::Compact { revision, reply } if *reply != Reply::Failed => {
                     ledger.compactions.push((*revision, record.called_ns));
@@ -175,9 +177,9 @@ impl<'a> Ledger<'a> {
         let seen = watch.responses.iter().filter_map(|(at_ns, notice)| {
             Some(SeenRevision { at_ns: *at_ns, revision: notice.revision()?, witness: record })
         });
-        let Some(last) = seen.clone().map(|it| it.revision).max() else { return Ok(()) };
+        let Some(last) = seen.clone().map(|seen| seen.revision).max() else { return Ok(()) };
         if watch.start_revision < 1 {
-            return Err("a watch has no first revision");
+            return Err("a watch has no start revision");
         }
         self.covered.push(Coverage { first: watch.start_revision, last, keys: &watch.keys });
         self.reached.extend(seen);
@@ -200,14 +202,14 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Finds the writer of each revision: first from the answers to writes, and then from the
+    /// Finds the writer of each revision: first from the responses to writes, and then from the
     /// versions of keys that clients saw.
     pub(super) fn place_writes(&mut self) -> Result<(), StoreViolation> {
         let mut placed = BTreeMap::new();
         for (position, record) in self.records.iter().enumerate() {
             if let Some((txn, result)) = record.answered() {
                 if txn.branch(result.succeeded).len() != result.found.len() {
-                    let text = "a transaction has not one result for each step".to_owned();
+                    let text = "a transaction does not have exactly one result per step".to_owned();
                     return Err(Rule::WrongAnswer.broken(text, [record]));
                 }
                 placed.insert(position, (result.revision, result.succeeded));
@@ -263,7 +265,7 @@ impl<'a> Ledger<'a> {
         Ok(author)
     }
 
-    /// The first call for a lock with this key. It stands for all of them.
+    /// The first lock call with this key, which represents all of them.
     fn lock_author(&self, key: &str) -> Option<Author> {
         let calls = self.locks.get(key)?.iter().copied();
         let record = calls.min_by_key(|&record| self.records[record].called_ns)?;
@@ -277,11 +279,11 @@ impl<'a> Ledger<'a> {
             return Ok(());
         }
         let text = format!("two writes have revision {revision}");
-        let calls = [first, author].map(|it| &self.records[it.record]);
+        let calls = [first, author].map(|author| &self.records[author.record]);
         Err(Rule::SharedRevision.broken(text, calls))
     }
 
-    /// The highest revision that a client had seen before the call began.
+    /// The highest revision that a client had seen before the call started.
     fn reached_before(&self, call: &Record) -> Option<&SeenRevision<'a>> {
         let earlier = self.reached.partition_point(|seen| seen.at_ns < call.called_ns);
         self.reached[..earlier].last()
@@ -292,9 +294,10 @@ impl<'a> Ledger<'a> {
         self.reached_before(call).map_or(0, |seen| seen.revision)
     }
 
-    /// Checks that the order of the revisions agrees with the times of the calls.
+    /// Checks that revision order is consistent with real-time order.
     pub(super) fn check_real_time(&self) -> Result<(), StoreViolation> {
-        let writes = self.authors.iter().map(|(&at, it)| (&self.records[it.record], at, true));
+        let writes =
+            self.authors.iter().map(|(&at, author)| (&self.records[author.record], at, true));
         let reads = self.records.iter().filter_map(|call| {
             let (_, result) = call.answered()?;
             Some((call, result.revision, false))
@@ -308,7 +311,7 @@ impl<'a> Ledger<'a> {
             if is_stale {
                 let text = format!(
                     "a call {} revision {revision}, although a client had seen revision {seen} \
-                     before the call began",
+                     before the call started",
                     if is_write { "wrote" } else { "read" }
                 );
                 return Err(Rule::StaleRevision.broken(text, [witness, call]));
@@ -317,8 +320,8 @@ impl<'a> Ledger<'a> {
         Ok(())
     }
 
-    /// Whether the event lacks its previous version, and a compaction may have removed that version
-    /// by `at_ns`.
+    /// Whether the event is missing its previous version, and a compaction may have removed that
+    /// version by `at_ns`.
     pub(super) fn may_have_lost_previous(&self, event: &Event, at_ns: u64) -> bool {
         let removes = |&(revision, called_ns): &(i64, u64)| {
             event.kv.mod_revision <= revision && called_ns <= at_ns
@@ -327,10 +330,11 @@ impl<'a> Ledger<'a> {
         event.prev_kv.is_none() && has_existed && self.compactions.iter().any(removes)
     }
 
-    /// The calls for a lock with this key that may have created or deleted it unnoticed.
+    /// The lock calls with this key that may have created or deleted it unnoticed.
     pub(super) fn unfinished_locks(&self, key: &str) -> impl Iterator<Item = &'a Record> {
-        let calls = self.locks.get(key).into_iter().flatten().map(|&it| &self.records[it]);
-        calls.filter(|it| !matches!(it.action, Action::Lock { reply: Reply::Done(1..), .. }))
+        let calls =
+            self.locks.get(key).into_iter().flatten().map(|&position| &self.records[position]);
+        calls.filter(|call| !matches!(call.action, Action::Lock { reply: Reply::Done(1..), .. }))
     }
 
     /// Whether a revision above `after`, up to `last`, has no known writer and no watch of `key`.
@@ -350,13 +354,15 @@ impl<'a> Ledger<'a> {
         lacks_author(after, last)
     }
 
-    /// Whether a call that began by `by_ns` may have changed `key` unnoticed, at a revision above
+    /// Whether a call that started by `by_ns` may have changed `key` unnoticed, at a revision above
     /// `after`, up to `last`.
     pub(super) fn may_hide_write(&self, key: &str, after: i64, last: i64, by_ns: u64) -> bool {
-        let writes = |txn: &Txn| txn.success.iter().chain(&txn.failure).any(|it| it.writes(key));
+        let writes =
+            |txn: &Txn| txn.success.iter().chain(&txn.failure).any(|step| step.writes(key));
         let txns = self.unplaced.iter().filter(|(_, txn)| writes(txn));
-        let calls = txns.map(|(&it, _)| &self.records[it]).chain(self.unfinished_locks(key));
-        let floor = calls.filter(|it| it.called_ns <= by_ns).map(|it| self.floor(it)).min();
+        let calls =
+            txns.map(|(&position, _)| &self.records[position]).chain(self.unfinished_locks(key));
+        let floor = calls.filter(|call| call.called_ns <= by_ns).map(|call| self.floor(call)).min();
         floor.is_some_and(|floor| self.has_unwatched(key, after.max(floor), last))
     }
 }

@@ -1,14 +1,14 @@
-//! Checks that a lock has one holder, and that its fencing tokens rise.
+//! Checks mutual exclusion, and that fencing tokens increase monotonically.
 //!
-//! A client holds a lock from its answer until its key is deleted. So the keys of all earlier
-//! contenders must be gone when the answer arrives, and only a release or the end of the lease may
-//! delete the key of the holder.
+//! A client holds a lock from the response until its key is deleted. The keys of all earlier
+//! contenders must therefore be gone when the response arrives, and only a release or the end of
+//! the lease may delete the holder's key.
 
 use std::collections::BTreeMap;
 
 use super::{Action, Checked, Keys, Record, Reply, Rule, Step, StoreViolation, leases, lock_key};
 
-/// A call that got a lock.
+/// A call that acquired a lock.
 struct Holder<'a> {
     call: &'a Record,
     lease: i64,
@@ -31,7 +31,7 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Sto
     check_keys_stay(records)
 }
 
-/// The keys that a call may have deleted, each with the time of the call.
+/// The keys that a call may have deleted, each with call time.
 fn deletions(call: &Record) -> Vec<(&Keys, u64)> {
     let Action::Txn { txn, reply: Reply::Done(_) | Reply::Unknown } = &call.action else {
         return Vec::new();
@@ -39,18 +39,18 @@ fn deletions(call: &Record) -> Vec<(&Keys, u64)> {
     let steps = txn.success.iter().chain(&txn.failure);
     steps
         .filter_map(
-            |it| if let Step::Delete(keys) = it { Some((keys, call.called_ns)) } else { None },
+            |step| if let Step::Delete(keys) = step { Some((keys, call.called_ns)) } else { None },
         )
         .collect()
 }
 
-/// Checks that each read finds the key of a holder, unless a client may have released the lock or the
-/// lease may have ended.
+/// Checks that each read finds the key of a holder, unless a client may have released the lock or
+/// the lease may have ended.
 fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
     let last_alive = leases::last_alive(records);
     let deletions: Vec<_> = records.iter().flat_map(deletions).collect();
-    let mut reads: Vec<&Record> = records.iter().filter(|it| it.answered().is_some()).collect();
-    reads.sort_by_key(|it| it.called_ns);
+    let mut reads: Vec<&Record> = records.iter().filter(|call| call.answered().is_some()).collect();
+    reads.sort_by_key(|read| read.called_ns);
     for call in records {
         let Action::Lock { name, lease, reply: Reply::Done(_) } = &call.action else { continue };
         let key = lock_key(name, *lease);
@@ -61,10 +61,10 @@ fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
                     && found.iter().all(|kv| kv.key != key)
             })
         };
-        let later = &reads[reads.partition_point(|it| it.called_ns <= call.returned_ns)..];
-        let later = later.iter().take_while(|it| it.called_ns < alive.called_ns);
-        let lacking = later.filter(|it| it.returned_ns < alive.called_ns && lacks_key(it));
-        if let Some(read) = lacking.min_by_key(|it| it.returned_ns)
+        let later = &reads[reads.partition_point(|read| read.called_ns <= call.returned_ns)..];
+        let later = later.iter().take_while(|read| read.called_ns < alive.called_ns);
+        let lacking = later.filter(|read| read.returned_ns < alive.called_ns && lacks_key(read));
+        if let Some(read) = lacking.min_by_key(|read| read.returned_ns)
             && !deletions
                 .iter()
                 .any(|(keys, at_ns)| *at_ns <= read.returned_ns && keys.contains(&key))
@@ -94,17 +94,17 @@ fn check_exclusion(
         }
     }
     for call in records {
-        let earlier = holders.partition_point(|it| it.call.returned_ns < call.called_ns);
+        let earlier = holders.partition_point(|holder| holder.call.returned_ns < call.called_ns);
         let Some(holder) = highest[..earlier].last() else { continue };
         let mut contenders = call.found_alive().filter(|kv| kv.key.starts_with(&prefix));
         if let Some(older) = contenders.find(|kv| kv.create_revision < holder.token) {
             let text = format!(
-                "a client got the lock {name} with token {}, while the key {} with token {} still \
-                 existed",
+                "a client acquired the lock {name} with token {}, while the key {} with token {} \
+                 still existed",
                 holder.token, older.key, older.create_revision
             );
-            let other = holders.iter().find(|it| it.token == older.create_revision);
-            let calls = other.map(|it| it.call).into_iter().chain([holder.call, call]);
+            let other = holders.iter().find(|other| other.token == older.create_revision);
+            let calls = other.map(|other| other.call).into_iter().chain([holder.call, call]);
             return Err(Rule::TwoHolders.broken(text, calls));
         }
     }
@@ -117,13 +117,14 @@ fn check_tokens(name: &str, holders: &[Holder<'_>]) -> Result<(), StoreViolation
     let mut returned = holders.iter().peekable();
     let mut highest: Option<&Holder<'_>> = None;
     for holder in by_call {
-        while let Some(earlier) = returned.next_if(|it| it.call.returned_ns < holder.call.called_ns)
+        while let Some(earlier) =
+            returned.next_if(|other| other.call.returned_ns < holder.call.called_ns)
         {
-            if highest.is_none_or(|it| it.token <= earlier.token) {
+            if highest.is_none_or(|highest| highest.token <= earlier.token) {
                 highest = Some(earlier);
             }
         }
-        // A holder that asks again gets the same token.
+        // A holder that locks again receives the same token.
         if let Some(earlier) = highest
             && holder.token <= earlier.token
             && (holder.lease, holder.token) != (earlier.lease, earlier.token)

@@ -1,4 +1,5 @@
-//! Converts between the records and etcd's messages, so that simulated and real runs record alike. Internal.
+//! Converts between records and etcd's messages, so that simulated and real runs are recorded
+//! identically. Internal.
 
 use bytes::Bytes;
 use raft_kv::messages::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -63,7 +64,7 @@ fn operation(step: &Step) -> RequestOp {
     RequestOp { request: Some(request) }
 }
 
-/// The record of a response.
+/// Converts a response for recording.
 pub fn result(response: &TxnResponse) -> TxnResult {
     let found = |op: &ResponseOp| match &op.response {
         Some(OpResult::ResponseRange(range)) => range.kvs.iter().map(key_value).collect(),
@@ -81,7 +82,7 @@ pub fn result(response: &TxnResponse) -> TxnResult {
     }
 }
 
-/// The record of an event.
+/// Converts an event for recording.
 pub fn event(event: &messages::Event) -> Event {
     Event {
         deleted: event.r#type() == EventType::Delete,
@@ -90,7 +91,7 @@ pub fn event(event: &messages::Event) -> Event {
     }
 }
 
-/// The record of a key.
+/// Converts a key-value pair for recording.
 pub fn key_value(found: &messages::KeyValue) -> KeyValue {
     let messages::KeyValue { create_revision, mod_revision, version, lease, .. } = *found;
     let key = String::from_utf8_lossy(&found.key).into_owned();

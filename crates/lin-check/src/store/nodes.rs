@@ -1,4 +1,4 @@
-//! Checks that a node never shows an older state than it has shown before, also after a restart.
+//! Checks monotonic reads: a node never serves older state than before, even after a restart.
 //!
 //! Linearizable calls have a stricter rule, so this one is for serializable reads and new watches.
 //! Events do not count as shown: a node may send an event just before its reads see the change.
@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::{Action, Checked, Notice, Record, Rule, StoreViolation};
 
-/// An answer that names the revision of its node.
+/// A response that reports its node's revision.
 #[derive(Clone, Copy)]
 struct ShownRevision<'a> {
     call: &'a Record,
@@ -35,8 +35,8 @@ impl<'a> ShownRevision<'a> {
 pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
     let mut answers: Vec<ShownRevision<'_>> =
         records.iter().filter_map(ShownRevision::of).collect();
-    answers.sort_by_key(|it| it.at_ns);
-    // For each node, the answers that showed a higher revision than all before.
+    answers.sort_by_key(|shown| shown.at_ns);
+    // For each node, the responses that raised its highest revision.
     let mut highest: BTreeMap<u64, Vec<ShownRevision<'_>>> = BTreeMap::new();
     for answer in answers {
         let ShownRevision { call, revision, .. } = answer;
@@ -44,17 +44,18 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Sto
         // `answered` finds only transactions, which are linearizable.
         let is_local = call.answered().is_none();
         if is_local {
-            let earlier = rising.partition_point(|it| it.at_ns < call.called_ns);
-            if let Some(before) = rising[..earlier].last().filter(|it| revision < it.revision) {
+            let earlier = rising.partition_point(|shown| shown.at_ns < call.called_ns);
+            if let Some(before) = rising[..earlier].last().filter(|shown| revision < shown.revision)
+            {
                 let text = format!(
-                    "node {} showed revision {revision} after it had shown revision {}",
+                    "node {} served revision {revision} after it had served revision {}",
                     call.node, before.revision
                 );
                 return Err(Rule::NodeWentBack.broken(text, [before.call, call]));
             }
             checked.local_answers += 1;
         }
-        if rising.last().is_none_or(|it| it.revision < revision) {
+        if rising.last().is_none_or(|shown| shown.revision < revision) {
             rising.push(answer);
         }
     }

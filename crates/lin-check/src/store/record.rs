@@ -1,4 +1,4 @@
-//! What clients saw of a store with revisions: one record for each call.
+//! Client observations of an MVCC store, with one record per call.
 
 use std::fmt;
 
@@ -10,50 +10,50 @@ use crate::history::Seconds;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Record {
-    /// The client. For the reader of a report.
+    /// The client. Informational only.
     pub client: u64,
-    /// The node that the client asked. A node that has lost its data needs a new number.
+    /// The node that received the request. A node that has lost its data needs a new number.
     pub node: u64,
     /// Time before the client sent the first byte.
     pub called_ns: u64,
-    /// Time after the client received the answer or gave up.
+    /// Time after the client received the response or gave up.
     pub returned_ns: u64,
-    /// The request and its answer.
+    /// The request and its response.
     pub action: Action,
 }
 
-/// A request and its answer. A history uses the id of a lease for one grant only.
+/// A request and its response. A history never reuses a lease ID for another grant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
 #[expect(missing_docs, reason = "each variant describes its fields")]
 pub enum Action {
     /// A transaction. A single put, deletion or read is a transaction with one step.
     Txn { txn: Txn, reply: Reply<TxnResult> },
-    /// An answered serializable read, which shows the state of its node at `revision`.
+    /// A completed serializable read, which shows the state of its node at `revision`.
     LocalRead { keys: Keys, revision: i64, found: Vec<KeyValue> },
-    /// A compaction. Afterwards, events up to this revision may lack their previous version.
+    /// A compaction. Afterwards, events up to this revision may be missing their previous version.
     Compact { revision: i64, reply: Reply<()> },
     /// A watch, from its creation to its end. A client that resumes creates another watch.
     Watch(Watch),
-    /// The grant of a lease. The answer is the TTL in milliseconds.
+    /// A lease grant. The response is the TTL in milliseconds.
     Grant { lease: i64, reply: Reply<u64> },
-    /// A renewal. The answer is the TTL in milliseconds, or `None` if the lease does not exist.
+    /// A renewal. The response is the TTL in milliseconds, or `None` if the lease does not exist.
     Renew { lease: i64, reply: Reply<Option<u64>> },
-    /// A question for the time that a lease has left. The answer is in milliseconds, or `None` if the
-    /// lease does not exist. `term` is the term in the answer, or 0.
+    /// A query for a lease's remaining TTL. The response is in milliseconds, or `None` if the lease
+    /// does not exist. `term` is the term in the response, or 0.
     TimeToLive { lease: i64, term: u64, reply: Reply<Option<u64>> },
-    /// A revocation. The answer says whether the lease existed.
+    /// A revocation. The response says whether the lease existed.
     Revoke { lease: i64, reply: Reply<bool> },
-    /// A call that waits for the lock or the election `name`. It writes the key [`lock_key`] with an
-    /// empty value, and may delete it unless a call with this lease succeeds. The answer is the
-    /// fencing token: the create revision of this key, or 0 if the client has not learned it. A
+    /// A call that waits for the lock or the election `name`. It writes the key [`lock_key`] with
+    /// an empty value, and may delete it unless a call with this lease succeeds. The response is
+    /// the fencing token: the create revision of this key, or 0 if the client has not learned it. A
     /// transaction that deletes the key releases the lock.
     Lock { name: String, lease: i64, reply: Reply<i64> },
-    /// No call: from `called_ns` to `returned_ns`, the cluster had one leader and no fault. Only
-    /// such a period obliges the cluster to end an abandoned lease.
+    /// Not a call: from `called_ns` to `returned_ns`, the cluster had one leader and no fault. Only
+    /// during such a period must it expire an abandoned lease.
     Stable,
-    /// No call: from `called_ns` to `returned_ns`, the node applied each change by itself, and loaded
-    /// no snapshot. Only such a period obliges the node to keep a watch that is up to date.
+    /// Not a call: from `called_ns` to `returned_ns`, the node applied every change itself, and did
+    /// not install a snapshot. Only during such a period must it keep a synced watch.
     Continuous,
 }
 
@@ -61,7 +61,7 @@ pub enum Action {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reply<T> {
-    /// The call took effect, with this answer.
+    /// The call took effect, with this response.
     Done(T),
     /// The call never took effect and never will.
     Failed,
@@ -80,7 +80,7 @@ pub fn lock_key(name: &str, lease: i64) -> String {
 pub enum Keys {
     /// This key.
     One(String),
-    /// All keys that begin with this text.
+    /// All keys with this prefix.
     Prefix(String),
 }
 
@@ -124,7 +124,7 @@ impl KeyValue {
     }
 }
 
-/// A linearizable transaction. It changes no key twice.
+/// A linearizable transaction. It modifies each key at most once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Txn {
@@ -157,7 +157,7 @@ pub enum Step {
     Put { key: String, value: String, lease: i64 },
     /// Deletes keys.
     Delete(Keys),
-    /// Reads keys at `revision`. With 0, it reads the present, with the effect of earlier steps.
+    /// Reads keys at `revision`. 0 reads the current state, including earlier steps.
     Range { keys: Keys, revision: i64 },
 }
 
@@ -172,7 +172,7 @@ impl Step {
     }
 }
 
-/// The answer to a transaction.
+/// The response to a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TxnResult {
@@ -180,27 +180,28 @@ pub struct TxnResult {
     pub revision: i64,
     /// Whether all comparisons were true.
     pub succeeded: bool,
-    /// For each step, all the keys that it read, replaced or deleted, in the order of the keys. So
-    /// puts and deletions must ask for `prev_kv`.
+    /// For each step, all the keys that it read, replaced or deleted, in key order. Puts and
+    /// deletions must therefore request `prev_kv`.
     pub found: Vec<Vec<KeyValue>>,
 }
 
-/// A watch without filters. Its client reads at once, and does not ask for a node with a leader.
+/// A watch without filters. Its client reads immediately, and does not require a leader.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Watch {
     /// The watched keys.
     pub keys: Keys,
-    /// The first revision whose events are due. If the request names none, this is the revision after
-    /// the one in the answer `created`, or 0 for a watch that ends before any event or progress.
+    /// The first revision whose events are due. If the request specifies none, this is the revision
+    /// after the one in the `created` response, or 0 for a watch that ends before any event or
+    /// progress.
     pub start_revision: i64,
     /// Whether the events must contain the previous version.
     pub prev_kv: bool,
-    /// The responses in their order, each with the time of its arrival.
+    /// The responses in order, each with its arrival time.
     pub responses: Vec<(u64, Notice)>,
 }
 
-/// A response of a watch.
+/// A watch response.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Notice {
@@ -210,19 +211,19 @@ pub enum Notice {
     Events(Vec<Event>),
     /// The watch has received all events up to this revision.
     Progress(i64),
-    /// The node has cancelled the watch, because its history begins at this revision.
+    /// The node has cancelled the watch, because its history starts at this revision.
     Compacted(i64),
-    /// The node has ended the stream with the error "no leader", after which etcd's clients give up.
+    /// The node closed the stream with the error "no leader", after which etcd's clients give up.
     NoLeader,
 }
 
-/// A change of a key.
+/// A change to a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Event {
     /// Whether the key was deleted.
     pub deleted: bool,
-    /// The new version. Of a deletion, only `key` and `mod_revision` count.
+    /// The new version. For a deletion, only `key` and `mod_revision` are meaningful.
     pub kv: KeyValue,
     /// The version before the change.
     pub prev_kv: Option<KeyValue>,
@@ -321,7 +322,7 @@ impl fmt::Display for Record {
                 reply.describe(|answer| answer.as_ref().map_or_else(missing, ttl)),
             ),
             Action::TimeToLive { lease, reply, .. } => (
-                format!("time to live of lease {lease:x}"),
+                format!("TTL of lease {lease:x}"),
                 reply.describe(|answer| answer.as_ref().map_or_else(missing, ttl)),
             ),
             Action::Revoke { lease, reply } => (
@@ -330,9 +331,9 @@ impl fmt::Display for Record {
             ),
             Action::Lock { name, lease, reply } => (
                 format!("lock {name} with lease {lease:x}"),
-                reply.describe(
-                    |&it| if it == 0 { "held".to_owned() } else { format!("token {it}") },
-                ),
+                reply.describe(|&token| {
+                    if token == 0 { "held".to_owned() } else { format!("token {token}") }
+                }),
             ),
             Action::Stable => ("stable cluster".to_owned(), "one leader".to_owned()),
             Action::Continuous => ("status".to_owned(), "no snapshot received".to_owned()),

@@ -1,9 +1,8 @@
-//! Replays the writes in the order of their revisions, and compares each answer and each event
-//! with the model.
+//! Replays the writes in revision order, and compares each response and each event with the model.
 //!
-//! The model lacks the changes that no client saw: unplaced writes, and ends of leases. Such a
-//! change can lie only at a revision that no watch of its key has covered. If one could explain a
-//! difference, the model adopts what the client saw. Any other difference is a violation.
+//! The model is missing the changes that no client saw: unplaced writes and lease terminations.
+//! Such a change can only occur at a revision that no watch of its key has covered. If one could
+//! explain a difference, the model adopts what the client saw. Any other difference is a violation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,10 +12,10 @@ use super::{
     Action, Checked, Event, KeyValue, Keys, Record, Rule, Step, StoreViolation, Txn, lock_key,
 };
 
-/// A change of a key in the model.
+/// A change to a key in the model.
 pub(super) struct Change<'a> {
     pub(super) key: String,
-    /// Whether the change certainly happened. A deletion changes nothing if the key was gone.
+    /// Whether the change definitely happened. A deletion changes nothing if the key was gone.
     pub(super) is_certain: bool,
     /// The call that made the change or showed it.
     pub(super) source: &'a Record,
@@ -58,7 +57,7 @@ struct Sightings<'a> {
     events: Vec<SeenEvent<'a>>,
     /// Transactions that changed nothing.
     reads: Vec<&'a Record>,
-    /// Ranges that named this revision, and serializable reads that showed it.
+    /// Ranges that requested this revision, and serializable reads served at it.
     ranges: Vec<(&'a Record, &'a Keys, &'a [KeyValue])>,
 }
 
@@ -90,7 +89,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         }
     }
 
-    /// The changes and the ends of leases that the replay has found.
+    /// The changes and lease terminations that the replay found.
     pub(super) fn finish(self) -> (Changes<'a>, Vec<LeaseEnd<'a>>) {
         (self.changes, self.ends.into_values().collect())
     }
@@ -98,7 +97,7 @@ impl<'a, 'b> Replay<'a, 'b> {
     pub(super) fn run(&mut self) -> Result<(), StoreViolation> {
         for (revision, seen) in self.sightings() {
             for &SeenEvent { witness, event, .. } in
-                seen.events.iter().filter(|it| it.needs_previous)
+                seen.events.iter().filter(|seen| seen.needs_previous)
             {
                 let before = revision.saturating_sub(1);
                 self.compare_key(&event.kv.key, event.prev_kv.as_ref(), before, witness)?;
@@ -113,7 +112,7 @@ impl<'a, 'b> Replay<'a, 'b> {
                 self.compare_event(event, revision, witness)?;
             }
             for call in seen.reads {
-                let (_, result) = call.answered().expect("`sightings` takes only answered reads");
+                let (_, result) = call.answered().expect("`sightings` takes only completed reads");
                 self.execute(call, result.succeeded, revision)?;
             }
             for (call, keys, found) in seen.ranges {
@@ -176,8 +175,8 @@ impl<'a, 'b> Replay<'a, 'b> {
         state
     }
 
-    /// Whether the model may lack a change of `key` up to revision `last`. Only calls that began
-    /// by `by_ns` count, so `u64::MAX` includes all calls.
+    /// Whether the model may be missing a change of `key` up to revision `last`. Only calls that
+    /// started by `by_ns` count, so `u64::MAX` includes all calls.
     fn is_doubtful(&self, key: &str, last: i64, by_ns: u64) -> bool {
         let KeyState { sure_at, was_leased, .. } = self.state(key);
         if last <= sure_at {
@@ -203,7 +202,9 @@ impl<'a, 'b> Replay<'a, 'b> {
         call: &'a Record,
     ) -> Result<(), StoreViolation> {
         if let Some(end) = self.ends.get(&lease) {
-            let text = format!("revision {revision} attached {key} to the ended lease {lease:x}");
+            let text = format!(
+                "revision {revision} attached {key} to the expired or revoked lease {lease:x}"
+            );
             return Err(Rule::OutlivedLease.broken(text, [end.witness, call]));
         }
         let old = self.state(key).kv;
@@ -226,13 +227,13 @@ impl<'a, 'b> Replay<'a, 'b> {
         };
         let is_doubtful = |(key, _): &(String, i64)| self.is_doubtful(key, last, by_ns);
         if succeeded {
-            txn.compare.iter().all(|it| holds(it) || is_doubtful(it))
+            txn.compare.iter().all(|compare| holds(compare) || is_doubtful(compare))
         } else {
-            txn.compare.iter().any(|it| !holds(it) || is_doubtful(it))
+            txn.compare.iter().any(|compare| !holds(compare) || is_doubtful(compare))
         }
     }
 
-    /// Runs a transaction, or the put of a lock, and compares its answer if it has one.
+    /// Runs a transaction, or the put of a lock, and compares its response if it has one.
     fn execute(
         &mut self,
         call: &'a Record,
@@ -301,9 +302,10 @@ impl<'a, 'b> Replay<'a, 'b> {
         call: &'a Record,
     ) -> Result<(), StoreViolation> {
         if !found.is_sorted_by(|a, b| a.key < b.key)
-            || found.iter().any(|it| !keys.contains(&it.key))
+            || found.iter().any(|kv| !keys.contains(&kv.key))
         {
-            let text = format!("the result for {keys} is not sorted, or has a foreign key");
+            let text =
+                format!("the result for {keys} is not sorted, or contains a key outside the range");
             return Err(Rule::WrongAnswer.broken(text, [call]));
         }
         let mut missing = self.existing(keys);
@@ -376,7 +378,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             _ => Rule::WrongAnswer,
         };
         let text = format!(
-            "a client saw {} at revision {at}, but the known writes and events leave {}",
+            "a client saw {} at revision {at}, but the known writes and events imply {}",
             show(seen),
             show(state.kv.as_ref())
         );
@@ -402,16 +404,17 @@ impl<'a, 'b> Replay<'a, 'b> {
         let undecided = self.checked.undecided;
         let changes = self.changes.get(&revision).map_or(&[][..], Vec::as_slice);
         if !changes.iter().any(|change| change.key == *key) {
-            // The writer may have deleted a key that the model lacks.
+            // The writer may have deleted a key that is missing from the model.
             let author = self.ledger.authors.get(&revision);
-            let writer = author.map(|it| (&self.ledger.records[it.record], it.succeeded));
+            let writer =
+                author.map(|author| (&self.ledger.records[author.record], author.succeeded));
             let covers = writer.is_some_and(|(call, succeeded)| {
                 matches!(&call.action, Action::Txn { txn, .. } if call.answered().is_none()
                     && txn.branch(succeeded).iter().any(|step| step.writes(key)))
             });
             if !(event.deleted && covers && self.is_doubtful(key, revision, witness.at_ns)) {
                 let text = format!(
-                    "an event reports {key} at revision {revision}, whose write leaves this key alone"
+                    "an event reports {key} at revision {revision}, which did not modify this key"
                 );
                 let calls = writer.map(|(call, _)| call).into_iter().chain([witness.call]);
                 return Err(Rule::InventedEvent.broken(text, calls));
@@ -435,7 +438,9 @@ impl<'a, 'b> Replay<'a, 'b> {
             for succeeded in [true, false] {
                 let steps = txn.branch(succeeded);
                 let deletes = |key: &&str| {
-                    steps.iter().any(|it| matches!(it, Step::Delete(keys) if keys.contains(key)))
+                    steps
+                        .iter()
+                        .any(|step| matches!(step, Step::Delete(keys) if keys.contains(key)))
                 };
                 // A watch of the key would have shown the put, which would have placed the write.
                 let is_unseen = |step: &Step| match step {
@@ -460,11 +465,11 @@ impl<'a, 'b> Replay<'a, 'b> {
         revision: i64,
         seen: &Sightings<'a>,
     ) -> Result<(), StoreViolation> {
-        let witnesses = seen.events.iter().map(|it| it.witness);
-        let Some(witness) = witnesses.min_by_key(|it| it.at_ns) else { return Ok(()) };
+        let witnesses = seen.events.iter().map(|seen| seen.witness);
+        let Some(witness) = witnesses.min_by_key(|witness| witness.at_ns) else { return Ok(()) };
         let before = revision.saturating_sub(1);
         let by_ns = witness.at_ns;
-        let keys: BTreeSet<&str> = seen.events.iter().map(|it| &*it.event.kv.key).collect();
+        let keys: BTreeSet<&str> = seen.events.iter().map(|seen| &*seen.event.kv.key).collect();
 
         // The end of a lease can be the cause if all keys with a certain state have that lease.
         // In `leases`, `None` stands for a missing key, and 0 for a key without a lease.
@@ -476,9 +481,9 @@ impl<'a, 'b> Replay<'a, 'b> {
         let may_be_lease = leases.len() <= 1 && !leases.contains(&Some(0));
         let lease = if may_be_lease { leases.first().copied().flatten() } else { None };
 
-        // The other causes are a call for a lock that gave up, and an unplaced transaction.
+        // The other causes are a lock call that gave up, and an unplaced transaction.
         let gave_up =
-            |key: &&str| self.ledger.unfinished_locks(key).any(|it| it.called_ns <= by_ns);
+            |key: &&str| self.ledger.unfinished_locks(key).any(|call| call.called_ns <= by_ns);
         let may_be_lock = keys.len() == 1 && keys.iter().all(gave_up);
         let deleters = self.deleters(&keys, revision, by_ns);
 
@@ -488,8 +493,8 @@ impl<'a, 'b> Replay<'a, 'b> {
         if deletes_missing_key || !has_cause {
             let list = Vec::from_iter(deleted).join(", ");
             let text = format!(
-                "events report the deletion of {list} at revision {revision}, but no call and no \
-                 end of a lease explains it"
+                "events report the deletion of {list} at revision {revision}, but no call or \
+                 lease expiry explains it"
             );
             return Err(Rule::InventedEvent.broken(text, [witness.call]));
         }

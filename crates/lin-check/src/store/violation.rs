@@ -9,7 +9,7 @@ use super::Record;
 /// The feature that a rule protects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[expect(missing_docs, reason = "the names say all")]
+#[expect(missing_docs, reason = "the names are self-explanatory")]
 pub enum Subject {
     Transactions,
     Watches,
@@ -47,23 +47,23 @@ pub enum Rule {
     WrongEvent,
     /// A progress notification came before an event that it covers.
     EarlyProgress,
-    /// A node cancelled a watch that was up to date, although it had loaded no snapshot.
+    /// A node cancelled a synced watch without having installed a snapshot.
     CancelledWatch,
-    /// A node ended a watch with "no leader", although the client had not asked for a leader.
+    /// A node closed a watch with "no leader", although the client did not require a leader.
     WatchNeededLeader,
-    /// A lease ended before the time that a node had reported for it.
+    /// A lease expired before the remaining TTL that a node had reported.
     OverstatedTime,
-    /// A lease ended within its TTL after a confirmed grant or renewal was sent.
+    /// A lease expired less than one TTL after a confirmed grant or renewal was sent.
     EarlyExpiry,
-    /// An abandoned lease did not end in a stable cluster.
+    /// An abandoned lease did not expire in a stable cluster.
     MissedExpiry,
     /// A lease or one of its keys existed after the end of the lease.
     OutlivedLease,
-    /// A client got a lock while the key of an earlier contender still existed.
+    /// A client acquired a lock while the key of an earlier contender still existed.
     TwoHolders,
     /// The key of a holder was deleted, although no client released it and its lease was alive.
     LostLock,
-    /// A later holder of a lock got no higher fencing token.
+    /// A later lock holder did not receive a higher fencing token.
     FallingToken,
 }
 
@@ -93,7 +93,7 @@ impl Rule {
         }
     }
 
-    /// A violation of this rule, which `calls` show.
+    /// A violation of this rule, as witnessed by `calls`.
     pub(super) fn broken<'a>(
         self,
         text: String,
@@ -110,13 +110,13 @@ impl Rule {
 /// A violation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreViolation {
-    /// The broken rule.
+    /// The violated rule.
     pub rule: Rule,
-    /// What is wrong, for people.
+    /// A human-readable description.
     pub text: String,
-    /// The calls that show it, for people.
+    /// The calls that witness it, in human-readable form.
     pub calls: Vec<String>,
-    /// When the last of these calls began.
+    /// When the last of these calls started.
     #[serde(default)]
     pub at_ns: u64,
 }

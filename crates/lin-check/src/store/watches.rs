@@ -1,7 +1,8 @@
-//! Checks the order, the completeness and the end of each watch. The replay checks the content of
-//! events.
+//! Checks the ordering, completeness and termination of each watch. The replay checks event
+//! contents.
 //!
-//! A watch is resumable if it is complete from its first revision on, so resuming needs no rule.
+//! A watch is resumable if it is complete from its start revision, so resumption does not need a
+//! separate rule.
 
 use std::collections::BTreeSet;
 
@@ -16,9 +17,10 @@ fn watches(records: &[Record]) -> impl Iterator<Item = (&Record, &Watch)> {
     })
 }
 
-/// Checks the rules that each watch shows by itself.
+/// Checks the rules that apply to each watch in isolation.
 pub(super) fn check_order(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
-    let last = |watch: &Watch| watch.responses.iter().filter_map(|(_, it)| it.revision()).max();
+    let last =
+        |watch: &Watch| watch.responses.iter().filter_map(|(_, notice)| notice.revision()).max();
     let ends: BTreeSet<_> =
         watches(records).filter_map(|(call, watch)| Some((call.client, last(watch)?))).collect();
     for (call, watch) in watches(records) {
@@ -49,7 +51,10 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
             } else if revision < latest {
                 (Rule::DisorderedEvent, format!("after an event of revision {latest}"))
             } else if revision == finished {
-                (Rule::SplitRevision, "apart from the other events of this revision".to_owned())
+                (
+                    Rule::SplitRevision,
+                    "separately from the other events of this revision".to_owned(),
+                )
             } else {
                 latest = revision;
                 continue;
@@ -72,34 +77,37 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
     Ok(())
 }
 
-/// Checks that no node ended a watch that it had to keep.
+/// Checks that no node closed a watch that it had to keep.
 ///
-/// A watch that still reads old revisions may lose them to a compaction, and so may any watch whose
-/// node skips revisions with a snapshot. A progress notification shows that a watch is up to date.
+/// A watch that is still reading old revisions may lose them to a compaction, and so may any watch
+/// whose node skips revisions with a snapshot. A progress notification shows that a watch is up to
+/// date.
 pub(super) fn check_endings(
     records: &[Record],
     checked: &mut Checked,
 ) -> Result<(), StoreViolation> {
     let is_done =
-        |it: &&Record| matches!(it.action, Action::Compact { reply: Reply::Done(()), .. });
+        |record: &&Record| matches!(record.action, Action::Compact { reply: Reply::Done(()), .. });
     checked.compactions = records.iter().filter(is_done).count() as u64;
     let periods: Vec<&Record> =
-        records.iter().filter(|it| it.action == Action::Continuous).collect();
+        records.iter().filter(|record| record.action == Action::Continuous).collect();
     for (call, watch) in watches(records) {
         let Some(((ended_ns, last), earlier)) = watch.responses.split_last() else { continue };
         let node = call.node;
         if *last == Notice::NoLeader {
             let text = format!(
-                "node {node} ended a watch with \"no leader\", although the client had not asked for \
-                 a leader"
+                "node {node} closed a watch with \"no leader\", although the client did not \
+                 require a leader"
             );
             return Err(Rule::WatchNeededLeader.broken(text, [call]));
         }
-        let covers = |it: &&&Record| {
-            it.node == node && it.called_ns < call.called_ns && *ended_ns < it.returned_ns
+        let covers = |period: &&&Record| {
+            period.node == node
+                && period.called_ns < call.called_ns
+                && *ended_ns < period.returned_ns
         };
         if let Notice::Compacted(oldest) = last
-            && earlier.iter().any(|(_, it)| matches!(it, Notice::Progress(_)))
+            && earlier.iter().any(|(_, notice)| matches!(notice, Notice::Progress(_)))
             && let Some(period) = periods.iter().find(covers)
         {
             let text = format!(
@@ -120,12 +128,14 @@ pub(super) fn check_completeness(
 ) -> Result<(), StoreViolation> {
     for (call, watch) in watches(ledger.records) {
         let events = watch.events().map(|(_, event)| event);
-        let received: BTreeSet<_> = events.map(|it| (it.kv.mod_revision, &it.kv.key)).collect();
+        let received: BTreeSet<_> =
+            events.map(|event| (event.kv.mod_revision, &event.kv.key)).collect();
         let mut next = watch.start_revision;
         for (_, notice) in &watch.responses {
             let Some(last) = notice.revision().filter(|&last| last >= next) else { continue };
             let due = changes.range(next..=last);
-            for (revision, change) in due.flat_map(|(&at, all)| all.iter().map(move |it| (at, it)))
+            for (revision, change) in
+                due.flat_map(|(&at, all)| all.iter().map(move |change| (at, change)))
             {
                 let key = &change.key;
                 if !watch.keys.contains(key) || received.contains(&(revision, key)) {

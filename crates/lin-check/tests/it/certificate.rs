@@ -1,4 +1,4 @@
-//! An order by log index is a proof if it is right, and is refused if it is wrong in any way.
+//! A correct log order is a proof, and any incorrect one is rejected.
 
 use lin_check::{
     Budget, Certificate, History, Input, OpId, Output, Process, Refusal, Verdict, certify, judge,
@@ -119,7 +119,7 @@ fn writes_that_changed_nothing_share_an_index_as_reads_do() {
     let order = [OpId(0), OpId(1), first, second, swap, deleted, second_delete];
     assert_eq!(certify(&history).unwrap().order, order);
 
-    // The answer still counts: at this index the key had another value.
+    // The response still counts: at this index the key had a different value.
     let wrong = record(&mut history, Input::cas(Some("b"), Some("c")), differs(), 6);
     assert_eq!(certify(&history), Err(Refusal::WrongAnswer(wrong)));
 }

@@ -1,7 +1,6 @@
-//! Writes without an answer get their place in the certificate from the answers of other
-//! operations. The first tests are small examples. The others are random runs in which many writes
-//! have no answer and no value is written twice, as with a load generator. Such runs must always
-//! pass without a search.
+//! Pending writes are placed in the certificate based on the responses to other operations. The
+//! first tests are small examples. The rest are random runs with many pending writes and unique
+//! values, as from a load generator. Such runs must always pass without a search.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +22,7 @@ struct Story {
 }
 
 impl Story {
-    /// Records an operation with its answer and its log index.
+    /// Records an operation with its response and its log index.
     fn answered(&mut self, input: Input, output: Output, index: u64) -> OpId {
         let op = self.unanswered(input);
         self.history.ok(op, output, self.now_ns + 5);
@@ -127,8 +126,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     proptest::collection::vec(step, 1..80)
 }
 
-/// Executes the steps. Every write has a value of its own. Operations without an answer have no log
-/// index.
+/// Executes the steps. Every write has a unique value. Pending operations have no log index.
 fn run(steps: &[Step]) -> Vec<Operation> {
     let mut held = BTreeMap::<&str, Option<String>>::new();
     let mut operations = Vec::new();

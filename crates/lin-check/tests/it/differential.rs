@@ -1,6 +1,6 @@
-//! Compares the search with the linearizability checkers of `stateright` and `todc-utils`. Both try
-//! everything, without a cache for partial orders, a division by key or a budget, so the histories
-//! must be short.
+//! Differential tests against the linearizability checkers of `stateright` and `todc-utils`. Both
+//! are exhaustive, without a cache for partial orders, per-key partitioning or a budget, so the
+//! histories must be short.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -17,7 +17,7 @@ use super::metamorphic::altered;
 struct Store(BTreeMap<String, String>);
 
 impl Store {
-    /// Applies an operation, and returns all correct answers.
+    /// Applies an operation, and returns all correct responses.
     fn answers(&mut self, key: &str, input: &Input) -> Vec<Output> {
         let Store(values) = self;
         let before = values.get(key).cloned();
@@ -84,7 +84,7 @@ fn matters(operation: &Operation) -> bool {
     }
 }
 
-/// The calls and returns in the order of time, with calls first at equal times. Each event is the
+/// The calls and returns in chronological order, with calls first at equal times. Each event is the
 /// position of the operation, and whether it returns.
 fn events(operations: &[&Operation]) -> Vec<(usize, bool)> {
     let mut events = Vec::new();
@@ -110,8 +110,8 @@ fn stateright_passes(operations: &[&Operation]) -> bool {
     tester.is_consistent()
 }
 
-/// `todc-utils` does not support operations without an answer. So this function tries every subset
-/// of them as operations that took effect, and lets them return at the end.
+/// `todc-utils` does not support pending operations, so this tries every subset of them as having
+/// taken effect, and makes them return at the end.
 fn todc_passes(operations: &[&Operation]) -> bool {
     let answered = |operation: &&Operation| matches!(operation.outcome, Outcome::Ok(_));
     let (known, unknown): (Vec<&Operation>, Vec<&Operation>) =
@@ -161,7 +161,7 @@ fn compare(most: usize, cases: u32, others: &[(&str, Judge)]) {
         prop_assert!(!matches!(verdict, Verdict::Undecided { .. }), "{}", verdict);
         let operations: Vec<&Operation> = operations.iter().collect();
         for (name, passes) in others {
-            prop_assert_eq!(verdict.is_pass(), passes(&operations), "{} says other than: {}", name, verdict);
+            prop_assert_eq!(verdict.is_pass(), passes(&operations), "{} disagrees with: {}", name, verdict);
         }
         let seen = if verdict.is_pass() { &passes } else { &violations };
         seen.set(seen.get() + 1);

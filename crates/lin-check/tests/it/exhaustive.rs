@@ -2,7 +2,7 @@
 //! sequences of operations from an alphabet, with every distribution over the processes and every
 //! interleaving of calls and returns. The brute force tries every order of every subset of the
 //! unknown operations. It shares no code with the search, not even the specification. The tests
-//! also compare the certificate with brute force, with the log indexes of the answered operations
+//! also compare the certificate with brute force, with the log indexes of the completed operations
 //! in every order.
 
 use lin_check::{
@@ -17,7 +17,7 @@ fn value(value: Option<&str>) -> Outcome {
     Outcome::Ok(Output::Value(value.map(String::from)))
 }
 
-/// Two values with puts that are answered or not, and reads.
+/// Completed and pending puts of two values, and reads.
 fn puts_and_gets() -> Vec<Letter> {
     vec![
         (Input::put("a"), Outcome::Ok(Output::Done)),
@@ -29,7 +29,7 @@ fn puts_and_gets() -> Vec<Letter> {
     ]
 }
 
-/// All types of operations and answers.
+/// All types of operations and responses.
 fn everything() -> Vec<Letter> {
     let swap = Input::cas(Some("a"), Some("b"));
     let remove = Input::cas(Some("b"), None);
@@ -119,8 +119,8 @@ fn interleave(
     }
 }
 
-/// Whether some order of the answered operations and of some unknown operations explains all
-/// answers.
+/// Whether some order of the completed operations and of some unknown operations explains all
+/// responses.
 fn brute_force(operations: &[Operation]) -> bool {
     explains(operations, &mut vec![false; operations.len()], None)
 }
@@ -149,7 +149,7 @@ fn explains<'a>(operations: &'a [Operation], used: &mut [bool], state: Option<&'
     false
 }
 
-/// The state after the operation, or `None` if its answer is wrong in this state.
+/// The state after the operation, or `None` if its response is wrong in this state.
 #[expect(clippy::option_option, reason = "no state after, or the state of having no value")]
 fn outcome_of<'a>(operation: &'a Operation, state: Option<&'a str>) -> Option<Option<&'a str>> {
     let (after, answers): (Option<&str>, Vec<Output>) = match &operation.input {
@@ -172,7 +172,8 @@ fn outcome_of<'a>(operation: &'a Operation, state: Option<&'a str>) -> Option<Op
     }
 }
 
-/// Returns the operations with only the answers of the conflict, without the answer of `forget`.
+/// Returns the operations with only the responses of the conflict, without the response of
+/// `forget`.
 fn weakened(
     operations: &[Operation],
     violation: &Violation,
@@ -234,7 +235,7 @@ fn all_histories_of_up_to_three_operations_of_any_kind() {
     assert_eq!(histories, 17 + 17 * 17 * (1 + 6) + 17 * 17 * 17 * (1 + 3 * 15));
 }
 
-/// An alphabet for certificates, with answers that depend on whether unanswered writes took effect.
+/// An alphabet for certificates, with responses that depend on whether pending writes took effect.
 fn guesses() -> Vec<Letter> {
     vec![
         (Input::put("a"), Outcome::Ok(Output::Put { replaced: false })),
@@ -266,7 +267,7 @@ fn orders(count: usize) -> Vec<Vec<u64>> {
 }
 
 /// Every certificate must be a valid proof. If a history is linearizable, some order of the log
-/// indexes must lead to a certificate, whatever the unanswered writes did.
+/// indexes must lead to a certificate, whatever the pending writes did.
 fn certificates(alphabet: &[Letter], count: usize) -> usize {
     let mut proofs = 0;
     let mut histories = 0;

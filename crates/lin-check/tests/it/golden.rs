@@ -1,6 +1,6 @@
-//! Checks the small histories in `histories/*.jsonl`. Their names say whether they are good or bad,
-//! and the expected description of each bad history is in the file beside it. `UPDATE_GOLDEN=1`
-//! writes the descriptions anew.
+//! Golden tests for the small histories in `histories/*.jsonl`. Each is named good or bad, and a
+//! bad history's expected description is in the file next to it. `UPDATE_GOLDEN=1` regenerates the
+//! descriptions.
 
 use std::fs::{self, File};
 use std::io::BufReader;

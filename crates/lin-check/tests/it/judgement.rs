@@ -10,10 +10,10 @@ fn value(value: &str) -> Output {
     Output::Value(Some(String::from(value)))
 }
 
-/// Two unanswered puts of the same value, an answered put, a read that sees the value of the
-/// unanswered puts, and more puts. The log indexes are right, but only a search can place the
-/// unanswered puts. With `wrong`, the last put has the index of an operation that was answered
-/// before the put was called.
+/// Two pending puts of the same value, a completed put, a read that sees the value of the pending
+/// puts, and more puts. The log indexes are correct, but only a search can place the pending puts.
+/// With `wrong`, the last put has the index of an operation that completed before the put was
+/// called.
 fn unanswered_puts(puts: u64, wrong: bool) -> History {
     let mut history = History::new();
     for process in 1..3 {
@@ -47,7 +47,7 @@ fn indexes_are_not_called_wrong_because_a_budget_ran_out() {
     assert!(wrong.verdict.is_pass() && wrong.wrong_hint().is_some(), "{wrong}");
 }
 
-/// A run with three unanswered writes, of which a read saw one, and an unanswered read.
+/// A run with three pending writes, of which a read saw one, and a pending read.
 fn run() -> History {
     let mut history = History::new();
     let put = history.invoke(Process(1), "x", Input::put("a"), 0);
@@ -87,8 +87,8 @@ fn judgement_reports_counts_and_method() {
     assert_eq!(judgement.wrong_hint(), None);
     assert_eq!(
         judgement.to_string(),
-        "linearizable: 7 operations on 2 keys, proven by certificate; 3 writes with unknown outcome: \
-         1 took effect, 2 had no effect that a client saw"
+        "linearizable: 7 operations on 2 keys, proven by certificate; 3 writes with unknown \
+         outcome: 1 took effect, 2 had no visible effect"
     );
     assert_eq!(judge_twice(&run(), Budget::default()).method, Method::Both);
     assert_eq!(judge_twice(&run(), Budget::steps(0)).method, Method::Certificate);
@@ -102,7 +102,7 @@ fn a_wrong_hint_is_a_finding_of_its_own() {
     assert_eq!((&judgement.verdict, judgement.method), (&Verdict::Linearizable, Method::Search));
     assert_eq!(judgement.wrong_hint(), judgement.refusal.as_ref());
     assert!(
-        judgement.to_string().contains("; but the log indexes of the answers are wrong: "),
+        judgement.to_string().contains("; but the log indexes in the responses are wrong: "),
         "{judgement}"
     );
     // The order that the search found is a proof nevertheless.
@@ -127,9 +127,9 @@ fn violation_has_an_explanation() {
     assert_eq!(
         judgement.to_string(),
         "client 1 wrote x=a (acknowledged at 0.000000010 s, index 1); client 6 read x=c from \
-         0.000000040 to 0.000000050 s, node 2, term 7, index 3; client 8 read x=a from 0.000000060 to \
-         0.000000070 s, index 1: the last read began after another answer had shown a newer value, \
-         but shows an older one"
+         0.000000040 to 0.000000050 s, node 2, term 7, index 3; client 8 read x=a from \
+         0.000000060 to 0.000000070 s, index 1: the last read started after another operation had \
+         observed a newer value, but observed an older one"
     );
 }
 
@@ -181,7 +181,7 @@ fn violation_in_a_long_history_has_a_short_explanation() {
         let get = history.invoke(Process(2), "x", Input::Get, now_ns + 20);
         let seen = if number == 1_500 { 1_490 } else { number };
         history.ok(get, value(&seen.to_string()), now_ns + 30);
-        // This write has no answer, and no read sees it.
+        // This write has no response, and no read sees it.
         let process = Process(3 + number);
         history.invoke(process, "x", Input::put(format!("lost {number}")), now_ns + 40);
     }

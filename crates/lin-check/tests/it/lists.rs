@@ -1,5 +1,5 @@
-//! The check of appends and lists agrees with the general search and with the script, and names the
-//! values that break a rule.
+//! The list-append checker agrees with the general search and the script, and reports the offending
+//! values.
 
 use std::cell::Cell;
 
@@ -120,7 +120,7 @@ fn script_accepts_only_an_order_that_the_lists_confirm() {
     let dir = tempfile::tempdir().unwrap();
     let code = |lists: &[&str], order: &[usize]| {
         let history = example(lists);
-        let lines = history.operations().iter().map(|it| serde_json::to_string(it).unwrap() + "\n");
+        let lines = history.operations().iter().map(|op| serde_json::to_string(op).unwrap() + "\n");
         std::fs::write(dir.path().join("history"), lines.collect::<String>()).unwrap();
         let order = order.iter().copied().map(OpId).collect();
         Certificate { order }.save(dir.path().join("proof")).unwrap();
@@ -177,11 +177,11 @@ impl Model for Sequence {
 /// The verdict of the general search, if lists may show any earlier state and failed appends count
 /// as unknown.
 fn is_linearizable(history: &ListHistory) -> bool {
-    let call = |it: &ListOperation| Call {
-        input: it.input.clone(),
-        called_ns: if it.input == ListInput::List { 0 } else { it.called_ns },
-        answer: match it.outcome.clone() {
-            ListOutcome::Ok(output) => Some(Answer { output, returned_ns: it.returned_ns }),
+    let call = |op: &ListOperation| Call {
+        input: op.input.clone(),
+        called_ns: if op.input == ListInput::List { 0 } else { op.called_ns },
+        answer: match op.outcome.clone() {
+            ListOutcome::Ok(output) => Some(Answer { output, returned_ns: op.returned_ns }),
             ListOutcome::Fail | ListOutcome::Unknown => None,
         },
     };

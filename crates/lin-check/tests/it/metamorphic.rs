@@ -1,6 +1,6 @@
-//! Changes random histories in ways whose effect on the verdict is known, and checks that they have
-//! this effect. Some of the histories are linearizable by construction, because every operation
-//! takes effect at a chosen instant within its interval. The others have randomly changed answers.
+//! Metamorphic tests: transforms random histories in ways that have a known effect on the verdict.
+//! Some histories are linearizable by construction, because every operation takes effect at a
+//! chosen instant within its interval. The others have randomly altered responses.
 
 use std::collections::BTreeMap;
 
@@ -113,7 +113,7 @@ fn take_effect(key: &'static str, input: &Input, store: &mut Held) -> Output {
     let held = store.entry(key).or_default();
     let before = held.clone();
     match input {
-        Input::Range { .. } => unreachable!("answered above"),
+        Input::Range { .. } => unreachable!("handled above"),
         Input::Get => Output::Value(before),
         Input::Put { value } => {
             *held = Some(value.clone());
@@ -131,7 +131,7 @@ fn take_effect(key: &'static str, input: &Input, store: &mut Held) -> Output {
     }
 }
 
-/// Replaces some answers by those of other operations of the same type.
+/// Replaces some responses by those of other operations of the same type.
 fn alter(operations: &mut [Operation], swaps: &[(Index, Index)]) {
     for (one, other) in swaps {
         let one = one.index(operations.len());
@@ -184,7 +184,7 @@ proptest! {
         let history = history(&operations);
         let proof = certify(&history);
         prop_assert!(proof.is_ok(), "{:?}", proof);
-        let ranges = |it: &Operation| matches!(it.outcome, Outcome::Ok(Output::Pairs { .. }));
+        let ranges = |op: &Operation| matches!(op.outcome, Outcome::Ok(Output::Pairs { .. }));
         let verdict = check(&history, Budget::default());
         prop_assert!(!matches!(verdict, Verdict::Violation(_)), "{}", verdict);
         prop_assert_eq!(verdict.is_pass(), !operations.iter().any(ranges), "{}", verdict);

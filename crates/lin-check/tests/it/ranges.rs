@@ -20,7 +20,7 @@ fn pairs(found: &[(&str, &str)], complete: bool) -> Output {
     Output::Pairs { found: found.iter().map(own).collect(), complete }
 }
 
-/// Records a range from `start` on, after all earlier operations.
+/// Records a range starting at `start`, after all earlier operations.
 fn range(
     history: &mut History,
     start: &str,
@@ -78,13 +78,13 @@ fn the_search_sees_a_stale_range_but_passes_none() {
     let judgement = judge(&history, Budget::default());
     let Verdict::Violation(violation) = judgement.verdict else { panic!("{judgement}") };
     assert_eq!(violation.key, "b");
-    assert!(violation.in_words().ends_with("acknowledged, but does not show it"), "{violation}");
+    assert!(violation.in_words().ends_with("acknowledged, but did not observe it"), "{violation}");
 }
 
 #[test]
 fn conflict_across_keys_is_undecided() {
-    // Both writes and both ranges are in flight at once. One range sees only the first write, and
-    // the other range sees only the second.
+    // Both writes and both ranges are in flight concurrently. One range sees only the first write,
+    // and the other range sees only the second.
     let mut history = History::new();
     for (process, key) in [(1, "a"), (2, "b")] {
         history.invoke(Process(process), key, Input::put("1"), 0);
@@ -101,7 +101,7 @@ fn conflict_across_keys_is_undecided() {
     assert_eq!(judgement.verdict, Verdict::Undecided { keys: Vec::new(), across: 2 });
     assert_eq!(
         judgement.verdict.to_string(),
-        "undecided: a search cannot check the 2 reads of several keys"
+        "undecided: a search cannot check the 2 multi-key reads"
     );
 }
 

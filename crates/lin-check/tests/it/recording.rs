@@ -1,4 +1,4 @@
-//! The recorder accepts valid operations only, and errors in files name the line.
+//! The recorder accepts only valid operations, and file errors include the line number.
 
 use lin_check::{Budget, History, Input, Malformed, Outcome, Output, Process, ReadError, check};
 
@@ -16,7 +16,7 @@ fn the_order_of_recording_is_the_order_of_events_even_if_the_clock_stands_still(
     history.ok(put, Output::Done, 0);
     let get = history.invoke(TWO, "x", Input::Get, 0);
     history.ok(get, Output::Value(None), 0);
-    // With the original times, the two operations would overlap, and both answers would be
+    // With the original times, the two operations would overlap, and both responses would be
     // possible.
     assert!(!check(&history, Budget::default()).is_pass());
     let times: Vec<_> =
@@ -53,7 +53,7 @@ fn a_process_does_one_thing_at_a_time() {
 }
 
 #[test]
-#[should_panic(expected = "the answer belongs to another type of operation")]
+#[should_panic(expected = "the response does not match the operation type")]
 fn an_answer_to_another_question_is_a_bug_of_the_recorder() {
     let mut history = History::new();
     let get = history.invoke(ONE, "x", Input::Get, 0);
@@ -97,7 +97,7 @@ fn every_kind_of_operation_survives_the_file() {
 }
 
 fn error(text: &str) -> ReadError {
-    History::read(text.as_bytes()).expect_err("the text is no history")
+    History::read(text.as_bytes()).expect_err("the text is not a valid history")
 }
 
 #[test]
@@ -126,13 +126,13 @@ fn bad_lines_are_named() {
     let endless = good.replace(r#""unknown""#, r#"{"ok":{"value":null}}"#);
     assert_eq!(
         error(&endless).to_string(),
-        "line 1 of the history: an operation with an answer needs the field `returned_ns`"
+        "line 1 of the history: an operation with a response needs the field `returned_ns`"
     );
 
     let confused = good.replace(r#""unknown""#, r#"{"ok":"swapped"},"returned_ns":9"#);
     assert_eq!(
         error(&confused).to_string(),
-        "line 1 of the history: the answer belongs to another type of operation"
+        "line 1 of the history: the response does not match the operation type"
     );
 
     let not_text = History::read(&b"\xff\xfe\n"[..]).expect_err("not UTF-8");

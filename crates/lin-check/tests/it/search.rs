@@ -85,7 +85,7 @@ fn unknown_writes_that_nobody_saw_cost_little() {
     let Verdict::Violation(violation) = check(&history, Budget::default()) else {
         panic!("the last read is stale");
     };
-    // A later answer that excludes value 0, and the read that returns it again.
+    // A later response that excludes value 0, and the read that returns it again.
     assert!(violation.conflict.len() <= 3, "{violation}");
     assert_eq!(violation.conflict.last().map(|(op, _)| *op), Some(get));
 }
@@ -126,7 +126,7 @@ fn the_linearization_explains_the_answers_in_time() {
         .iter()
         .map(|operation| {
             let lin_check::Outcome::Ok(output) = &operation.outcome else {
-                panic!("all operations are answered");
+                panic!("all operations completed");
             };
             let returned_ns = operation.returned_ns.unwrap();
             let answer = Some(Answer { output: output.clone(), returned_ns });

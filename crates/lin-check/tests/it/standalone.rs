@@ -1,6 +1,5 @@
-//! Compares the verification of this crate with `scripts/verify_certificate.py`, which users can
-//! read and run without this project. Both must agree on right orders and on every kind of
-//! falsified run.
+//! Compares this crate's verification with `scripts/verify_certificate.py`, which users can read
+//! and run without this project. Both must agree on correct orders and on every kind of tampering.
 
 use std::cell::Cell;
 use std::path::Path;
@@ -59,7 +58,8 @@ fn tamper(how: &Tampering, operations: &mut Vec<Operation>, order: &mut Vec<OpId
         Tampering::AnswerTaken(one, other) => {
             let outcome = operations[other.index(lines)].outcome.clone();
             let operation = &mut operations[one.index(lines)];
-            let fits = matches!(&outcome, Outcome::Ok(it) if operation.input.is_answered_by(it));
+            let fits =
+                matches!(&outcome, Outcome::Ok(output) if operation.input.is_answered_by(output));
             if fits && matches!(operation.outcome, Outcome::Ok(_)) {
                 operation.outcome = outcome;
             }
@@ -96,7 +96,7 @@ fn run_text(dir: &Path, text: &str) -> Output {
     run_files(dir, &["certificate.json", "history.jsonl"])
 }
 
-/// The expected exit code of the script. It refuses an empty history, because that proves nothing.
+/// The script's expected exit code. It rejects an empty history, which proves nothing.
 fn expected(judged: &Result<(), Refusal>, history: &History) -> i32 {
     match judged {
         _ if history.operations().is_empty() => 2,
@@ -130,7 +130,7 @@ fn the_script_agrees_with_the_judge() {
     });
     let proofs = proofs.get();
     let refused = refused.get();
-    assert!(proofs > 2 && refused > 2, "{proofs} proofs, {refused} refused");
+    assert!(proofs > 2 && refused > 2, "{proofs} proofs, {refused} rejected");
 }
 
 #[test]
@@ -214,7 +214,7 @@ fn lines_that_are_no_operations_are_refused() {
 }
 
 /// In Python, `0` equals `false` and `1` equals `true`. In a history these values are different
-/// answers.
+/// responses.
 #[test]
 fn a_value_of_another_type_is_not_the_right_one() {
     let dir = tempfile::tempdir().unwrap();

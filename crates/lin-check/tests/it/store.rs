@@ -1,5 +1,5 @@
 //! Tests the rules for transactions, watches, leases and locks. Most tests record a correct store,
-//! see the history pass, and falsify one detail.
+//! check that the history passes, and then tamper with one detail.
 
 mod world;
 
@@ -71,7 +71,7 @@ fn transaction_applied_in_part_is_reported_with_its_calls() {
     assert_eq!(
         judge(&world).violations[0].to_string(),
         "a client saw b=v4 (revision 3, version 2, created at 2) at revision 4, but the known \
-         writes and events leave b=v6 (revision 4, version 3, created at 2)\n  \
+         writes and events imply b=v6 (revision 4, version 3, created at 2)\n  \
          client 1 at node 1: [put a=v5, put b=v6] -> revision 4, from 1.002s to 1.002s\n  \
          client 1 at node 1: [get *] -> revision 4, from 1.003s to 1.003s"
     );
@@ -129,7 +129,7 @@ fn node_never_shows_an_older_revision_than_before() {
         let old = look(&mut world, 3);
         breaks(&world, Rule::NodeWentBack);
 
-        // Another node may lag, but must not go back from its own answer either.
+        // Another node may lag, but its own responses must be monotonic too.
         world.records[old].node = 2;
         assert_eq!(passes(&world).checked.local_answers, 2);
         let older = look(&mut world, 2);
@@ -325,7 +325,7 @@ fn lease_lasts_as_long_as_a_node_reports_unless_it_is_revoked_or_the_leader_chan
             world.revoke(7);
         }
         world.end(7);
-        // The first answer shows the end, and the second the term after it.
+        // The first response shows the end, and the second the term after it.
         for _ in 0..2 {
             world.record(Action::TimeToLive { lease: 7, term, reply: Reply::Done(None) });
         }
@@ -339,7 +339,8 @@ fn lease_lasts_as_long_as_a_node_reports_unless_it_is_revoked_or_the_leader_chan
 
 #[test]
 fn early_expiry_is_found_by_event_read_and_renewal() {
-    let witnesses: [fn(&mut World) -> usize; 3] = [World::watch_all, World::read, |it| it.renew(7)];
+    let witnesses: [fn(&mut World) -> usize; 3] =
+        [World::watch_all, World::read, |world| world.renew(7)];
     for witness in witnesses {
         // With a drift of 10 %, a second lasts at least 909 ms.
         for (after_ms, is_early) in [(905, true), (910, false)] {
@@ -413,10 +414,10 @@ fn lock_has_one_holder() {
     }
 }
 
-/// The position of the repeated call in the history of [`locked_twice`].
+/// The position of the retry in the history of [`locked_twice`].
 const REPEATED_LOCK: usize = 2;
 
-/// Lease 1 holds the lock by a repeated call. The first call has no answer.
+/// Lease 1 acquires the lock on a retry. The first call has no response.
 fn locked_twice() -> World {
     let mut world = World::new();
     world.grant(1);
@@ -493,7 +494,7 @@ fn random_valid_histories_pass() {
     assert!(undecided > 0 && expiries > 0 && locks > 0);
 }
 
-/// Falsifies one answer or event. Returns `None` if the chosen call does not suit the mutation.
+/// Mutates one response or event. Returns `None` if the mutation does not apply to the chosen call.
 fn mutate(world: &mut World, watch: usize, dice: &mut Dice, kind: u64) -> Option<()> {
     if kind < 5 {
         let call = dice.below(world.records.len());

@@ -1,4 +1,4 @@
-//! Code that several tests share.
+//! Shared test utilities.
 
 use std::path::Path;
 use std::process::Command;
@@ -15,10 +15,10 @@ pub(crate) fn history(operations: &[Operation]) -> History {
     history
 }
 
-/// `scripts/verify_certificate.py`, to be run in this directory. Without python3, there is no
-/// command.
+/// A command that runs `scripts/verify_certificate.py` in this directory, or `None` without
+/// python3.
 pub(crate) fn script(dir: &Path) -> Option<Command> {
-    // `python3` can be the script of a version manager, which takes longer than Python itself.
+    // `python3` may be a version manager's shim, which takes longer than Python itself.
     static PYTHON: LazyLock<String> = LazyLock::new(|| {
         let mut python = Command::new("python3");
         text(&output(python.args(["-c", "import sys; print(sys.executable, end='')"])).stdout)

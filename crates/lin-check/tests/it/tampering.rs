@@ -1,8 +1,8 @@
-//! A falsified history does not pass, neither in this crate nor in the standalone script, and
-//! neither does the history of a faulty recorder.
+//! Both this crate and the standalone script reject a tampered history. A faulty recorder's history
+//! does not pass either.
 //!
 //! The original run is linearizable. It has 4000 operations on 10 keys, as from a load generator:
-//! no value is written twice, and about one operation in twenty has no answer.
+//! no value is written twice, and about one operation in twenty has no response.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -38,7 +38,7 @@ fn run() -> Vec<Operation> {
                 (input, Output::Swapped, fresh)
             }
         };
-        // Half of the unanswered writes take effect.
+        // Half of the pending writes take effect.
         if !unanswered || word / 1_000 % 2 == 0 {
             *state = after;
         }
@@ -77,28 +77,28 @@ fn is_read(operation: &Operation) -> bool {
 fn changed_read(operations: &mut [Operation]) {
     let late = (3_000..4_000).find(|at| is_read(&operations[*at])).unwrap();
     let key = operations[late].key.clone();
-    let early = operations[..2_000].iter().rfind(|it| is_read(it) && it.key == key).unwrap();
+    let early = operations[..2_000].iter().rfind(|op| is_read(op) && op.key == key).unwrap();
     operations[late].outcome = early.outcome.clone();
 }
 
 /// The position of an acknowledged write whose value a read returned.
 fn write_that_was_read(operations: &[Operation]) -> usize {
-    let read = operations.iter().rfind(|it| {
+    let read = operations.iter().rfind(|op| {
         let wrote = |writer: &&Operation| match &writer.input {
-            Input::Put { value } => found(it) == Some(value) && writer.outcome != Outcome::Unknown,
+            Input::Put { value } => found(op) == Some(value) && writer.outcome != Outcome::Unknown,
             _ => false,
         };
-        is_read(it) && operations.iter().any(|writer| wrote(&writer))
+        is_read(op) && operations.iter().any(|writer| wrote(&writer))
     });
     let value = found(read.unwrap()).unwrap();
-    operations.iter().position(|it| it.input == Input::put(value)).unwrap()
+    operations.iter().position(|op| op.input == Input::put(value)).unwrap()
 }
 
 /// Exchanges the results of two reads of the same key that are far apart.
 fn swapped_results(operations: &mut [Operation]) {
     let one = (500..2_000).find(|at| is_read(&operations[*at])).unwrap();
     let differs =
-        |it: &Operation| it.key == operations[one].key && found(it) != found(&operations[one]);
+        |op: &Operation| op.key == operations[one].key && found(op) != found(&operations[one]);
     let other =
         (3_000..4_000).find(|at| is_read(&operations[*at]) && differs(&operations[*at])).unwrap();
     let outcome = operations[one].outcome.clone();
@@ -112,7 +112,7 @@ fn script_accepts(dir: &Path) -> Option<bool> {
     match output.status.code() {
         Some(0) => Some(true),
         Some(5) => Some(false),
-        other => panic!("the script ended with {other:?}"),
+        other => panic!("the script exited with {other:?}"),
     }
 }
 
@@ -178,13 +178,13 @@ fn a_history_with_holes_does_not_pass() {
         });
         !judged(&operations).verdict.is_pass()
     };
-    // The loss of a read changes no verdict.
+    // Losing a read does not change the verdict.
     let times = (0..6).filter(|first| noticed(*first)).count();
     assert!(times > 3, "noticed {times} times of 6");
 }
 
-/// If a recorder exchanges the call and the return, the operation is invalid. If it exchanges the
-/// times of two operations, the answers contradict the order of the times.
+/// If a recorder swaps the call and the return, the operation is invalid. If it swaps the times of
+/// two operations, the responses violate real-time order.
 #[test]
 fn swapped_times_are_noticed() {
     let mut operations = run();
@@ -196,7 +196,7 @@ fn swapped_times_are_noticed() {
     let mut operations = run();
     let one = 1_000;
     let other = write_that_was_read(&operations);
-    let times = |it: &Operation| (it.called_ns, it.returned_ns);
+    let times = |op: &Operation| (op.called_ns, op.returned_ns);
     let early = times(&operations[one]);
     let late = times(&operations[other]);
     assert!(early.1 < Some(late.0), "they are far from each other");
@@ -218,5 +218,5 @@ fn an_unknown_outcome_recorded_as_a_failure_is_noticed() {
     let judgement = judged(&operations);
     let Verdict::Violation(violation) = &judgement.verdict else { panic!("{judgement}") };
     assert!(!violation.failed.is_empty(), "{judgement}");
-    assert!(judgement.to_string().contains("failed without an effect"), "{judgement}");
+    assert!(judgement.to_string().contains("failed without taking effect"), "{judgement}");
 }

@@ -1,5 +1,5 @@
-//! The search decides the histories of systems that report no log indexes: long ones, with thousands
-//! of unknown writes, and with swaps that do not report the value that they found.
+//! The search decides the histories of systems that report no log indexes: long ones, with
+//! thousands of unknown writes, and with swaps that do not report the value that they found.
 
 use std::cell::Cell;
 
@@ -13,13 +13,13 @@ use proptest::test_runner::{RngAlgorithm, RngSeed, TestRng};
 use super::metamorphic::altered;
 use super::support::{history, script};
 
-/// The load of a run, and the errors of its system.
+/// The workload of a run, and the bugs of its system.
 #[derive(Clone, Copy, Debug)]
 struct Load {
     operations: u64,
     keys: u64,
     clients: u64,
-    /// The share of operations without an answer, in percent. One in five of them takes effect.
+    /// The share of operations without a response, in percent. One in five of them takes effect.
     unknown_percent: u64,
     /// At this step, the system forgets the last writes of each key.
     rollback: Option<u64>,
@@ -59,7 +59,8 @@ fn run(load: Load, seed: u8) -> Vec<Operation> {
             }
         };
         let is_answered = load.unknown_percent <= below(100);
-        if is_answered && input == Input::Get && stale_read.take_if(|it| *it <= step).is_some() {
+        if is_answered && input == Input::Get && stale_read.take_if(|from| *from <= step).is_some()
+        {
             output = Output::Value(versions.iter().rev().nth(30).cloned());
         }
         let writes = matches!(output, Output::Done | Output::Swapped);
@@ -127,7 +128,7 @@ fn script_accepts_the_order_of_the_search() {
     let text = text.replace(r#""unknown"}"#, r#""unknown","error":"timed out"}"#);
     assert!(text.contains(r#""differs""#));
     let history = History::read(text.as_bytes()).unwrap();
-    let unknown = history.operations().iter().position(|it| it.outcome == Outcome::Unknown);
+    let unknown = history.operations().iter().position(|op| op.outcome == Outcome::Unknown);
     assert_eq!(history.error(OpId(unknown.unwrap())), Some("timed out"));
     std::fs::write(dir.path().join("history"), text).unwrap();
     judge(&history, budget()).certificate.unwrap().save(dir.path().join("proof")).unwrap();
@@ -137,24 +138,24 @@ fn script_accepts_the_order_of_the_search() {
 
 /// The verdict of the search alone, which treats each unknown write by itself.
 fn plain_search_passes(operations: &[&Operation]) -> bool {
-    let calls = operations.iter().filter(|it| it.outcome != Outcome::Fail).map(|it| {
-        let answer = match &it.outcome {
-            Outcome::Ok(output) => Some(Answer { output, returned_ns: it.returned_ns.unwrap() }),
+    let calls = operations.iter().filter(|op| op.outcome != Outcome::Fail).map(|op| {
+        let answer = match &op.outcome {
+            Outcome::Ok(output) => Some(Answer { output, returned_ns: op.returned_ns.unwrap() }),
             Outcome::Fail | Outcome::Unknown => None,
         };
-        Call { input: &it.input, called_ns: it.called_ns, answer }
+        Call { input: &op.input, called_ns: op.called_ns, answer }
     });
     let found = search::<Register<'_>>(&calls.collect::<Vec<_>>(), &mut Budget::default());
     assert_ne!(found, Found::GaveUp);
     matches!(found, Found::Linearization(_))
 }
 
-/// Short histories with arbitrary answers, mostly unique values, and many unknown writes.
+/// Short histories with arbitrary responses, mostly unique values, and many unknown writes.
 fn arbitrary() -> impl Strategy<Value = Vec<Operation>> {
     let plan = (0..12_u8, 0..4_u64, 0..8_u8, 0..25_u64);
     proptest::collection::vec(plan, 1..13).prop_map(|plans| {
         let operation = |(number, (kind, back, repeats, length_ns)): (u64, (u8, u64, u8, u64))| {
-            let earlier = number.checked_sub(back + 1).map(|it| it.to_string());
+            let earlier = number.checked_sub(back + 1).map(|value| value.to_string());
             let value = if repeats == 0 { number / 2 } else { number }.to_string();
             let swap = Input::cas(earlier.as_deref(), Some(&value));
             let (input, outcome) = match kind {

@@ -1,4 +1,4 @@
-//! A correct store that records what its clients see, and random histories of it.
+//! A reference store that records what its clients see, and a generator of random histories.
 
 use std::collections::BTreeMap;
 
@@ -88,7 +88,7 @@ impl World {
         let mut content = self.content().clone();
         let next = self.revision() + 1;
         let holds =
-            |(key, at): &(String, i64)| content.get(key).map_or(0, |it| it.mod_revision) == *at;
+            |(key, at): &(String, i64)| content.get(key).map_or(0, |kv| kv.mod_revision) == *at;
         let succeeded = txn.compare.iter().all(holds);
         let mut events = Vec::new();
         let mut found = Vec::new();
@@ -99,11 +99,11 @@ impl World {
                 Step::Range { keys, revision } => (keys, &self.at(*revision).content),
             };
             let old: Vec<_> =
-                source.values().filter(|it| keys.contains(&it.key)).cloned().collect();
+                source.values().filter(|kv| keys.contains(&kv.key)).cloned().collect();
             if let Step::Put { key, value, lease } = step.clone() {
                 let prev_kv = old.first().cloned();
                 let (create_revision, version) =
-                    prev_kv.as_ref().map_or((next, 1), |it| (it.create_revision, it.version + 1));
+                    prev_kv.as_ref().map_or((next, 1), |kv| (kv.create_revision, kv.version + 1));
                 let kv =
                     KeyValue { key, value, create_revision, mod_revision: next, version, lease };
                 content.insert(kv.key.clone(), kv.clone());
@@ -148,9 +148,9 @@ impl World {
         self.record(Action::LocalRead { keys: all(), revision, found })
     }
 
-    /// Records a watch from `start_revision` on that receives these responses now.
+    /// Records a watch from `start_revision` that receives these responses now.
     pub(super) fn watch_with(&mut self, start_revision: i64, notices: &[Notice]) -> usize {
-        let responses = notices.iter().map(|it| (self.now_ns, it.clone())).collect();
+        let responses = notices.iter().map(|notice| (self.now_ns, notice.clone())).collect();
         self.record(Action::Watch(Watch { keys: all(), start_revision, prev_kv: false, responses }))
     }
 
@@ -219,7 +219,7 @@ impl World {
         self.watch(all(), 1, self.revision(), true)
     }
 
-    /// Makes the client of a call miss the answer.
+    /// Drops the response to a call.
     pub(super) fn lose_answer(&mut self, call: usize) {
         match &mut self.records[call].action {
             Action::Txn { reply, .. } => *reply = Reply::Unknown,
@@ -237,12 +237,12 @@ impl World {
     pub(super) fn result(&mut self, call: usize) -> &mut TxnResult {
         match &mut self.records[call].action {
             Action::Txn { reply: Reply::Done(result), .. } => result,
-            other => panic!("{other:?} is no answered transaction"),
+            other => panic!("{other:?} is not a completed transaction"),
         }
     }
 
     pub(super) fn responses(&mut self, call: usize) -> &mut Vec<(u64, Notice)> {
-        let Action::Watch(watch) = &mut self.records[call].action else { panic!("no watch") };
+        let Action::Watch(watch) = &mut self.records[call].action else { panic!("not a watch") };
         &mut watch.responses
     }
 
@@ -252,7 +252,7 @@ impl World {
     }
 }
 
-/// A small generator of random numbers (xorshift).
+/// A small PRNG (xorshift).
 pub(super) struct Dice(u64);
 
 impl Dice {
@@ -306,7 +306,7 @@ impl Dice {
     }
 }
 
-/// A valid history with overlapping calls, lost answers, late writes and partial watches.
+/// A valid history with overlapping calls, lost responses, late writes and partial watches.
 pub(super) fn random(dice: &mut Dice) -> World {
     let mut world = World::new();
     let mut delayed: Vec<Txn> = Vec::new();
