@@ -22,7 +22,7 @@ pub const CALM_DIR: &str = "calm";
 /// Internal: the display names of a baseline and a run with faults.
 pub const CALM_NAMES: [&str; 2] = ["baseline", "chaos"];
 
-/// The metrics in display order. A baseline comparison shows only the first [`CALM_FIGURES`].
+/// The metrics in display order. A baseline comparison shows only the first [`BASELINE_FIGURES`].
 const SHOWN_FIGURES: [&str; 10] = [
     "operations_per_s",
     "latency_mean_us",
@@ -35,7 +35,7 @@ const SHOWN_FIGURES: [&str; 10] = [
     "longest_outage_us",
     "leader_changes",
 ];
-const CALM_FIGURES: usize = 3;
+const BASELINE_FIGURES: usize = 3;
 
 /// Two runs and their metrics.
 pub struct Comparison {
@@ -166,12 +166,12 @@ impl Comparison {
 /// Internal: compares a run with its baseline, given the contents of `results.json`. Empty if there
 /// was no baseline.
 pub fn calm_figures(results: &str) -> Vec<Figure> {
-    Results::parse(results.as_bytes()).map(|results| against_calm(&results)).unwrap_or_default()
+    Results::parse(results.as_bytes()).map(|results| against_baseline(&results)).unwrap_or_default()
 }
 
-pub(crate) fn against_calm(chaos: &Results) -> Vec<Figure> {
+pub(crate) fn against_baseline(chaos: &Results) -> Vec<Figure> {
     let Some(calm) = &chaos.calm else { return Vec::new() };
-    select(&figures([calm, chaos], [None; 2]), &SHOWN_FIGURES[..CALM_FIGURES])
+    select(&figures([calm, chaos], [None; 2]), &SHOWN_FIGURES[..BASELINE_FIGURES])
 }
 
 /// Explains the terms used by [`Figure::difference`].
@@ -390,7 +390,7 @@ fn notes(runs: &[Run; 2], [first, second]: &[String; 2]) -> Vec<String> {
         }
     }
     for (name, run) in [(first, &runs[0]), (second, &runs[1])] {
-        notes.extend(run.damage().into_iter().map(|why| format!("{name}: {why}")));
+        notes.extend(run.corruption_notes().into_iter().map(|why| format!("{name}: {why}")));
         if let Some(lag_us) =
             clients::recorded(&run.results).report.and_then(LoadReport::notable_lag_us)
         {

@@ -13,17 +13,17 @@ pub fn costs(results: &Results) -> Vec<String> {
     let mut groups: BTreeMap<_, Vec<&FaultResult>> = BTreeMap::new();
     let is_measured = |fault: &FaultResult| fault.pause_us.or(fault.gap_us).is_some();
     for fault in results.faults.iter().filter(|fault| fault.took_effect() && is_measured(fault)) {
-        let of_leader = fault.leader_hit && fault.nodes.len() == 1;
-        groups.entry((fault.kind, of_leader)).or_default().push(fault);
+        let hit_leader = fault.leader_hit && fault.nodes.len() == 1;
+        groups.entry((fault.kind, hit_leader)).or_default().push(fault);
     }
-    let sentences = groups.into_iter().map(|((kind, of_leader), faults)| {
-        let whose = if of_leader { "leader " } else { "" };
+    let sentences = groups.into_iter().map(|((kind, hit_leader), faults)| {
+        let whose = if hit_leader { "leader " } else { "" };
         let name = counted(faults.len(), &format!("{whose}{}", kind.noun()));
         let is_replaced = |fault: &&FaultResult| {
             fault.leader_after.is_some_and(|new| !fault.nodes.contains(&new))
         };
         let has_timed_out = kind == FaultKind::Pause
-            && of_leader
+            && hit_leader
             && !results.is_foreign()
             && faults.iter().all(is_replaced);
         let why = if has_timed_out { ", including an election timeout" } else { "" };

@@ -27,8 +27,8 @@ const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; script-src 
 const CLUSTER_BUTTONS: [[&str; 3]; 5] = [
     ["kill", "leader", "kill the leader"],
     ["pause", "leader", "pause the leader"],
-    ["partition", "leader", "isolate the leader"],
-    ["partition", "minority", "isolate a minority"],
+    ["partition", "leader", "cut off the leader"],
+    ["partition", "minority", "cut off a minority"],
     ["heal", "all", "heal all faults"],
 ];
 
@@ -85,7 +85,8 @@ A box is <b>filled</b> once its node knows this, and <b>dashed</b> until then. E
 ///   end the run. An event of kind `verdict` has the fields `verdict` and `why`. After it, an event
 ///   of kind `report` may contain the report of the run in the field `html`;
 /// * `{"mono_us":…,"length_us":…,"ok":…,"failed":…,"unknown":…,
-///   "p50_us":…,"p99_us":…,"max_us":…}` counts the operations of the clients in an interval of `length_us` that ended at `mono_us`. Percentiles may be `null`.
+///   "p50_us":…,"p99_us":…,"max_us":…}` counts the operations of the clients in an interval of
+///   `length_us` that ended at `mono_us`. Percentiles may be `null`.
 ///   The page draws the workload only if it receives such objects.
 ///
 /// A button sends `POST /do?token=…` with the JSON body `{"do":"kill","target":"n1"}`. The action

@@ -85,11 +85,12 @@ pub enum ReportError {
 /// Writes or overwrites `report.html` in a run directory, and returns its path. If the run has a
 /// baseline, the page shows both.
 pub fn write(dir: &Path) -> Result<PathBuf, ReportError> {
-    let calm_results = run::read_results(dir)?.calm;
+    let baseline_results = run::read_results(dir)?.calm;
     // Both timelines share a time axis.
-    let calm_length_us = calm_results.as_ref().map_or(0, |results| Span::of(results).length_us);
-    let run = Run::read_at_least(dir, calm_length_us)?;
-    let baseline = calm_results.is_some().then(|| {
+    let baseline_length_us =
+        baseline_results.as_ref().map_or(0, |results| Span::of(results).length_us);
+    let run = Run::read_at_least(dir, baseline_length_us)?;
+    let baseline = baseline_results.is_some().then(|| {
         Run::read_at_least(&dir.join(CALM_DIR), run.span.length_us)
             .map_err(|error| format!("the baseline run is missing: {error}"))
     });

@@ -77,7 +77,7 @@ pub(crate) fn render(run: &Run, baseline: Option<&Part<Run>>) -> String {
     overview::section(&mut out, run);
     violations::section(&mut out, results);
     if let Some(baseline) = baseline {
-        compare::calm_and_chaos(&mut out, baseline, run);
+        compare::baseline_and_chaos(&mut out, baseline, run);
     }
     close_up_section(&mut out, run);
     verdict::claims(&mut out, results);
@@ -90,8 +90,8 @@ pub(crate) fn render(run: &Run, baseline: Option<&Part<Run>>) -> String {
         "<script type=\"application/json\" id=\"bins\">{}</script>\n<script>\n{SCRIPT}</script>\n",
         timeline::numbers(run)
     );
-    let room = BYTES_MAX.saturating_sub(out.len() + script.len() + FILE_LIST_BYTES);
-    environment::files(&mut out, &run.files, room);
+    let budget = BYTES_MAX.saturating_sub(out.len() + script.len() + FILE_LIST_BYTES);
+    environment::files(&mut out, &run.files, budget);
     out.push_str("</main>\n");
     out.insert_str(header_end, &navigation(&out));
     out.push_str(&script);
@@ -173,7 +173,7 @@ fn close_up_section(out: &mut String, run: &Run) {
         out,
         "<p class=\"lead\">{} Each chart shows the successful operations of the {} clients, and \
          the nodes below. The line marks the fault.</p>\n",
-        close_ups::words(run, history),
+        close_ups::description(run, history),
         clients::recorded(&run.results).name
     );
     put!(out, "<div class=\"figures\">\n{figures}</div>\n");

@@ -59,7 +59,7 @@ impl Run {
         let span = Span::new(span.from_us, span.length_us.max(length_us));
         let close_up_faults = worst(&results.faults);
         let windows =
-            close_up_faults.iter().map(|place| Window::around(&results.faults[*place], span));
+            close_up_faults.iter().map(|position| Window::around(&results.faults[*position], span));
         let windows: Vec<Window> = windows.collect();
 
         let recorded = clients::recorded(&results).report;
@@ -74,7 +74,7 @@ impl Run {
             history.line_counts.expect(judgement.operations);
         }
         if let Ok(history) = &mut history {
-            throughput::add_second_load(history, dir, &results, span);
+            throughput::add_second_workload(history, dir, &results, span);
         }
 
         let events = events::read(&dir.join("events.jsonl"), span);
@@ -103,9 +103,9 @@ impl Run {
     }
 
     /// Notes about missing or corrupt input files.
-    pub(crate) fn damage(&self) -> Vec<String> {
+    pub(crate) fn corruption_notes(&self) -> Vec<String> {
         let note = |name: &str, line_counts: LineCounts| {
-            Some(format!("{name}: {}", damage_note(line_counts)?))
+            Some(format!("{name}: {}", corruption_note(line_counts)?))
         };
         let mut notes = Vec::new();
         match &self.history {
@@ -130,7 +130,7 @@ impl Run {
     }
 
     /// Whether the scenario requested stale reads, which may return old values.
-    pub(crate) fn asked_for_stale_reads(&self) -> bool {
+    pub(crate) fn uses_stale_reads(&self) -> bool {
         let scenario = self.files.iter().find(|file| file.path == "scenario.yaml");
         let content = scenario.and_then(|file| file.content.as_deref()).unwrap_or_default();
         // The run generates this file, with one key per line.
@@ -152,7 +152,7 @@ pub(crate) fn read_results(dir: &Path) -> Result<Results, ReportError> {
 }
 
 /// A note about corrupt and missing lines, if any.
-fn damage_note(lines: LineCounts) -> Option<String> {
+fn corruption_note(lines: LineCounts) -> Option<String> {
     let mut notes = Vec::new();
     if lines.damaged > 0 {
         let corrupt = text::counted(lines.damaged, "corrupt line");
@@ -166,10 +166,10 @@ fn damage_note(lines: LineCounts) -> Option<String> {
 
 /// The faults that took effect and caused the longest outages, in chronological order.
 fn worst(faults: &[FaultResult]) -> Vec<usize> {
-    let mut places: Vec<usize> =
-        (0..faults.len()).filter(|place| faults[*place].has_evidence()).collect();
-    places.sort_by_key(|place| std::cmp::Reverse(faults[*place].outage_us()));
-    places.truncate(CLOSE_UPS_MAX);
-    places.sort_unstable();
-    places
+    let mut positions: Vec<usize> =
+        (0..faults.len()).filter(|position| faults[*position].has_evidence()).collect();
+    positions.sort_by_key(|position| std::cmp::Reverse(faults[*position].outage_us()));
+    positions.truncate(CLOSE_UPS_MAX);
+    positions.sort_unstable();
+    positions
 }

@@ -25,10 +25,10 @@ const STEPS_MAX: usize = 24;
 pub(crate) fn draw(run: &Run) -> Option<String> {
     let history = run.history.as_ref().ok()?;
     let mut out = String::new();
-    for (nth, (place, window)) in run.close_up_faults.iter().zip(&history.windows).enumerate() {
-        figure(&mut out, run, &run.results.faults[*place], window);
+    for (nth, (position, window)) in run.close_up_faults.iter().zip(&history.windows).enumerate() {
+        figure(&mut out, run, &run.results.faults[*position], window);
         // A wide page has three figures in its first row.
-        election(&mut out, run, &run.results.faults[*place], nth < 3);
+        election(&mut out, run, &run.results.faults[*position], nth < 3);
         out.push_str("</figure>\n");
     }
     (!out.is_empty()).then_some(out)
@@ -128,11 +128,11 @@ fn bars(out: &mut String, window: &Window) {
     let mut path = format!("M0 {}", px(HEIGHT));
     let mut unknown = String::new();
     let mut failed = String::new();
-    for (place, bin) in window.bins.iter().enumerate() {
+    for (position, bin) in window.bins.iter().enumerate() {
         put!(path, "V{:.0}h1", HEIGHT - real(bin.ok) / real(most) * (HEIGHT - 4.0));
         for (marks, count) in [(&mut unknown, bin.unknown), (&mut failed, bin.failed)] {
             if count > 0 {
-                put!(marks, "M{place} 0v7h1v-7z");
+                put!(marks, "M{position} 0v7h1v-7z");
             }
         }
     }
@@ -159,10 +159,10 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
             .iter()
             .filter(|interval| from_us < interval.to_us && interval.from_us < from_us + length_us);
         for interval in seen.take(INTERVALS_MAX) {
-            let place =
+            let position =
                 |us: u64| real(us.saturating_sub(from_us).min(length_us)) / real(length_us) * WIDTH;
-            let begin = place(interval.from_us);
-            let end = place(interval.to_us);
+            let begin = position(interval.from_us);
+            let end = position(interval.to_us);
             put!(
                 out,
                 "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{}\" {}><title>n{node} {}</title></rect>",
@@ -179,7 +179,7 @@ fn strips(out: &mut String, run: &Run, states: &States, window: &Window) {
 }
 
 /// The number of close-ups, and the number of faults that took effect.
-pub(crate) fn words(run: &Run, history: &History) -> String {
+pub(crate) fn description(run: &Run, history: &History) -> String {
     let shown = history.windows.len();
     let all = run.results.faults.iter().filter(|fault| fault.took_effect()).count();
     if shown == all {

@@ -46,12 +46,12 @@ pub(crate) fn percentiles(all: &[Percentiles]) -> String {
         names.map(|(inverse, name): (f64, &str)| (inverse.log10() / right, name.to_owned()));
     let across = across.into_iter().filter(|&(x, _)| x <= 1.0).collect();
 
-    let place = |(inverse, ms): &(f64, f64)| {
+    let position = |(inverse, ms): &(f64, f64)| {
         (inverse.log10() / right, ((ms * 1e3).max(1.0).log10() - floor) / decade_count)
     };
     let curves = all.iter().map(|series| Curve {
         name: format!("{} ({})", series.operation, text::count(series.count)),
-        points: series.points.iter().map(place).collect(),
+        points: series.points.iter().map(position).collect(),
     });
     let curves = curves.collect();
     let label = "Latency by percentile, both axes logarithmic";
@@ -92,8 +92,8 @@ impl Plot {
                 px(at + 4.0)
             );
         }
-        for (place, curve) in self.curves.iter().enumerate() {
-            curve.draw(&mut out, place);
+        for (position, curve) in self.curves.iter().enumerate() {
+            curve.draw(&mut out, position);
         }
         out.push_str("</svg>\n");
         out
@@ -101,8 +101,8 @@ impl Plot {
 }
 
 impl Curve {
-    fn draw(&self, out: &mut String, place: usize) {
-        let class = palette::curve(place);
+    fn draw(&self, out: &mut String, position: usize) {
+        let class = palette::curve(position);
         let mut path = String::new();
         for (x, y) in &self.points {
             let x = px(LEFT + x.clamp(0.0, 1.0) * WIDTH);
@@ -114,8 +114,8 @@ impl Curve {
             "<path class=\"curve {class}\" d=\"{path}\"><title>{}</title></path>",
             Escaped(&self.name)
         );
-        let x = LEFT + WIDTH / 2.0 * real(place as u64 % 2);
-        let y = TOP + HEIGHT + 38.0 + 18.0 * real(place as u64 / 2);
+        let x = LEFT + WIDTH / 2.0 * real(position as u64 % 2);
+        let y = TOP + HEIGHT + 38.0 + 18.0 * real(position as u64 / 2);
         put!(
             out,
             "<path class=\"curve {class}\" d=\"M{} {}h26\"/><text class=\"legend\" x=\"{}\" y=\"{}\">{}</text>",

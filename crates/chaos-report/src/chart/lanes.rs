@@ -55,7 +55,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
     frame.body.push_str("</svg>\n");
 
     let mut free = 0.0;
-    for (place, leader_term) in shown.iter().enumerate() {
+    for (position, leader_term) in shown.iter().enumerate() {
         let name = format!("n{}{}", leader_term.node, term_text(" t", leader_term.term));
         let width = 7.0 * real(name.len() as u64) + 8.0;
         let x = frame.x(leader_term.at_us);
@@ -63,7 +63,7 @@ pub(crate) fn terms(frame: &mut Frame, states: &States) {
         if fits {
             free = x + width;
         }
-        let next = shown.get(place + 1).map_or(frame.span.length_us, |next| next.at_us);
+        let next = shown.get(position + 1).map_or(frame.span.length_us, |next| next.at_us);
         label(
             frame,
             [leader_term.at_us, next],
@@ -93,7 +93,7 @@ pub(crate) fn nodes(frame: &mut Frame, states: &States, faults: &[FaultResult]) 
             px(frame.length_ms()),
             px(NODE_HEIGHT)
         );
-        let drawn = thinned(intervals, frame.span.length_us, INTERVALS_MAX / states.nodes.len());
+        let drawn = downsample(intervals, frame.span.length_us, INTERVALS_MAX / states.nodes.len());
         for interval in &drawn {
             rect(frame, *node, *interval);
         }
@@ -160,7 +160,7 @@ pub(super) fn label(
 
 /// Downsamples to at most `most` intervals. First merges neighbours that look the same. If too many
 /// remain, splits the time into `most` equal buckets and draws each in its dominant state.
-fn thinned(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<StateInterval> {
+fn downsample(intervals: &[StateInterval], length_us: u64, most: usize) -> Vec<StateInterval> {
     let joined = join(intervals.iter().copied());
     if joined.len() <= most {
         return joined;
@@ -326,7 +326,7 @@ mod tests {
             interval(30, 40, Mode::Leader, 4),
             interval(50, 60, Mode::Leader, 4),
         ];
-        let shown = thinned(&intervals, 60, 10);
+        let shown = downsample(&intervals, 60, 10);
         let ends: Vec<_> =
             shown.iter().map(|interval| (interval.from_us, interval.to_us)).collect();
         assert_eq!(ends, [(0, 20), (20, 30), (30, 40), (50, 60)], "gaps are not filled");
@@ -340,7 +340,7 @@ mod tests {
             let odd = if step % 10 == 0 { Mode::Paused } else { mode(step) };
             interval(step * 10, step * 10 + 10, odd, step)
         });
-        let shown = thinned(&fine.collect::<Vec<_>>(), 100_000, 1_000);
+        let shown = downsample(&fine.collect::<Vec<_>>(), 100_000, 1_000);
         assert!(shown.len() <= 1_000);
         let led = shown.iter().filter(|interval| interval.mode == Mode::Leader);
         let led: u64 = led.map(|interval| interval.to_us - interval.from_us).sum();

@@ -8,8 +8,8 @@ use crate::run::states::Mode;
 use crate::text::{Escaped, put, px, real};
 
 /// Size of a colour swatch.
-const SAMPLE_WIDTH: f64 = 22.0;
-const SAMPLE_HEIGHT: f64 = 14.0;
+const SWATCH_WIDTH: f64 = 22.0;
+const SWATCH_HEIGHT: f64 = 14.0;
 
 /// A legend entry.
 struct Entry {
@@ -45,15 +45,15 @@ fn entries(runs: &[&Run]) -> Vec<Entry> {
 
 impl Entry {
     /// Draws the swatch with its letter.
-    fn sample(&self, out: &mut String) {
+    fn swatch(&self, out: &mut String) {
         // Operation colours have no letter, because the charts draw them as areas of any height.
         let margin = if self.letter.is_empty() { 2.0 } else { 0.0 };
         put!(
             out,
             "<rect y=\"{}\" width=\"{}\" height=\"{}\" {}/>",
             px(margin),
-            px(SAMPLE_WIDTH),
-            px(SAMPLE_HEIGHT - 2.0 * margin),
+            px(SWATCH_WIDTH),
+            px(SWATCH_HEIGHT - 2.0 * margin),
             self.fill
         );
         if !self.letter.is_empty() {
@@ -61,7 +61,7 @@ impl Entry {
                 out,
                 "<text class=\"in {}\" x=\"{}\" y=\"11\">{}</text>",
                 self.word,
-                px(SAMPLE_WIDTH / 2.0),
+                px(SWATCH_WIDTH / 2.0),
                 self.letter
             );
         }
@@ -81,10 +81,10 @@ pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
         put!(
             out,
             "<span><svg width=\"{}\" height=\"{}\" aria-hidden=\"true\">",
-            px(SAMPLE_WIDTH),
-            px(SAMPLE_HEIGHT)
+            px(SWATCH_WIDTH),
+            px(SWATCH_HEIGHT)
         );
-        entry.sample(out);
+        entry.swatch(out);
         put!(out, "</svg>{}</span>", Escaped(entry.word.replace('_', " ")));
     }
     out.push_str("</p>\n");
@@ -94,8 +94,8 @@ pub(crate) fn paragraph(out: &mut String, runs: &[&Run]) {
 pub(crate) fn row(out: &mut String, run: &Run, mut x: f64, y: f64) {
     for entry in entries(&[run]) {
         put!(out, "<g transform=\"translate({} {})\">", px(x), px(y));
-        entry.sample(out);
-        let text_x = SAMPLE_WIDTH + 6.0;
+        entry.swatch(out);
+        let text_x = SWATCH_WIDTH + 6.0;
         put!(out, "<text class=\"dim\" x=\"{}\" y=\"11\">{}</text></g>\n", px(text_x), entry.word);
         x += text_x + 6.5 * real(entry.word.len() as u64) + 14.0;
     }

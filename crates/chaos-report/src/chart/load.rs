@@ -19,26 +19,26 @@ type Percentile = fn(&Latencies) -> Option<u64>;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Scales {
     /// The highest number of successful operations in a bin.
-    ok_most: u64,
+    ok_max: u64,
     /// The highest number of failed and unknown operations in a bin.
-    not_ok_most: u64,
+    not_ok_max: u64,
     /// The lowest median of any bin, and the maximum latency. `None` if there was no response.
     latency_us: Option<(u64, u64)>,
     /// The maximum replication lag, in entries.
-    pub(crate) missing_most: u64,
+    pub(crate) lag_max: u64,
 }
 
 impl Scales {
     /// Scales that fit all these histories. Their bins must have the same width.
-    pub(crate) fn of(histories: &[&History], missing_most: u64) -> Self {
+    pub(crate) fn of(histories: &[&History], lag_max: u64) -> Self {
         let bins = || histories.iter().flat_map(|history| &history.bins);
         let least = bins().filter_map(|bin| bin.latencies.quantile(0.5)).min();
         let most = bins().map(|bin| bin.latencies.max_us).max();
         Self {
-            ok_most: bins().map(|bin| bin.outcomes.ok).max().unwrap_or(0),
-            not_ok_most: bins().map(|bin| bin.outcomes.not_ok()).max().unwrap_or(0),
+            ok_max: bins().map(|bin| bin.outcomes.ok).max().unwrap_or(0),
+            not_ok_max: bins().map(|bin| bin.outcomes.not_ok()).max().unwrap_or(0),
             latency_us: least.zip(most),
-            missing_most,
+            lag_max,
         }
     }
 }
@@ -46,8 +46,8 @@ impl Scales {
 /// Draws the rows for throughput, errors and latency.
 pub(crate) fn draw(frame: &mut Frame, history: &History, results: &Results, scales: Scales) {
     frame.title("Throughput", &throughput::caption(history, results));
-    throughput(frame, history, scales.ok_most.max(1));
-    not_ok(frame, history, scales.not_ok_most);
+    throughput(frame, history, scales.ok_max.max(1));
+    not_ok(frame, history, scales.not_ok_max);
     frame.y += 6.0;
     let clients = clients::recorded(results).name;
     frame.title("Latency", &format!("{clients} clients, from request to response, log scale"));
@@ -121,10 +121,10 @@ fn not_ok(frame: &mut Frame, history: &History, most: u64) {
         |count: u64| if count == 0 { 0.0 } else { (real(count) / real(most) * STRIP).max(4.0) };
     let mut unknown = String::new();
     let mut failed = String::new();
-    for (place, bin) in history.bins.iter().enumerate() {
+    for (position, bin) in history.bins.iter().enumerate() {
         let add_bar = |path: &mut String, bottom: f64, height: f64| {
             if height > 0.0 {
-                put!(path, "M{place} {}v-{}h1v{}z", px(bottom), px(height), px(height));
+                put!(path, "M{position} {}v-{}h1v{}z", px(bottom), px(height), px(height));
             }
         };
         let unknown_height = bar_height(bin.outcomes.unknown);
@@ -198,11 +198,11 @@ fn names(frame: &mut Frame, mut ends: Vec<(f64, &str)>) {
 fn steps(heights: impl Iterator<Item = Option<f64>>) -> String {
     let mut path = String::new();
     let mut last: Option<String> = None;
-    for (place, height) in heights.enumerate() {
+    for (position, height) in heights.enumerate() {
         let next = height.map(|height| format!("{height:.1}"));
         match (&last, &next) {
             (_, None) => {}
-            (None, Some(y)) => put!(path, "M{place} {y}h1"),
+            (None, Some(y)) => put!(path, "M{position} {y}h1"),
             (Some(before), Some(y)) if before == y => path.push_str("h1"),
             (Some(_), Some(y)) => put!(path, "V{y}h1"),
         }

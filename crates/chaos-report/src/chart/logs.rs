@@ -17,13 +17,13 @@ fn behind(logs: &Logs, points: &[LogPoint], index: fn(&LogPoint) -> u64) -> Vec<
 }
 
 /// The maximum replication lag, in entries. `None` if no node has reported its log.
-pub(crate) fn most_missing(logs: &Logs) -> Option<u64> {
+pub(crate) fn max_lag(logs: &Logs) -> Option<u64> {
     logs.nodes.values().flat_map(|points| behind(logs, points, |point| point.last)).max()
 }
 
 /// Draws one lane per node. Its full height represents `most` entries.
 pub(crate) fn draw(frame: &mut Frame, logs: &Logs, most: u64) {
-    if most_missing(logs).is_none() {
+    if max_lag(logs).is_none() {
         return;
     }
     frame.y += 8.0;

@@ -70,8 +70,8 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
         let right = px(left + WIDTH + RIGHT);
         put!(out, "<text class=\"tick end\" x=\"{right}\" y=\"12\">median</text>");
     }
-    for (place, name) in lines(floor, decade_count) {
-        let at = px(left + place * WIDTH);
+    for (position, name) in lines(floor, decade_count) {
+        let at = px(left + position * WIDTH);
         put!(
             out,
             "<path class=\"grid\" d=\"M{at} {}V{}\"/><text class=\"tick mid\" x=\"{at}\" y=\"{}\">{name}</text>",
@@ -81,9 +81,9 @@ pub(crate) fn draw(mut rows: Vec<Row<'_>>) -> Option<String> {
         );
     }
     out.push('\n');
-    for (place, row) in rows.iter().enumerate() {
+    for (position, row) in rows.iter().enumerate() {
         put!(out, "<g {}>", palette::fault(row.faults[0].kind));
-        row.draw(&mut out, left, TOP + ROW * (real(place as u64) + 0.5), x);
+        row.draw(&mut out, left, TOP + ROW * (real(position as u64) + 0.5), x);
         out.push_str("</g>");
     }
     out.push_str("</svg>\n");
@@ -127,10 +127,10 @@ impl Row<'_> {
         let mut free = [f64::MIN; SHIFTS.len()];
         for (us, fault) in outages {
             let at = x(us);
-            let place = free.iter().position(|free| *free <= at).unwrap_or(0);
-            free[place] = at + 2.0 * RADIUS;
+            let position = free.iter().position(|free| *free <= at).unwrap_or(0);
+            free[position] = at + 2.0 * RADIUS;
             let at = px(at);
-            let y = px(y + SHIFTS[place]);
+            let y = px(y + SHIFTS[position]);
             if !named {
                 put!(dots, "M{at} {y}h0");
                 continue;

@@ -10,8 +10,8 @@ use crate::text::{Escaped, put, px};
 pub(crate) const CURVES: usize = 6;
 
 /// CSS class of a curve.
-pub(crate) fn curve(place: usize) -> String {
-    format!("k{}", place % CURVES)
+pub(crate) fn curve(position: usize) -> String {
+    format!("k{}", position % CURVES)
 }
 
 /// The attribute that gives an element its fault type's colour from `faults.css`.

@@ -32,9 +32,9 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
     let results = &run.results;
     let name = crate::run_name(results);
     // The factors are the average character widths of the title's two font sizes.
-    let room_px = width - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
+    let available_px = width - 2.0 * MARGIN - 8.5 * real(name.chars().count() as u64) - 10.0;
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "at most hundreds")]
-    let characters = (room_px / 6.8) as usize;
+    let characters = (available_px / 6.8) as usize;
     let verdict = shortened(&format!("{}: {}", results.verdict, results.why), characters);
 
     let mut out = String::new();
@@ -44,7 +44,7 @@ pub(crate) fn draw(run: &Run, scheme: Scheme) -> String {
          viewBox=\"0 0 {width} {height}\" role=\"img\" aria-labelledby=\"title words\">\n\
          <title id=\"title\">Timeline of {name}</title><desc id=\"words\">{}</desc>\n\
          <style>\n{LIGHT}{dark}{CHART}</style>\n<defs>",
-        timeline::words(run),
+        timeline::description(run),
         width = px(width),
         height = px(height),
         name = Escaped(&name)

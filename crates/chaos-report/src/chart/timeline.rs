@@ -60,7 +60,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
             frame.title("Nodes", "underlined during a fault");
         }
         lanes::nodes(&mut frame, states, &run.results.faults);
-        logs::draw(&mut frame, &states.logs, layout.scales.missing_most);
+        logs::draw(&mut frame, &states.logs, layout.scales.lag_max);
     }
     let plots = frame.y;
     frame.axis();
@@ -77,7 +77,7 @@ pub(crate) fn rows(run: &Run, layout: Layout) -> Rows {
 pub(crate) fn scales(runs: &[&Run]) -> Scales {
     let histories: Vec<&History> =
         runs.iter().filter_map(|run| run.history.as_ref().ok()).collect();
-    let missing = runs.iter().filter_map(|run| logs::most_missing(&run.states.as_ref().ok()?.logs));
+    let missing = runs.iter().filter_map(|run| logs::max_lag(&run.states.as_ref().ok()?.logs));
     Scales::of(&histories, missing.max().unwrap_or(0))
 }
 
@@ -98,14 +98,14 @@ pub(crate) fn draw(run: &Run) -> String {
         px(LEFT),
         px(WIDTH),
         px(real(run.span.length_us) / 1e3),
-        words(run),
+        description(run),
         plots = px(plots)
     );
     out
 }
 
 /// A description for screen readers.
-pub(crate) fn words(run: &Run) -> String {
+pub(crate) fn description(run: &Run) -> String {
     let faults = text::counted(run.results.faults.len() as u64, "fault");
     // The time axis can be longer than the run.
     let duration = text::micros(Span::of(&run.results).length_us);

@@ -5,7 +5,7 @@ use crate::Trend;
 use crate::chart::legend;
 use crate::chart::outages::{self, Row};
 use crate::chart::timeline::{self, Layout};
-use crate::compare::{CALM_NAMES, Comparison, Figure, against_calm, noise_rule};
+use crate::compare::{CALM_NAMES, Comparison, Figure, against_baseline, noise_rule};
 use crate::run::{Part, Run};
 use crate::text::{Escaped, put, px};
 
@@ -45,7 +45,7 @@ pub(crate) fn render(comparison: &Comparison) -> String {
 }
 
 /// The report section that compares a run with its baseline.
-pub(super) fn calm_and_chaos(out: &mut String, baseline: &Part<Run>, chaos: &Run) {
+pub(super) fn baseline_and_chaos(out: &mut String, baseline: &Part<Run>, chaos: &Run) {
     open(out, "calm", "Baseline and chaos");
     out.push_str(
         "<p class=\"lead\">The same workload ran for the same duration on two fresh clusters: \
@@ -57,11 +57,11 @@ pub(super) fn calm_and_chaos(out: &mut String, baseline: &Part<Run>, chaos: &Run
         let why = format!("other processes used {percent} % of the CPU time");
         note(out, &format!("{why}, so no result is rated better or worse"));
     }
-    table(out, &against_calm(&chaos.results), CALM_NAMES);
+    table(out, &against_baseline(&chaos.results), CALM_NAMES);
     put!(out, "<p class=\"lead\">{}</p>\n", noise_rule());
     match baseline {
         Ok(baseline) => {
-            for why in baseline.damage() {
+            for why in baseline.corruption_notes() {
                 note(out, &format!("baseline run: {why}"));
             }
             timelines(out, [baseline, chaos], CALM_NAMES);
@@ -134,17 +134,17 @@ fn timelines(out: &mut String, runs: [&Run; 2], names: [&str; 2]) {
     legend::paragraph(out, &runs);
     let scales = timeline::scales(&runs);
     out.push_str("<div class=\"pair\">\n");
-    for (place, run) in runs.into_iter().enumerate() {
-        let layout = Layout { width: WIDTH, prefix: ["a-", "b-"][place], scales };
+    for (position, run) in runs.into_iter().enumerate() {
+        let layout = Layout { width: WIDTH, prefix: ["a-", "b-"][position], scales };
         let rows = timeline::rows(run, layout);
-        let name = Escaped(names[place]);
+        let name = Escaped(names[position]);
         put!(
             out,
             "<figure><figcaption><b>{name}</b></figcaption><div class=\"wide\"><svg class=\"chart side\" viewBox=\"0 0 {} {}\" role=\"img\" \
              aria-label=\"Timeline of {name}: {}\">\n{}</svg></div></figure>\n",
             px(rows.width),
             px(rows.height),
-            timeline::words(run),
+            timeline::description(run),
             rows.body
         );
     }

@@ -10,7 +10,7 @@
 (function () {
   const LOG_MAX = 100;
   /** The labels of the actions on a node. */
-  const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'isolate', heal: 'heal' };
+  const LABEL = { kill: 'kill', pause: 'pause', resume: 'resume', start: 'start', partition: 'cut off', heal: 'heal' };
   const HARMFUL = ['kill', 'pause', 'partition'];
   /** The header's class and label for each cluster tone. */
   const HEADER = { good: ['pass', 'LIVE'], degraded: ['degraded', 'DEGRADED'], bad: ['fail', 'NO LEADER'], neutral: ['harness', 'LIVE'] };

@@ -106,7 +106,7 @@ pub(super) fn not_exercised(out: &mut String, run: &Run) {
 }
 
 /// Links to all files, and embeds small ones until `budget` is exhausted.
-pub(super) fn files(out: &mut String, files: &[RawFile], mut room: usize) {
+pub(super) fn files(out: &mut String, files: &[RawFile], mut budget: usize) {
     open(out, "files", "Files");
     out.push_str(
         "<p class=\"lead\">The files are in the same directory as this page. Small ones are also \
@@ -125,9 +125,9 @@ pub(super) fn files(out: &mut String, files: &[RawFile], mut room: usize) {
         );
         let encoded_size = |content: &[u8]| content.len().div_ceil(3) * 4 + 200;
         if let Some(content) = &file.content
-            && encoded_size(content) <= room
+            && encoded_size(content) <= budget
         {
-            room -= encoded_size(content);
+            budget -= encoded_size(content);
             let name = file.path.rsplit('/').next().unwrap_or_default();
             put!(
                 out,

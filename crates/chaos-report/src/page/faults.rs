@@ -65,22 +65,22 @@ pub(super) fn table(out: &mut String, results: &Results) {
         "<th>Write outage</th><th>Outage after</th><th>Healthy after</th><th>Outcome</th><th>Evidence</th></tr></thead>\n<tbody>\n",
     );
     let longest = results.outages().last().copied().unwrap_or(1);
-    for place in shown {
-        row(out, results, &results.faults[place], &columns, longest);
+    for position in shown {
+        row(out, results, &results.faults[position], &columns, longest);
     }
     out.push_str("</tbody></table></div>\n");
     close(out);
 }
 
 fn shown(faults: &[FaultResult]) -> Vec<usize> {
-    let mut places: Vec<usize> = (0..faults.len()).collect();
-    places.sort_by_key(|place| {
-        let fault = &faults[*place];
+    let mut positions: Vec<usize> = (0..faults.len()).collect();
+    positions.sort_by_key(|position| {
+        let fault = &faults[*position];
         (fault.took_effect(), std::cmp::Reverse(fault.outage_us()))
     });
-    places.truncate(ROWS_MAX);
-    places.sort_unstable();
-    places
+    positions.truncate(ROWS_MAX);
+    positions.sort_unstable();
+    positions
 }
 
 /// Writes a row, with a keyboard-accessible permalink to the fault.

@@ -6,7 +6,7 @@ use chaos_files::results::Results;
 use raft_console::numbers::rounded;
 
 use super::compare::trend_class;
-use crate::compare::{against_calm, writes_checked};
+use crate::compare::{against_baseline, writes_checked};
 use crate::run::{Run, clients, throughput};
 use crate::text::{count, counted, micros, put};
 
@@ -26,7 +26,7 @@ fn tile(out: &mut String, value: &str, name: &str, detail: &str) {
 
 /// Throughput and latency, each compared with the baseline if there is one.
 fn performance(out: &mut String, results: &Results) {
-    let figures = against_calm(results);
+    let figures = against_baseline(results);
     let comparison = |name: &str| {
         let figure = figures.iter().find(|figure| figure.name == name)?;
         let [baseline, _] = figure.values();

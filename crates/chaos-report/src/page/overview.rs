@@ -24,7 +24,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
              requests waited to be sent; the chart does not.",
         );
     }
-    for why in run.damage() {
+    for why in run.corruption_notes() {
         note(out, &why);
     }
     if let Ok(history) = &run.history
@@ -87,7 +87,7 @@ fn events(out: &mut String, run: &Run) {
             "<tr><td class=\"number\">{}</td><td>{}</td><td class=\"said\">{}</td></tr>\n",
             text::at(event.at_us),
             Escaped(&event.kind),
-            Escaped(&event.words)
+            Escaped(&event.description)
         );
     }
     out.push_str("</tbody></table></div></details>\n");

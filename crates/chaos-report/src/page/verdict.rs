@@ -54,7 +54,7 @@ pub(super) fn strip(out: &mut String, run: &Run) {
     if !results.shows.is_empty() {
         put!(out, "<p class=\"shows\">Purpose: {}</p>\n", Escaped(&results.shows));
     }
-    if run.asked_for_stale_reads() {
+    if run.uses_stale_reads() {
         out.push_str(
             "<p class=\"shows\"><b>This run requested stale reads</b>, so its clients may see old \
              values, and the linearizability check can fail.</p>\n",

@@ -18,10 +18,10 @@ pub(super) fn section(out: &mut String, results: &Results) {
     let broken = judgement.filter(|judgement| judgement.result() == CheckResult::Fail);
     let failed: Vec<&Check> = results.checks.iter().filter(|check| check.has_failed()).collect();
     // A faulty client's responses say nothing about the system.
-    let has_wrong_client =
+    let has_faulty_client =
         results.is_foreign() && results.code == Some(ProgramExit::Usage.exit_code());
     let has_failure = broken.is_some() || !failed.is_empty();
-    if has_wrong_client || !has_failure {
+    if has_faulty_client || !has_failure {
         return;
     }
 
@@ -89,7 +89,7 @@ fn lost_writes(out: &mut String, results: &Results) {
         return;
     }
     let is_sample = results.writes_lost != Some(lost.len() as u64);
-    let place = |mono_us: u64| {
+    let position = |mono_us: u64| {
         let is_open =
             |fault: &&FaultResult| mono_us < fault.until_mono_us.unwrap_or(fault.at_mono_us);
         let fault = results.faults.iter().filter(|fault| fault.took_effect()).find(is_open);
@@ -97,11 +97,11 @@ fn lost_writes(out: &mut String, results: &Results) {
         let when = if mono_us < fault.at_mono_us { "before" } else { "during" };
         format!("{when} fault #{} ({})", ordinal(fault.number), fault.what)
     };
-    let lost: Vec<(u64, String)> = lost.into_iter().map(|us| (us, place(us))).collect();
+    let lost: Vec<(u64, String)> = lost.into_iter().map(|us| (us, position(us))).collect();
     let run_time = |mono_us: u64| text::at(mono_us.saturating_sub(results.begun_mono_us));
 
     out.push_str("<p>The system acknowledged the lost writes at these times:</p>\n<ul>\n");
-    let mut groups = lost.chunk_by(|(_, place), (_, next_place)| place == next_place);
+    let mut groups = lost.chunk_by(|(_, position), (_, next_place)| position == next_place);
     for group in groups.by_ref().take(FAULTS_MAX) {
         let (first_us, group_place) = &group[0];
         let (last_us, _) = &group[group.len() - 1];

@@ -20,13 +20,13 @@ const EVENTS_MAX: usize = 300;
 const STEPS_MAX: usize = 100_000;
 
 /// Maximum length of an event on the page, in characters.
-const WORDS_MAX: usize = 240;
+const CHARS_MAX: usize = 240;
 
 pub(crate) struct Event {
     /// Time since the start of the run.
     pub(crate) at_us: u64,
     pub(crate) kind: String,
-    pub(crate) words: String,
+    pub(crate) description: String,
 }
 
 /// The first events of a run, and the total count. Steps do not count as events.
@@ -128,8 +128,8 @@ impl AnyEvent {
             }
             _ => format!("{} {}", name.replace('_', " "), value_text(value)),
         };
-        let words = more.map(field_text).collect::<Vec<_>>().join(", ");
-        let words = words.chars().take(WORDS_MAX).collect();
-        Event { at_us, kind: self.kind, words }
+        let description = more.map(field_text).collect::<Vec<_>>().join(", ");
+        let description = description.chars().take(CHARS_MAX).collect();
+        Event { at_us, kind: self.kind, description }
     }
 }

@@ -9,7 +9,7 @@ const FILES_MAX: usize = 200;
 const EMBEDDED_BYTES_MAX: u64 = 48 << 10;
 
 /// The directories whose files the page lists. The nodes' data directories are excluded.
-const FOLDERS: [&str; 4] = ["", "load", "load/bench", "logs"];
+const DIRECTORIES: [&str; 4] = ["", "load", "load/bench", "logs"];
 
 /// A file of the run.
 pub(crate) struct RawFile {
@@ -20,10 +20,10 @@ pub(crate) struct RawFile {
     pub(crate) content: Option<Vec<u8>>,
 }
 
-/// Lists the files in `FOLDERS`, sorted by name within each folder.
+/// Lists the files in `DIRECTORIES`, sorted by name within each one.
 pub(crate) fn list(dir: &Path) -> Vec<RawFile> {
     let mut files = Vec::new();
-    for folder in FOLDERS {
+    for folder in DIRECTORIES {
         let Ok(entries) = std::fs::read_dir(dir.join(folder)) else { continue };
         let mut names: Vec<String> = entries
             .flatten()

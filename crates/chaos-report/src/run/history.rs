@@ -84,14 +84,14 @@ pub(crate) struct Bin {
 pub(crate) struct History {
     pub(crate) bins: Vec<Bin>,
     /// Whether the bins cover only some of the clients.
-    pub(crate) lacks_second_load: bool,
+    pub(crate) is_partial: bool,
     pub(crate) windows: Vec<Window>,
     /// All operations, including those outside the span.
     pub(crate) total: OutcomeCounts,
     pub(crate) outside: u64,
     pub(crate) line_counts: lines::LineCounts,
     /// For each fine bin of the span, whether any operation succeeded in it.
-    answered: Vec<bool>,
+    has_response: Vec<bool>,
 }
 
 #[derive(Deserialize)]
@@ -120,9 +120,9 @@ impl History {
     ) -> Result<Self, String> {
         let fine = span.length_us.div_ceil(FINE_US).min(FINE_MAX);
         let mut history = Self {
-            answered: vec![false; usize::try_from(fine).expect("at most FINE_MAX")],
+            has_response: vec![false; usize::try_from(fine).expect("at most FINE_MAX")],
             bins: vec![Bin::default(); span.bins()],
-            lacks_second_load: false,
+            is_partial: false,
             windows,
             total: OutcomeCounts::default(),
             outside: 0,
@@ -161,8 +161,8 @@ impl History {
         if matches!(operation.outcome, OperationOutcome::Ok(_)) {
             bin.latencies.add(ended_ns.saturating_sub(operation.called_ns) / 1_000);
             let fine = usize::try_from((mono_us - span.from_us) / FINE_US).unwrap_or(usize::MAX);
-            if let Some(answered) = self.answered.get_mut(fine) {
-                *answered = true;
+            if let Some(has_response) = self.has_response.get_mut(fine) {
+                *has_response = true;
             }
         }
     }
@@ -170,19 +170,20 @@ impl History {
     /// The longest period without any response, between the first response and the last: its start,
     /// relative to the start of the run, and its length. Both are accurate to 10 ms.
     pub(crate) fn silence(&self) -> Option<(u64, u64)> {
-        let answers = self.answered.iter().enumerate().filter(|(_, answered)| **answered);
+        let responses =
+            self.has_response.iter().enumerate().filter(|(_, has_response)| **has_response);
         let mut start = 0;
         let mut length = 0;
         let mut last: Option<u64> = None;
-        for (place, _) in answers {
-            let place = place as u64;
+        for (position, _) in responses {
+            let position = position as u64;
             if let Some(last) = last
-                && length < place - last - 1
+                && length < position - last - 1
             {
                 start = last + 1;
-                length = place - start;
+                length = position - start;
             }
-            last = Some(place);
+            last = Some(position);
         }
         (length > 0).then_some((start * FINE_US, length * FINE_US))
     }

@@ -27,10 +27,10 @@ const NODES_MAX: usize = 9;
 
 impl Logs {
     pub(super) fn add(&mut self, state: &StateLine, span: Span) {
-        let has_room = self.nodes.len() < NODES_MAX || self.nodes.contains_key(&state.node);
+        let has_capacity = self.nodes.len() < NODES_MAX || self.nodes.contains_key(&state.node);
         let Some(bin) = span.bin(state.mono_us) else { return };
         let reports_log = state.state == NodeState::Up && state.last != 0;
-        if !reports_log || !has_room {
+        if !reports_log || !has_capacity {
             return;
         }
         let StateLine { last, commit, snapshot_bytes, .. } = *state;

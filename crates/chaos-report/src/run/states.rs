@@ -124,17 +124,17 @@ impl States {
     pub(crate) fn read(path: &Path, span: Span, changes: &[StateLine]) -> Result<Self, String> {
         let mut states = Self::default();
         let mut changes = changes.iter().peekable();
-        let mut outdated = BTreeSet::new();
+        let mut stale = BTreeSet::new();
         states.line_counts = lines::each(path, |line: StateLine| {
             while let Some(change) = changes.next_if(|change| change.mono_us <= line.mono_us) {
                 if states.nodes.contains_key(&change.node) {
                     states.add(change, span);
-                    outdated.insert(change.node);
+                    stale.insert(change.node);
                 }
             }
             states.logs.add(&line, span);
             // The node may have responded to the poll before the change.
-            if !outdated.remove(&line.node) {
+            if !stale.remove(&line.node) {
                 states.add(&line, span);
             }
         })?;

@@ -28,10 +28,15 @@ struct Interval {
 }
 
 /// Adds the second workload to the bins. Older releases did not record its progress.
-pub(super) fn add_second_load(history: &mut History, dir: &Path, results: &Results, span: Span) {
+pub(super) fn add_second_workload(
+    history: &mut History,
+    dir: &Path,
+    results: &Results,
+    span: Span,
+) {
     let [_, second] = results.clients()[..] else { return };
     let Some(counts) = read(&dir.join(PROGRESS_FILE), second, span) else {
-        history.lacks_second_load = true;
+        history.is_partial = true;
         return;
     };
     for (bin, outcomes) in history.bins.iter_mut().zip(counts) {
@@ -41,7 +46,7 @@ pub(super) fn add_second_load(history: &mut History, dir: &Path, results: &Resul
 
 /// Describes which clients the bins cover.
 pub(crate) fn caption(history: &History, results: &Results) -> String {
-    if !history.lacks_second_load {
+    if !history.is_partial {
         return "successful requests per second, all clients".to_owned();
     }
     let recorded = clients::recorded(results);
@@ -99,8 +104,8 @@ impl Interval {
         let length_us = self.length_us.max(1);
         let from_us = self.to_us.saturating_sub(length_us);
         let Some(first) = span.bin(from_us.max(span.from_us)) else { return };
-        for (place, bin) in bins.iter_mut().enumerate().skip(first) {
-            let bin_from_us = span.from_us + place as u64 * span.bin_us;
+        for (position, bin) in bins.iter_mut().enumerate().skip(first) {
+            let bin_from_us = span.from_us + position as u64 * span.bin_us;
             let [before, after] = [bin_from_us, bin_from_us + span.bin_us]
                 .map(|us| (real(us.saturating_sub(from_us)) / real(length_us)).min(1.0));
             let share = |all: u64| rounded(real(all) * after) - rounded(real(all) * before);

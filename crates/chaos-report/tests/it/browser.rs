@@ -12,7 +12,7 @@ use crate::support::{copy, report, results, set_results};
 pub(crate) struct BrowserOutput {
     pub(crate) dom: String,
     /// Standard error of the browser, which includes the console messages and errors of the page.
-    pub(crate) said: String,
+    pub(crate) stderr: String,
     /// The network log of the browser.
     net: String,
 }
@@ -34,12 +34,12 @@ pub(crate) fn visit(browser: &Path, dir: &Path, address: &str) -> BrowserOutput 
     let output = output(command.arg("--dump-dom").arg(address));
     assert!(output.status.success(), "{}", text(&output.stderr));
     let net = text(&std::fs::read(&log).unwrap());
-    BrowserOutput { dom: text(&output.stdout), said: text(&output.stderr), net }
+    BrowserOutput { dom: text(&output.stdout), stderr: text(&output.stderr), net }
 }
 
 /// The `http` and `ws` addresses that the page requested. The browser's own background requests
 /// have no origin, so they do not count.
-fn asked(net: &str) -> Vec<&str> {
+fn requested_urls(net: &str) -> Vec<&str> {
     let requests = net.lines().filter(|line| {
         line.contains("\"initiator\":\"") && !line.contains("\"initiator\":\"not an origin\"")
     });
@@ -53,8 +53,8 @@ fn report_opens_in_a_browser() {
     let dir = copy();
     let page = report(dir.path());
     let seen = open(&browser, dir.path(), &page);
-    assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
-    assert!(asked(&seen.net).is_empty(), "{:?}", asked(&seen.net));
+    assert!(!seen.stderr.contains("CONSOLE"), "{}", seen.stderr);
+    assert!(requested_urls(&seen.net).is_empty(), "{:?}", requested_urls(&seen.net));
     assert!(seen.dom.contains("<html lang=\"en\" class=\"script\">"), "the script has run");
 
     // A click on a fault in the table zooms to the fault, and Escape shows the whole run again.
@@ -63,7 +63,7 @@ fn report_opens_in_a_browser() {
         dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape' }));\
         document.body.dataset.all = document.querySelector('svg.z').getAttribute('viewBox');</script></body>";
     let seen = open(&browser, dir.path(), &page.replace("</body>", act));
-    assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
+    assert!(!seen.stderr.contains("CONSOLE"), "{}", seen.stderr);
     // The fault lasted from 1 s to 1.5 s.
     assert!(seen.dom.contains("data-near=\"600 0 1300 "), "{:?}", seen.dom.find("data-near"));
     assert!(seen.dom.contains("data-all=\"0 0 3000 "));
@@ -82,16 +82,19 @@ fn report_opens_in_a_browser() {
         "<script>fetch('http://127.0.0.1:9/x'); nothing.at.all;</script></body>",
     );
     let seen = open(&browser, dir.path(), &bad);
-    assert!(seen.said.contains("CONSOLE"), "the error went undetected:\n{}", seen.said);
+    assert!(seen.stderr.contains("CONSOLE"), "the error went undetected:\n{}", seen.stderr);
     assert!(
-        seen.said.contains("Content Security Policy"),
+        seen.stderr.contains("Content Security Policy"),
         "the policy did not block the request:\n{}",
-        seen.said
+        seen.stderr
     );
-    assert!(asked(&seen.net).is_empty(), "the request must not reach the network");
+    assert!(requested_urls(&seen.net).is_empty(), "the request must not reach the network");
     let loose = bad.replace("http-equiv=\"Content-Security-Policy\"", "name=\"none\"");
     let seen = open(&browser, dir.path(), &loose);
-    assert!(asked(&seen.net).contains(&"http://127.0.0.1:9/x"), "the request went undetected");
+    assert!(
+        requested_urls(&seen.net).contains(&"http://127.0.0.1:9/x"),
+        "the request went undetected"
+    );
 }
 
 #[test]
@@ -122,7 +125,7 @@ fn fault_link_zooms_to_the_fault() {
     report(dir.path());
     let seen = visit(&browser, dir.path(), &format!("file://{}#fault-1", path.display()));
     assert!(seen.dom.contains("viewBox=\"600 0 1300 "), "the timeline shows 0.6 s to 1.9 s");
-    assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
+    assert!(!seen.stderr.contains("CONSOLE"), "{}", seen.stderr);
 }
 
 /// Loads the page in frames of several widths, because a browser window has a minimum width. An
@@ -139,7 +142,7 @@ pub(crate) fn widths(browser: &Path, dir: &Path, page: &str) {
     let seen = open(browser, dir, &frames);
     for width in widths {
         let fits = format!("width {width} fits");
-        assert!(seen.said.contains(&fits), "{fits}: {}", seen.said);
+        assert!(seen.stderr.contains(&fits), "{fits}: {}", seen.stderr);
     }
 }
 
@@ -167,5 +170,5 @@ fn all_columns_fit_a_wide_window() {
         console.log('columns', table.offsetWidth <= table.parentElement.clientWidth ? 'fit' : 'are cut off');</script></body>";
     let page = report(dir.path()).replace("</body>", measure);
     let seen = open(&browser, dir.path(), &page);
-    assert!(seen.said.contains("columns fit"), "{}", seen.said);
+    assert!(seen.stderr.contains("columns fit"), "{}", seen.stderr);
 }

@@ -119,7 +119,7 @@ fn the_page_shows_both_runs_on_the_same_axes() {
 }
 
 #[test]
-fn figures_of_a_damaged_file_are_left_out() {
+fn metrics_from_a_corrupt_file_are_omitted() {
     let whole = run(10, 13_000, |_| ());
     let path = whole.path().join("states.jsonl");
     let states = std::fs::read_to_string(path).unwrap();
@@ -189,7 +189,7 @@ fn a_longer_run_is_not_worse_for_its_length() {
 }
 
 #[test]
-fn the_report_shows_the_calm_run_beside_the_run_with_faults() {
+fn report_shows_baseline_and_chaos_side_by_side() {
     let baseline = run(0, 0, |results| {
         results["registers"]["latency_us"]["mean"] = 1_000.into();
     });

@@ -49,7 +49,7 @@ fn results_alone_are_enough() {
 }
 
 #[test]
-fn damaged_lines_are_left_out_and_counted() {
+fn corrupt_lines_are_skipped_and_counted() {
     let dir = copy();
     for name in ["history.jsonl", "states.jsonl"] {
         let path = dir.path().join(name);

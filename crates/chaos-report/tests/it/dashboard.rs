@@ -120,7 +120,7 @@ fn page_draws_its_feed_and_sends_commands() {
         server.pressed.get().expect("a button was pressed"),
         "{\"do\":\"kill\",\"target\":\"n1\"}"
     );
-    assert!(!seen.said.contains("CONSOLE"), "{}", seen.said);
+    assert!(!seen.stderr.contains("CONSOLE"), "{}", seen.stderr);
     for part in [
         "L t3",
         "n1 leader in term 3",
@@ -140,7 +140,7 @@ fn page_draws_its_feed_and_sends_commands() {
 }
 
 #[test]
-fn the_buttons_of_the_nodes_are_above_the_chart() {
+fn node_buttons_are_above_the_chart() {
     let page = dashboard_page("a");
     let place = |part| page.find(part).unwrap();
     assert!(place("id=\"nodes\"") < place("id=\"live\""));
@@ -163,5 +163,5 @@ fn a_wider_screen_shows_more_time_and_no_label_is_cut() {
     let dir = tempfile::tempdir().unwrap();
     let page = dashboard_page("a").replace("</body>", RESIZE);
     let seen = open(&browser, dir.path(), &page);
-    assert!(seen.dom.contains("<title>seen: false whole,true whole</title>"), "{}", seen.said);
+    assert!(seen.dom.contains("<title>seen: false whole,true whole</title>"), "{}", seen.stderr);
 }

@@ -23,19 +23,19 @@ pub(crate) struct Browser {
 pub(crate) struct Tab(String);
 
 impl Browser {
-    pub(crate) fn start(program: &Path, profile: &Path) -> Self {
+    pub(crate) fn start(binary: &Path, profile: &Path) -> Self {
         // The browser reads its commands from descriptor 3, and writes the responses to
         // descriptor 4.
         let mut command = Command::new("sh");
-        command.args(["-c", "exec \"$@\" 3<&0 4>&1 </dev/null >&2", "sh"]).arg(program);
+        command.args(["-c", "exec \"$@\" 3<&0 4>&1 </dev/null >&2", "sh"]).arg(binary);
         command.args(chromium_flags(profile)).arg("--remote-debugging-pipe");
         command.arg("--disable-smooth-scrolling");
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
         let mut child = command.spawn().unwrap();
-        let answers = BufReader::new(child.stdout.take().unwrap());
+        let responses = BufReader::new(child.stdout.take().unwrap());
         let (sender, messages) = sync_channel(1024);
         std::thread::spawn(move || {
-            for message in answers.split(0).map_while(Result::ok) {
+            for message in responses.split(0).map_while(Result::ok) {
                 let message = serde_json::from_slice(&message).unwrap();
                 if sender.send(message).is_err() {
                     return;
@@ -61,9 +61,9 @@ impl Browser {
                 return message["result"].take();
             }
             let method = message["method"].as_str().unwrap_or_default();
-            let of_console =
+            let console_events =
                 ["Runtime.exceptionThrown", "Runtime.consoleAPICalled", "Log.entryAdded"];
-            if of_console.contains(&method) {
+            if console_events.contains(&method) {
                 self.console.push(message);
             }
         }

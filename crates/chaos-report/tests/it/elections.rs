@@ -36,7 +36,7 @@ fn a_close_up_has_the_true_times_of_the_steps() {
 }
 
 #[test]
-fn no_text_of_a_message_ends_the_data_of_the_replay() {
+fn replay_data_is_escaped() {
     let dir = copy();
     let path = dir.path().join("events.jsonl");
     let mut events = std::fs::OpenOptions::new().append(true).open(path).unwrap();

@@ -28,7 +28,7 @@ fn page_matches_the_golden_file() {
 
 /// The page must not contain an absolute URL, because a browser could load it.
 #[test]
-fn the_page_names_no_host() {
+fn page_has_no_absolute_urls() {
     let page = support::report(support::copy().path());
     assert!(!page.contains("http:") && !page.contains("https:") && !page.contains("\"//"));
     assert!(page.contains("http-equiv=\"Content-Security-Policy\" content=\"default-src 'none';"));

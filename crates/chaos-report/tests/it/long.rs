@@ -24,7 +24,7 @@ fn fault(number: u64, begun_us: u64) -> Value {
 }
 
 #[test]
-fn an_hour_is_not_longer_than_a_megabyte() {
+fn one_hour_report_fits_in_a_megabyte() {
     let dir = copy();
     let mut results = results(dir.path());
     let begun_us = results["begun_mono_us"].as_u64().unwrap();

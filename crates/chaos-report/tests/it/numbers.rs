@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::{between, kept, report, results};
+use crate::support::{between, fixture, report, results};
 
 fn bins(page: &str) -> Value {
     let text = between(page, "<script type=\"application/json\" id=\"bins\">", "</script>");
@@ -14,7 +14,7 @@ fn numbers(value: &Value) -> Vec<u64> {
 }
 
 fn history() -> Vec<Value> {
-    let text = std::fs::read_to_string(kept().join("history.jsonl")).unwrap();
+    let text = std::fs::read_to_string(fixture().join("history.jsonl")).unwrap();
     text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
@@ -35,7 +35,7 @@ fn every_operation_is_in_one_bin() {
 
 /// Quantiles may be off by 3 %, the width of a bucket. The longest latency is exact.
 #[test]
-fn latencies_are_those_of_the_history() {
+fn latencies_match_the_history() {
     let bins = bins(&report(crate::support::copy().path()));
     let [p50, longest] = ["p50", "max"].map(|name| numbers(&bins[name]));
     for bin in [0, 5, 13, 28] {
@@ -74,7 +74,7 @@ fn the_costs_count_confirmed_faults() {
 /// The silence also counts reads. If all clients wait for a read, they send no writes, and no gap
 /// in writes shows this.
 #[test]
-fn the_longest_silence_is_that_of_the_history() {
+fn longest_silence_matches_the_history() {
     let mut ends: Vec<u64> = Vec::new();
     for operation in history().iter().filter(|op| op["outcome"].is_object()) {
         ends.push(operation["returned_ns"].as_u64().unwrap() / 1000);

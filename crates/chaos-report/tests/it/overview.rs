@@ -18,7 +18,7 @@ const OFF_SCREEN: &str = "
 
 #[test]
 fn the_overview_fits_the_first_screen() {
-    let Some(program) = chromium() else { return };
+    let Some(binary) = chromium() else { return };
     let dir = copy();
     let passed = results(dir.path());
     // The tallest overview: a failure with long texts, a comparison, and every fault type.
@@ -30,7 +30,7 @@ fn the_overview_fits_the_first_screen() {
     failed["calm"] = passed.clone();
     failed["faults"] = FaultKind::ALL.iter().map(|kind| json!({"kind": kind})).collect();
 
-    let mut browser = Browser::start(&program, &dir.path().join("profile"));
+    let mut browser = Browser::start(&binary, &dir.path().join("profile"));
     for results in [passed, failed] {
         set_results(dir.path(), &results);
         let path = chaos_report::write(dir.path()).unwrap();
@@ -43,7 +43,7 @@ fn the_overview_fits_the_first_screen() {
 }
 
 #[test]
-fn the_throughput_chart_counts_both_loads() {
+fn throughput_chart_counts_both_workloads() {
     let dir = copy();
     let mut results = results(dir.path());
     results["lists"]["ok"] = 107.into();
@@ -90,7 +90,7 @@ fn a_latency_above_the_chart_is_explained() {
 }
 
 #[test]
-fn a_busy_machine_is_named_beside_the_key_numbers() {
+fn overview_warns_about_a_busy_machine() {
     let dir = copy();
     let mut results = results(dir.path());
     results["not_recovered"] = false.into();

@@ -16,7 +16,7 @@ fn the_overview_comes_first() {
 
 /// A lost write and a slow cluster have the same verdict, but not the same heading and colour.
 #[test]
-fn the_heading_names_the_reason_of_a_failure() {
+fn heading_shows_the_failure_reason() {
     let dir = copy();
     let mut results = results(dir.path());
     results["verdict"] = "FAIL".into();
@@ -68,7 +68,7 @@ fn cells_of_stacked_tables_name_their_column() {
 }
 
 #[test]
-fn clients_that_fall_behind_their_rate_are_named() {
+fn schedule_lag_is_reported() {
     let dir = copy();
     let words = "half of the operations waited 15.00 s or longer to be sent";
     assert!(!report(dir.path()).contains(words));

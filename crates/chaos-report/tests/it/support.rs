@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 /// The directory of this run.
-pub(crate) fn kept() -> PathBuf {
+pub(crate) fn fixture() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/run")
 }
 
 /// Copies the run into a temporary directory, so that a test can change it.
 pub(crate) fn copy() -> TempDir {
     let dir = tempfile::tempdir().unwrap();
-    copy_into(&kept(), dir.path());
+    copy_into(&fixture(), dir.path());
     dir
 }
 
