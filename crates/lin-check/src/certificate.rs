@@ -109,7 +109,7 @@ pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certif
 
 /// An operation's position in the servers' order. Sorts lexicographically by field.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Place {
+struct SortKey {
     index: u64,
     changed_nothing: bool,
     called_ns: u64,
@@ -128,7 +128,7 @@ fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
             (Outcome::Unknown, Some(index)) if !changed_nothing => index,
             (Outcome::Unknown | Outcome::Fail, _) => continue,
         };
-        places.push(Place { index, changed_nothing, called_ns: operation.called_ns, op });
+        places.push(SortKey { index, changed_nothing, called_ns: operation.called_ns, op });
     }
     // At the same index, reads follow the write, because they observed it. The same applies to
     // no-op writes: servers that count changes instead of log entries do not assign them a new
@@ -176,8 +176,8 @@ impl Certificate {
 
     fn verify_with(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
         self.verify_complete(history)?;
-        self.verify_answers(history, keys)?;
-        self.verify_time(history)
+        self.verify_responses(history, keys)?;
+        self.verify_real_time(history)
     }
 
     /// Checks that the order contains every completed operation once, each operation of unknown
@@ -204,7 +204,7 @@ impl Certificate {
     }
 
     /// Replays the order and compares the responses.
-    fn verify_answers(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
+    fn verify_responses(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
         let mut store = Store::new(keys);
         for op in &self.order {
             if !store.step(*op, &history.operations()[op.0]) {
@@ -216,7 +216,7 @@ impl Certificate {
 
     /// Scans the order backwards, tracking the earliest return. If any later operation returned
     /// before this one was called, so did the one with the earliest return.
-    fn verify_time(&self, history: &History) -> Result<(), Refusal> {
+    fn verify_real_time(&self, history: &History) -> Result<(), Refusal> {
         let mut earliest: Option<(u64, OpId)> = None;
         for first in self.order.iter().rev().copied() {
             let operation = &history.operations()[first.0];

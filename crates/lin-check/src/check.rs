@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::certificate::Certificate;
-use crate::conflict::{blocked_with_vague_answers, conflict};
+use crate::conflict::{blocked_with_vague_responses, conflict};
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::{Input, Output};
 use crate::precondition::Precondition;
@@ -156,15 +156,15 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
 }
 
 /// The steps per call that suffice for a typical linearizable history.
-const USUAL_STEPS: u64 = 64;
+const TYPICAL_STEPS: u64 = 64;
 
 /// Searches for an order of the calls on one key. Proving that none exists requires an exhaustive
 /// search, which is much faster with less precise responses. If a short search is inconclusive,
 /// those are therefore tried before the whole budget is spent.
 fn decide(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
-    let mut usual = budget.at_most(USUAL_STEPS * calls.len() as u64);
+    let mut usual = budget.at_most(TYPICAL_STEPS * calls.len() as u64);
     match search_key(calls, &mut usual) {
-        Found::GaveUp => match blocked_with_vague_answers(calls, budget) {
+        Found::GaveUp => match blocked_with_vague_responses(calls, budget) {
             Some(blocked) => Found::Nothing { blocked },
             None => search_key(calls, &mut budget),
         },

@@ -36,8 +36,8 @@ pub(crate) fn complete_exactly(
     steps_max: u64,
 ) -> Completion {
     let operations = history.operations();
-    let of_one_key = |operation: &Operation| !matches!(operation.input, Input::Range { .. });
-    if !operations.iter().all(of_one_key) {
+    let is_single_key = |operation: &Operation| !matches!(operation.input, Input::Range { .. });
+    if !operations.iter().all(is_single_key) {
         return Completion::Undecided;
     }
 
@@ -73,9 +73,9 @@ pub(crate) fn complete_exactly(
 
     let mut order = Vec::with_capacity(operations.len());
     for (op, moved) in known.iter().zip(moves) {
-        let answered = operations[op.0].answer().is_some();
+        let completed = operations[op.0].answer().is_some();
         // Keys without pending writes were not searched, so their operations keep their positions.
-        if moved.is_empty() && answered {
+        if moved.is_empty() && completed {
             order.push(*op);
         }
         order.extend(moved);
@@ -103,9 +103,9 @@ fn by_key<'h>(
         let operation = &operations[op.0];
         let at = place as u64;
         let answer = operation.answer().map(|(output, _)| Answer { output, returned_ns: at });
-        let of_key = calls.entry(keys.of_operation(op)).or_default();
-        of_key.calls.push(Call { input: &operation.input, called_ns: at, answer });
-        of_key.places.push((op, place));
+        let key_calls = calls.entry(keys.of_operation(op)).or_default();
+        key_calls.calls.push(Call { input: &operation.input, called_ns: at, answer });
+        key_calls.places.push((op, place));
     };
     for (place, op) in known.iter().enumerate() {
         if operations[op.0].answer().is_some() {

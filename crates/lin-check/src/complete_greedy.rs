@@ -36,7 +36,7 @@ pub(crate) fn complete_greedily(
     for (position, (op, deadline_ns)) in known.iter().zip(deadlines).enumerate() {
         let operation = &operations[op.0];
         keys.preconditions(*op, operation, |key, precondition| {
-            for unknown in pool.meet(precondition, key, store.value(key), deadline_ns) {
+            for unknown in pool.satisfy(precondition, key, store.value(key), deadline_ns) {
                 let stepped = store.step(unknown, &operations[unknown.0]);
                 debug_assert!(stepped, "a write without a response can always take effect");
                 order.push(unknown);
@@ -94,15 +94,15 @@ struct Pool<'h> {
 impl<'h> Pool<'h> {
     fn new(operations: &'h [Operation], keys: &KeyNumbers<'h>, known: &[OpId]) -> Pool<'h> {
         let mut used = vec![true; operations.len()];
-        let mut unanswered: Vec<OpId> = (0..operations.len())
+        let mut pending: Vec<OpId> = (0..operations.len())
             .map(OpId)
             .filter(|op| operations[op.0].outcome == Outcome::Unknown)
             .filter(|op| operations[op.0].index.is_none())
             .filter(|op| operations[op.0].input.leaves().is_some())
             .collect();
-        unanswered.sort_unstable_by_key(|op| (operations[op.0].called_ns, *op));
+        pending.sort_unstable_by_key(|op| (operations[op.0].called_ns, *op));
         let mut writers: HashMap<_, Vec<OpId>> = HashMap::new();
-        for op in unanswered.iter().rev() {
+        for op in pending.iter().rev() {
             if let Some(value) = operations[op.0].input.leaves() {
                 writers.entry((keys.of_operation(*op), value)).or_default().push(*op);
                 used[op.0] = false;
@@ -110,7 +110,7 @@ impl<'h> Pool<'h> {
         }
         let needed = needed(operations, keys, known, &writers);
         let mut spare: HashMap<_, Vec<OpId>> = HashMap::new();
-        for op in unanswered.iter().rev() {
+        for op in pending.iter().rev() {
             let key = keys.of_operation(*op);
             let value = operations[op.0].input.leaves().flatten();
             if value.is_none_or(|value| !needed.contains(&(key, value))) {
@@ -126,18 +126,18 @@ impl<'h> Pool<'h> {
 
     /// Finds writes, called by the deadline, that make the key satisfy the precondition. Returns
     /// them in order, or nothing if none are needed or possible.
-    fn meet(
+    fn satisfy(
         &mut self,
         precondition: Precondition<'h>,
         key: usize,
-        held: Option<&'h str>,
+        current: Option<&'h str>,
         deadline_ns: u64,
     ) -> Vec<OpId> {
         match precondition {
-            _ if precondition.allows(held) => Vec::new(),
-            Precondition::Exactly(value) => self.chain(key, held, value, deadline_ns),
+            _ if precondition.allows(current) => Vec::new(),
+            Precondition::Exactly(value) => self.chain(key, current, value, deadline_ns),
             Precondition::Anything | Precondition::AnythingBut(_) => {
-                self.change(key, held, deadline_ns).into_iter().collect()
+                self.change(key, current, deadline_ns).into_iter().collect()
             }
         }
     }
@@ -146,13 +146,13 @@ impl<'h> Pool<'h> {
     fn chain(
         &mut self,
         key: usize,
-        held: Option<&'h str>,
+        current: Option<&'h str>,
         wanted: Option<&'h str>,
         deadline_ns: u64,
     ) -> Vec<OpId> {
         let mut chain = Vec::new();
         let mut tries = CHAIN_TRIES_MAX;
-        let goal = Goal { key, held, deadline_ns };
+        let goal = Goal { key, current, deadline_ns };
         if !self.extend(&goal, wanted, &mut chain, &mut tries) {
             chain.clear();
         }
@@ -174,12 +174,12 @@ impl<'h> Pool<'h> {
         chain: &mut Vec<OpId>,
         tries: &mut usize,
     ) -> bool {
-        let Goal { key, held, deadline_ns } = *goal;
+        let Goal { key, current, deadline_ns } = *goal;
         let operations = self.operations;
         // Prefers a swap that can take effect on the current value, then writes without a
         // precondition, then swaps that need another write.
         let cost = |op: &OpId| match &operations[op.0].input {
-            Input::Cas { expected, .. } if expected.as_deref() == held => 0,
+            Input::Cas { expected, .. } if expected.as_deref() == current => 0,
             Input::Cas { .. } => 2,
             _ => 1,
         };
@@ -193,7 +193,7 @@ impl<'h> Pool<'h> {
             *tries -= 1;
             self.used[op.0] = true;
             let ready = match &operations[op.0].input {
-                Input::Cas { expected, .. } if expected.as_deref() != held => {
+                Input::Cas { expected, .. } if expected.as_deref() != current => {
                     self.extend(goal, expected.as_deref(), chain, tries)
                 }
                 _ => true,
@@ -208,16 +208,16 @@ impl<'h> Pool<'h> {
     }
 
     /// Takes a write that changes the current value, and whose own value no response shows.
-    fn change(&mut self, key: usize, held: Option<&str>, deadline_ns: u64) -> Option<OpId> {
+    fn change(&mut self, key: usize, current: Option<&str>, deadline_ns: u64) -> Option<OpId> {
         let list = self.spare.get_mut(&key)?;
         let operations = self.operations;
         let used = &mut self.used;
         prune(list, used);
         let changes = |op: &OpId| match &operations[op.0].input {
             Input::Cas { expected, value } => {
-                expected.as_deref() == held && value.as_deref() != held
+                expected.as_deref() == current && value.as_deref() != current
             }
-            input => input.leaves().is_some_and(|value| value != held),
+            input => input.leaves().is_some_and(|value| value != current),
         };
         let op = candidates(list, operations, used, deadline_ns).find(changes)?;
         used[op.0] = true;
@@ -228,7 +228,7 @@ impl<'h> Pool<'h> {
 /// The start of a chain, and the time by which its writes must have been called.
 struct Goal<'h> {
     key: usize,
-    held: Option<&'h str>,
+    current: Option<&'h str>,
     deadline_ns: u64,
 }
 

@@ -23,7 +23,7 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
     // With many calls, less precise responses make the search fast, because only a few of the
     // pending calls matter then.
     let vague_blocked = if calls.len() > PRECISE_CALLS_MAX {
-        blocked_with_vague_answers(calls, budget)
+        blocked_with_vague_responses(calls, budget)
     } else {
         None
     };
@@ -60,7 +60,7 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
 
 /// Searches a weaker problem, with less precise responses. Returns the call that blocked this
 /// search, or `None` if an order exists or if the search takes too long.
-pub(crate) fn blocked_with_vague_answers(
+pub(crate) fn blocked_with_vague_responses(
     calls: &[KeyCall<'_>],
     mut budget: Budget,
 ) -> Option<usize> {

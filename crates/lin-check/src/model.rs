@@ -49,9 +49,9 @@ pub trait Model {
     /// Whether each pending input may help to explain these responses. The search may ignore the
     /// inputs marked `false`: this never changes whether an order exists. A model that cannot
     /// decide this marks all inputs `true`.
-    fn helpful(answers: &[(Self::Input, Self::Output)], unanswered: &[Self::Input]) -> Vec<bool> {
-        let _ = answers;
-        vec![true; unanswered.len()]
+    fn helpful(responses: &[(Self::Input, Self::Output)], pending: &[Self::Input]) -> Vec<bool> {
+        let _ = responses;
+        vec![true; pending.len()]
     }
 }
 
@@ -274,20 +274,20 @@ impl<'a> Model for Register<'a> {
     /// A write helps if a response shows its value, or if a helpful swap expects its value. Any
     /// other write can be removed from an order, because no operation depends on its value before
     /// the next write.
-    fn helpful(answers: &[(Self::Input, Self::Output)], unanswered: &[Self::Input]) -> Vec<bool> {
+    fn helpful(responses: &[(Self::Input, Self::Output)], pending: &[Self::Input]) -> Vec<bool> {
         let mut seen = HashSet::new();
-        for (input, output) in answers {
+        for (input, output) in responses {
             match precondition(input, output) {
                 Precondition::Anything => (),
                 Precondition::Exactly(value) => {
                     seen.insert(value);
                 }
-                Precondition::AnythingBut(_) => return vec![true; unanswered.len()],
+                Precondition::AnythingBut(_) => return vec![true; pending.len()],
             }
         }
         loop {
             let before = seen.len();
-            for input in unanswered {
+            for input in pending {
                 if let Input::Cas { expected, value } = input
                     && seen.contains(&value.as_deref())
                 {
@@ -299,6 +299,6 @@ impl<'a> Model for Register<'a> {
             }
         }
         let helps = |input: &&Input| input.leaves().is_some_and(|left| seen.contains(&left));
-        unanswered.iter().map(helps).collect()
+        pending.iter().map(helps).collect()
     }
 }

@@ -13,11 +13,11 @@ pub(crate) enum Precondition<'h> {
 }
 
 impl Precondition<'_> {
-    pub(crate) fn allows(self, held: Option<&str>) -> bool {
+    pub(crate) fn allows(self, current: Option<&str>) -> bool {
         match self {
             Precondition::Anything => true,
-            Precondition::Exactly(value) => value == held,
-            Precondition::AnythingBut(value) => value != held,
+            Precondition::Exactly(value) => value == current,
+            Precondition::AnythingBut(value) => value != current,
         }
     }
 }

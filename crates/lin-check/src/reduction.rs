@@ -24,12 +24,12 @@ type Content<'h> = Option<&'h str>;
 
 /// Returns the same verdict as [`crate::search()`] for a register.
 pub(crate) fn search_key(calls: &[KeyCall<'_>], budget: &mut Budget) -> Found {
-    if !calls.iter().any(is_open_write) {
+    if !calls.iter().any(is_pending_write) {
         return search_with_pool::<Register<'_>>(calls, calls.len(), budget);
     }
     let mut calls = calls.to_vec();
     let writers = writers(&calls);
-    let witnesses = answer_seen_writes(&mut calls, &writers);
+    let witnesses = complete_observed_writes(&mut calls, &writers);
     let (mut kept, pool) = needed(&calls, &writers);
     let pool_start = kept.len();
     kept.extend(pool);
@@ -43,7 +43,7 @@ pub(crate) fn search_key(calls: &[KeyCall<'_>], budget: &mut Budget) -> Found {
     }
 }
 
-fn is_open_write(call: &KeyCall<'_>) -> bool {
+fn is_pending_write(call: &KeyCall<'_>) -> bool {
     call.answer.is_none() && !call.input.is_read()
 }
 
@@ -65,16 +65,16 @@ fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, Writers> {
     let mut writers: HashMap<_, Writers> = HashMap::new();
     for (position, call) in calls.iter().enumerate() {
         if let Some(left) = call.input.leaves() {
-            let of_content = writers.entry(left).or_default();
-            of_content.count += 1;
-            of_content.last = position;
+            let entry = writers.entry(left).or_default();
+            entry.count += 1;
+            entry.last = position;
         }
     }
     writers
 }
 
 /// Applies rule 1. Returns for each call the call whose response shows that it took effect.
-fn answer_seen_writes<'h>(
+fn complete_observed_writes<'h>(
     calls: &mut [KeyCall<'h>],
     writers: &HashMap<Content<'h>, Writers>,
 ) -> Vec<usize> {
@@ -109,7 +109,7 @@ fn needed<'h>(
     writers: &HashMap<Content<'h>, Writers>,
 ) -> (Vec<usize>, Vec<usize>) {
     let mut kept = Vec::new();
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     let mut excluded = HashSet::new();
     for (position, call) in calls.iter().enumerate() {
         let Some(answer) = &call.answer else { continue };
@@ -117,14 +117,14 @@ fn needed<'h>(
         if let Precondition::AnythingBut(content) = precondition_of(call) {
             excluded.insert(content);
         } else {
-            answers.push((call.input, answer.output));
+            responses.push((call.input, answer.output));
         }
     }
     let mut open: Vec<usize> =
-        (0..calls.len()).filter(|position| is_open_write(&calls[*position])).collect();
+        (0..calls.len()).filter(|position| is_pending_write(&calls[*position])).collect();
     open.sort_by_key(|position| calls[*position].called_ns);
     let inputs: Vec<&Input> = open.iter().map(|position| calls[*position].input).collect();
-    let helpful = Register::helpful(&answers, &inputs);
+    let helpful = Register::helpful(&responses, &inputs);
 
     let mut pool = Vec::new();
     let mut swaps: HashMap<Content<'h>, usize> = HashMap::new();

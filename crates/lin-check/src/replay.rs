@@ -147,11 +147,12 @@ impl<'k, 'h> Store<'k, 'h> {
     /// Whether a range over these keys could return this output in the current state.
     fn shows(&self, span: Range<usize>, limit: Option<u32>, output: &Output) -> bool {
         let Output::Pairs { found, complete } = output else { return false };
-        let mut held = span.filter_map(|key| Some((self.keys.name(key), self.values[key]?)));
-        let all_right =
-            found.iter().all(|(name, value)| held.next() == Some((name.as_str(), value.as_str())));
+        let mut current = span.filter_map(|key| Some((self.keys.name(key), self.values[key]?)));
+        let all_right = found
+            .iter()
+            .all(|(name, value)| current.next() == Some((name.as_str(), value.as_str())));
         let within = limit.is_none_or(|limit| found.len() <= limit as usize);
-        let is_last = held.next().is_none();
+        let is_last = current.next().is_none();
         let makes_progress = is_last || !found.is_empty();
         all_right && within && is_last == *complete && makes_progress
     }

@@ -118,8 +118,8 @@ struct Search<'c, M: Model> {
     lists: Lists,
     state: M::State,
     /// The sets of placed calls, with and without a response.
-    answered: Set,
-    unanswered: Set,
+    completed: Set,
+    pending: Set,
     placed: Vec<PlacedCall<M::State>>,
     /// Number of completed calls that are not placed yet. The search ends when it reaches zero.
     missing: usize,
@@ -130,9 +130,9 @@ struct Search<'c, M: Model> {
     /// The latest return at which the search had to backtrack.
     furthest_return: usize,
     /// The cache, keyed by the hash of the state and the completed set; see [`Search::is_new`].
-    seen: HashMap<u64, Vec<Situation<M::State>>>,
+    seen: HashMap<u64, Vec<Configuration<M::State>>>,
     /// Words that the cache compared or stored since the last step.
-    upkeep: u64,
+    cache_cost: u64,
 }
 
 /// Cache work is also charged to the budget. Otherwise a step would be unbounded in time and space.
@@ -145,10 +145,10 @@ struct PlacedCall<S> {
 }
 
 /// A configuration that the search has explored or is exploring.
-struct Situation<S> {
+struct Configuration<S> {
     state: S,
-    answered: Box<[u64]>,
-    unanswered: Set,
+    completed: Box<[u64]>,
+    pending: Set,
 }
 
 impl<'c, M: Model> Search<'c, M> {
@@ -157,36 +157,36 @@ impl<'c, M: Model> Search<'c, M> {
         Search {
             calls,
             state: M::initial(),
-            answered: Set::default(),
-            unanswered: Set::default(),
+            completed: Set::default(),
+            pending: Set::default(),
             placed: Vec::new(),
             missing: calls.iter().filter(|call| call.answer.is_some()).count(),
             first_return: 0,
             furthest_return: 0,
             seen: HashMap::new(),
-            upkeep: 0,
+            cache_cost: 0,
             lists,
         }
     }
 
     fn run(mut self, budget: &mut Budget) -> Found {
         self.is_new(); // Stores the start, so that the search skips steps that lead back to it.
-        let mut cursor = self.lists.next(ANSWERED);
+        let mut cursor = self.lists.next(COMPLETED);
         while self.missing > 0 {
             match self.lists.entries[cursor].kind {
                 Kind::Return => {
                     self.first_return = cursor;
-                    cursor = self.lists.next(UNANSWERED);
+                    cursor = self.lists.next(PENDING);
                 }
                 Kind::Call { .. } if self.is_open(cursor) => {
-                    let upkeep = mem::take(&mut self.upkeep) / WORDS_PER_STEP;
-                    if !budget.spend(1 + upkeep) {
+                    let cache_cost = mem::take(&mut self.cache_cost) / WORDS_PER_STEP;
+                    if !budget.spend(1 + cache_cost) {
                         return Found::GaveUp;
                     }
                     let is_placed = self.place(cursor);
-                    cursor = self.lists.candidate_after(if is_placed { ANSWERED } else { cursor });
+                    cursor = self.lists.candidate_after(if is_placed { COMPLETED } else { cursor });
                 }
-                Kind::Call { .. } | Kind::End if self.lists.entries[cursor].list == UNANSWERED => {
+                Kind::Call { .. } | Kind::End if self.lists.entries[cursor].list == PENDING => {
                     cursor = self.lists.next(POOL);
                 }
                 Kind::Call { .. } | Kind::End => {
@@ -263,8 +263,8 @@ impl<'c, M: Model> Search<'c, M> {
     fn set_of(&mut self, entry: usize) -> &mut Set {
         let call = self.lists.entries[entry].call;
         match self.calls[call].answer {
-            Some(_) => &mut self.answered,
-            None => &mut self.unanswered,
+            Some(_) => &mut self.completed,
+            None => &mut self.pending,
         }
     }
 
@@ -274,20 +274,20 @@ impl<'c, M: Model> Search<'c, M> {
     fn is_new(&mut self) -> bool {
         let mut hasher = DefaultHasher::new();
         self.state.hash(&mut hasher);
-        let bucket = self.seen.entry(hasher.finish() ^ self.answered.hash).or_default();
-        let answered = self.answered.packed();
-        let words = bucket.len() * (1 + self.unanswered.words.len()) + answered.len();
-        self.upkeep += words as u64;
+        let bucket = self.seen.entry(hasher.finish() ^ self.completed.hash).or_default();
+        let completed = self.completed.packed();
+        let words = bucket.len() * (1 + self.pending.words.len()) + completed.len();
+        self.cache_cost += words as u64;
         let known = bucket.iter().any(|seen| {
             seen.state == self.state
-                && seen.answered == answered
-                && seen.unanswered.is_subset(&self.unanswered)
+                && seen.completed == completed
+                && seen.pending.is_subset(&self.pending)
         });
         if !known {
-            bucket.push(Situation {
+            bucket.push(Configuration {
                 state: self.state.clone(),
-                answered,
-                unanswered: self.unanswered.clone(),
+                completed,
+                pending: self.pending.clone(),
             });
         }
         !known
@@ -295,9 +295,9 @@ impl<'c, M: Model> Search<'c, M> {
 }
 
 /// Head of the list of completed calls and their returns.
-const ANSWERED: usize = 0;
+const COMPLETED: usize = 0;
 /// Head of the list of pending calls.
-const UNANSWERED: usize = 1;
+const PENDING: usize = 1;
 /// Head of the list of interchangeable pending calls.
 const POOL: usize = 2;
 
@@ -354,7 +354,7 @@ impl Lists {
         events.sort_unstable();
 
         let end = |list| Entry { call: 0, list, kind: Kind::End, previous: list, next: list };
-        let mut lists = Lists { entries: vec![end(ANSWERED), end(UNANSWERED), end(POOL)] };
+        let mut lists = Lists { entries: vec![end(COMPLETED), end(PENDING), end(POOL)] };
         let mut called_at = vec![0; calls.len()];
         // The next free bit for each list. The pool shares a set with the other pending calls, so
         // its bits start after theirs.
@@ -363,8 +363,8 @@ impl Lists {
         for (_, is_return, call) in events {
             let entry = lists.entries.len();
             let list = match calls[call].answer {
-                Some(_) => ANSWERED,
-                None if call < pool_start => UNANSWERED,
+                Some(_) => COMPLETED,
+                None if call < pool_start => PENDING,
                 None => POOL,
             };
             let kind = if is_return {

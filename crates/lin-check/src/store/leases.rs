@@ -19,7 +19,7 @@ pub(super) struct LeaseEnd<'a> {
 
 /// Everything that clients observed about one lease.
 #[derive(Default)]
-struct Life<'a> {
+struct Lifecycle<'a> {
     /// The confirmed grant and the confirmed renewals, each with its TTL in milliseconds.
     confirmed: Vec<(&'a Record, u64)>,
     /// The calls that returned the remaining TTL, each with that TTL in milliseconds.
@@ -43,14 +43,14 @@ pub(super) fn check<'a>(
     tolerance: Tolerance,
     checked: &mut Checked,
 ) -> Result<(), StoreViolation> {
-    let mut lives = lives(records);
+    let mut lifecycles = lifecycles(records);
     for end in ends {
-        lives.entry(end.lease).or_default().ends.push((end.at_ns, end.witness));
+        lifecycles.entry(end.lease).or_default().ends.push((end.at_ns, end.witness));
     }
     let stable: Vec<&Record> =
         records.iter().filter(|record| record.action == Action::Stable).collect();
     let terms = terms(records);
-    for (lease, mut life) in lives {
+    for (lease, mut life) in lifecycles {
         // Before its grant, a lease is missing without having ended.
         let granted_ns = life.confirmed.iter().map(|(call, _)| call.returned_ns).min();
         let missing =
@@ -67,8 +67,8 @@ pub(super) fn check<'a>(
 
 /// For each lease, the last call that found it alive.
 pub(super) fn last_alive(records: &[Record]) -> BTreeMap<i64, &Record> {
-    let lives = lives(records).into_iter();
-    lives
+    let lifecycles = lifecycles(records).into_iter();
+    lifecycles
         .filter_map(|(lease, life)| {
             Some((lease, life.alive.into_iter().max_by_key(|call| call.called_ns)?))
         })
@@ -87,8 +87,8 @@ fn terms(records: &[Record]) -> BTreeMap<u64, u64> {
     terms
 }
 
-fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
-    let mut lives: BTreeMap<i64, Life<'_>> = BTreeMap::new();
+fn lifecycles(records: &[Record]) -> BTreeMap<i64, Lifecycle<'_>> {
+    let mut lifecycles: BTreeMap<i64, Lifecycle<'_>> = BTreeMap::new();
     for call in records {
         let attached = call.steps().filter_map(|(step, _)| match step {
             Step::Put { lease, .. } => Some(*lease),
@@ -97,7 +97,7 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
         for lease in
             call.found_alive().map(|kv| kv.lease).chain(attached).filter(|&lease| lease != 0)
         {
-            lives.entry(lease).or_default().alive.push(call);
+            lifecycles.entry(lease).or_default().alive.push(call);
         }
         let (Action::Grant { lease, .. }
         | Action::Renew { lease, .. }
@@ -107,7 +107,7 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
         else {
             continue;
         };
-        let life = lives.entry(lease).or_default();
+        let life = lifecycles.entry(lease).or_default();
         if matches!(call.action, Action::Grant { .. } | Action::Renew { .. }) {
             life.wanted_until_ns = life.wanted_until_ns.max(call.returned_ns);
         }
@@ -133,10 +133,10 @@ fn lives(records: &[Record]) -> BTreeMap<i64, Life<'_>> {
             _ => {}
         }
     }
-    lives
+    lifecycles
 }
 
-impl Life<'_> {
+impl Lifecycle<'_> {
     /// Checks that the lease neither expired early nor reappeared. Returns whether it expired.
     fn check_end(
         &self,
@@ -153,7 +153,7 @@ impl Life<'_> {
         }
         if let Some(later) = self.alive.iter().find(|call| call.called_ns > ended_ns) {
             let text = format!("lease {lease:x} or one of its keys existed after the lease ended");
-            return Err(Rule::OutlivedLease.broken(text, [witness, later]));
+            return Err(Rule::OutlivedLease.violated(text, [witness, later]));
         }
         Ok(!is_revoked && !self.confirmed.is_empty())
     }
@@ -185,7 +185,7 @@ impl Life<'_> {
                      {ttl_ms} ms",
                     lasted_ns.div_ceil(NANOS_PER_MILLI)
                 );
-                return Err(rule.broken(text, [call, witness]));
+                return Err(rule.violated(text, [call, witness]));
             }
         }
         Ok(())
@@ -212,6 +212,6 @@ impl Life<'_> {
              in a stable cluster",
             (late.called_ns - since_ns) / NANOS_PER_MILLI
         );
-        Err(Rule::MissedExpiry.broken(text, [confirmed, period, late]))
+        Err(Rule::MissedExpiry.violated(text, [confirmed, period, late]))
     }
 }

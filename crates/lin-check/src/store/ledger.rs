@@ -53,7 +53,7 @@ pub(super) struct Ledger<'a> {
 
 impl Record {
     /// The transaction and its response, if it has one.
-    pub(super) fn answered(&self) -> Option<(&Txn, &TxnResult)> {
+    pub(super) fn completed(&self) -> Option<(&Txn, &TxnResult)> {
         match &self.action {
             Action::Txn { txn, reply: Reply::Done(result) } => Some((txn, result)),
             _ => None,
@@ -62,8 +62,8 @@ impl Record {
 
     /// The steps that a completed transaction ran, each with the keys that it found.
     pub(super) fn steps(&self) -> impl Iterator<Item = (&Step, &Vec<KeyValue>)> {
-        let answered = self.answered().into_iter();
-        answered.flat_map(|(txn, result)| txn.branch(result.succeeded).iter().zip(&result.found))
+        let completed = self.completed().into_iter();
+        completed.flat_map(|(txn, result)| txn.branch(result.succeeded).iter().zip(&result.found))
     }
 
     /// The versions that existed at some time after the call started.
@@ -207,10 +207,10 @@ impl<'a> Ledger<'a> {
     pub(super) fn place_writes(&mut self) -> Result<(), StoreViolation> {
         let mut placed = BTreeMap::new();
         for (position, record) in self.records.iter().enumerate() {
-            if let Some((txn, result)) = record.answered() {
+            if let Some((txn, result)) = record.completed() {
                 if txn.branch(result.succeeded).len() != result.found.len() {
                     let text = "a transaction does not have exactly one result per step".to_owned();
-                    return Err(Rule::WrongAnswer.broken(text, [record]));
+                    return Err(Rule::WrongAnswer.violated(text, [record]));
                 }
                 placed.insert(position, (result.revision, result.succeeded));
                 if record.has_written() {
@@ -239,7 +239,7 @@ impl<'a> Ledger<'a> {
                          effect {}at revision {revision}",
                         if succeeded == author.succeeded { "" } else { "with its other branch " }
                     );
-                    return Err(Rule::SplitTransaction.broken(text, [writer, witness]));
+                    return Err(Rule::SplitTransaction.violated(text, [writer, witness]));
                 }
                 self.place(kv.mod_revision, author)?;
             }
@@ -255,12 +255,12 @@ impl<'a> Ledger<'a> {
         };
         let Some(author) = author else {
             let text = format!("a client saw {kv}, which no client wrote");
-            return Err(Rule::PhantomWrite.broken(text, [witness]));
+            return Err(Rule::PhantomWrite.violated(text, [witness]));
         };
         let writer = &self.records[author.record];
         if matches!(writer.action, Action::Txn { reply: Reply::Failed, .. }) {
             let text = format!("a client saw {kv}, although its write failed");
-            return Err(Rule::PhantomWrite.broken(text, [writer, witness]));
+            return Err(Rule::PhantomWrite.violated(text, [writer, witness]));
         }
         Ok(author)
     }
@@ -280,7 +280,7 @@ impl<'a> Ledger<'a> {
         }
         let text = format!("two writes have revision {revision}");
         let calls = [first, author].map(|author| &self.records[author.record]);
-        Err(Rule::SharedRevision.broken(text, calls))
+        Err(Rule::SharedRevision.violated(text, calls))
     }
 
     /// The highest revision that a client had seen before the call started.
@@ -299,7 +299,7 @@ impl<'a> Ledger<'a> {
         let writes =
             self.authors.iter().map(|(&at, author)| (&self.records[author.record], at, true));
         let reads = self.records.iter().filter_map(|call| {
-            let (_, result) = call.answered()?;
+            let (_, result) = call.completed()?;
             Some((call, result.revision, false))
         });
         for (call, revision, is_write) in writes.chain(reads) {
@@ -314,7 +314,7 @@ impl<'a> Ledger<'a> {
                      before the call started",
                     if is_write { "wrote" } else { "read" }
                 );
-                return Err(Rule::StaleRevision.broken(text, [witness, call]));
+                return Err(Rule::StaleRevision.violated(text, [witness, call]));
             }
         }
         Ok(())

@@ -49,7 +49,8 @@ fn deletions(call: &Record) -> Vec<(&Keys, u64)> {
 fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
     let last_alive = leases::last_alive(records);
     let deletions: Vec<_> = records.iter().flat_map(deletions).collect();
-    let mut reads: Vec<&Record> = records.iter().filter(|call| call.answered().is_some()).collect();
+    let mut reads: Vec<&Record> =
+        records.iter().filter(|call| call.completed().is_some()).collect();
     reads.sort_by_key(|read| read.called_ns);
     for call in records {
         let Action::Lock { name, lease, reply: Reply::Done(_) } = &call.action else { continue };
@@ -73,7 +74,7 @@ fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
                 "the holder of the lock {name} lost its key {key}, although no client had released \
                  the lock and the lease was alive"
             );
-            return Err(Rule::LostLock.broken(text, [call, read, alive]));
+            return Err(Rule::LostLock.violated(text, [call, read, alive]));
         }
     }
     Ok(())
@@ -105,7 +106,7 @@ fn check_exclusion(
             );
             let other = holders.iter().find(|other| other.token == older.create_revision);
             let calls = other.map(|other| other.call).into_iter().chain([holder.call, call]);
-            return Err(Rule::TwoHolders.broken(text, calls));
+            return Err(Rule::TwoHolders.violated(text, calls));
         }
     }
     Ok(())
@@ -131,7 +132,7 @@ fn check_tokens(name: &str, holders: &[Holder<'_>]) -> Result<(), StoreViolation
         {
             let text =
                 format!("the lock {name} had token {} after {}", holder.token, earlier.token);
-            return Err(Rule::FallingToken.broken(text, [earlier.call, holder.call]));
+            return Err(Rule::FallingToken.violated(text, [earlier.call, holder.call]));
         }
     }
     Ok(())

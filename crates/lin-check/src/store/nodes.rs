@@ -24,7 +24,7 @@ impl<'a> ShownRevision<'a> {
                 _ => return None,
             },
             _ => {
-                let (_, result) = call.answered()?;
+                let (_, result) = call.completed()?;
                 (call.returned_ns, result.revision)
             }
         };
@@ -33,16 +33,16 @@ impl<'a> ShownRevision<'a> {
 }
 
 pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
-    let mut answers: Vec<ShownRevision<'_>> =
+    let mut responses: Vec<ShownRevision<'_>> =
         records.iter().filter_map(ShownRevision::of).collect();
-    answers.sort_by_key(|shown| shown.at_ns);
+    responses.sort_by_key(|shown| shown.at_ns);
     // For each node, the responses that raised its highest revision.
     let mut highest: BTreeMap<u64, Vec<ShownRevision<'_>>> = BTreeMap::new();
-    for answer in answers {
-        let ShownRevision { call, revision, .. } = answer;
+    for response in responses {
+        let ShownRevision { call, revision, .. } = response;
         let rising = highest.entry(call.node).or_default();
-        // `answered` finds only transactions, which are linearizable.
-        let is_local = call.answered().is_none();
+        // `completed` finds only transactions, which are linearizable.
+        let is_local = call.completed().is_none();
         if is_local {
             let earlier = rising.partition_point(|shown| shown.at_ns < call.called_ns);
             if let Some(before) = rising[..earlier].last().filter(|shown| revision < shown.revision)
@@ -51,12 +51,12 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Sto
                     "node {} served revision {revision} after it had served revision {}",
                     call.node, before.revision
                 );
-                return Err(Rule::NodeWentBack.broken(text, [before.call, call]));
+                return Err(Rule::NodeWentBack.violated(text, [before.call, call]));
             }
             checked.local_answers += 1;
         }
         if rising.last().is_none_or(|shown| shown.revision < revision) {
-            rising.push(answer);
+            rising.push(response);
         }
     }
     Ok(())

@@ -286,7 +286,7 @@ impl fmt::Display for Watch {
 impl<T> Reply<T> {
     fn describe(&self, done: impl FnOnce(&T) -> String) -> String {
         match self {
-            Reply::Done(answer) => done(answer),
+            Reply::Done(response) => done(response),
             Reply::Failed => "failed".to_owned(),
             Reply::Unknown => "unknown".to_owned(),
         }
@@ -297,7 +297,7 @@ impl fmt::Display for Record {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ttl = |ttl_ms: &u64| format!("TTL {ttl_ms} ms");
         let missing = || "no such lease".to_owned();
-        let (request, answer) = match &self.action {
+        let (request, response) = match &self.action {
             Action::Txn { txn, reply } => (
                 txn.to_string(),
                 reply.describe(|result| {
@@ -319,11 +319,11 @@ impl fmt::Display for Record {
             }
             Action::Renew { lease, reply } => (
                 format!("renew lease {lease:x}"),
-                reply.describe(|answer| answer.as_ref().map_or_else(missing, ttl)),
+                reply.describe(|response| response.as_ref().map_or_else(missing, ttl)),
             ),
             Action::TimeToLive { lease, reply, .. } => (
                 format!("TTL of lease {lease:x}"),
-                reply.describe(|answer| answer.as_ref().map_or_else(missing, ttl)),
+                reply.describe(|response| response.as_ref().map_or_else(missing, ttl)),
             ),
             Action::Revoke { lease, reply } => (
                 format!("revoke lease {lease:x}"),
@@ -343,7 +343,7 @@ impl fmt::Display for Record {
         let Record { client, node, .. } = self;
         write!(
             f,
-            "client {client} at node {node}: {request} -> {answer}, from {called} to {returned}"
+            "client {client} at node {node}: {request} -> {response}, from {called} to {returned}"
         )
     }
 }

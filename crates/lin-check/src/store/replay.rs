@@ -29,8 +29,8 @@ pub(super) type Changes<'a> = BTreeMap<i64, Vec<Change<'a>>>;
 struct KeyState<'a> {
     kv: Option<KeyValue>,
     /// The last revision at which a client confirmed this state.
-    sure_at: i64,
-    /// Whether the key has had a lease since `sure_at`.
+    confirmed_at: i64,
+    /// Whether the key has had a lease since `confirmed_at`.
     was_leased: bool,
     /// The call that made the last change or showed it.
     source: Option<&'a Record>,
@@ -53,7 +53,7 @@ struct SeenEvent<'a> {
 
 /// What clients saw of one revision.
 #[derive(Default)]
-struct Sightings<'a> {
+struct Observations<'a> {
     events: Vec<SeenEvent<'a>>,
     /// Transactions that changed nothing.
     reads: Vec<&'a Record>,
@@ -95,7 +95,7 @@ impl<'a, 'b> Replay<'a, 'b> {
     }
 
     pub(super) fn run(&mut self) -> Result<(), StoreViolation> {
-        for (revision, seen) in self.sightings() {
+        for (revision, seen) in self.observations() {
             for &SeenEvent { witness, event, .. } in
                 seen.events.iter().filter(|seen| seen.needs_previous)
             {
@@ -112,7 +112,8 @@ impl<'a, 'b> Replay<'a, 'b> {
                 self.compare_event(event, revision, witness)?;
             }
             for call in seen.reads {
-                let (_, result) = call.answered().expect("`sightings` takes only completed reads");
+                let (_, result) =
+                    call.completed().expect("`observations` takes only completed reads");
                 self.execute(call, result.succeeded, revision)?;
             }
             for (call, keys, found) in seen.ranges {
@@ -122,9 +123,13 @@ impl<'a, 'b> Replay<'a, 'b> {
         Ok(())
     }
 
-    fn sightings(&self) -> BTreeMap<i64, Sightings<'a>> {
-        let mut all: BTreeMap<i64, Sightings<'a>> =
-            self.ledger.authors.keys().map(|&revision| (revision, Sightings::default())).collect();
+    fn observations(&self) -> BTreeMap<i64, Observations<'a>> {
+        let mut all: BTreeMap<i64, Observations<'a>> = self
+            .ledger
+            .authors
+            .keys()
+            .map(|&revision| (revision, Observations::default()))
+            .collect();
         for call in self.ledger.records {
             if let Action::Watch(watch) = &call.action {
                 for (at_ns, event) in watch.events() {
@@ -138,7 +143,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             if let Action::LocalRead { keys, revision, found } = &call.action {
                 all.entry(*revision).or_default().ranges.push((call, keys, found));
             }
-            if let Some((_, result)) = call.answered()
+            if let Some((_, result)) = call.completed()
                 && !call.has_written()
             {
                 all.entry(result.revision).or_default().reads.push(call);
@@ -177,17 +182,18 @@ impl<'a, 'b> Replay<'a, 'b> {
 
     /// Whether the model may be missing a change of `key` up to revision `last`. Only calls that
     /// started by `by_ns` count, so `u64::MAX` includes all calls.
-    fn is_doubtful(&self, key: &str, last: i64, by_ns: u64) -> bool {
-        let KeyState { sure_at, was_leased, .. } = self.state(key);
-        if last <= sure_at {
+    fn is_uncertain(&self, key: &str, last: i64, by_ns: u64) -> bool {
+        let KeyState { confirmed_at, was_leased, .. } = self.state(key);
+        if last <= confirmed_at {
             return false;
         }
-        let may_hide_lease_end = || was_leased && self.ledger.has_unwatched(key, sure_at, last);
-        self.ledger.may_hide_write(key, sure_at, last, by_ns) || may_hide_lease_end()
+        let may_hide_lease_end =
+            || was_leased && self.ledger.has_unwatched(key, confirmed_at, last);
+        self.ledger.may_hide_write(key, confirmed_at, last, by_ns) || may_hide_lease_end()
     }
 
     fn change(&mut self, key: &str, kv: Option<KeyValue>, revision: i64, source: &'a Record) {
-        let is_certain = kv.is_some() || !self.is_doubtful(key, revision - 1, u64::MAX);
+        let is_certain = kv.is_some() || !self.is_uncertain(key, revision - 1, u64::MAX);
         self.set(key, kv).source = Some(source);
         let change = Change { key: key.to_owned(), is_certain, source };
         self.changes.entry(revision).or_default().push(change);
@@ -205,7 +211,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             let text = format!(
                 "revision {revision} attached {key} to the expired or revoked lease {lease:x}"
             );
-            return Err(Rule::OutlivedLease.broken(text, [end.witness, call]));
+            return Err(Rule::OutlivedLease.violated(text, [end.witness, call]));
         }
         let old = self.state(key).kv;
         let kv = KeyValue {
@@ -225,11 +231,11 @@ impl<'a, 'b> Replay<'a, 'b> {
         let holds = |(key, expected): &(String, i64)| {
             self.state(key).kv.map_or(0, |kv| kv.mod_revision) == *expected
         };
-        let is_doubtful = |(key, _): &(String, i64)| self.is_doubtful(key, last, by_ns);
+        let is_uncertain = |(key, _): &(String, i64)| self.is_uncertain(key, last, by_ns);
         if succeeded {
-            txn.compare.iter().all(|compare| holds(compare) || is_doubtful(compare))
+            txn.compare.iter().all(|compare| holds(compare) || is_uncertain(compare))
         } else {
-            txn.compare.iter().any(|compare| !holds(compare) || is_doubtful(compare))
+            txn.compare.iter().any(|compare| !holds(compare) || is_uncertain(compare))
         }
     }
 
@@ -247,16 +253,16 @@ impl<'a, 'b> Replay<'a, 'b> {
             }
             _ => unreachable!("only transactions and locks write"),
         };
-        let answer = call.answered().map(|(_, result)| &result.found);
+        let response = call.completed().map(|(_, result)| &result.found);
         let undecided = self.checked.undecided;
 
         let model = |key| self.state(key).kv.map_or(0, |kv| kv.mod_revision);
         if txn.compare.iter().all(|(key, expected)| model(key) == *expected) != succeeded {
-            let by_ns = if answer.is_some() { call.returned_ns } else { u64::MAX };
+            let by_ns = if response.is_some() { call.returned_ns } else { u64::MAX };
             if !self.can_branch(txn, succeeded, revision, by_ns) {
                 let text = format!("at revision {revision}, a transaction took the wrong branch");
                 let sources = txn.compare.iter().filter_map(|(key, _)| self.state(key).source);
-                return Err(Rule::WrongAnswer.broken(text, sources.chain([call])));
+                return Err(Rule::WrongAnswer.violated(text, sources.chain([call])));
             }
             self.checked.undecided += 1;
         }
@@ -264,16 +270,16 @@ impl<'a, 'b> Replay<'a, 'b> {
         for (position, step) in txn.branch(succeeded).iter().enumerate() {
             let keys = match step {
                 Step::Range { revision: named @ 1.., .. }
-                    if answer.is_some() && *named > revision =>
+                    if response.is_some() && *named > revision =>
                 {
                     let text = format!("at revision {revision}, a client read revision {named}");
-                    return Err(Rule::WrongAnswer.broken(text, [call]));
+                    return Err(Rule::WrongAnswer.violated(text, [call]));
                 }
                 Step::Range { revision: 1.., .. } => continue,
                 Step::Put { key, .. } => &Keys::One(key.clone()),
                 Step::Delete(keys) | Step::Range { keys, .. } => keys,
             };
-            if let Some(found) = answer {
+            if let Some(found) = response {
                 self.compare_range(keys, &found[position], revision, call)?;
             }
             match step {
@@ -289,7 +295,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             }
         }
 
-        let is_decided = answer.is_some() && self.checked.undecided == undecided;
+        let is_decided = response.is_some() && self.checked.undecided == undecided;
         self.checked.transactions += u64::from(is_decided);
         Ok(())
     }
@@ -306,7 +312,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         {
             let text =
                 format!("the result for {keys} is not sorted, or contains a key outside the range");
-            return Err(Rule::WrongAnswer.broken(text, [call]));
+            return Err(Rule::WrongAnswer.violated(text, [call]));
         }
         let mut missing = self.existing(keys);
         missing.retain(|key| found.binary_search_by(|kv| kv.key.cmp(key)).is_err());
@@ -334,13 +340,13 @@ impl<'a, 'b> Replay<'a, 'b> {
             (&a.key, a.mod_revision, &a.value, a.lease)
                 == (&b.key, b.mod_revision, &b.value, b.lease)
         };
-        let since = state.sure_at.max(state.kv.as_ref().map_or(0, |kv| kv.mod_revision));
+        let since = state.confirmed_at.max(state.kv.as_ref().map_or(0, |kv| kv.mod_revision));
         match (&state.kv, seen) {
             (model, seen) if model.as_ref() == seen => {}
             // Hidden changes before the put alter its version and its create revision.
             (Some(model), Some(seen))
                 if is_same_put(model, seen)
-                    && self.is_doubtful(key, seen.mod_revision, witness.at_ns) =>
+                    && self.is_uncertain(key, seen.mod_revision, witness.at_ns) =>
             {
                 self.checked.undecided += 1;
             }
@@ -357,7 +363,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             _ => return Err(self.difference(key, seen, revision, witness.call)),
         }
         let state = self.set(key, seen.cloned());
-        state.sure_at = state.sure_at.max(revision);
+        state.confirmed_at = state.confirmed_at.max(revision);
         state.was_leased = seen.is_some_and(KeyValue::has_lease);
         Ok(())
     }
@@ -382,7 +388,7 @@ impl<'a, 'b> Replay<'a, 'b> {
             show(seen),
             show(state.kv.as_ref())
         );
-        rule.broken(text, state.source.into_iter().chain([call]))
+        rule.violated(text, state.source.into_iter().chain([call]))
     }
 
     /// Notes that `lease` has ended, and returns its keys.
@@ -409,15 +415,15 @@ impl<'a, 'b> Replay<'a, 'b> {
             let writer =
                 author.map(|author| (&self.ledger.records[author.record], author.succeeded));
             let covers = writer.is_some_and(|(call, succeeded)| {
-                matches!(&call.action, Action::Txn { txn, .. } if call.answered().is_none()
+                matches!(&call.action, Action::Txn { txn, .. } if call.completed().is_none()
                     && txn.branch(succeeded).iter().any(|step| step.writes(key)))
             });
-            if !(event.deleted && covers && self.is_doubtful(key, revision, witness.at_ns)) {
+            if !(event.deleted && covers && self.is_uncertain(key, revision, witness.at_ns)) {
                 let text = format!(
                     "an event reports {key} at revision {revision}, which did not modify this key"
                 );
                 let calls = writer.map(|(call, _)| call).into_iter().chain([witness.call]);
-                return Err(Rule::InventedEvent.broken(text, calls));
+                return Err(Rule::InventedEvent.violated(text, calls));
             }
             self.checked.undecided += 1;
             self.change(key, None, revision, witness.call);
@@ -463,7 +469,7 @@ impl<'a, 'b> Replay<'a, 'b> {
     fn explain_deletions(
         &mut self,
         revision: i64,
-        seen: &Sightings<'a>,
+        seen: &Observations<'a>,
     ) -> Result<(), StoreViolation> {
         let witnesses = seen.events.iter().map(|seen| seen.witness);
         let Some(witness) = witnesses.min_by_key(|witness| witness.at_ns) else { return Ok(()) };
@@ -473,8 +479,9 @@ impl<'a, 'b> Replay<'a, 'b> {
 
         // The end of a lease can be the cause if all keys with a certain state have that lease.
         // In `leases`, `None` stands for a missing key, and 0 for a key without a lease.
-        let may_differ =
-            |key: &str| self.ledger.may_hide_write(key, self.state(key).sure_at, before, by_ns);
+        let may_differ = |key: &str| {
+            self.ledger.may_hide_write(key, self.state(key).confirmed_at, before, by_ns)
+        };
         let has_uncertain_key = keys.iter().any(|key| may_differ(key));
         let known = keys.iter().filter(|key| !may_differ(key));
         let leases: BTreeSet<_> = known.map(|key| self.state(key).kv.map(|kv| kv.lease)).collect();
@@ -496,7 +503,7 @@ impl<'a, 'b> Replay<'a, 'b> {
                 "events report the deletion of {list} at revision {revision}, but no call or \
                  lease expiry explains it"
             );
-            return Err(Rule::InventedEvent.broken(text, [witness.call]));
+            return Err(Rule::InventedEvent.violated(text, [witness.call]));
         }
         match (deleters.as_slice(), lease) {
             (&[author], _) if !may_be_lease && !may_be_lock => {

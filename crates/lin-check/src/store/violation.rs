@@ -94,7 +94,7 @@ impl Rule {
     }
 
     /// A violation of this rule, as witnessed by `calls`.
-    pub(super) fn broken<'a>(
+    pub(super) fn violated<'a>(
         self,
         text: String,
         calls: impl IntoIterator<Item = &'a Record>,

@@ -24,7 +24,7 @@ pub(super) fn check_order(records: &[Record], checked: &mut Checked) -> Result<(
     let ends: BTreeSet<_> =
         watches(records).filter_map(|(call, watch)| Some((call.client, last(watch)?))).collect();
     for (call, watch) in watches(records) {
-        check_responses(watch, checked).map_err(|(rule, text)| rule.broken(text, [call]))?;
+        check_responses(watch, checked).map_err(|(rule, text)| rule.violated(text, [call]))?;
         let continues = ends.contains(&(call.client, watch.start_revision - 1));
         checked.resumed += u64::from(continues && last(watch) >= Some(watch.start_revision));
     }
@@ -99,7 +99,7 @@ pub(super) fn check_endings(
                 "node {node} closed a watch with \"no leader\", although the client did not \
                  require a leader"
             );
-            return Err(Rule::WatchNeededLeader.broken(text, [call]));
+            return Err(Rule::WatchNeededLeader.violated(text, [call]));
         }
         let covers = |period: &&&Record| {
             period.node == node
@@ -114,7 +114,7 @@ pub(super) fn check_endings(
                 "node {node} cancelled a watch as compacted at revision {oldest}, although the watch \
                  was up to date and the node had received no snapshot"
             );
-            return Err(Rule::CancelledWatch.broken(text, [call, period]));
+            return Err(Rule::CancelledWatch.violated(text, [call, period]));
         }
     }
     Ok(())
@@ -153,7 +153,7 @@ pub(super) fn check_completeness(
                     "a watch received {passed} {last}, but not the change of {key} at revision \
                      {revision}"
                 );
-                return Err(rule.broken(text, [change.source, call]));
+                return Err(rule.violated(text, [change.source, call]));
             }
             next = last.saturating_add(1);
         }

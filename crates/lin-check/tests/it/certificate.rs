@@ -24,7 +24,7 @@ fn put_and_get() -> History {
 }
 
 #[test]
-fn a_right_order_is_a_proof() {
+fn correct_order_is_a_proof() {
     let mut history = put_and_get();
     // Two operations of unknown outcome on another key: the first took effect, and the second never
     // did.
@@ -93,7 +93,7 @@ fn a_write_of_unknown_outcome_has_no_deadline_but_a_start() {
 }
 
 #[test]
-fn every_answer_needs_an_index_of_its_own() {
+fn every_write_needs_a_unique_index() {
     let mut history = put_and_get();
     let put = record(&mut history, Input::put("b"), Output::Put { replaced: true }, 5);
     let shared = Refusal::SharedIndex { first: OpId(0), second: put, index: 5 };
@@ -125,7 +125,7 @@ fn writes_that_changed_nothing_share_an_index_as_reads_do() {
 }
 
 #[test]
-fn an_order_must_hold_each_answered_operation_once() {
+fn order_must_contain_each_completed_operation_once() {
     let mut history = put_and_get();
     let failed = history.invoke(Process(1), "x", Input::Delete, 0);
     history.fail(failed);

@@ -23,15 +23,15 @@ struct Story {
 
 impl Story {
     /// Records an operation with its response and its log index.
-    fn answered(&mut self, input: Input, output: Output, index: u64) -> OpId {
-        let op = self.unanswered(input);
+    fn completed(&mut self, input: Input, output: Output, index: u64) -> OpId {
+        let op = self.pending(input);
         self.history.ok(op, output, self.now_ns + 5);
         self.history.place(op, index);
         op
     }
 
     /// Records an operation that is still in flight when the recording stops.
-    fn unanswered(&mut self, input: Input) -> OpId {
+    fn pending(&mut self, input: Input) -> OpId {
         self.now_ns += 10;
         self.history.invoke(Process(self.now_ns), "x", input, self.now_ns)
     }
@@ -42,59 +42,59 @@ impl Story {
 }
 
 #[test]
-fn a_write_is_put_before_the_first_who_saw_it() {
+fn pending_write_precedes_its_first_observer() {
     let mut story = Story::default();
-    let lost = story.unanswered(Input::put("lost"));
-    let late = story.unanswered(Input::put("late"));
-    let before = story.answered(Input::put("a"), Output::Done, 1);
-    let reads = story.answered(Input::Get, value(Some("a")), 1);
-    let sees = story.answered(Input::Get, value(Some("late")), 4);
-    let second_read = story.answered(Input::Get, value(Some("late")), 4);
+    let lost = story.pending(Input::put("lost"));
+    let late = story.pending(Input::put("late"));
+    let before = story.completed(Input::put("a"), Output::Done, 1);
+    let reads = story.completed(Input::Get, value(Some("a")), 1);
+    let sees = story.completed(Input::Get, value(Some("late")), 4);
+    let second_read = story.completed(Input::Get, value(Some("late")), 4);
     story.is_proven_by(&[before, reads, late, sees, second_read]);
     assert_eq!(story.history.operations()[lost.0].outcome, Outcome::Unknown);
 }
 
 #[test]
-fn a_chain_of_unanswered_swaps_is_followed_back() {
+fn chain_of_pending_swaps_is_resolved() {
     let mut story = Story::default();
-    let third = story.unanswered(Input::cas(Some("b"), Some("c")));
-    let second = story.unanswered(Input::cas(Some("a"), Some("b")));
-    let first = story.unanswered(Input::put("a"));
-    let without_effect = story.unanswered(Input::cas(Some("z"), Some("y")));
-    let swap = story.answered(Input::cas(Some("c"), Some("d")), Output::Swapped, 9);
+    let third = story.pending(Input::cas(Some("b"), Some("c")));
+    let second = story.pending(Input::cas(Some("a"), Some("b")));
+    let first = story.pending(Input::put("a"));
+    let without_effect = story.pending(Input::cas(Some("z"), Some("y")));
+    let swap = story.completed(Input::cas(Some("c"), Some("d")), Output::Swapped, 9);
     story.is_proven_by(&[first, second, third, swap]);
     assert_eq!(story.history.operations()[without_effect.0].index, None);
 }
 
 #[test]
-fn a_delete_shows_by_what_is_gone() {
+fn pending_delete_is_inferred_from_a_missing_value() {
     let mut story = Story::default();
-    let put = story.answered(Input::put("a"), Output::Put { replaced: false }, 1);
-    let delete = story.unanswered(Input::Delete);
-    let unused = story.unanswered(Input::Delete);
-    let gone = story.answered(Input::Delete, Output::Deleted { existed: false }, 5);
-    let swap = story.answered(Input::cas(None, Some("b")), Output::Swapped, 6);
-    let remove = story.unanswered(Input::cas(Some("b"), None));
-    let other = story.answered(Input::cas(Some("b"), Some("c")), Output::DiffersFrom(None), 8);
+    let put = story.completed(Input::put("a"), Output::Put { replaced: false }, 1);
+    let delete = story.pending(Input::Delete);
+    let unused = story.pending(Input::Delete);
+    let gone = story.completed(Input::Delete, Output::Deleted { existed: false }, 5);
+    let swap = story.completed(Input::cas(None, Some("b")), Output::Swapped, 6);
+    let remove = story.pending(Input::cas(Some("b"), None));
+    let other = story.completed(Input::cas(Some("b"), Some("c")), Output::DiffersFrom(None), 8);
     story.is_proven_by(&[put, delete, gone, swap, remove, other]);
     assert_eq!(story.history.operations()[unused.0].outcome, Outcome::Unknown);
 }
 
 #[test]
-fn a_write_that_only_showed_as_something_is_not_one_that_was_seen_elsewhere() {
+fn unobserved_write_explains_a_replaced_value() {
     let mut story = Story::default();
-    let seen = story.unanswered(Input::put("seen"));
-    let spare = story.unanswered(Input::put("spare"));
-    let over = story.answered(Input::put("a"), Output::Put { replaced: true }, 3);
-    let get = story.answered(Input::Get, value(Some("seen")), 5);
+    let seen = story.pending(Input::put("seen"));
+    let spare = story.pending(Input::put("spare"));
+    let over = story.completed(Input::put("a"), Output::Put { replaced: true }, 3);
+    let get = story.completed(Input::Get, value(Some("seen")), 5);
     story.is_proven_by(&[spare, over, seen, get]);
 }
 
 #[test]
 fn write_called_after_a_read_does_not_explain_it() {
     let mut story = Story::default();
-    story.answered(Input::Get, value(Some("a")), 4);
-    story.unanswered(Input::put("a"));
+    story.completed(Input::Get, value(Some("a")), 4);
+    story.pending(Input::put("a"));
     assert!(certify(&story.history).is_err());
 }
 
@@ -104,7 +104,7 @@ struct Step {
     key: &'static str,
     /// Whether a swap expects the current value.
     fits: bool,
-    answered: bool,
+    completed: bool,
     takes_effect: bool,
     before_ns: u64,
     after_ns: u64,
@@ -113,11 +113,11 @@ struct Step {
 fn steps() -> impl Strategy<Value = Vec<Step>> {
     let flags = (select(vec!["x", "y"]), any::<bool>(), 0..3_u8, any::<bool>());
     let step = (0..9_u8, flags, 0..60_u64, 0..60_u64).prop_map(
-        |(kind, (key, fits, answered, takes_effect), before_ns, after_ns)| Step {
+        |(kind, (key, fits, completed, takes_effect), before_ns, after_ns)| Step {
             kind,
             key,
             fits,
-            answered: answered > 0,
+            completed: completed > 0,
             takes_effect,
             before_ns,
             after_ns,
@@ -153,7 +153,7 @@ fn run(steps: &[Step]) -> Vec<Operation> {
                 (Input::Cas { expected, value }, output, after)
             }
         };
-        if step.answered || step.takes_effect {
+        if step.completed || step.takes_effect {
             *state = after;
         }
         operations.push(Operation {
@@ -162,8 +162,8 @@ fn run(steps: &[Step]) -> Vec<Operation> {
             input,
             called_ns: now_ns - step.before_ns,
             returned_ns: Some(now_ns + step.after_ns),
-            outcome: if step.answered { Outcome::Ok(output) } else { Outcome::Unknown },
-            index: step.answered.then_some(number),
+            outcome: if step.completed { Outcome::Ok(output) } else { Outcome::Unknown },
+            index: step.completed.then_some(number),
             node: None,
             term: None,
         });

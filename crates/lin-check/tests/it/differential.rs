@@ -18,10 +18,10 @@ struct Store(BTreeMap<String, String>);
 
 impl Store {
     /// Applies an operation, and returns all correct responses.
-    fn answers(&mut self, key: &str, input: &Input) -> Vec<Output> {
+    fn responses(&mut self, key: &str, input: &Input) -> Vec<Output> {
         let Store(values) = self;
         let before = values.get(key).cloned();
-        let (after, answers) = match input {
+        let (after, responses) = match input {
             Input::Range { .. } => panic!("there are no ranges here"),
             Input::Get => (before.clone(), vec![Output::Value(before.clone())]),
             Input::Put { value } => {
@@ -43,7 +43,7 @@ impl Store {
             Some(value) => values.insert(String::from(key), value),
             None => values.remove(key),
         };
-        answers
+        responses
     }
 }
 
@@ -52,11 +52,11 @@ impl SequentialSpec for Store {
     type Ret = Output;
 
     fn invoke(&mut self, (key, input): &Self::Op) -> Output {
-        self.answers(key, input).swap_remove(0)
+        self.responses(key, input).swap_remove(0)
     }
 
     fn is_valid_step(&mut self, (key, input): &Self::Op, output: &Output) -> bool {
-        self.answers(key, input).contains(output)
+        self.responses(key, input).contains(output)
     }
 }
 
@@ -70,8 +70,8 @@ impl Specification for Store {
 
     fn apply((key, input, output): &Self::Operation, state: &Store) -> (bool, Store) {
         let mut after = state.clone();
-        let answers = after.answers(key, input);
-        (output.as_ref().is_none_or(|output| answers.contains(output)), after)
+        let responses = after.responses(key, input);
+        (output.as_ref().is_none_or(|output| responses.contains(output)), after)
     }
 }
 
@@ -172,11 +172,11 @@ fn compare(most: usize, cases: u32, others: &[(&str, Judge)]) {
 }
 
 #[test]
-fn short_histories_are_judged_as_by_stateright_and_todc() {
+fn agrees_with_stateright_and_todc_on_short_histories() {
     compare(7, 3_000, &[("stateright", stateright_passes), ("todc-utils", todc_passes)]);
 }
 
 #[test]
-fn longer_histories_are_judged_as_by_todc() {
+fn agrees_with_todc_on_longer_histories() {
     compare(18, 500, &[("todc-utils", todc_passes)]);
 }

@@ -152,7 +152,7 @@ fn explains<'a>(operations: &'a [Operation], used: &mut [bool], state: Option<&'
 /// The state after the operation, or `None` if its response is wrong in this state.
 #[expect(clippy::option_option, reason = "no state after, or the state of having no value")]
 fn outcome_of<'a>(operation: &'a Operation, state: Option<&'a str>) -> Option<Option<&'a str>> {
-    let (after, answers): (Option<&str>, Vec<Output>) = match &operation.input {
+    let (after, responses): (Option<&str>, Vec<Output>) = match &operation.input {
         Input::Range { .. } => panic!("there is one key"),
         Input::Get => (state, vec![Output::Value(state.map(String::from))]),
         Input::Put { value } => {
@@ -167,7 +167,7 @@ fn outcome_of<'a>(operation: &'a Operation, state: Option<&'a str>) -> Option<Op
         }
     };
     match &operation.outcome {
-        Outcome::Ok(output) => answers.contains(output).then_some(after),
+        Outcome::Ok(output) => responses.contains(output).then_some(after),
         Outcome::Fail | Outcome::Unknown => Some(after),
     }
 }

@@ -14,7 +14,7 @@ fn value(value: &str) -> Output {
 /// puts, and more puts. The log indexes are correct, but only a search can place the pending puts.
 /// With `wrong`, the last put has the index of an operation that completed before the put was
 /// called.
-fn unanswered_puts(puts: u64, wrong: bool) -> History {
+fn pending_puts(puts: u64, wrong: bool) -> History {
     let mut history = History::new();
     for process in 1..3 {
         history.invoke(Process(process), "k", Input::put("p"), 1);
@@ -38,12 +38,12 @@ fn unanswered_puts(puts: u64, wrong: bool) -> History {
 
 #[test]
 fn indexes_are_not_called_wrong_because_a_budget_ran_out() {
-    let certified = judge(&unanswered_puts(50, false), Budget::default());
+    let certified = judge(&pending_puts(50, false), Budget::default());
     assert_eq!((certified.method, certified.wrong_hint()), (Method::Certificate, None));
-    let searched = judge_within(&unanswered_puts(50, false), Budget::default(), 0);
+    let searched = judge_within(&pending_puts(50, false), Budget::default(), 0);
     assert_eq!((searched.method, searched.wrong_hint()), (Method::Search, None));
     assert!(searched.verdict.is_pass() && searched.certificate.is_some());
-    let wrong = judge(&unanswered_puts(50, true), Budget::default());
+    let wrong = judge(&pending_puts(50, true), Budget::default());
     assert!(wrong.verdict.is_pass() && wrong.wrong_hint().is_some(), "{wrong}");
 }
 
@@ -61,8 +61,8 @@ fn run() -> History {
     ] {
         history.invoke(Process(process), key, input, 20);
     }
-    let refused = history.invoke(Process(6), "x", Input::Delete, 30);
-    history.fail(refused);
+    let rejected = history.invoke(Process(6), "x", Input::Delete, 30);
+    history.fail(rejected);
     let get = history.invoke(Process(6), "x", Input::Get, 40);
     history.ok(get, value("c"), 50);
     history.place(get, 3);
@@ -95,7 +95,7 @@ fn judgement_reports_counts_and_method() {
 }
 
 #[test]
-fn a_wrong_hint_is_a_finding_of_its_own() {
+fn wrong_hint_is_reported_separately() {
     let mut history = run();
     history.place(OpId(0), 4);
     let judgement = judge(&history, Budget::default());
@@ -134,7 +134,7 @@ fn violation_has_an_explanation() {
 }
 
 #[test]
-fn files_are_read_as_they_were_written() {
+fn files_round_trip() {
     let dir = tempfile::tempdir().unwrap();
     let lines = dir.path().join("history.jsonl");
     let proof = dir.path().join("certificate.json");
@@ -148,7 +148,7 @@ fn files_are_read_as_they_were_written() {
 }
 
 #[test]
-fn a_damaged_file_is_named_with_the_line() {
+fn corrupt_file_error_includes_path_and_line() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history.jsonl");
     run().save(&path).unwrap();

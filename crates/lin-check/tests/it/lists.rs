@@ -103,7 +103,7 @@ fn failed_value_in_a_list_is_neither_a_violation_nor_a_pass() {
 }
 
 #[test]
-fn ambiguous_or_malformed_operation_is_refused() {
+fn ambiguous_or_malformed_operation_is_rejected() {
     let wrong_answer = ListOutcome::Ok(ListOutput::Values(Vec::new()));
     for operation in [
         append("a", 1, 2, DONE),

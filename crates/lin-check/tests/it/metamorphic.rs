@@ -226,7 +226,7 @@ proptest! {
     }
 
     #[test]
-    fn forgetting_an_answer_keeps_a_legal_history_legal(
+    fn dropping_a_response_keeps_a_legal_history_legal(
         operations in altered(), forgotten in any::<Index>(),
     ) {
         let mut fewer = operations.clone();

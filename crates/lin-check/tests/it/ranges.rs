@@ -106,7 +106,7 @@ fn conflict_across_keys_is_undecided() {
 }
 
 #[test]
-fn an_unanswered_write_that_a_range_saw_finds_its_place() {
+fn pending_write_observed_by_a_range_is_placed() {
     let mut history = two_keys();
     let put = history.invoke(Process(3), "b", Input::put("2"), 50);
     let before = range(&mut history, "", None, None, pairs(&[("a", "1"), ("b", "1")], true), 2);
@@ -116,7 +116,7 @@ fn an_unanswered_write_that_a_range_saw_finds_its_place() {
 }
 
 #[test]
-fn range_survives_the_file() {
+fn range_round_trips() {
     let mut history = two_keys();
     range(&mut history, "a", Some("c"), Some(1), pairs(&[("a", "1")], false), 2);
     let mut file = Vec::new();

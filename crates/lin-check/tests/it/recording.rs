@@ -54,7 +54,7 @@ fn a_process_does_one_thing_at_a_time() {
 
 #[test]
 #[should_panic(expected = "the response does not match the operation type")]
-fn an_answer_to_another_question_is_a_bug_of_the_recorder() {
+fn mismatched_response_panics() {
     let mut history = History::new();
     let get = history.invoke(ONE, "x", Input::Get, 0);
     history.ok(get, Output::Swapped, 1);
@@ -70,9 +70,9 @@ fn an_operation_ends_once() {
 }
 
 #[test]
-fn every_kind_of_operation_survives_the_file() {
+fn every_operation_type_round_trips() {
     let mut history = History::new();
-    let answers = [
+    let responses = [
         (Input::put("a"), Output::Done),
         (Input::put("\u{0}\n\"ü"), Output::Put { replaced: true }),
         (Input::Delete, Output::Deleted { existed: true }),
@@ -81,7 +81,7 @@ fn every_kind_of_operation_survives_the_file() {
         (Input::cas(Some("c"), None), Output::DiffersFrom(Some(String::from("b")))),
         (Input::Get, Output::Value(None)),
     ];
-    for (index, (input, output)) in (1..).zip(answers) {
+    for (index, (input, output)) in (1..).zip(responses) {
         let op = history.invoke(ONE, "x", input, 10 * index);
         history.ok(op, output, 10 * index + 5);
         history.place(op, index);

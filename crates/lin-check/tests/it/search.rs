@@ -119,7 +119,7 @@ fn an_unknown_write_takes_effect_whenever_it_is_needed_but_not_twice_nor_before_
 }
 
 #[test]
-fn the_linearization_explains_the_answers_in_time() {
+fn linearization_respects_responses_and_real_time() {
     let history = rounds(3, 3);
     let calls: Vec<Call<&Input, Output>> = history
         .operations()

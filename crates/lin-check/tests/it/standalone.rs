@@ -113,7 +113,7 @@ fn the_script_agrees_with_the_judge() {
         return;
     }
     let proofs = Cell::new(0);
-    let refused = Cell::new(0);
+    let rejected = Cell::new(0);
     let config =
         ProptestConfig { cases: 60, failure_persistence: None, ..ProptestConfig::default() };
     proptest!(config, |(plans in plans_with_ranges(), how in tamperings())| {
@@ -125,16 +125,16 @@ fn the_script_agrees_with_the_judge() {
         let judged = certificate.verify(&history);
         let (code, printed) = run_script(dir.path(), &certificate, &history);
         prop_assert_eq!(code, Some(expected(&judged, &history)), "{:?}: {}", judged, printed);
-        let seen = if judged.is_ok() { &proofs } else { &refused };
+        let seen = if judged.is_ok() { &proofs } else { &rejected };
         seen.set(seen.get() + 1);
     });
     let proofs = proofs.get();
-    let refused = refused.get();
-    assert!(proofs > 2 && refused > 2, "{proofs} proofs, {refused} rejected");
+    let rejected = rejected.get();
+    assert!(proofs > 2 && rejected > 2, "{proofs} proofs, {rejected} rejected");
 }
 
 #[test]
-fn the_script_believes_no_order_of_a_history_that_has_none() {
+fn script_rejects_non_linearizable_histories() {
     let dir = tempfile::tempdir().unwrap();
     if script(dir.path()).is_none() {
         return;
@@ -153,7 +153,7 @@ fn the_script_believes_no_order_of_a_history_that_has_none() {
 }
 
 #[test]
-fn files_that_cannot_be_read_are_an_error_of_their_own() {
+fn unreadable_files_are_a_distinct_error() {
     let dir = tempfile::tempdir().unwrap();
     if script(dir.path()).is_none() {
         return;
@@ -176,7 +176,7 @@ fn files_that_cannot_be_read_are_an_error_of_their_own() {
 
 /// Neither the crate nor the script accepts lines that are not operations.
 #[test]
-fn lines_that_are_no_operations_are_refused() {
+fn invalid_lines_are_rejected() {
     let dir = tempfile::tempdir().unwrap();
     if script(dir.path()).is_none() {
         return;
@@ -216,7 +216,7 @@ fn lines_that_are_no_operations_are_refused() {
 /// In Python, `0` equals `false` and `1` equals `true`. In a history these values are different
 /// responses.
 #[test]
-fn a_value_of_another_type_is_not_the_right_one() {
+fn values_of_the_wrong_type_are_rejected() {
     let dir = tempfile::tempdir().unwrap();
     if script(dir.path()).is_none() {
         return;

@@ -7,7 +7,7 @@ use lin_check::store::{
     Action, Audit, Notice, Record, Reply, Rule, Step, Tolerance, Txn, audit, lock_key,
 };
 
-use self::world::{Dice, MS, TTL_MS, World, all, get, one, random};
+use self::world::{MS, Rng, TTL_MS, World, all, get, one, random};
 
 const SEEDS: u64 = 250;
 const TOLERANCE: Tolerance = Tolerance { drift_percent: 10, expiry_delay_ms: 500 };
@@ -80,7 +80,7 @@ fn transaction_applied_in_part_is_reported_with_its_calls() {
 #[test]
 fn unknown_transaction_is_atomic_too() {
     let mut world = written();
-    world.lose_answer(LAST_WRITE);
+    world.drop_response(LAST_WRITE);
     assert_eq!(passes(&world).checked.undecided, 0);
     world.result(READ).found[0][1].mod_revision = 5;
     breaks(&world, Rule::SplitTransaction);
@@ -172,7 +172,7 @@ fn value_of_a_failed_or_missing_write_is_a_phantom() {
 fn unknown_deletion_is_undecided_without_a_watch_and_decided_with_one() {
     let mut world = written();
     let call = world.txn(Txn::of(vec![Step::Delete(one("a"))]));
-    world.lose_answer(call);
+    world.drop_response(call);
     world.read();
     let checked = passes(&world).checked;
     assert_eq!((checked.undecided, checked.transactions), (1, 4));
@@ -186,7 +186,7 @@ fn unknown_deletion_explains_only_one_revision() {
     let mut world = written();
     let deletion = Txn::of(vec![Step::Delete(one("a"))]);
     let call = world.txn(deletion.clone());
-    world.lose_answer(call);
+    world.drop_response(call);
     world.write(&["a"], 0);
     world.apply(&deletion);
     world.watch_all();
@@ -361,7 +361,7 @@ fn early_expiry_is_found_by_event_read_and_renewal() {
 fn revocation_with_unknown_outcome_may_end_a_lease() {
     let mut world = leased();
     let revoke = world.revoke(7);
-    world.lose_answer(revoke);
+    world.drop_response(revoke);
     world.watch_all();
     assert_eq!(passes(&world).checked.expiries, 0);
 }
@@ -464,7 +464,7 @@ fn key_may_be_missing_before_the_lock_is_given() {
 }
 
 #[test]
-fn fencing_tokens_rise() {
+fn fencing_tokens_increase() {
     let mut world = World::new();
     let first = world.lock(1);
     let second = world.lock(2);
@@ -481,7 +481,7 @@ fn random_valid_histories_pass() {
     let mut expiries = 0;
     let mut locks = 0;
     for seed in 0..SEEDS {
-        let mut world = random(&mut Dice::new(seed));
+        let mut world = random(&mut Rng::new(seed));
         let partly_watched = judge(&world);
         assert_eq!(partly_watched.violations, [], "seed {seed}");
         undecided += partly_watched.checked.undecided;
@@ -495,9 +495,9 @@ fn random_valid_histories_pass() {
 }
 
 /// Mutates one response or event. Returns `None` if the mutation does not apply to the chosen call.
-fn mutate(world: &mut World, watch: usize, dice: &mut Dice, kind: u64) -> Option<()> {
+fn mutate(world: &mut World, watch: usize, rng: &mut Rng, kind: u64) -> Option<()> {
     if kind < 5 {
-        let call = dice.below(world.records.len());
+        let call = rng.below(world.records.len());
         let Action::Txn { txn, reply: Reply::Done(result) } = &mut world.records[call].action
         else {
             return None;
@@ -516,7 +516,7 @@ fn mutate(world: &mut World, watch: usize, dice: &mut Dice, kind: u64) -> Option
         return Some(());
     }
     let responses = world.responses(watch);
-    let position = dice.below(responses.len() - 1);
+    let position = rng.below(responses.len() - 1);
     let Notice::Events(events) = &mut responses[position].1 else { return None };
     match kind {
         5 => events.push(events[0].clone()),
@@ -531,11 +531,11 @@ fn mutate(world: &mut World, watch: usize, dice: &mut Dice, kind: u64) -> Option
 #[test]
 fn random_histories_with_one_mutation_fail() {
     for seed in 0..SEEDS {
-        let mut dice = Dice::new(seed);
-        let mut world = random(&mut dice);
+        let mut rng = Rng::new(seed);
+        let mut world = random(&mut rng);
         world.watch_all();
         let watch = world.watch_all();
-        while mutate(&mut world, watch, &mut dice, seed % 10).is_none() {}
+        while mutate(&mut world, watch, &mut rng, seed % 10).is_none() {}
         assert_ne!(judge(&world).violations, [], "seed {seed}");
     }
 }

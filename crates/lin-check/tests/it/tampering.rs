@@ -23,7 +23,7 @@ fn run() -> Vec<Operation> {
     for number in 0..4_000_u64 {
         let word = (number + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(23) >> 7;
         let key = word % 10;
-        let unanswered = word / 10 % 20 == 0;
+        let pending = word / 10 % 20 == 0;
         let state = held.entry(key).or_default();
         let fresh = Some(format!("{}:{number}", number % CLIENTS));
         let (input, output, after) = match word / 200 % 5 {
@@ -39,18 +39,18 @@ fn run() -> Vec<Operation> {
             }
         };
         // Half of the pending writes take effect.
-        if !unanswered || word / 1_000 % 2 == 0 {
+        if !pending || word / 1_000 % 2 == 0 {
             *state = after;
         }
         let instant_ns = 1_000_000 + 10_000 * number;
         operations.push(Operation {
-            process: Process(if unanswered { 1_000 + number } else { number % CLIENTS }),
+            process: Process(if pending { 1_000 + number } else { number % CLIENTS }),
             key: format!("k{key}"),
             input,
             called_ns: instant_ns - word / 2_000 % 40_000,
             returned_ns: Some(instant_ns + word / 80_000_000 % 40_000),
-            outcome: if unanswered { Outcome::Unknown } else { Outcome::Ok(output) },
-            index: (!unanswered).then_some(number + 1),
+            outcome: if pending { Outcome::Unknown } else { Outcome::Ok(output) },
+            index: (!pending).then_some(number + 1),
             node: None,
             term: None,
         });

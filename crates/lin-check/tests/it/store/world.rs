@@ -220,7 +220,7 @@ impl World {
     }
 
     /// Drops the response to a call.
-    pub(super) fn lose_answer(&mut self, call: usize) {
+    pub(super) fn drop_response(&mut self, call: usize) {
         match &mut self.records[call].action {
             Action::Txn { reply, .. } => *reply = Reply::Unknown,
             Action::Grant { reply, .. } => *reply = Reply::Unknown,
@@ -253,11 +253,11 @@ impl World {
 }
 
 /// A small PRNG (xorshift).
-pub(super) struct Dice(u64);
+pub(super) struct Rng(u64);
 
-impl Dice {
-    pub(super) fn new(seed: u64) -> Dice {
-        Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
+impl Rng {
+    pub(super) fn new(seed: u64) -> Rng {
+        Rng(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1)
     }
 
     pub(super) fn below(&mut self, bound: usize) -> usize {
@@ -307,18 +307,18 @@ impl Dice {
 }
 
 /// A valid history with overlapping calls, lost responses, late writes and partial watches.
-pub(super) fn random(dice: &mut Dice) -> World {
+pub(super) fn random(rng: &mut Rng) -> World {
     let mut world = World::new();
     let mut delayed: Vec<Txn> = Vec::new();
     for fresh in 1..=120 {
-        world.margin_ns = dice.below(4) as u64 * MS;
-        world.now_ns += dice.below(2) as u64 * dice.below(100) as u64 * MS;
+        world.margin_ns = rng.below(4) as u64 * MS;
+        world.now_ns += rng.below(2) as u64 * rng.below(100) as u64 * MS;
         let overdue = world.leases.iter().filter(|(_, deadline)| **deadline <= world.now_ns);
         for lease in overdue.map(|(lease, _)| *lease).collect::<Vec<_>>() {
             world.end(lease);
         }
         let holder = world.content().keys().find(|key| key.starts_with("l/")).cloned();
-        let call = match (dice.below(16), dice.lease(&world), holder) {
+        let call = match (rng.below(16), rng.lease(&world), holder) {
             (0, ..) => world.grant(fresh),
             (1, Some(lease), _) => world.renew(lease),
             (2, Some(lease), _) => world.revoke(lease),
@@ -341,7 +341,7 @@ pub(super) fn random(dice: &mut Dice) -> World {
                 })
             }
             (5, ..) => {
-                delayed.push(dice.txn(&mut world));
+                delayed.push(rng.txn(&mut world));
                 world.record(Action::Txn {
                     txn: delayed[delayed.len() - 1].clone(),
                     reply: Reply::Unknown,
@@ -360,19 +360,19 @@ pub(super) fn random(dice: &mut Dice) -> World {
                 continue;
             }
             _ => {
-                let txn = dice.txn(&mut world);
+                let txn = rng.txn(&mut world);
                 world.txn(txn)
             }
         };
-        if dice.below(4) == 0 {
-            world.lose_answer(call);
+        if rng.below(4) == 0 {
+            world.drop_response(call);
         }
     }
-    for _ in 0..dice.below(8) {
-        let first = dice.revision(&world);
-        let keys = [all(), dice.keys()][dice.below(2)].clone();
-        let last = world.revision().min(first + i64::try_from(dice.below(20)).unwrap());
-        world.watch(keys, first, last, dice.below(2) == 0);
+    for _ in 0..rng.below(8) {
+        let first = rng.revision(&world);
+        let keys = [all(), rng.keys()][rng.below(2)].clone();
+        let last = world.revision().min(first + i64::try_from(rng.below(20)).unwrap());
+        world.watch(keys, first, last, rng.below(2) == 0);
     }
     let stable = world.record(Action::Stable);
     world.records[stable].called_ns = 0;
