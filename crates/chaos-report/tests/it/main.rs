@@ -4,7 +4,7 @@
 
 mod browser;
 mod compare;
-mod damage;
+mod corruption;
 mod dashboard;
 mod devtools;
 mod elections;
