@@ -19,7 +19,7 @@ use crate::caller::{Caller, Reply};
 use crate::sys::Listener;
 
 /// A node exit within this time of an interrupted call may have been caused by it.
-pub(crate) const EXCUSE_TIME: Duration = Duration::from_secs(1);
+pub(crate) const INTERRUPTION_WINDOW: Duration = Duration::from_secs(1);
 
 /// The work done by earlier attempts of a call.
 #[derive(Debug, Default)]
@@ -70,7 +70,7 @@ impl PendingCalls {
         let is_superseded = call.id < pending.latest.load(Ordering::Relaxed);
         if !is_superseded {
             let caller = Caller::new(listener, call, std::mem::take(&mut progress));
-            caller.answer(handler(&caller));
+            caller.respond(handler(&caller));
             if caller.is_interrupted() {
                 let interrupted_at = Some(Instant::now());
                 *progress = Progress { interrupted_at, ..caller.progress.take() };
@@ -82,9 +82,11 @@ impl PendingCalls {
     }
 
     /// Whether a call is in progress, or was interrupted shortly before `time` and not retried.
-    pub(crate) fn has_unanswered(&self, time: Instant) -> bool {
+    pub(crate) fn has_outstanding(&self, time: Instant) -> bool {
         self.0.lock().values().any(|pending| match pending.progress.try_lock() {
-            Some(progress) => progress.interrupted_at.is_some_and(|at| time < at + EXCUSE_TIME),
+            Some(progress) => {
+                progress.interrupted_at.is_some_and(|at| time < at + INTERRUPTION_WINDOW)
+            }
             None => true,
         })
     }
@@ -94,7 +96,7 @@ impl PendingCalls {
             let Some(idle) = Arc::get_mut(pending) else { return true };
             // A stopped thread may restart its call arbitrarily late.
             idle.progress.get_mut().interrupted_at.is_some_and(|at| {
-                at.elapsed() < EXCUSE_TIME || Path::new(&format!("/proc/{thread}")).exists()
+                at.elapsed() < INTERRUPTION_WINDOW || Path::new(&format!("/proc/{thread}")).exists()
             })
         });
     }

@@ -28,7 +28,7 @@ pub(crate) enum Reply {
 pub(crate) struct Caller<'a> {
     listener: &'a Listener,
     call: libc::seccomp_notif,
-    is_answered: Cell<bool>,
+    has_reply: Cell<bool>,
     pub(crate) progress: RefCell<Progress>,
 }
 
@@ -38,18 +38,18 @@ impl<'a> Caller<'a> {
         call: libc::seccomp_notif,
         progress: Progress,
     ) -> Self {
-        Self { listener, call, is_answered: Cell::new(false), progress: progress.into() }
+        Self { listener, call, has_reply: Cell::new(false), progress: progress.into() }
     }
 
     /// A pointer or size argument.
-    pub(crate) fn word(&self, place: usize) -> u64 {
-        self.call.data.args[place]
+    pub(crate) fn word(&self, index: usize) -> u64 {
+        self.call.data.args[index]
     }
 
     /// An argument of type `int`.
     #[expect(clippy::cast_possible_truncation, reason = "the kernel ignores the upper half too")]
-    pub(crate) fn int(&self, place: usize) -> i32 {
-        self.word(place) as i32
+    pub(crate) fn int(&self, index: usize) -> i32 {
+        self.word(index) as i32
     }
 
     /// Whether the thread is still blocked. If not, it was killed or interrupted, and errors from
@@ -59,13 +59,13 @@ impl<'a> Caller<'a> {
     }
 
     /// Whether the thread has received a reply.
-    pub(crate) fn is_answered(&self) -> bool {
-        self.is_answered.get()
+    pub(crate) fn has_reply(&self) -> bool {
+        self.has_reply.get()
     }
 
     /// Whether the thread left the call without a reply, and may still be alive.
     pub(crate) fn is_interrupted(&self) -> bool {
-        self.listener.is_interruptible && !self.is_answered() && !self.is_waiting()
+        self.listener.is_interruptible && !self.has_reply() && !self.is_waiting()
     }
 
     /// Whether the thread kept running after an interruption, rather than being killed or stopped.
@@ -131,9 +131,9 @@ impl<'a> Caller<'a> {
     }
 
     /// Sends a reply, unless the thread has already received one.
-    pub(crate) fn answer(&self, reply: Reply) {
+    pub(crate) fn respond(&self, reply: Reply) {
         const CONTINUE: u32 = 1;
-        if self.is_answered() {
+        if self.has_reply() {
             return;
         }
         let (val, error, flags) = match reply {
@@ -143,6 +143,6 @@ impl<'a> Caller<'a> {
         };
         let response = libc::seccomp_notif_resp { id: self.call.id, val, error, flags };
         // This fails only if the thread was killed or interrupted in the meantime.
-        self.is_answered.set(self.listener.send(response).is_ok());
+        self.has_reply.set(self.listener.send(response).is_ok());
     }
 }

@@ -47,12 +47,12 @@ pub fn check_syncs(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
 /// Simulates a power loss in a temporary directory in `dir`. If that works, all disk faults do.
 pub fn check_disks(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
     let (disk, _root) = written_disk(chaos_ctl, dir)?;
-    let place = dir.display();
-    disk.lose_power(None).map_err(|error| format!("in {place}, {error}"))?;
+    let location = dir.display();
+    disk.lose_power(None).map_err(|error| format!("in {location}, {error}"))?;
     if fs::read(disk.data.join(FILE)).is_ok_and(|content| content == SYNCED) {
         return Ok(());
     }
-    Err(format!("in {place}, a simulated power loss did not preserve exactly the synced data"))
+    Err(format!("in {location}, a simulated power loss did not preserve exactly the synced data"))
 }
 
 /// Runs [`write()`] on a new simulated disk.

@@ -50,7 +50,7 @@ impl Redirects {
             return Ok(Reply::Fail(Errno::FAULT));
         }
         let Some(target) = parse_address(&address) else { return Ok(Reply::Continue) };
-        let Some(real) = on_this_machine(target) else { return Ok(Reply::Continue) };
+        let Some(real) = local_address(target) else { return Ok(Reply::Continue) };
         let Some(&proxy) = self.0.get(&target.port()) else { return Ok(Reply::Continue) };
 
         let socket = match caller.duplicate(fd) {
@@ -122,15 +122,15 @@ fn field<const N: usize>(bytes: &[u8], offset: usize) -> Option<[u8; N]> {
 }
 
 /// The local address that a connection to `target` reaches, or `None` if the target is remote.
-fn on_this_machine(target: SocketAddr) -> Option<SocketAddr> {
+fn local_address(target: SocketAddr) -> Option<SocketAddr> {
     let ip = match target.ip().to_canonical() {
         IpAddr::V4(Ipv4Addr::UNSPECIFIED) => Ipv4Addr::LOCALHOST.into(),
         IpAddr::V6(Ipv6Addr::UNSPECIFIED) => Ipv6Addr::LOCALHOST.into(),
         ip => ip,
     };
     // Only local addresses can be bound. A node may advertise a network interface's address.
-    let is_own = ip.is_loopback() || UdpSocket::bind((ip, 0)).is_ok();
-    is_own.then(|| SocketAddr::new(ip, target.port()))
+    let is_local = ip.is_loopback() || UdpSocket::bind((ip, 0)).is_ok();
+    is_local.then(|| SocketAddr::new(ip, target.port()))
 }
 
 /// Queries the kernel for a socket listening on this address; see `sock_diag(7)`.
@@ -164,14 +164,15 @@ fn has_listener(address: SocketAddr) -> io::Result<bool> {
     let kernel =
         socket_with(AddressFamily::NETLINK, SocketType::DGRAM, SocketFlags::CLOEXEC, protocol)?;
     rustix::net::send(&kernel, &request.concat(), SendFlags::empty())?;
-    let mut answer = [0; 20];
-    rustix::net::recv(&kernel, &mut answer[..], RecvFlags::DONTWAIT)?;
-    let message_type = field(&answer, offset_of!(libc::nlmsghdr, nlmsg_type));
+    let mut response = [0; 20];
+    rustix::net::recv(&kernel, &mut response[..], RecvFlags::DONTWAIT)?;
+    let message_type = field(&response, offset_of!(libc::nlmsghdr, nlmsg_type));
     if message_type == Some(SOCK_DIAG_BY_FAMILY.to_ne_bytes()) {
         return Ok(true);
     }
     // In an error message, the negated error number follows the header.
-    match field(&answer, size_of::<libc::nlmsghdr>()).map_or(0, i32::from_ne_bytes).wrapping_neg() {
+    match field(&response, size_of::<libc::nlmsghdr>()).map_or(0, i32::from_ne_bytes).wrapping_neg()
+    {
         libc::ENOENT => Ok(false),
         errno => Err(io::Error::from_raw_os_error(errno)),
     }
@@ -193,7 +194,7 @@ mod tests {
             ("203.0.113.77:1", None),
             ("[2001:db8::77]:1", None),
         ] {
-            let found = on_this_machine(target.parse().unwrap());
+            let found = local_address(target.parse().unwrap());
             assert_eq!(found, expected.map(|address| address.parse().unwrap()), "{target}");
         }
     }

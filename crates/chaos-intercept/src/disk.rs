@@ -35,14 +35,14 @@ use rand::rngs::ChaCha8Rng;
 use rustix::fs::{IFlags, ioctl_getflags};
 use rustix::time::{ClockId, clock_gettime};
 
-use files::{FileId, FileInfo, Handle, Tree, if_found, own_file};
+use files::{FileId, FileInfo, Handle, Tree, if_found, read_write_options};
 pub(crate) use running::RunningDisk;
 
 /// The maximum number of passes that a full sync makes to catch concurrently renamed files.
 const PASSES_MAX: usize = 5;
 
 /// A file modified within this time counts as actively written by a node under load.
-const NEW_DATA: Duration = Duration::from_secs(2);
+const RECENT_WRITE_AGE_MAX: Duration = Duration::from_secs(2);
 
 /// The simulated disk of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,8 +108,8 @@ impl Disk {
     /// but if it is paused, this call may block until it resumes.
     pub fn keep_all(&self) -> io::Result<()> {
         let Some(complete) = if_found(File::open(self.complete()))? else { return Ok(()) };
-        let kept = self.copy_all().and_then(|began| complete.set_modified(began));
-        kept.inspect_err(|error| self.refuse_after(error))
+        let kept = self.copy_all().and_then(|started| complete.set_modified(started));
+        kept.inspect_err(|error| self.invalidate_after(error))
     }
 
     /// Drops the unsynced data. With a seed, a random subset reaches the disk first. The launcher
@@ -123,7 +123,7 @@ impl Disk {
         let all_synced = complete.modified()?;
         // A file that predates the last full sync but has no copy came from outside the data
         // directory.
-        let is_old = |id: FileId| id.born() < all_synced && !self.copy_of(id).exists();
+        let is_old = |id: FileId| id.birth_time() < all_synced && !self.copy_of(id).exists();
         let tree = Tree::read(&self.data)?;
         let names =
             if self.strict_names { Some(self.names_after_loss(&tree, is_old)?) } else { None };
@@ -139,7 +139,7 @@ impl Disk {
                 ));
             } else if self.has(Mark::Synchronous, file.id) {
                 let age = fs::metadata(&path)?.modified()?.elapsed().unwrap_or_default();
-                if age < NEW_DATA {
+                if age < RECENT_WRITE_AGE_MAX {
                     lost.has_synchronous_data = true;
                 }
             } else if !self.is_exempt(file.id) && !is_old(file.id) {
@@ -185,7 +185,7 @@ impl Disk {
     }
 
     fn set(&self, mark: Mark, id: FileId) -> io::Result<File> {
-        own_file().create(true).open(self.path_of(mark, id))
+        read_write_options().create(true).open(self.path_of(mark, id))
     }
 
     fn clear(&self, mark: Mark, id: FileId) -> io::Result<()> {
@@ -206,14 +206,14 @@ impl Disk {
 
     /// Disables power losses until the next start, and records only the first reason. Removes the
     /// copies to free space for the node, which does not see an error.
-    fn refuse(&self, reason: &str) {
+    fn invalidate(&self, reason: &str) {
         self.remove_copies();
-        let file = own_file().create_new(true).open(self.refusal());
+        let file = read_write_options().create_new(true).open(self.refusal());
         file.and_then(|mut file| file.write_all(reason.as_bytes())).ok();
     }
 
-    fn refuse_after(&self, error: &io::Error) {
-        self.refuse(&format!("the launcher could not record the node's durable data: {error}"));
+    fn invalidate_after(&self, error: &io::Error) {
+        self.invalidate(&format!("the launcher could not record the node's durable data: {error}"));
     }
 
     /// Makes everything durable, clears all marks, and re-enables power losses. All of the node's
@@ -221,22 +221,22 @@ impl Disk {
     fn reset(&self) {
         fs::remove_file(self.refusal()).ok();
         if let Err(error) = self.try_reset() {
-            self.refuse_after(&error);
+            self.invalidate_after(&error);
         }
     }
 
     fn try_reset(&self) -> io::Result<()> {
         DirBuilder::new().recursive(true).mode(0o700).create(self.copies())?;
-        let began = self.copy_all()?;
-        let present: BTreeSet<_> =
+        let started = self.copy_all()?;
+        let current: BTreeSet<_> =
             Tree::read(&self.data)?.files.values().map(|file| file.id).collect();
         for id in self.recorded()? {
             Mark::ALL.into_iter().try_for_each(|mark| self.clear(mark, id))?;
-            if !present.contains(&id) {
+            if !current.contains(&id) {
                 if_found(fs::remove_file(self.copy_of(id)))?;
             }
         }
-        own_file().create(true).open(self.complete())?.set_modified(began)
+        read_write_options().create(true).open(self.complete())?.set_modified(started)
     }
 
     /// The files that have a copy or a mark.
@@ -251,7 +251,7 @@ impl Disk {
     /// Copies all files and names, and returns a cutoff time. Files created before the call have an
     /// earlier birth time, and files created after it do not.
     fn copy_all(&self) -> io::Result<SystemTime> {
-        let began = SystemTime::now();
+        let started = SystemTime::now();
         let mut copied = BTreeSet::new();
         for pass in 0..PASSES_MAX {
             let mut is_final = pass > 0;
@@ -270,16 +270,16 @@ impl Disk {
             }
         }
         if self.strict_names {
-            self.keep_names(|_every_directory| true)?;
+            self.persist_names(|_every_directory| true)?;
         }
-        await_file_time(began);
-        Ok(began)
+        await_file_time(started);
+        Ok(started)
     }
 
     /// Persists the file's length, and the blocks that `is_synced` selects by content and offset.
     fn copy(&self, file: &Handle, is_synced: impl FnMut(&[u8], u64) -> bool) -> io::Result<()> {
         let original = file.read()?;
-        let copy = own_file().create(true).open(self.copy_of(file.id()))?;
+        let copy = read_write_options().create(true).open(self.copy_of(file.id()))?;
         // Otherwise one sync could overwrite the newer data of another.
         copy.lock()?;
         // A block skipped by the sync must not expose data from before a truncation.
@@ -323,7 +323,7 @@ impl Disk {
     ) -> io::Result<(u64, Vec<String>)> {
         const OWNER_READS_AND_WRITES: u32 = 0o600;
         let write = || {
-            let original = own_file().open(path)?;
+            let original = read_write_options().open(path)?;
             // `chattr +S` makes all writes synchronous.
             if ioctl_getflags(&original).is_ok_and(|flags| flags.contains(IFlags::SYNC)) {
                 return Ok((0, Vec::new()));
@@ -333,7 +333,7 @@ impl Disk {
             if let Some(random) = random
                 && content::difference(&original, &self.durable(file.id)?)? > 0
             {
-                let copy = own_file().create(true).open(self.copy_of(file.id))?;
+                let copy = read_write_options().create(true).open(self.copy_of(file.id))?;
                 kept = torn::write_back(&original, &copy, self.shortest_length(file.id)?, random)?;
             }
             Ok((content::make_equal(&self.durable(file.id)?, &original)?, kept))

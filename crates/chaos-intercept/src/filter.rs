@@ -139,7 +139,7 @@ fn compile(launcher: &Launcher, arch: TargetArch) -> Result<BpfProgram, BackendE
     // seccompiler does not support the notify action. `Trace` is a placeholder that the loop below
     // replaces.
     let filter = SeccompFilter::new(calls, SeccompAction::Allow, SeccompAction::Trace(0), arch)?;
-    let mut program = REFUSE_X32.to_vec();
+    let mut program = REJECT_X32.to_vec();
     program.extend(BpfProgram::try_from(filter)?);
     for instruction in &mut program {
         if instruction.code == RETURN && instruction.k == libc::SECCOMP_RET_TRACE {
@@ -155,7 +155,7 @@ const RETURN: u16 = 0x06;
 
 /// The x32 ABI reports the x86-64 architecture but uses higher syscall numbers, so the rules would
 /// miss its calls.
-const REFUSE_X32: [sock_filter; 3] = [
+const REJECT_X32: [sock_filter; 3] = [
     sock_filter { code: LOAD_WORD, jt: 0, jf: 0, k: 0 },
     sock_filter { code: JUMP_IF_AT_LEAST, jt: 0, jf: 1, k: 0x4000_0000 },
     sock_filter { code: RETURN, jt: 0, jf: 0, k: libc::SECCOMP_RET_ERRNO | libc::ENOSYS as u32 },

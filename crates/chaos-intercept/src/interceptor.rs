@@ -11,7 +11,7 @@ use std::time::Instant;
 use parking_lot::Mutex;
 use rustix::io::Errno;
 
-use crate::attempts::{EXCUSE_TIME, PendingCalls};
+use crate::attempts::{INTERRUPTION_WINDOW, PendingCalls};
 use crate::caller::{Caller, Reply};
 use crate::connect::Redirects;
 use crate::disk::RunningDisk;
@@ -72,8 +72,8 @@ impl Interceptor {
         let exit = Instant::now();
         // The thread that detects the interruption may not have run yet.
         await_idle_threads();
-        self.last_missed.lock().is_some_and(|at| exit < at + EXCUSE_TIME)
-            || (self.listener.is_interruptible && self.pending.has_unanswered(exit))
+        self.last_missed.lock().is_some_and(|at| exit < at + INTERRUPTION_WINDOW)
+            || (self.listener.is_interruptible && self.pending.has_outstanding(exit))
     }
 
     fn add_thread(self: &Arc<Self>, threads: &mut ThreadCounts) -> io::Result<()> {

@@ -25,7 +25,7 @@ const NOT_STARTED: u8 = 127;
 
 /// How a process terminated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ending {
+enum Termination {
     Code(u8),
     Signal(i32),
 }
@@ -36,12 +36,14 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     become_subreaper().map_err(|error| format!("could not set up the launcher: {error}"))?;
     let disk = launcher.disk.clone().map(|disk| Arc::new(RunningDisk::open(disk)));
     let mut was_interrupted = false;
-    let ending = start(launcher, disk.as_ref(), command).map(|(child, interceptor)| {
-        let ending = child.map_or(Ending::Code(NOT_STARTED), |child| supervise(parent, child));
-        let has_failed = matches!(ending, Ending::Code(1..) | Ending::Signal(libc::SIGABRT));
+    let termination = start(launcher, disk.as_ref(), command).map(|(child, interceptor)| {
+        let termination =
+            child.map_or(Termination::Code(NOT_STARTED), |child| supervise(parent, child));
+        let has_failed =
+            matches!(termination, Termination::Code(1..) | Termination::Signal(libc::SIGABRT));
         was_interrupted =
             has_failed && interceptor.is_some_and(|interceptor| interceptor.was_just_interrupted());
-        ending
+        termination
     });
 
     kill_descendants();
@@ -51,9 +53,9 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     if let Some(disk) = disk {
         disk.close();
     }
-    Ok(match ending? {
-        Ending::Code(code) => code.into(),
-        Ending::Signal(number) => die_by(number),
+    Ok(match termination? {
+        Termination::Code(code) => code.into(),
+        Termination::Signal(number) => die_by(number),
     })
 }
 
@@ -84,10 +86,10 @@ fn start(
     }
     let (listener, child) = spawn_filtered(launcher.clone(), process)?;
     if let Some(disk) = disk {
-        disk.start().map_err(|error| no_thread(&error))?;
+        disk.start().map_err(|error| spawn_error(&error))?;
     }
     let interceptor = Interceptor::start(listener, Redirects(launcher.redirects), disk.cloned())
-        .map_err(|error| no_thread(&error))?;
+        .map_err(|error| spawn_error(&error))?;
     Ok((child, Some(interceptor)))
 }
 
@@ -116,21 +118,21 @@ fn spawn_filtered(
             std::thread::park();
         }
     });
-    thread.map_err(|error| no_thread(&error))?;
+    thread.map_err(|error| spawn_error(&error))?;
     receiver.recv().expect("the thread always sends a result")
 }
 
-fn no_thread(error: &io::Error) -> String {
+fn spawn_error(error: &io::Error) -> String {
     format!("the launcher could not start a thread: {error}")
 }
 
 /// Waits until the launcher must exit.
-fn supervise(parent: Pid, command: Pid) -> Ending {
-    const KILLED: Ending = Ending::Signal(libc::SIGKILL);
+fn supervise(parent: Pid, command: Pid) -> Termination {
+    const KILLED: Termination = Termination::Signal(libc::SIGKILL);
     let awaited =
         SigSet::from_iter([KILL_REQUEST, Signal::SIGTERM, Signal::SIGCHLD, Signal::SIGCONT]);
     let mut is_terminating = false;
-    let mut ending = None;
+    let mut termination = None;
     // The kernel sends the parent-death signal even if only one of the parent's threads exits. Only
     // reparenting proves that the parent is dead.
     while getppid() == parent {
@@ -142,38 +144,38 @@ fn supervise(parent: Pid, command: Pid) -> Ending {
             }
             _ => (),
         }
-        let has_children = reap(|pid, ended| {
+        let has_children = reap(|pid, outcome| {
             if pid == command {
-                ending.get_or_insert(ended);
+                termination.get_or_insert(outcome);
             }
         });
-        match ending {
+        match termination {
             None => (),
             Some(_) if is_terminating && has_children => (),
-            Some(Ending::Code(_) | Ending::Signal(libc::SIGTERM)) if is_terminating => {
-                return Ending::Code(0);
+            Some(Termination::Code(_) | Termination::Signal(libc::SIGTERM)) if is_terminating => {
+                return Termination::Code(0);
             }
-            Some(ending) => return ending,
+            Some(termination) => return termination,
         }
     }
     KILLED
 }
 
 /// Reaps the children that have exited, and returns whether others remain.
-fn reap(mut on_exit: impl FnMut(Pid, Ending)) -> bool {
+fn reap(mut on_exit: impl FnMut(Pid, Termination)) -> bool {
     loop {
         match wait(WaitOptions::NOHANG) {
             Ok(Some((pid, status))) => {
                 let code = status.exit_status().and_then(|code| u8::try_from(code).ok());
-                let signal = status.terminating_signal().map(Ending::Signal);
-                let ending = signal.unwrap_or(Ending::Code(code.unwrap_or(u8::MAX)));
-                if ending == Ending::Signal(libc::SIGSYS) {
+                let signal = status.terminating_signal().map(Termination::Signal);
+                let termination = signal.unwrap_or(Termination::Code(code.unwrap_or(u8::MAX)));
+                if termination == Termination::Signal(libc::SIGSYS) {
                     print_error(
                         "a process was killed by SIGSYS; the seccomp filter does not allow 32-bit \
                          binaries",
                     );
                 }
-                on_exit(Pid::from_raw(pid.as_raw_pid()), ending);
+                on_exit(Pid::from_raw(pid.as_raw_pid()), termination);
             }
             Err(Errno::CHILD) => return false,
             Ok(None) | Err(_) => return true,

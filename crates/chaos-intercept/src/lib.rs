@@ -43,7 +43,7 @@ const LAUNCHER_FAILED: u8 = 125;
 /// spawned.
 pub fn run_if_launcher() -> Option<ExitCode> {
     let mut args = std::env::args_os().skip(1);
-    let ended = match args.next()?.to_str()? {
+    let outcome = match args.next()?.to_str()? {
         args::LAUNCH => match Launcher::parse(args) {
             Some((launcher, command)) => launch::run(launcher, &command),
             None => Err("invalid launcher arguments".to_owned()),
@@ -52,7 +52,7 @@ pub fn run_if_launcher() -> Option<ExitCode> {
         check::WRITE => check::write(args.next()),
         _ => return None,
     };
-    Some(ended.unwrap_or_else(|error| {
+    Some(outcome.unwrap_or_else(|error| {
         print_error(&error);
         LAUNCHER_FAILED.into()
     }))

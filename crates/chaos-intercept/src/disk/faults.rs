@@ -150,7 +150,7 @@ impl SyncFaults {
         let reply = MutexGuard::unlocked(&mut state, || sync(must_fail));
         if !must_fail {
             state.ledger.syncs += 1;
-        } else if caller.is_answered() {
+        } else if caller.has_reply() {
             state.ledger.syncs_failed += 1;
         }
         state.ledger.syncs_running -= 1;

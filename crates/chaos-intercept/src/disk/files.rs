@@ -29,11 +29,11 @@ impl FileId {
     fn of(stat: &Statx) -> Self {
         let has_birth = stat.stx_mask & StatxFlags::BTIME.bits() != 0;
         let seconds = u64::try_from(stat.stx_btime.tv_sec).unwrap_or(0);
-        let born = Duration::new(seconds, stat.stx_btime.tv_nsec).as_nanos();
+        let birth_time = Duration::new(seconds, stat.stx_btime.tv_nsec).as_nanos();
         Self {
             device: makedev(stat.stx_dev_major, stat.stx_dev_minor),
             inode: stat.stx_ino,
-            born_ns: if has_birth { u64::try_from(born).unwrap_or(0) } else { 0 },
+            born_ns: if has_birth { u64::try_from(birth_time).unwrap_or(0) } else { 0 },
         }
     }
 
@@ -43,7 +43,7 @@ impl FileId {
         Some(Self { device: numbers.next()??, inode: numbers.next()??, born_ns: numbers.next()?? })
     }
 
-    pub(super) fn born(self) -> SystemTime {
+    pub(super) fn birth_time(self) -> SystemTime {
         UNIX_EPOCH + Duration::from_nanos(self.born_ns)
     }
 }
@@ -88,7 +88,7 @@ impl Handle {
         self.kind == FileType::Directory
     }
 
-    pub(super) fn has_no_name(&self) -> bool {
+    pub(super) fn is_unlinked(&self) -> bool {
         rustix::fs::fstat(&self.fd).is_ok_and(|stat| stat.st_nlink == 0)
     }
 
@@ -181,7 +181,7 @@ pub(super) fn if_found<T>(result: io::Result<T>) -> io::Result<Option<T>> {
 }
 
 /// Read-write open options. The mode is explicit, because the launcher clears its umask.
-pub(super) fn own_file() -> OpenOptions {
+pub(super) fn read_write_options() -> OpenOptions {
     let mut options = File::options();
     options.read(true).write(true).mode(0o644);
     options
@@ -191,7 +191,7 @@ pub(super) fn own_file() -> OpenOptions {
 pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let new = path.with_extension("new");
     if_found(fs::remove_file(&new))?;
-    own_file().create_new(true).open(&new)?.write_all(bytes)?;
+    read_write_options().create_new(true).open(&new)?.write_all(bytes)?;
     // ext4 flushes a file when it is renamed over another one, but not when the two are exchanged.
     match renameat_with(CWD, &new, CWD, path, RenameFlags::EXCHANGE) {
         Ok(()) => fs::remove_file(new),

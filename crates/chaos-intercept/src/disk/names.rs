@@ -10,7 +10,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
-use super::files::{FileId, Names, Tree, if_found, own_file, replace};
+use super::files::{FileId, Names, Tree, if_found, read_write_options, replace};
 use super::{Disk, PowerLossError, content};
 
 /// The maximum number of times that a sync rereads the tree to get a stable result.
@@ -34,9 +34,9 @@ impl Disk {
     }
 
     /// Makes the entries of the selected directories durable.
-    pub(super) fn keep_names(&self, has_sync: impl Fn(FileId) -> bool) -> io::Result<()> {
+    pub(super) fn persist_names(&self, has_sync: impl Fn(FileId) -> bool) -> io::Result<()> {
         let _lock = self.lock_names()?;
-        let tree = read_unchanging(&self.data)?;
+        let tree = read_stable(&self.data)?;
         let mut names = self.durable_names()?;
         sync_directories(&mut names, &tree, |dir| has_sync(dir) || self.is_exempt(dir));
         replace(&self.names_file(), &serde_json::to_vec(&Vec::from_iter(names))?)
@@ -61,8 +61,8 @@ impl Disk {
         }
         // A removed exempt file can be restored only from a copy. The launcher makes that copy and
         // clears the mark on exit, unless it is killed itself.
-        let present: BTreeSet<_> = tree.files.values().map(|file| file.id).collect();
-        if names.values().any(|file| !present.contains(&file.id) && self.is_exempt(file.id)) {
+        let current: BTreeSet<_> = tree.files.values().map(|file| file.id).collect();
+        if names.values().any(|file| !current.contains(&file.id) && self.is_exempt(file.id)) {
             let reason = "the node removed a file that it wrote with O_SYNC, and no copy exists";
             return Err(PowerLossError::Refused(reason.to_owned()));
         }
@@ -85,7 +85,7 @@ impl Disk {
             match sources.get(&file) {
                 Some(source) => fs::hard_link(source, &temporary)?,
                 None => {
-                    let new = own_file().create_new(true).open(&temporary)?;
+                    let new = read_write_options().create_new(true).open(&temporary)?;
                     content::make_equal(&self.durable(file)?, &new)?;
                     new.set_permissions(Permissions::from_mode(names[&(dir, name.clone())].mode))?;
                     sources.insert(file, temporary.clone());
@@ -116,7 +116,7 @@ impl Disk {
 
 /// Reads the tree until two consecutive reads agree. A single read may miss a file that is being
 /// renamed.
-fn read_unchanging(root: &Path) -> io::Result<Tree> {
+fn read_stable(root: &Path) -> io::Result<Tree> {
     let mut last = Tree::read(root)?;
     for _ in 0..READS_MAX {
         let next = Tree::read(root)?;
@@ -128,14 +128,14 @@ fn read_unchanging(root: &Path) -> io::Result<Tree> {
     Err(io::Error::other("directory entries are changing too frequently"))
 }
 
-/// The entries of `wanted` that are missing from `present`, or refer to a different file there.
+/// The entries of `wanted` that are missing from `current`, or refer to a different file there.
 fn missing_in<'a>(
-    present: &'a Names,
+    current: &'a Names,
     wanted: &'a Names,
 ) -> impl Iterator<Item = ((FileId, OsString), FileId)> {
     let missing = wanted
         .iter()
-        .filter(|(name, file)| present.get(name).is_none_or(|found| found.id != file.id));
+        .filter(|(name, file)| current.get(name).is_none_or(|found| found.id != file.id));
     missing.map(|(name, file)| (name.clone(), file.id))
 }
 
@@ -156,6 +156,6 @@ fn sync_directories(durable: &mut Names, tree: &Tree, has_sync: impl Fn(FileId) 
         }
     }
     durable.retain(|(dir, _), _| !synced.contains(dir));
-    let present = tree.files.iter().filter(|((dir, _), _)| synced.contains(dir));
-    durable.extend(present.map(|(name, file)| (name.clone(), *file)));
+    let current = tree.files.iter().filter(|((dir, _), _)| synced.contains(dir));
+    durable.extend(current.map(|(name, file)| (name.clone(), *file)));
 }

@@ -20,7 +20,7 @@ use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
 
 /// Errors that depend only on the request, so the node would get them too.
-const ERRORS_OF_REQUEST: [Errno; 8] = [
+const REQUEST_ERRORS: [Errno; 8] = [
     Errno::NOENT,
     Errno::EXIST,
     Errno::ACCESS,
@@ -32,7 +32,7 @@ const ERRORS_OF_REQUEST: [Errno; 8] = [
 ];
 
 /// Process-relative paths, and their equivalents under `/proc/PID`.
-const OWN_PATHS: [(&str, &str); 5] = [
+const SELF_PATHS: [(&str, &str); 5] = [
     ("/proc/self", "."),
     ("/proc/thread-self", "."),
     ("/dev/fd", "fd"),
@@ -74,7 +74,7 @@ impl OpenRequest {
                 // `struct open_how` has three words: flags, mode and resolve.
                 let how = caller.memory(caller.word(2), 24)?;
                 let (words, _rest) = how.as_chunks();
-                let word = |place: usize| Some(u64::from_ne_bytes(*words.get(place)?));
+                let word = |index: usize| Some(u64::from_ne_bytes(*words.get(index)?));
                 let parse = || {
                     Some(Self {
                         flags: word(0)?.try_into().ok()?,
@@ -110,7 +110,7 @@ pub(super) fn truncated_file(call: DiskCall, caller: &Caller<'_>) -> io::Result<
         |request: &OpenRequest| request.flags & (libc::O_TRUNC | libc::O_EXCL) == libc::O_TRUNC;
     let Some(request) = OpenRequest::read(call, caller)?.filter(truncates) else { return Ok(None) };
     let Some(path) = request.path(caller)? else { return Ok(None) };
-    let path = own_path(caller, &path).unwrap_or_else(|| match path.strip_prefix("/") {
+    let path = self_path(caller, &path).unwrap_or_else(|| match path.strip_prefix("/") {
         Ok(below_root) => caller.path("root").join(below_root),
         Err(_) if request.dir == libc::AT_FDCWD => caller.path("cwd").join(&path),
         Err(_) => caller.path(&format!("fd/{}", request.dir)).join(&path),
@@ -131,21 +131,21 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     }
     // The flags of `openat2` can make even an absolute path depend on the directory.
     let is_openat2 = request.resolve.is_some();
-    let begins_at_root = path.is_absolute() && !is_openat2;
-    let ignores_dir = request.dir == libc::AT_FDCWD || begins_at_root;
+    let starts_at_root = path.is_absolute() && !is_openat2;
+    let ignores_dir = request.dir == libc::AT_FDCWD || starts_at_root;
     let dir = if ignores_dir { "cwd".to_owned() } else { format!("fd/{}", request.dir) };
     let dir = rustix::fs::open(caller.path(&dir), OFlags::PATH | OFlags::CLOEXEC, Mode::empty())?;
 
     // Only a translated path may follow the magic links in `/proc`. In any other path, they would
     // resolve to the launcher's files instead of the caller's.
-    let own_path = own_path(caller, path);
+    let self_path = self_path(caller, path);
     let links =
-        if own_path.is_some() { ResolveFlags::empty() } else { ResolveFlags::NO_MAGICLINKS };
-    let path = own_path.as_deref().unwrap_or(path);
+        if self_path.is_some() { ResolveFlags::empty() } else { ResolveFlags::NO_MAGICLINKS };
+    let path = self_path.as_deref().unwrap_or(path);
     let flags = OFlags::from_bits_retain(request.flags.cast_unsigned()) | OFlags::CLOEXEC;
-    let only_look = OFlags::PATH | (flags & (OFlags::NOFOLLOW | OFlags::CLOEXEC));
+    let lookup_flags = OFlags::PATH | (flags & (OFlags::NOFOLLOW | OFlags::CLOEXEC));
     let resolve = request.resolve.unwrap_or(ResolveFlags::empty());
-    match openat2(&dir, path, only_look, Mode::empty(), resolve | links) {
+    match openat2(&dir, path, lookup_flags, Mode::empty(), resolve | links) {
         // The kernel opens devices and pipes itself.
         Ok(found) if !flags.contains(OFlags::TMPFILE) => {
             let found = Handle::new(found)?;
@@ -174,7 +174,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     };
     match opened {
         Ok(file) => Ok(OpenOutcome::File(OpenedFile::InLauncher(file), request.flags)),
-        Err(errno) if ERRORS_OF_REQUEST.contains(&errno) => {
+        Err(errno) if REQUEST_ERRORS.contains(&errno) => {
             Ok(OpenOutcome::Nothing(Reply::Fail(errno)))
         }
         Err(errno) => Err(errno.into()),
@@ -199,10 +199,10 @@ fn has_same_root(caller: &Caller<'_>) -> io::Result<bool> {
         && fs::read_link(caller.path("ns/mnt"))? == fs::read_link("/proc/self/ns/mnt")?)
 }
 
-/// Translates a path under one of [`OWN_PATHS`] for use by the launcher.
-fn own_path(caller: &Caller<'_>, path: &Path) -> Option<PathBuf> {
-    OWN_PATHS.iter().find_map(|(prefix, place)| {
-        let mut translated = caller.path(place);
+/// Translates a path under one of [`SELF_PATHS`] for use by the launcher.
+fn self_path(caller: &Caller<'_>, path: &Path) -> Option<PathBuf> {
+    SELF_PATHS.iter().find_map(|(prefix, proc_entry)| {
+        let mut translated = caller.path(proc_entry);
         translated.extend(path.strip_prefix(prefix).ok()?);
         Some(translated)
     })

@@ -118,7 +118,7 @@ impl RunningDisk {
                 None => Reply::Continue,
             }),
             DiskCall::Unsupported(interface) => {
-                self.disk.refuse(&format!(
+                self.disk.invalidate(&format!(
                     "the node uses {interface}, so the launcher cannot tell which data is durable"
                 ));
                 Ok(Reply::Continue)
@@ -127,7 +127,7 @@ impl RunningDisk {
         };
         reply.unwrap_or_else(|error| {
             if caller.is_waiting() {
-                self.disk.refuse_after(&error);
+                self.disk.invalidate_after(&error);
             }
             Reply::Continue
         })
@@ -147,7 +147,7 @@ impl RunningDisk {
             let file = Arc::new(file);
             if data.as_ref().is_some_and(|data| path.starts_with(data)) {
                 inside.push((file, range));
-            } else if file.is_dir() || self.keep(&file, &range).is_err() {
+            } else if file.is_dir() || self.persist(&file, &range).is_err() {
                 self.exempt(&file)?;
             }
         }
@@ -155,12 +155,12 @@ impl RunningDisk {
             return Ok(Reply::Continue);
         }
         let unsynced = || inside.iter().filter_map(|(file, _)| self.unsynced(file)).collect();
-        let keep = || inside.iter().try_for_each(|(file, range)| self.keep(file, range));
+        let persist = || inside.iter().try_for_each(|(file, range)| self.persist(file, range));
         Ok(self.faults.run(caller, true, unsynced, |must_fail| {
             if must_fail {
                 return self.fail(caller, &inside);
             }
-            self.record_sync(caller, keep);
+            self.record_sync(caller, persist);
             Reply::Continue
         }))
     }
@@ -175,7 +175,7 @@ impl RunningDisk {
         let keep_all = || {
             let files = self.tracked_files();
             let mut copied = files.iter().filter(|file| !self.disk.is_exempt(file.id()));
-            copied.try_for_each(|file| self.keep(file, &WHOLE_FILE))?;
+            copied.try_for_each(|file| self.persist(file, &WHOLE_FILE))?;
             self.disk.keep_all()
         };
         let can_fail = call == DiskCall::Syncfs;
@@ -256,7 +256,7 @@ impl RunningDisk {
             let mut progress = caller.progress.borrow_mut();
             progress.interrupted_copies += 1;
             if progress.interrupted_copies == INTERRUPTED_COPIES_MAX {
-                self.disk.refuse(
+                self.disk.invalidate(
                     "signals interrupt a sync faster than the launcher can copy its data; Linux \
                      5.19 or later prevents this",
                 );
@@ -269,17 +269,17 @@ impl RunningDisk {
         if self.disk.complete().exists()
             && let Err(error) = change()
         {
-            self.disk.refuse_after(&error);
+            self.disk.invalidate_after(&error);
         }
     }
 
     /// Makes a file range or a directory's entries durable.
-    fn keep(&self, file: &Arc<Handle>, range: &Range<u64>) -> io::Result<()> {
+    fn persist(&self, file: &Arc<Handle>, range: &Range<u64>) -> io::Result<()> {
         if file.is_file() {
             self.track(file);
             let original = file.read()?;
             self.disk.copy(file, |block, at| {
-                if !has_block(range, at) {
+                if !overlaps_block(range, at) {
                     return false;
                 }
                 let mut failed = self.failed_blocks.lock();
@@ -294,7 +294,7 @@ impl RunningDisk {
             })
         } else if self.disk.strict_names {
             self.track(file);
-            self.disk.keep_names(|dir| dir == file.id())
+            self.disk.persist_names(|dir| dir == file.id())
         } else {
             Ok(())
         }
@@ -310,8 +310,8 @@ impl RunningDisk {
         });
         // Hold the lock while replying, so that the caller's next call sees the blocks.
         let mut failed = self.failed_blocks.lock();
-        caller.answer(reply);
-        if caller.is_answered() {
+        caller.respond(reply);
+        if caller.has_reply() {
             failed.extend(blocks);
         }
         reply
@@ -330,7 +330,7 @@ impl RunningDisk {
         let original = file.read()?;
         let durable = self.disk.durable(file.id())?;
         content::compare(&original, original.metadata()?.len(), &durable, |block, at| {
-            if has_block(range, at) {
+            if overlaps_block(range, at) {
                 blocks.insert((file.id(), at), hash(block));
             }
             Ok(())
@@ -359,10 +359,10 @@ impl RunningDisk {
         if !file.is_file() || self.disk.is_exempt(file.id()) {
             return None;
         }
-        let present = file.read().ok()?;
+        let current = file.read().ok()?;
         let durable = self.disk.durable(file.id()).ok()?;
         let mut blocks = 0;
-        let bytes = content::compare(&present, present.metadata().ok()?.len(), &durable, |_, _| {
+        let bytes = content::compare(&current, current.metadata().ok()?.len(), &durable, |_, _| {
             blocks += 1;
             Ok(())
         });
@@ -382,7 +382,7 @@ impl RunningDisk {
         }
 
         let mut removed: Vec<_> = self.tracked.lock().values().cloned().collect();
-        removed.retain(|file| file.has_no_name());
+        removed.retain(|file| file.is_unlinked());
         if removed.is_empty() {
             return Ok(());
         }
@@ -390,7 +390,7 @@ impl RunningDisk {
         let mut needed = mappings::open_files();
         let _lock = self.disk.lock_names()?;
         needed.extend(self.disk.durable_names()?.values().map(|file| file.id));
-        for file in removed.iter().filter(|file| !needed.contains(&file.id()) && file.has_no_name())
+        for file in removed.iter().filter(|file| !needed.contains(&file.id()) && file.is_unlinked())
         {
             if_found(fs::remove_file(self.disk.copy_of(file.id())))?;
             Mark::ALL.into_iter().try_for_each(|mark| self.disk.clear(mark, file.id()))?;
@@ -401,7 +401,7 @@ impl RunningDisk {
 }
 
 /// Whether `range` overlaps the block at offset `at`.
-fn has_block(range: &Range<u64>, at: u64) -> bool {
+fn overlaps_block(range: &Range<u64>, at: u64) -> bool {
     range.start < at + BLOCK && at < range.end
 }
 

@@ -11,7 +11,7 @@ use test_support::{output, text};
 
 use crate::connect::listen;
 use crate::machine::{BEFORE_LINUX_5_19, has_python_and_disks, has_python_and_links};
-use crate::node::{Node, PROGRAM, TestDisk};
+use crate::node::{LAUNCHER_BINARY, Node, TestDisk};
 use crate::sync_faults::{await_ledger, control};
 
 /// `interrupted_sync` returns while the launcher is about to read the file: the lease blocks the
@@ -27,8 +27,8 @@ def interrupted_sync(fd):
     return is_interrupted
 ";
 
-fn start(test: &TestDisk, program: &str) -> Node {
-    BEFORE_LINUX_5_19.apply(|| test.start(&format!("{SIGNALS}{program}")))
+fn start(test: &TestDisk, script: &str) -> Node {
+    BEFORE_LINUX_5_19.apply(|| test.start(&format!("{SIGNALS}{script}")))
 }
 
 /// A kill starts with SIGSTOP, which also interrupts the sync.
@@ -47,14 +47,14 @@ fn sync_that_hangs_until_the_kill_makes_nothing_durable() {
 
 /// A local disk never returns EINTR, so this script would not lose data on one.
 #[test]
-fn program_that_ignores_eintr_loses_only_later_writes() {
+fn process_that_ignores_eintr_loses_only_later_writes() {
     if !has_python_and_disks() {
         return;
     }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_hangs": true}));
-    let program = "fd = file('log', b'kept'); libc.fsync(fd); pause(); os.write(fd, b'LOST')";
-    let mut node = start(&test, program);
+    let script = "fd = file('log', b'kept'); libc.fsync(fd); pause(); os.write(fd, b'LOST')";
+    let mut node = start(&test, script);
     await_ledger(&test, &json!({"unsynced_bytes": 4}));
     node.signal(Signal::SIGUSR1);
     node.await_pause();
@@ -72,12 +72,12 @@ fn restarts_neither_prolong_nor_skip_the_delay_of_a_sync() {
     }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "slow_sync_ms": [300, 300]}));
-    let program = "
+    let script = "
 signal.siginterrupt(signal.SIGALRM, False); signal.setitimer(signal.ITIMER_REAL, 0.07, 0.07)
 began = time.monotonic()
 assert libc.fsync(file('log', b'kept')) == 0 and time.monotonic() - began >= 0.3
 os._exit(0)";
-    start(&test, program).succeeds();
+    start(&test, script).succeeds();
     await_ledger(&test, &json!({"syncs_slowed": 1}));
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 0);
 }
@@ -89,8 +89,8 @@ fn error_that_the_node_never_saw_loses_no_data_and_is_not_counted() {
     }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_error": true}));
-    let program = "fd = file('log', b'kept'); assert interrupted_sync(fd); pause(); os.fsync(fd)";
-    let mut node = start(&test, program);
+    let script = "fd = file('log', b'kept'); assert interrupted_sync(fd); pause(); os.fsync(fd)";
+    let mut node = start(&test, script);
     node.await_pause();
     control(&test, &json!({"generation": 2}));
     await_ledger(&test, &json!({"generation": 2}));
@@ -120,7 +120,7 @@ fn restarted_open_creates_its_file_once_and_leaks_no_descriptor() {
         return;
     }
     let test = TestDisk::new();
-    let program = "
+    let script = "
 signal.siginterrupt(signal.SIGIO, False)
 IN_CREATE, events = 0x100, libc.inotify_init()
 assert libc.inotify_add_watch(events, b'.', IN_CREATE) > 0
@@ -129,7 +129,7 @@ before = len(os.listdir('/proc/self/fd'))
 for name in range(10): os.close(file(str(name), b'kept', os.O_EXCL | os.O_DSYNC))
 assert len(os.listdir('/proc/self/fd')) == before
 assert error(file, '9', b'', os.O_EXCL | os.O_DSYNC) == errno.EEXIST";
-    start(&test, program).succeeds();
+    start(&test, script).succeeds();
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 0);
 }
 
@@ -144,7 +144,7 @@ fn restarted_connect_gets_the_result_of_its_first_attempt() {
     let (listener, proxy) = listen("127.0.0.1:0");
     rustix::net::listen(&listener, 0).unwrap();
     let launcher = Launcher { redirects: [(real.port(), proxy)].into(), disk: None };
-    let program = format!(
+    let script = format!(
         "
 import time
 REAL, ESTABLISHED, SYN_SENT = ('127.0.0.1', {}), 1, 2
@@ -160,7 +160,7 @@ assert os.wait()[1] == 0 and second.getpeername()[1] == {}",
         real.port(),
         proxy.port()
     );
-    let mut node = BEFORE_LINUX_5_19.apply(|| Node::python(&launcher, Path::new("/"), &program));
+    let mut node = BEFORE_LINUX_5_19.apply(|| Node::python(&launcher, Path::new("/"), &script));
     node.await_pause();
     let _first = listener.accept().unwrap();
     node.resume();
@@ -175,12 +175,12 @@ fn only_an_interrupted_call_that_was_not_retried_excuses_an_exit() {
     for (then, is_excused) in [("pass", true), ("os.fsync(fd)", false)] {
         let test = TestDisk::new();
         let launcher = Launcher { disk: Some(test.disk.clone()), ..Launcher::default() };
-        let program = format!(
+        let script = format!(
             "{SIGNALS}
 fd = os.open('log', os.O_RDWR | os.O_CREAT); assert interrupted_sync(fd); {then}; os._exit(7)"
         );
-        let mut command = Command::new(PROGRAM);
-        command.args(launcher.args(&["python3", "-ISc", &program].map(Into::into)));
+        let mut command = Command::new(LAUNCHER_BINARY);
+        command.args(launcher.args(&["python3", "-ISc", &script].map(Into::into)));
         let output = BEFORE_LINUX_5_19.apply(|| output(command.current_dir(&test.disk.data)));
         assert_eq!(output.status.code(), Some(7), "{output:?}");
         assert_eq!(text(&output.stderr).trim_end().ends_with(INTERRUPTED), is_excused, "{then}");

@@ -11,18 +11,19 @@ use seccompiler::{
 };
 use test_support::{has_python, skip};
 
-use crate::node::PROGRAM;
+use crate::node::LAUNCHER_BINARY;
 
 /// Whether a launcher can simulate a disk. Otherwise the test is skipped.
 pub(crate) fn has_disks() -> bool {
     static PROBE: LazyLock<Result<(), String>> =
-        LazyLock::new(|| check_disks(Path::new(PROGRAM), &env::temp_dir()));
+        LazyLock::new(|| check_disks(Path::new(LAUNCHER_BINARY), &env::temp_dir()));
     PROBE.as_ref().map_err(skip).is_ok()
 }
 
 /// Whether a launcher can redirect connections. Otherwise the test is skipped.
 fn has_links() -> bool {
-    static PROBE: LazyLock<Result<(), String>> = LazyLock::new(|| check_links(Path::new(PROGRAM)));
+    static PROBE: LazyLock<Result<(), String>> =
+        LazyLock::new(|| check_links(Path::new(LAUNCHER_BINARY)));
     PROBE.as_ref().map_err(skip).is_ok()
 }
 
@@ -84,18 +85,21 @@ fn disks_need_neither_pidfd_getfd_nor_linux_5_19() {
     }
     let dir = tempfile::tempdir().unwrap();
     for restriction in [DOCKER, BEFORE_LINUX_5_19] {
-        assert_eq!(restriction.apply(|| check_disks(Path::new(PROGRAM), dir.path())), Ok(()));
+        assert_eq!(
+            restriction.apply(|| check_disks(Path::new(LAUNCHER_BINARY), dir.path())),
+            Ok(())
+        );
     }
     assert_eq!(fs::read_dir(&dir).unwrap().count(), 0, "the probe left files behind");
 }
 
 #[test]
-fn probes_name_what_the_machine_lacks() {
+fn probes_report_the_missing_capability() {
     if !has_disks() {
         return;
     }
-    let links = || check_links(Path::new(PROGRAM)).unwrap_err();
-    let syncs = || check_syncs(Path::new(PROGRAM), &env::temp_dir()).unwrap_err();
+    let links = || check_links(Path::new(LAUNCHER_BINARY)).unwrap_err();
+    let syncs = || check_syncs(Path::new(LAUNCHER_BINARY), &env::temp_dir()).unwrap_err();
     let text = DOCKER.apply(links);
     assert!(text.starts_with("this machine forbids pidfd_getfd, as Docker does"), "{text}");
     for (restriction, expected) in [

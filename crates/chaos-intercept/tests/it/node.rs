@@ -13,7 +13,7 @@ use nix::sys::signal::Signal;
 use tempfile::TempDir;
 use test_support::{TIME_LIMIT, captured_stderr, wait_for};
 
-pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_chaos-test-launcher");
+pub(crate) const LAUNCHER_BINARY: &str = env!("CARGO_BIN_EXE_chaos-test-launcher");
 
 /// Functions shared by all Python scripts. `pause` waits for [`Node::resume`].
 const PRELUDE: &str = "
@@ -44,7 +44,7 @@ pub(crate) struct Node {
 impl Node {
     pub(crate) fn start(launcher: &Launcher, dir: &Path, command: &[&str]) -> Self {
         let args = launcher.args(&command.iter().map(Into::into).collect::<Vec<_>>());
-        let mut process = Command::new(PROGRAM);
+        let mut process = Command::new(LAUNCHER_BINARY);
         process.args(args).current_dir(dir).process_group(0).stderr(captured_stderr());
         let mut child = process.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
         let output = BufReader::new(child.stdout.take().unwrap());
@@ -57,8 +57,8 @@ impl Node {
         Self::start(&Launcher::default(), Path::new("/"), &["sh", "-c", script])
     }
 
-    pub(crate) fn python(launcher: &Launcher, dir: &Path, program: &str) -> Self {
-        Self::start(launcher, dir, &["python3", "-ISc", &format!("{PRELUDE}{program}")])
+    pub(crate) fn python(launcher: &Launcher, dir: &Path, script: &str) -> Self {
+        Self::start(launcher, dir, &["python3", "-ISc", &format!("{PRELUDE}{script}")])
     }
 
     pub(crate) fn pid(&self) -> i32 {
@@ -129,14 +129,14 @@ impl TestDisk {
     }
 
     /// Starts a Python script in the data directory.
-    pub(crate) fn start(&self, program: &str) -> Node {
+    pub(crate) fn start(&self, script: &str) -> Node {
         let launcher = Launcher { disk: Some(self.disk.clone()), ..Launcher::default() };
-        Node::python(&launcher, &self.disk.data, program)
+        Node::python(&launcher, &self.disk.data, script)
     }
 
     #[track_caller]
-    pub(crate) fn run(&self, program: &str) {
-        self.start(program).succeeds();
+    pub(crate) fn run(&self, script: &str) {
+        self.start(script).succeeds();
     }
 
     /// All files in the data directory, as `path=content`.
@@ -159,8 +159,8 @@ impl TestDisk {
 
     /// Runs a script, and returns the files that survive a power loss.
     #[track_caller]
-    pub(crate) fn survivors(&self, program: &str) -> String {
-        self.run(program);
+    pub(crate) fn survivors(&self, script: &str) -> String {
+        self.run(script);
         self.disk.lose_power(None).unwrap();
         self.files()
     }

@@ -39,7 +39,7 @@ fn synced_content_follows_its_file() {
     if !has_python_and_disks() {
         return;
     }
-    let program = "
+    let script = "
 os.fdatasync(file('fdatasync', b'kept'))
 file('reopened', b'kept'); os.fsync(os.open('reopened', os.O_RDONLY))
 file('link1', b'kept'); os.link('link1', 'link2'); os.fsync(file('link2'))
@@ -51,7 +51,7 @@ os.write(synced('read-only', b'kept', mode=0o444), b'LOST')";
     let test = TestDisk::new();
     let expected = "copied=kept fdatasync=kept link1=kept link2=kept moved=kept read-only=kept \
                     renamed/file=kept reopened=kept symlink=kept";
-    assert_eq!(test.survivors(program), expected);
+    assert_eq!(test.survivors(script), expected);
     let mode = fs::metadata(test.disk.data.join("read-only")).unwrap().permissions().mode();
     assert_eq!(mode & 0o333, 0);
 }
@@ -61,16 +61,16 @@ fn msync_keeps_the_mapped_file_under_any_name() {
     if !has_python_and_disks() {
         return;
     }
-    let program = "
+    let script = "
 def mapped(name):
     fd = file(name, b'....')
-    it = mmap.mmap(fd, 4)
-    it[:] = b'kept'
-    return it
+    view = mmap.mmap(fd, 4)
+    view[:] = b'kept'
+    return view
 maps = [mapped('with blank'), mapped('first'), mmap.mmap(-1, 4)]
 os.link('first', 'second'); os.unlink('first')
-for it in maps: it.flush(); it[:] = b'LOST'";
-    assert_eq!(TestDisk::new().survivors(program), "second=kept with blank=kept");
+for view in maps: view.flush(); view[:] = b'LOST'";
+    assert_eq!(TestDisk::new().survivors(script), "second=kept with blank=kept");
 }
 
 #[test]
@@ -81,8 +81,8 @@ fn msync_keeps_only_its_range() {
     let test = TestDisk::new();
     test.run(
         "
-fd = synced('mapped', b'.' * 16384); it = mmap.mmap(fd, 12288, offset=4096)
-it[:] = b'x' * 12288; it.flush(4096, 1)",
+fd = synced('mapped', b'.' * 16384); view = mmap.mmap(fd, 12288, offset=4096)
+view[:] = b'x' * 12288; view.flush(4096, 1)",
     );
     assert_eq!(test.disk.lose_power(None).unwrap().bytes, 8192);
     let expected = [".", ".", "x", "."].map(|fill| fill.repeat(4096)).concat();
@@ -90,13 +90,13 @@ it[:] = b'x' * 12288; it.flush(4096, 1)",
 }
 
 #[test]
-fn asynchronous_io_is_not_offered() {
+fn aio_is_unavailable() {
     if !has_python_and_disks() {
         return;
     }
     let setup = format!("libc.syscall({}, 1, ctypes.byref(ctypes.c_ulong()))", libc::SYS_io_setup);
-    let program = format!("assert {setup} == -1 and ctypes.get_errno() == errno.ENOSYS");
-    assert_eq!(TestDisk::new().survivors(&program), "");
+    let script = format!("assert {setup} == -1 and ctypes.get_errno() == errno.ENOSYS");
+    assert_eq!(TestDisk::new().survivors(&script), "");
 }
 
 #[test]
@@ -130,13 +130,13 @@ fn sync_and_syncfs_keep_everything() {
         return;
     }
     for call in ["os.sync()", "assert libc.syncfs(file('a')) == 0"] {
-        let program = format!(
+        let script = format!(
             "
 file('a', b'kept'); file('../b', b'kept'); os.write(synced('../c', b'ke'), b'pt')
 {call}
 file('d', b'LOST'); os.rename('../b', 'b'); os.rename('../c', 'c')"
         );
-        assert_eq!(TestDisk::new().survivors(&program), "a=kept b=kept c=kept d=", "{call}");
+        assert_eq!(TestDisk::new().survivors(&script), "a=kept b=kept c=kept d=", "{call}");
     }
 }
 
@@ -145,7 +145,7 @@ fn file_with_o_sync_loses_nothing() {
     if !has_python_and_disks() {
         return;
     }
-    let program = "
+    let script = "
 import struct
 file('first', b'kept', os.O_DSYNC); os.rename('first', 'renamed')
 os.mkdir('dir'); dir = os.open('dir', os.O_RDONLY)
@@ -158,7 +158,7 @@ os.symlink('target', 'dangling'); file('dangling', b'kept', os.O_SYNC)
 file('read', b'LOST'); os.open('read', os.O_RDONLY | os.O_SYNC)";
     let expected = "both=kept dangling=kept dir/at=kept dir/at2=kept read= renamed=kept \
                     reopened=kept target=kept";
-    assert_eq!(TestDisk::new().survivors(program), expected);
+    assert_eq!(TestDisk::new().survivors(script), expected);
 }
 
 #[test]
@@ -166,7 +166,7 @@ fn open_with_o_sync_behaves_as_without_launcher() {
     if !has_python_and_disks() {
         return;
     }
-    let program = "
+    let script = "
 import fcntl
 os.umask(0o007)
 fd = file('new', flags=os.O_SYNC | os.O_EXCL, mode=0o666)
@@ -177,7 +177,7 @@ assert error(file, 'new', b'', os.O_SYNC | os.O_EXCL) == errno.EEXIST
 assert error(os.open, 'missing', os.O_WRONLY | os.O_SYNC) == errno.ENOENT
 file('/dev/null', b'x', os.O_SYNC)
 assert error(os.fsync, 999) == errno.EBADF and error(os.fsync, os.pipe()[0]) == errno.EINVAL";
-    assert_eq!(TestDisk::new().survivors(program), "new=");
+    assert_eq!(TestDisk::new().survivors(script), "new=");
 }
 
 #[test]
@@ -255,7 +255,7 @@ fn strict_rename_between_directories_is_atomic() {
     if !has_python_and_disks() {
         return;
     }
-    let program = "
+    let script = "
 for dir in ['a', 'b', 'c', 'd', 'e', 'f', 'g', '../h']: os.mkdir(dir)
 for dir in ['a', 'c', 'e', 'g', '../h']: synced(f'{dir}/file', b'kept'); sync_dir(dir)
 os.rename('a/file', 'b/file'); sync_dir('a')
@@ -263,7 +263,7 @@ os.rename('c/file', 'd/file'); sync_dir('d')
 os.rename('e/file', 'f/file'); os.rmdir('e')
 os.rename('g', 'renamed'); os.rename('../h', 'h')";
     let expected = "b/file=kept d/file=kept f/file=kept h/file=kept renamed/file=kept";
-    assert_eq!(TestDisk::strict().survivors(program), expected);
+    assert_eq!(TestDisk::strict().survivors(script), expected);
 }
 
 /// The contents of the shadow copies.
@@ -305,8 +305,8 @@ pause()",
 
 /// The script must not see an error, and no file may change.
 #[track_caller]
-fn assert_refused(test: &TestDisk, program: &str, expected: &str) {
-    test.run(&format!("file('unsynced', b'stays')\n{program}"));
+fn assert_refused(test: &TestDisk, script: &str, expected: &str) {
+    test.run(&format!("file('unsynced', b'stays')\n{script}"));
     match test.disk.lose_power(None) {
         Err(PowerLossError::Refused(reason)) => assert!(reason.contains(expected), "{reason}"),
         other => panic!("{other:?}"),
@@ -330,11 +330,11 @@ fn power_loss_is_refused_if_a_copy_cannot_be_written() {
     if !has_python_and_disks() {
         return;
     }
-    let program = "
+    let script = "
 import resource
 resource.prlimit(os.getppid(), resource.RLIMIT_FSIZE, (1000, 1000))
 synced('large', b'x' * 5000); synced('small', b'x'); file('o_sync', b'x', os.O_SYNC); os.sync()";
-    assert_refused(&TestDisk::new(), program, "could not record");
+    assert_refused(&TestDisk::new(), script, "could not record");
 }
 
 #[test]

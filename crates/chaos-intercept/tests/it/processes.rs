@@ -10,7 +10,7 @@ use nix::unistd::Pid;
 use test_support::{has_python, wait_for};
 
 use crate::machine::has_disks;
-use crate::node::{Node, PROGRAM};
+use crate::node::{LAUNCHER_BINARY, Node};
 
 /// Prints the PIDs of the shell, a background job, and an orphan in a separate session.
 const FAMILY: &str = "trap '' HUP; echo $$; sleep 100 & echo $!
@@ -35,7 +35,7 @@ fn assert_reaped(pids: &[i32]) {
 }
 
 #[test]
-fn exit_of_the_command_ends_all_and_is_passed_on() {
+fn command_exit_kills_descendants_and_is_propagated() {
     for (end, code, signal) in [
         ("exit 7", Some(7), None),
         ("kill -TERM $$", None, Some(libc::SIGTERM)),
@@ -53,7 +53,7 @@ fn exit_of_the_command_ends_all_and_is_passed_on() {
 }
 
 #[test]
-fn missing_command_gives_the_code_of_a_shell() {
+fn missing_command_exits_with_127() {
     let mut node = Node::start(&Launcher::default(), Path::new("/"), &["/nowhere"]);
     assert_eq!(node.wait().code(), Some(127));
 }
@@ -78,7 +78,7 @@ fn pause_and_kill_reach_all() {
 
 /// EOF on the output proves that no process still holds the pipe.
 #[test]
-fn kill_during_the_start_leaves_nothing() {
+fn kill_during_startup_leaks_no_process() {
     if !has_disks() {
         return;
     }
@@ -96,7 +96,7 @@ fn kill_during_the_start_leaves_nothing() {
 /// The inner launcher is under test. The outer one gives its parent a process group that becomes
 /// orphaned, and cleans up only when the test ends.
 #[test]
-fn death_of_the_parent_ends_all() {
+fn parent_death_kills_descendants() {
     for is_paused in [false, true] {
         let inner = Launcher::default()
             .args(&["sh", "-c", &format!("{FAMILY}; exec sleep 100")].map(Into::into));
@@ -111,7 +111,7 @@ fn death_of_the_parent_ends_all() {
             "-c",
             parent,
             "sh",
-            PROGRAM,
+            LAUNCHER_BINARY,
         ];
         command.extend(inner.iter().map(|arg| arg.to_str().unwrap()));
         let mut node = Node::start(&Launcher::default(), Path::new("/"), &command);
@@ -131,7 +131,7 @@ fn death_of_the_parent_ends_all() {
 }
 
 #[test]
-fn end_of_a_thread_of_the_parent_ends_nothing() {
+fn parent_thread_exit_is_ignored() {
     let started = std::thread::spawn(|| {
         let mut node = Node::shell("echo paused; read go; exit 3");
         node.await_pause();
@@ -148,7 +148,7 @@ fn sigterm_reaches_each_process_once_and_all_may_finish() {
     if !has_python() {
         return;
     }
-    let program = "
+    let script = "
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 for leaves_group in [False, True]:
     if os.fork() == 0:
@@ -159,7 +159,7 @@ for leaves_group in [False, True]:
         os._exit(0)
 signal.sigwait([signal.SIGTERM])
 os._exit(143)";
-    let mut node = Node::python(&Launcher::default(), Path::new("/"), program);
+    let mut node = Node::python(&Launcher::default(), Path::new("/"), script);
     node.await_pause();
     node.await_pause();
     node.signal(Signal::SIGTERM);

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use test_support::{output, wait_for, works};
 
 use crate::machine::has_python_and_disks;
-use crate::node::{PROGRAM, TestDisk};
+use crate::node::{LAUNCHER_BINARY, TestDisk};
 
 pub(crate) fn control(test: &TestDisk, control: &Value) {
     let new = test.disk.dir.join("control.new");
@@ -39,7 +39,7 @@ fn hanging_syncs_hold_back_their_data_until_the_kill() {
 fd = synced('log', b'kept'); pause()
 synced('../outside', b'is not affected')
 os.write(fd, b'LOST')
-for it in [fd, fd, file('other', b'LOST!')]: threading.Thread(target=os.fsync, args=[it]).start()",
+for arg in [fd, fd, file('other', b'LOST!')]: threading.Thread(target=os.fsync, args=[arg]).start()",
     );
     node.await_pause();
     control(&test, &json!({"generation": 2, "sync_hangs": true, "full": true, "writeback": 0.2}));
@@ -75,14 +75,14 @@ for blocks in [1, 2, 1, 1, 2, 3]: os.write(fd, b'a' * 4096 * blocks); os.fsync(f
 fn has_uninterruptible_calls() -> bool {
     let flags =
         libc::SECCOMP_FILTER_FLAG_NEW_LISTENER | libc::SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV;
-    let program = format!(
+    let script = format!(
         "import ctypes, errno, sys
 ctypes.CDLL(None, use_errno=True).syscall({}, {}, {flags}, None)
 sys.exit(ctypes.get_errno() != errno.EFAULT and 'Linux is older than 5.19')",
         libc::SYS_seccomp,
         libc::SECCOMP_SET_MODE_FILTER
     );
-    works(Command::new("python3").args(["-ISc", &program]))
+    works(Command::new("python3").args(["-ISc", &script]))
 }
 
 #[test]
@@ -131,7 +131,7 @@ pause(); os.kill(child, 9); os.wait(); pause()",
 }
 
 #[test]
-fn slow_syncs_wait_at_the_same_time() {
+fn slow_syncs_are_delayed_concurrently() {
     if !has_python_and_disks() {
         return;
     }
@@ -146,10 +146,10 @@ pause(); synced('last', b'x'); pause()",
     await_ledger(&test, &json!({"syncs_slowed": 10, "syncs": 0}));
     control(&test, &json!({"generation": 2, "slow_sync_ms": [100, 100]}));
     await_ledger(&test, &json!({"syncs": 10}));
-    let began = Instant::now();
+    let started = Instant::now();
     node.resume();
     node.await_pause();
-    assert!(began.elapsed() >= Duration::from_millis(100));
+    assert!(started.elapsed() >= Duration::from_millis(100));
 }
 
 #[test]
@@ -159,8 +159,8 @@ fn failed_sync_gives_eio_and_makes_nothing_durable() {
     }
     let test = TestDisk::new();
     control(&test, &json!({"generation": 1, "sync_error": true}));
-    let program = "assert error(synced, 'log', b'LOST') == error(sync_dir, '.') == errno.EIO";
-    assert_eq!(test.survivors(program), "log=");
+    let script = "assert error(synced, 'log', b'LOST') == error(sync_dir, '.') == errno.EIO";
+    assert_eq!(test.survivors(script), "log=");
     await_ledger(&test, &json!({"syncs_failed": 2, "syncs": 0}));
 }
 
@@ -200,12 +200,12 @@ fn launcher_says_if_it_may_have_caused_an_exit() {
     let interrupted = "
 signal.signal(signal.SIGALRM, lambda *_: None); signal.setitimer(signal.ITIMER_REAL, 0.0001, 0.0001)
 while libc.fsync(999) and ctypes.get_errno() != errno.EINTR: pass";
-    for (program, is_excused) in [(interrupted, true), ("libc.fsync(999)", false)] {
-        let program = format!(
-            "import ctypes, errno, os, signal; libc = ctypes.CDLL(None, use_errno=True)\n{program}\nos._exit(1)"
+    for (script, is_excused) in [(interrupted, true), ("libc.fsync(999)", false)] {
+        let script = format!(
+            "import ctypes, errno, os, signal; libc = ctypes.CDLL(None, use_errno=True)\n{script}\nos._exit(1)"
         );
-        let args = launcher.args(&["python3", "-ISc", &program].map(Into::into));
-        let output = output(Command::new(PROGRAM).args(args));
+        let args = launcher.args(&["python3", "-ISc", &script].map(Into::into));
+        let output = output(Command::new(LAUNCHER_BINARY).args(args));
         let log = String::from_utf8_lossy(&output.stderr);
         assert_eq!(log.trim_end().ends_with(INTERRUPTED), is_excused, "{output:?}");
     }

@@ -27,10 +27,10 @@ fn states(changes: &str, seed: u64) -> (BTreeSet<String>, Vec<String>) {
 }
 
 #[track_caller]
-fn assert_states(changes: &str, expected: &[&str], sentence: &str) {
+fn assert_states(changes: &str, expected: &[&str], suffix: &str) {
     let (found, torn) = states(changes, 1);
     assert_eq!(found, expected.iter().map(ToString::to_string).collect(), "{changes}");
-    assert!(torn.iter().any(|description| description.ends_with(sentence)), "{torn:?}");
+    assert!(torn.iter().any(|description| description.ends_with(suffix)), "{torn:?}");
 }
 
 #[test]
