@@ -13,7 +13,7 @@ use hdrhistogram::Histogram;
 
 const ROUNDS: usize = 5;
 const ROUND_TRIPS: usize = 10_000;
-const LOAD: usize = 256 << 20;
+const PAYLOAD_BYTES: usize = 256 << 20;
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let listener = TcpListener::bind("127.0.0.1:0")?;
@@ -27,16 +27,16 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build()?;
     let net = Net::new(1);
     let proxy = runtime.block_on(net.add(Link::new(1, 2), None, target))?;
-    let ways = [("direct", target), ("through a link", proxy)];
+    let routes = [("direct", target), ("through a link", proxy)];
     let times = Histogram::<u64>::new_with_bounds(1, 10_000_000_000, 3)?;
-    let mut found = [(times.clone(), 0.0_f64), (times, 0.0)];
+    let mut results = [(times.clone(), 0.0_f64), (times, 0.0)];
     for _ in 0..ROUNDS {
-        for ((_, address), (times, rate)) in ways.iter().zip(&mut found) {
+        for ((_, address), (times, rate)) in routes.iter().zip(&mut results) {
             round_trips(*address, times)?;
             *rate = rate.max(throughput(*address)?);
         }
     }
-    for ((name, _), (times, rate)) in ways.iter().zip(&found) {
+    for ((name, _), (times, rate)) in routes.iter().zip(&results) {
         println!(
             "{name:15} round trip of 64 bytes: p50 {} us, p99 {} us, p99.9 {} us; {rate:.0} MiB/s",
             times.value_at_quantile(0.5) / 1000,
@@ -68,11 +68,11 @@ fn round_trips(address: SocketAddr, times: &mut Histogram<u64>) -> io::Result<()
     stream.set_nodelay(true)?;
     let mut scratch = [1; 64];
     for at in 0..ROUND_TRIPS {
-        let begin = Instant::now();
+        let start = Instant::now();
         stream.write_all(&scratch)?;
         stream.read_exact(&mut scratch)?;
         if ROUND_TRIPS / 10 < at {
-            times.saturating_record(u64::try_from(begin.elapsed().as_nanos()).unwrap_or(u64::MAX));
+            times.saturating_record(u64::try_from(start.elapsed().as_nanos()).unwrap_or(u64::MAX));
         }
     }
     Ok(())
@@ -82,13 +82,13 @@ fn round_trips(address: SocketAddr, times: &mut Histogram<u64>) -> io::Result<()
 fn throughput(address: SocketAddr) -> io::Result<f64> {
     let mut stream = TcpStream::connect(address)?;
     let chunk = vec![0; 64 * 1024];
-    let begin = Instant::now();
-    for _ in 0..LOAD / chunk.len() {
+    let start = Instant::now();
+    for _ in 0..PAYLOAD_BYTES / chunk.len() {
         stream.write_all(&chunk)?;
     }
     stream.shutdown(std::net::Shutdown::Write)?;
     stream.read_to_end(&mut Vec::new())?;
     #[expect(clippy::cast_precision_loss, reason = "the size in MiB is small")]
-    let mebibytes = (LOAD >> 20) as f64;
-    Ok(mebibytes / begin.elapsed().as_secs_f64())
+    let mebibytes = (PAYLOAD_BYTES >> 20) as f64;
+    Ok(mebibytes / start.elapsed().as_secs_f64())
 }

@@ -10,105 +10,105 @@ use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::sync::watch;
 use tokio::time::{sleep, sleep_until};
 
-use crate::counters::Tally;
+use crate::counters::AtomicCounters;
 use crate::flow::{BreakCause, Flow, Next};
 use crate::shape::{Cut, Direction};
-use crate::shared::{LinkContext, Order};
+use crate::shared::{LinkConfig, LinkContext};
 use crate::target::dial;
 use crate::throttle::interval;
 
-type Orders = watch::Receiver<Order>;
+type ConfigReceiver = watch::Receiver<LinkConfig>;
 
 /// Proxies a connection until both directions are closed or it breaks. Both sides see the same
 /// outcome: a close or a reset.
-pub(crate) async fn carry(
+pub(crate) async fn proxy_connection(
     mut client: TcpStream,
     seed: u64,
-    mut orders: Orders,
+    mut configs: ConfigReceiver,
     shared: Arc<LinkContext>,
 ) {
-    Tally::one(&shared.tally.connections);
-    let _open = OpenConnection::new(&shared.tally);
+    AtomicCounters::increment(&shared.counters.connections);
+    let _open = OpenConnection::new(&shared.counters);
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
-    let order = *orders.borrow_and_update();
+    let config = *configs.borrow_and_update();
     let mut flow = |direction| {
         let rng = ChaCha8Rng::seed_from_u64(rng.random());
-        Flow::new(direction, order, rng, Arc::clone(&shared))
+        Flow::new(direction, config, rng, Arc::clone(&shared))
     };
     let mut towards = flow(Direction::Towards);
     let back = flow(Direction::Back);
-    let mut target = match reach(&mut client, &mut towards, &mut orders, &shared).await {
+    let mut target = match connect_target(&mut client, &mut towards, &mut configs, &shared).await {
         Ok(target) => target,
-        Err(broken) => return end(&client, None, broken, &shared).await,
+        Err(cause) => return reset_both(&client, None, cause, &shared).await,
     };
     // So far, only one of the flows has applied configuration changes.
-    orders.mark_changed();
-    let broken = {
+    configs.mark_changed();
+    let cause = {
         let (from_client, to_client) = client.split();
         let (from_target, to_target) = target.split();
         let both = async {
             tokio::try_join!(
-                pump(towards, from_client, to_target, orders.clone(), None),
-                pump(back, from_target, to_client, orders.clone(), Some(&shared)),
+                pump(towards, from_client, to_target, configs.clone(), None),
+                pump(back, from_target, to_client, configs.clone(), Some(&shared)),
             )
         };
         tokio::select! {
-            ended = both => ended.err(),
-            broken = random_reset(rng, orders.clone()) => Some(broken),
+            result = both => result.err(),
+            cause = random_reset(rng, configs.clone()) => Some(cause),
         }
     };
-    if let Some(broken) = broken {
-        end(&client, Some(&target), broken, &shared).await;
+    if let Some(cause) = cause {
+        reset_both(&client, Some(&target), cause, &shared).await;
     }
 }
 
 /// Counts a connection as open until it is dropped.
-struct OpenConnection<'a>(&'a Tally);
+struct OpenConnection<'a>(&'a AtomicCounters);
 
 impl<'a> OpenConnection<'a> {
-    fn new(tally: &'a Tally) -> Self {
-        Tally::one(&tally.connections_now);
-        Self(tally)
+    fn new(counters: &'a AtomicCounters) -> Self {
+        AtomicCounters::increment(&counters.connections_now);
+        Self(counters)
     }
 }
 
 impl Drop for OpenConnection<'_> {
     fn drop(&mut self) {
-        Tally::subtract(&self.0.connections_now, 1);
+        AtomicCounters::subtract(&self.0.connections_now, 1);
     }
 }
 
 /// Dials the target. While the link is hanging, only buffers the client's bytes.
-async fn reach(
+async fn connect_target(
     client: &mut TcpStream,
     towards: &mut Flow,
-    orders: &mut Orders,
+    configs: &mut ConfigReceiver,
     shared: &LinkContext,
 ) -> Result<TcpStream, BreakCause> {
     let (reader, _writer) = client.split();
     let mut hung = false;
     loop {
-        let order = *orders.borrow_and_update();
-        towards.apply(order);
-        match order.shape.cut {
+        let config = *configs.borrow_and_update();
+        towards.apply(config);
+        match config.shape.cut {
             Cut::Refuse => return Err(BreakCause::Cut),
             Cut::Hang => {
                 if !hung {
                     hung = true;
-                    Tally::one(&shared.tally.connections_hung);
+                    AtomicCounters::increment(&shared.counters.connections_hung);
                 }
-                hang(&reader, towards, orders).await?;
+                hang(&reader, towards, configs).await?;
             }
             Cut::None => {
                 let dialled = tokio::select! {
                     biased;
-                    changed = orders.changed() => { changed.map_err(closed)?; continue }
+                    changed = configs.changed() => { changed.map_err(closed)?; continue }
                     dialled = dial(shared.target) => dialled,
                 };
                 match dialled {
                     Ok(target) => return Ok(target),
                     Err(error) if error.kind() == std::io::ErrorKind::ConnectionRefused => {
-                        Tally::one(&shared.tally.target_refused);
+                        AtomicCounters::increment(&shared.counters.target_refused);
                     }
                     Err(error) => shared.report("could not dial the target", &error),
                 }
@@ -123,17 +123,17 @@ async fn reach(
 async fn hang(
     reader: &ReadHalf<'_>,
     towards: &mut Flow,
-    orders: &mut Orders,
+    configs: &mut ConfigReceiver,
 ) -> Result<(), BreakCause> {
     loop {
         tokio::select! {
             biased;
-            changed = orders.changed() => return changed.map_err(closed),
+            changed = configs.changed() => return changed.map_err(closed),
             ready = reader.ready(interest(towards)) => {
                 if ready.map_or(true, Ready::is_error) {
                     return Err(BreakCause::Client);
                 }
-                if towards.has_room() {
+                if towards.has_capacity() {
                     towards.receive(reader, None)?;
                 }
                 if towards.has_ended() {
@@ -147,7 +147,7 @@ async fn hang(
 /// The readiness events to wait for on the sender: a reset, and new bytes unless the buffer is
 /// full.
 fn interest(flow: &Flow) -> Interest {
-    if flow.has_room() { Interest::READABLE } else { Interest::ERROR }
+    if flow.has_capacity() { Interest::READABLE } else { Interest::ERROR }
 }
 
 /// Forwards one direction until the sender's stream ends. `settle` is set if the sender is the
@@ -156,16 +156,16 @@ async fn pump(
     mut flow: Flow,
     reader: ReadHalf<'_>,
     mut writer: WriteHalf<'_>,
-    mut orders: Orders,
+    mut configs: ConfigReceiver,
     settle: Option<&LinkContext>,
 ) -> Result<(), BreakCause> {
     loop {
-        if orders.has_changed().map_err(closed)? {
-            let order = *orders.borrow_and_update();
-            if order.shape.cut == Cut::Refuse {
+        if configs.has_changed().map_err(closed)? {
+            let config = *configs.borrow_and_update();
+            if config.shape.cut == Cut::Refuse {
                 return Err(BreakCause::Cut);
             }
-            flow.apply(order);
+            flow.apply(config);
         }
         let next = flow.deliver(&writer)?;
         if next == Next::Close {
@@ -173,18 +173,18 @@ async fn pump(
         }
         tokio::select! {
             biased;
-            changed = orders.changed() => {
+            changed = configs.changed() => {
                 changed.map_err(closed)?;
-                orders.mark_changed();
+                configs.mark_changed();
             }
             ready = reader.ready(interest(&flow)), if !flow.has_ended() => {
-                if flow.has_room() {
+                if flow.has_capacity() {
                     flow.receive(&reader, Some(&writer))?;
                 } else if ready.map_or(true, Ready::is_error) {
                     flow.note_end(true);
                 }
             }
-            _ = writer.writable(), if next == Next::Room => (),
+            _ = writer.writable(), if next == Next::Writable => (),
             () = until(next) => (),
         }
     }
@@ -206,9 +206,9 @@ async fn until(next: Next) {
 }
 
 /// Waits for the next random reset.
-async fn random_reset(mut rng: ChaCha8Rng, mut orders: Orders) -> BreakCause {
+async fn random_reset(mut rng: ChaCha8Rng, mut configs: ConfigReceiver) -> BreakCause {
     loop {
-        let per_second = orders.borrow_and_update().shape.resets_per_second;
+        let per_second = configs.borrow_and_update().shape.resets_per_second;
         let next_reset = async {
             match per_second {
                 0.0 => std::future::pending().await,
@@ -217,8 +217,8 @@ async fn random_reset(mut rng: ChaCha8Rng, mut orders: Orders) -> BreakCause {
         };
         tokio::select! {
             biased;
-            changed = orders.changed() => if changed.is_err() { return BreakCause::Cut },
-            () = next_reset => return BreakCause::Chance,
+            changed = configs.changed() => if changed.is_err() { return BreakCause::Cut },
+            () = next_reset => return BreakCause::Random,
         }
     }
 }
@@ -228,20 +228,20 @@ fn closed(_: watch::error::RecvError) -> BreakCause {
 }
 
 /// Resets both sides, so that neither sees a graceful close.
-async fn end(
+async fn reset_both(
     client: &TcpStream,
     target: Option<&TcpStream>,
-    broken: BreakCause,
+    cause: BreakCause,
     shared: &LinkContext,
 ) {
-    if broken == BreakCause::Target {
+    if cause == BreakCause::Target {
         shared.settle().await;
     }
-    Tally::one(match broken {
-        BreakCause::Client | BreakCause::Target => &shared.tally.resets_mirrored,
-        BreakCause::Cut => &shared.tally.resets_by_cut,
-        BreakCause::Chance => &shared.tally.resets_by_chance,
-        BreakCause::Loss => &shared.tally.resets_by_loss,
+    AtomicCounters::increment(match cause {
+        BreakCause::Client | BreakCause::Target => &shared.counters.resets_mirrored,
+        BreakCause::Cut => &shared.counters.resets_by_cut,
+        BreakCause::Random => &shared.counters.resets_by_chance,
+        BreakCause::Loss => &shared.counters.resets_by_loss,
     });
     for stream in [Some(client), target].into_iter().flatten() {
         // This fails if the connection is already gone, in which case there is nothing to reset.

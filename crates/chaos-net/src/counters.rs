@@ -17,12 +17,12 @@ macro_rules! counters {
 
         /// The live counters of a running link.
         #[derive(Debug, Default)]
-        pub(crate) struct Tally {
+        pub(crate) struct AtomicCounters {
             $(pub(crate) $name: AtomicU64,)*
         }
 
-        impl Tally {
-            pub(crate) fn counters(&self) -> Counters {
+        impl AtomicCounters {
+            pub(crate) fn snapshot(&self) -> Counters {
                 Counters { $($name: self.$name.load(Ordering::Relaxed),)* }
             }
         }
@@ -105,7 +105,7 @@ counters! {
     errors,
 }
 
-impl Tally {
+impl AtomicCounters {
     pub(crate) fn add(counter: &AtomicU64, count: usize) {
         counter.fetch_add(count as u64, Ordering::Relaxed);
     }
@@ -115,7 +115,7 @@ impl Tally {
         assert!(before >= count as u64, "counter underflow: {before} - {count}");
     }
 
-    pub(crate) fn one(counter: &AtomicU64) {
+    pub(crate) fn increment(counter: &AtomicU64) {
         Self::add(counter, 1);
     }
 }

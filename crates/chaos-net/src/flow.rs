@@ -15,10 +15,10 @@ use rand::rngs::ChaCha8Rng;
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::time::Instant;
 
-use crate::counters::Tally;
+use crate::counters::AtomicCounters;
 use crate::hold::HoldTimer;
 use crate::shape::{Direction, Shape};
-use crate::shared::{LinkContext, Order};
+use crate::shared::{LinkConfig, LinkContext};
 use crate::throttle::Wait;
 
 /// Buffer size per connection and direction, in bytes.
@@ -46,7 +46,7 @@ pub(crate) enum BreakCause {
     /// The link is refusing connections, or was removed.
     Cut,
     /// The shape injected a random reset.
-    Chance,
+    Random,
     /// A chunk was lost too many times.
     Loss,
 }
@@ -59,7 +59,7 @@ pub(crate) enum Next {
     /// The link must be healed.
     Heal,
     /// The receiver's socket must become writable.
-    Room,
+    Writable,
     /// The next chunk is due at this time.
     Time(Instant),
     /// No event. All bytes have been written, and the close is due.
@@ -93,7 +93,7 @@ struct End {
 #[derive(Debug)]
 pub(crate) struct Flow {
     direction: Direction,
-    order: Order,
+    config: LinkConfig,
     rng: ChaCha8Rng,
     shared: Arc<LinkContext>,
     bytes: VecDeque<u8>,
@@ -106,13 +106,13 @@ pub(crate) struct Flow {
 impl Flow {
     pub(crate) fn new(
         direction: Direction,
-        order: Order,
+        config: LinkConfig,
         rng: ChaCha8Rng,
         shared: Arc<LinkContext>,
     ) -> Self {
         Self {
             direction,
-            order,
+            config,
             rng,
             shared,
             bytes: VecDeque::new(),
@@ -124,7 +124,7 @@ impl Flow {
     }
 
     /// Whether the flow can read more from the sender.
-    pub(crate) fn has_room(&self) -> bool {
+    pub(crate) fn has_capacity(&self) -> bool {
         self.end.is_none() && self.bytes.len() < HELD_MAX && self.chunks.len() < CHUNKS_MAX
     }
 
@@ -135,7 +135,7 @@ impl Flow {
 
     /// Counts a close that was forwarded to the receiver.
     pub(crate) fn count_close(&self) {
-        Tally::one(&self.shared.tally.closes_mirrored);
+        AtomicCounters::increment(&self.shared.counters.closes_mirrored);
     }
 
     /// The cause to report if the receiver broke the connection.
@@ -150,29 +150,29 @@ impl Flow {
 
     /// Applies a new shape. Buffered chunks are rescheduled as if they had arrived under it, but
     /// cannot be lost again.
-    pub(crate) fn apply(&mut self, order: Order) {
-        if order == self.order {
+    pub(crate) fn apply(&mut self, config: LinkConfig) {
+        if config == self.config {
             return;
         }
-        let hung = self.order.shape.hangs(self.direction);
-        self.order = order;
-        if order.hold.is_none() {
+        let hung = self.config.shape.hangs(self.direction);
+        self.config = config;
+        if config.hold.is_none() {
             self.hold_timer = HoldTimer::default();
         }
-        if order.shape.hangs(self.direction) && !hung {
-            Tally::add(&self.shared.tally.bytes_held_total, self.bytes.len());
+        if config.shape.hangs(self.direction) && !hung {
+            AtomicCounters::add(&self.shared.counters.bytes_held_total, self.bytes.len());
         }
 
         let mut latest = None;
         // One delay for each chunk, and one for the end of the stream.
-        let late: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.draw_delay()).collect();
-        for (chunk, late) in self.chunks.iter_mut().zip(&late) {
-            chunk.due = (chunk.arrived + *late).max(latest.unwrap_or(chunk.arrived));
+        let delays: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.draw_delay()).collect();
+        for (chunk, delay) in self.chunks.iter_mut().zip(&delays) {
+            chunk.due = (chunk.arrived + *delay).max(latest.unwrap_or(chunk.arrived));
             chunk.doomed = false;
             latest = Some(chunk.due);
         }
         if let Some(end) = &mut self.end {
-            end.due = (end.arrived + late[late.len() - 1]).max(latest.unwrap_or(end.arrived));
+            end.due = (end.arrived + delays[delays.len() - 1]).max(latest.unwrap_or(end.arrived));
         }
     }
 
@@ -182,8 +182,8 @@ impl Flow {
         reader: &ReadHalf<'_>,
         writer: Option<&WriteHalf<'_>>,
     ) -> Result<(), BreakCause> {
-        let room = CHUNK_MAX.min(HELD_MAX - self.bytes.len());
-        let count = match reader.try_read(&mut self.scratch[..room]) {
+        let capacity = CHUNK_MAX.min(HELD_MAX - self.bytes.len());
+        let count = match reader.try_read(&mut self.scratch[..capacity]) {
             Ok(0) => {
                 self.note_end(false);
                 return Ok(());
@@ -195,21 +195,21 @@ impl Flow {
                 return Ok(());
             }
         };
-        Tally::add(&self.shared.tally.bytes_read, count);
-        if let Some(hold) = self.order.hold
+        AtomicCounters::add(&self.shared.counters.bytes_read, count);
+        if let Some(hold) = self.config.hold
             && self.hold_timer.draw(hold, Instant::now(), &mut self.rng)
         {
-            Tally::one(&self.shared.tally.chunks_stalled);
+            AtomicCounters::increment(&self.shared.counters.chunks_stalled);
         }
 
-        let has_faults = self.order.shape != Shape::default() || self.order.hold.is_some();
+        let has_faults = self.config.shape != Shape::default() || self.config.hold.is_some();
         let clear = self.bytes.is_empty() && !has_faults;
         let written = match writer {
             Some(writer) if clear => match writer.try_write(&self.scratch[..count]) {
                 Ok(written) => written,
                 Err(error) if is_retry(&error) => 0,
                 Err(_) => {
-                    Tally::add(&self.shared.tally.bytes_discarded, count);
+                    AtomicCounters::add(&self.shared.counters.bytes_discarded, count);
                     return Err(self.by_receiver());
                 }
             },
@@ -232,7 +232,7 @@ impl Flow {
     /// Writes all due bytes to the receiver, and returns the next event to wait for.
     pub(crate) fn deliver(&mut self, writer: &WriteHalf<'_>) -> Result<Next, BreakCause> {
         loop {
-            if self.order.shape.hangs(self.direction) {
+            if self.config.shape.hangs(self.direction) {
                 return Ok(Next::Heal);
             }
             if self.chunks.is_empty() && self.end.is_none() {
@@ -250,7 +250,7 @@ impl Flow {
                 return Err(BreakCause::Loss);
             }
             match self.deliver_some(now, writer)? {
-                Some(Next::Room) if self.end.is_some_and(|end| end.reset) => {
+                Some(Next::Writable) if self.end.is_some_and(|end| end.reset) => {
                     // The sender has reset the connection, so the rest could never be
                     // retransmitted.
                     return Err(self.by_sender());
@@ -270,15 +270,15 @@ impl Flow {
         let chunk = self.chunks.front_mut().expect("the caller checked for a chunk");
         let (front, _) = self.bytes.as_slices();
         let want = chunk.left.min(front.len());
-        let shape = &self.order.shape;
+        let shape = &self.config.shape;
         let mut locked_throttle = None;
         let mut granted = want;
-        if shape.hits(self.direction) && (shape.rate.is_some() || shape.stall.is_some()) {
+        if shape.affects(self.direction) && (shape.rate.is_some() || shape.stall.is_some()) {
             let mut throttle = self.shared.throttle(self.direction);
-            match throttle.permit(now, self.order.generation, shape, want) {
+            match throttle.permit(now, self.config.generation, shape, want) {
                 Ok(bytes) => granted = bytes,
                 Err(why) => {
-                    return Ok(Some(Next::Time(count_wait(&self.shared.tally, chunk, why))));
+                    return Ok(Some(Next::Time(count_wait(&self.shared.counters, chunk, why))));
                 }
             }
             locked_throttle = Some(throttle);
@@ -290,10 +290,10 @@ impl Flow {
             Err(_) => return Err(self.by_receiver()),
         };
         if let Some(mut throttle) = locked_throttle {
-            throttle.give_back(granted - written);
+            throttle.refund(granted - written);
         }
         if written == 0 {
-            return Ok(Some(Next::Room));
+            return Ok(Some(Next::Writable));
         }
 
         chunk.left -= written;
@@ -304,7 +304,7 @@ impl Flow {
         if self.bytes.is_empty() && self.bytes.capacity() > CHUNK_MAX {
             self.bytes = VecDeque::new();
         }
-        Tally::subtract(&self.shared.tally.bytes_held_now, written);
+        AtomicCounters::subtract(&self.shared.counters.bytes_held_now, written);
         self.count_delivered(written);
         Ok(None)
     }
@@ -323,18 +323,18 @@ impl Flow {
     /// Appends newly read bytes to the buffer.
     fn buffer(&mut self, from: usize, to: usize) {
         let arrived = Instant::now();
-        let tally = &self.shared.tally;
-        Tally::add(&tally.bytes_held_now, to - from);
-        if self.order.shape.hangs(self.direction) {
-            Tally::add(&tally.bytes_held_total, to - from);
+        let counters = &self.shared.counters;
+        AtomicCounters::add(&counters.bytes_held_now, to - from);
+        if self.config.shape.hangs(self.direction) {
+            AtomicCounters::add(&counters.bytes_held_total, to - from);
         }
         let (loss_delay, losses) = self.draw_losses();
-        let late = self.draw_delay() + loss_delay;
-        let due = (arrived + late).max(self.due_last().unwrap_or(arrived));
-        let tally = &self.shared.tally;
-        Tally::add(&tally.chunks_lost, losses as usize);
+        let delay = self.draw_delay() + loss_delay;
+        let due = (arrived + delay).max(self.due_last().unwrap_or(arrived));
+        let counters = &self.shared.counters;
+        AtomicCounters::add(&counters.chunks_lost, losses as usize);
         if arrived < due {
-            Tally::one(&tally.chunks_delayed);
+            AtomicCounters::increment(&counters.chunks_delayed);
         }
         let doomed = losses == LOSSES_MAX;
         self.bytes.extend(&self.scratch[from..to]);
@@ -350,8 +350,8 @@ impl Flow {
 
     /// Samples a chunk's delay, excluding retransmissions.
     fn draw_delay(&mut self) -> Duration {
-        let shape = self.order.shape;
-        if !shape.hits(self.direction) {
+        let shape = self.config.shape;
+        if !shape.affects(self.direction) {
             return Duration::ZERO;
         }
         if shape.jitter.is_zero() {
@@ -362,17 +362,17 @@ impl Flow {
 
     /// Samples how many times a chunk is lost, and the resulting retransmission delay.
     fn draw_losses(&mut self) -> (Duration, u32) {
-        let shape = self.order.shape;
-        let mut late = Duration::ZERO;
+        let shape = self.config.shape;
+        let mut delay = Duration::ZERO;
         let mut losses = 0;
-        if !shape.hits(self.direction) || shape.loss == 0.0 {
-            return (late, losses);
+        if !shape.affects(self.direction) || shape.loss == 0.0 {
+            return (delay, losses);
         }
         while losses < LOSSES_MAX && self.rng.random_bool(shape.loss) {
-            late += RETRANSMISSION * 2_u32.pow(losses);
+            delay += RETRANSMISSION * 2_u32.pow(losses);
             losses += 1;
         }
-        (late, losses)
+        (delay, losses)
     }
 
     fn due_last(&self) -> Option<Instant> {
@@ -380,28 +380,31 @@ impl Flow {
     }
 
     fn count_delivered(&self, bytes: usize) {
-        let tally = &self.shared.tally;
+        let counters = &self.shared.counters;
         let towards = self.direction == Direction::Towards;
-        Tally::add(if towards { &tally.bytes_towards } else { &tally.bytes_back }, bytes);
+        AtomicCounters::add(
+            if towards { &counters.bytes_towards } else { &counters.bytes_back },
+            bytes,
+        );
     }
 }
 
 impl Drop for Flow {
     fn drop(&mut self) {
-        Tally::subtract(&self.shared.tally.bytes_held_now, self.bytes.len());
-        Tally::add(&self.shared.tally.bytes_discarded, self.bytes.len());
+        AtomicCounters::subtract(&self.shared.counters.bytes_held_now, self.bytes.len());
+        AtomicCounters::add(&self.shared.counters.bytes_discarded, self.bytes.len());
     }
 }
 
 /// Counts a throttled chunk, once per reason, and returns when it may proceed.
-fn count_wait(tally: &Tally, chunk: &mut Chunk, wait: Wait) -> Instant {
+fn count_wait(counters: &AtomicCounters, chunk: &mut Chunk, wait: Wait) -> Instant {
     let (noted, counter, until) = match wait {
-        Wait::Rate(until) => (&mut chunk.limited, &tally.chunks_limited, until),
-        Wait::Pause(until) => (&mut chunk.stalled, &tally.chunks_stalled, until),
+        Wait::Rate(until) => (&mut chunk.limited, &counters.chunks_limited, until),
+        Wait::Pause(until) => (&mut chunk.stalled, &counters.chunks_stalled, until),
     };
     if !*noted {
         *noted = true;
-        Tally::one(counter);
+        AtomicCounters::increment(counter);
     }
     until
 }

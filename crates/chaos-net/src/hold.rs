@@ -42,10 +42,10 @@ impl HoldTimer {
             Some(silence) if silence < LONG_SILENCE => silence.div_duration_f64(INTERVAL),
             _ => AFTER_SILENCE,
         };
-        let begins = rng.random_bool(probability);
-        let length = if begins { rng.random_range(hold.min..=hold.max) } else { Duration::ZERO };
+        let starts = rng.random_bool(probability);
+        let length = if starts { rng.random_range(hold.min..=hold.max) } else { Duration::ZERO };
         self.previous = Some(now + length);
-        begins
+        starts
     }
 
     /// When the current hold expires, if there is one.

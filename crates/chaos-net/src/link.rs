@@ -12,11 +12,11 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::{JoinError, JoinSet};
 use tokio::time::{sleep, timeout};
 
-use crate::connection::carry;
-use crate::counters::Tally;
+use crate::connection::proxy_connection;
+use crate::counters::AtomicCounters;
 use crate::shape::Cut;
-use crate::shared::{LinkContext, Order, PortState};
-use crate::target::{DIAL_EVERY, Mirroring, assume_target, watch_target};
+use crate::shared::{LinkConfig, LinkContext, PortState};
+use crate::target::{DIAL_INTERVAL, Mirroring, assume_target, watch_target};
 
 /// Maximum number of open connections per link. Additional connections wait in the listen backlog.
 pub const CONNECTIONS_MAX: usize = 1024;
@@ -47,7 +47,7 @@ impl Port {
 
 /// Closes the port. Dropping the listener is not enough: a forked child holds a copy until it calls
 /// `exec`, and the kernel would keep accepting connections.
-pub(crate) fn shut(listener: &TcpListener) {
+pub(crate) fn close_listener(listener: &TcpListener) {
     // On systems that do not support this call, dropping the listener has to suffice.
     rustix::net::shutdown(listener, rustix::net::Shutdown::Read).ok();
 }
@@ -60,14 +60,14 @@ fn bound(address: SocketAddr) -> io::Result<TcpSocket> {
 }
 
 /// The source of a link's connections.
-pub(crate) enum Entrance {
+pub(crate) enum Ingress {
     /// A dedicated port, with its listener while the port is open.
     Own(Port, Option<TcpListener>),
     /// A port shared by several links. Its task accepts and dispatches the connections.
     Shared(mpsc::Receiver<TcpStream>),
 }
 
-impl Entrance {
+impl Ingress {
     /// Whether connections can arrive. With a shared port they always can, because the link applies
     /// its shape after the connections were accepted.
     fn is_open(&self) -> bool {
@@ -92,60 +92,60 @@ impl Entrance {
 
 /// The parameters of a link's task.
 pub(crate) struct LinkTask {
-    pub(crate) entrance: Entrance,
+    pub(crate) ingress: Ingress,
     pub(crate) mirroring: Mirroring,
     pub(crate) seed: u64,
     /// Closed to shut the link down.
-    pub(crate) orders: watch::Receiver<Order>,
+    pub(crate) configs: watch::Receiver<LinkConfig>,
     pub(crate) state: watch::Sender<PortState>,
-    pub(crate) questions: mpsc::Receiver<oneshot::Sender<bool>>,
+    pub(crate) probes: mpsc::Receiver<oneshot::Sender<bool>>,
     pub(crate) shared: Arc<LinkContext>,
 }
 
 /// Runs a link until `configs` is closed.
 pub(crate) async fn serve(link: LinkTask) {
-    let LinkTask { entrance, mirroring, seed, orders, state, questions, shared } = link;
+    let LinkTask { ingress, mirroring, seed, configs, state, probes, shared } = link;
     let (sender, accepts) = watch::channel(None);
     let rng = ChaCha8Rng::seed_from_u64(seed);
     let connections = JoinSet::new();
-    let mut gate = Gate { entrance, rng, orders, state, accepts, shared, connections };
-    let shared = Arc::clone(&gate.shared);
+    let mut acceptor = Acceptor { ingress, rng, configs, state, accepts, shared, connections };
+    let shared = Arc::clone(&acceptor.shared);
     let watcher = async {
         match mirroring {
-            Mirroring::On => watch_target(&shared, questions, sender).await,
-            Mirroring::Off => assume_target(questions, sender).await,
+            Mirroring::On => watch_target(&shared, probes, sender).await,
+            Mirroring::Off => assume_target(probes, sender).await,
         }
     };
     tokio::select! {
         never = watcher => match never {},
-        () = gate.run() => (),
+        () = acceptor.run() => (),
     }
 }
 
 /// A link's port and its connections.
-struct Gate {
-    entrance: Entrance,
+struct Acceptor {
+    ingress: Ingress,
     rng: ChaCha8Rng,
-    orders: watch::Receiver<Order>,
+    configs: watch::Receiver<LinkConfig>,
     state: watch::Sender<PortState>,
     accepts: watch::Receiver<Option<bool>>,
     shared: Arc<LinkContext>,
     connections: JoinSet<()>,
 }
 
-impl Gate {
+impl Acceptor {
     async fn run(&mut self) {
         loop {
-            let order = *self.orders.borrow_and_update();
+            let config = *self.configs.borrow_and_update();
             let target_accepts = *self.accepts.borrow_and_update();
-            let cut = order.shape.cut;
+            let cut = config.shape.cut;
             let wanted = match cut {
                 Cut::None => target_accepts == Some(true),
                 Cut::Hang => true,
                 Cut::Refuse => false,
             };
             self.open_or_close(wanted, cut).await;
-            let open = self.entrance.is_open();
+            let open = self.ingress.is_open();
             let is_forced = cut != Cut::None;
             let failed = wanted && !open;
             self.state.send_modify(|state| {
@@ -159,42 +159,42 @@ impl Gate {
             });
             if cut == Cut::Refuse {
                 // The connections received the same configuration, and terminate on their own.
-                while let Some(ended) = self.connections.join_next().await {
-                    resume_panic(ended);
+                while let Some(result) = self.connections.join_next().await {
+                    resume_panic(result);
                 }
             }
-            self.state.send_modify(|state| state.generation = order.generation);
+            self.state.send_modify(|state| state.generation = config.generation);
             if self.wait(failed).await.is_err() {
                 break;
             }
         }
 
-        if let Entrance::Own(_, listener) = &mut self.entrance
+        if let Ingress::Own(_, listener) = &mut self.ingress
             && let Some(listener) = listener.take()
         {
-            shut(&listener);
+            close_listener(&listener);
         }
         self.state.send_modify(|state| {
             state.open = false;
             state.is_forced = true;
         });
-        while let Some(ended) = self.connections.join_next().await {
-            resume_panic(ended);
+        while let Some(result) = self.connections.join_next().await {
+            resume_panic(result);
         }
     }
 
     /// Accepts connections until the port state must change. Returns an error on shutdown.
     async fn wait(&mut self, failed: bool) -> Result<(), watch::error::RecvError> {
         loop {
-            let room = self.connections.len() < CONNECTIONS_MAX;
+            let has_capacity = self.connections.len() < CONNECTIONS_MAX;
             tokio::select! {
                 biased;
-                changed = self.orders.changed() => return changed,
+                changed = self.configs.changed() => return changed,
                 // The sender lives as long as this task, so this channel never closes.
                 changed = self.accepts.changed() => return changed,
-                Some(ended) = self.connections.join_next() => resume_panic(ended),
-                accepted = self.entrance.accept(), if room => self.on_accept(accepted).await,
-                () = sleep(DIAL_EVERY), if failed => return Ok(()),
+                Some(result) = self.connections.join_next() => resume_panic(result),
+                accepted = self.ingress.accept(), if has_capacity => self.on_accept(accepted).await,
+                () = sleep(DIAL_INTERVAL), if failed => return Ok(()),
             }
         }
     }
@@ -206,21 +206,26 @@ impl Gate {
                 // soon.
                 drop(stream.set_nodelay(true));
                 let seed = self.rng.random();
-                let orders = self.orders.clone();
-                self.connections.spawn(carry(stream, seed, orders, Arc::clone(&self.shared)));
+                let configs = self.configs.clone();
+                self.connections.spawn(proxy_connection(
+                    stream,
+                    seed,
+                    configs,
+                    Arc::clone(&self.shared),
+                ));
             }
             Err(error) => {
                 // Back off: an immediate retry would not help with errors such as "too many open
                 // files".
                 self.shared.report("could not accept a connection", &error);
-                sleep(DIAL_EVERY).await;
+                sleep(DIAL_INTERVAL).await;
             }
         }
     }
 
     async fn open_or_close(&mut self, wanted: bool, cut: Cut) {
-        let Entrance::Own(port, listener) = &mut self.entrance else { return };
-        let tally = &self.shared.tally;
+        let Ingress::Own(port, listener) = &mut self.ingress else { return };
+        let counters = &self.shared.counters;
         if wanted && listener.is_none() {
             match port.open() {
                 Ok(open) => *listener = Some(open),
@@ -230,23 +235,23 @@ impl Gate {
                 }
             }
         } else if !wanted && let Some(listener) = listener.take() {
-            shut(&listener);
+            close_listener(&listener);
             drop(listener);
-            Tally::one(&tally.closures);
+            AtomicCounters::increment(&counters.closures);
             if cut == Cut::None {
-                Tally::one(&tally.closures_mirrored);
+                AtomicCounters::increment(&counters.closures_mirrored);
             }
             let address = port.address;
-            self.see_refusal(address).await;
+            self.verify_closed(address).await;
         }
     }
 
     /// Dials the closed port to prove that it refuses connections. The kernel refuses them, so the
     /// link cannot observe this otherwise.
-    async fn see_refusal(&self, address: SocketAddr) {
-        match timeout(DIAL_EVERY * 100, TcpStream::connect(address)).await {
+    async fn verify_closed(&self, address: SocketAddr) {
+        match timeout(DIAL_INTERVAL * 100, TcpStream::connect(address)).await {
             Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
-                Tally::one(&self.shared.tally.refusals_seen);
+                AtomicCounters::increment(&self.shared.counters.refusals_seen);
             }
             Ok(Err(error)) => self.shared.report("could not dial the closed port", &error),
             Ok(Ok(_)) => {
@@ -260,8 +265,8 @@ impl Gate {
 }
 
 /// Connection tasks are never aborted while their link is running, so an error here is a panic.
-fn resume_panic(ended: Result<(), JoinError>) {
-    if let Err(error) = ended {
+fn resume_panic(result: Result<(), JoinError>) {
+    if let Err(error) = result {
         std::panic::resume_unwind(error.into_panic());
     }
 }
@@ -275,14 +280,14 @@ mod tests {
     /// A closed port refuses connections even if a copy of the listener exists, and the link can
     /// open it again.
     #[tokio::test]
-    async fn a_port_that_is_shut_refuses() {
+    async fn closed_port_refuses_connections() {
         let port = Port::reserve("127.0.0.1:0".parse().unwrap()).unwrap();
         let mut copies = Vec::new();
         for _ in 0..3 {
             let listener = port.open().unwrap();
             TcpStream::connect(port.address).await.unwrap();
             copies.push(listener.as_fd().try_clone_to_owned().unwrap());
-            shut(&listener);
+            close_listener(&listener);
             drop(listener);
             let error = TcpStream::connect(port.address).await.unwrap_err();
             assert_eq!(error.kind(), io::ErrorKind::ConnectionRefused);

@@ -14,9 +14,9 @@ use tokio::time::timeout;
 
 use crate::counters::Counters;
 use crate::hold::Hold;
-use crate::link::{Entrance, LinkTask, Port, serve};
+use crate::link::{Ingress, LinkTask, Port, serve};
 use crate::shape::Shape;
-use crate::shared::{LinkContext, Order, PortState};
+use crate::shared::{LinkConfig, LinkContext, PortState};
 use crate::shared_port::{SharedPort, Who, serve_shared};
 use crate::target::Mirroring;
 
@@ -114,7 +114,7 @@ pub struct Net {
 struct Handle {
     address: SocketAddr,
     /// Dropping this sender shuts the link down.
-    orders: watch::Sender<Order>,
+    configs: watch::Sender<LinkConfig>,
     state: watch::Receiver<PortState>,
     shared: Arc<LinkContext>,
 }
@@ -157,7 +157,7 @@ impl Net {
         let port = Port::reserve(listen);
         let port = port.map_err(|source| NetError::Listen { link, address: listen, source })?;
         let address = port.address;
-        self.start_link(link, address, target, Entrance::Own(port, None)).await?;
+        self.start_link(link, address, target, Ingress::Own(port, None)).await?;
         Ok(address)
     }
 
@@ -184,16 +184,16 @@ impl Net {
         let mut links = BTreeMap::new();
         for &from in from {
             let (to_link, arrivals) = mpsc::channel(ARRIVALS_MAX);
-            self.start_link(Link::new(from, to), address, target, Entrance::Shared(arrivals))
+            self.start_link(Link::new(from, to), address, target, Ingress::Shared(arrivals))
                 .await?;
             links.insert(from, to_link);
         }
         let (close, open) = watch::channel(());
-        let (ask, questions) = mpsc::channel(1);
+        let (probe_sender, probes) = mpsc::channel(1);
         let (_state, opened) = watch::channel(PortState::default());
-        let shared = Arc::new(LinkContext::new(target, self.seed, ask, opened));
+        let shared = Arc::new(LinkContext::new(target, self.seed, probe_sender, opened));
         self.shared_ports.lock().push(close);
-        let port = SharedPort { port, who, links, open, questions, shared };
+        let port = SharedPort { port, who, links, open, probes, shared };
         self.tasks.lock().spawn(serve_shared(port));
         Ok(address)
     }
@@ -203,21 +203,22 @@ impl Net {
         link: Link,
         address: SocketAddr,
         target: SocketAddr,
-        entrance: Entrance,
+        ingress: Ingress,
     ) -> Result<(), NetError> {
-        let (ask, questions) = mpsc::channel(64);
-        let (order, orders) = watch::channel(Order { generation: 1, ..Order::default() });
+        let (probe_sender, probes) = mpsc::channel(64);
+        let (config, configs) =
+            watch::channel(LinkConfig { generation: 1, ..LinkConfig::default() });
         let (state, mut opened) = watch::channel(PortState::default());
         let seed = link_seed(self.seed, link);
-        let shared = Arc::new(LinkContext::new(target, seed, ask, opened.clone()));
+        let shared = Arc::new(LinkContext::new(target, seed, probe_sender, opened.clone()));
         let handle =
-            Handle { address, orders: order, state: opened.clone(), shared: Arc::clone(&shared) };
+            Handle { address, configs: config, state: opened.clone(), shared: Arc::clone(&shared) };
         {
             let mut links = self.links.lock();
             if links.contains_key(&link) {
                 return Err(NetError::Known(link));
             }
-            let has_own_port = matches!(entrance, Entrance::Own(..));
+            let has_own_port = matches!(ingress, Ingress::Own(..));
             if has_own_port && links.values().any(|other| other.address == address) {
                 // The kernel lets two links bind the same port as long as neither listens.
                 let source = io::ErrorKind::AddrInUse.into();
@@ -225,7 +226,7 @@ impl Net {
             }
             links.insert(link, handle);
             let mirroring = self.mirroring;
-            let task = LinkTask { entrance, mirroring, seed, orders, state, questions, shared };
+            let task = LinkTask { ingress, mirroring, seed, configs, state, probes, shared };
             self.tasks.lock().spawn(serve(task));
         }
         let ready =
@@ -259,9 +260,9 @@ impl Net {
             for (link, shape) in shapes {
                 let handle = &links[link];
                 let mut generation = 0;
-                handle.orders.send_modify(|order| {
-                    generation = order.generation + 1;
-                    *order = Order { generation, shape: *shape, ..*order };
+                handle.configs.send_modify(|config| {
+                    generation = config.generation + 1;
+                    *config = LinkConfig { generation, shape: *shape, ..*config };
                 });
                 changed.push((*link, generation, handle.state.clone(), Arc::clone(&handle.shared)));
             }
@@ -287,8 +288,8 @@ impl Net {
         for (link, handle) in &*self.links.lock() {
             let hold = hold_of(*link);
             handle
-                .orders
-                .send_if_modified(|order| std::mem::replace(&mut order.hold, hold) != hold);
+                .configs
+                .send_if_modified(|config| std::mem::replace(&mut config.hold, hold) != hold);
         }
     }
 
@@ -306,7 +307,7 @@ impl Net {
 
     /// The counters of a link, or `None` if the link does not exist.
     pub fn counters(&self, link: Link) -> Option<Counters> {
-        self.links.lock().get(&link).map(|handle| handle.shared.tally.counters())
+        self.links.lock().get(&link).map(|handle| handle.shared.counters.snapshot())
     }
 
     /// The state of a link, or `None` if the link does not exist.
@@ -316,11 +317,11 @@ impl Net {
             Status {
                 address: handle.address,
                 target: handle.shared.target,
-                shape: handle.orders.borrow().shape,
+                shape: handle.configs.borrow().shape,
                 open: state.open,
                 target_accepts: state.target_accepts == Some(true),
                 trouble: handle.shared.trouble(),
-                counters: handle.shared.tally.counters(),
+                counters: handle.shared.counters.snapshot(),
             }
         })
     }
@@ -328,10 +329,10 @@ impl Net {
     /// Removes a link, waits until its open connections are reset, and returns its counters.
     pub async fn remove(&self, link: Link) -> Result<Counters, NetError> {
         let handle = self.links.lock().remove(&link).ok_or(NetError::Unknown(link))?;
-        let counters = end(handle).await;
+        let counters = stop_link(handle).await;
         let mut tasks = self.tasks.lock();
-        while let Some(ended) = tasks.try_join_next() {
-            resume_panic(ended);
+        while let Some(result) = tasks.try_join_next() {
+            resume_panic(result);
         }
         Ok(counters)
     }
@@ -342,23 +343,23 @@ impl Net {
         let links = std::mem::take(&mut *self.links.lock());
         drop(links);
         let mut tasks = std::mem::take(&mut *self.tasks.lock());
-        while let Some(ended) = tasks.join_next().await {
-            resume_panic(ended);
+        while let Some(result) = tasks.join_next().await {
+            resume_panic(result);
         }
     }
 }
 
-async fn end(handle: Handle) -> Counters {
-    let Handle { orders, mut state, shared, .. } = handle;
-    drop(orders);
+async fn stop_link(handle: Handle) -> Counters {
+    let Handle { configs, mut state, shared, .. } = handle;
+    drop(configs);
     // The link's task owns the sender of `state`, so this waits for the task to exit.
     while state.changed().await.is_ok() {}
-    shared.tally.counters()
+    shared.counters.snapshot()
 }
 
 /// Link tasks are aborted only when the `Net` is dropped, so an error here is a panic.
-fn resume_panic(ended: Result<(), tokio::task::JoinError>) {
-    if let Err(error) = ended {
+fn resume_panic(result: Result<(), tokio::task::JoinError>) {
+    if let Err(error) = result {
         std::panic::resume_unwind(error.into_panic());
     }
 }

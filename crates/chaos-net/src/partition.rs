@@ -109,8 +109,8 @@ pub fn halves(nodes: &Group, place: Place, seed: u64) -> [Group; 2] {
     let few = order.len() / 2;
     match place {
         Place::Anywhere => (),
-        Place::Minority(node) => bring(&mut order, node, 0),
-        Place::Majority(node) => bring(&mut order, node, few),
+        Place::Minority(node) => move_to(&mut order, node, 0),
+        Place::Majority(node) => move_to(&mut order, node, few),
     }
     let more = order.split_off(few);
     [order.into_iter().collect(), more.into_iter().collect()]
@@ -181,7 +181,7 @@ fn shuffled(nodes: &Group, seed: u64) -> Vec<u64> {
     order
 }
 
-fn bring(order: &mut [u64], node: u64, to: usize) {
+fn move_to(order: &mut [u64], node: u64, to: usize) {
     if let Some(at) = order.iter().position(|id| *id == node) {
         order.swap(at, to);
     }

@@ -122,7 +122,7 @@ impl Shape {
     }
 
     /// Whether the faults affect bytes in this direction.
-    pub(crate) fn hits(&self, direction: Direction) -> bool {
+    pub(crate) fn affects(&self, direction: Direction) -> bool {
         match self.side {
             Side::Both => true,
             Side::Towards => direction == Direction::Towards,
@@ -132,7 +132,7 @@ impl Shape {
 
     /// Whether the link holds back the bytes in this direction.
     pub(crate) fn hangs(&self, direction: Direction) -> bool {
-        self.cut == Cut::Hang && self.hits(direction)
+        self.cut == Cut::Hang && self.affects(direction)
     }
 }
 

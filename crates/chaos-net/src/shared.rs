@@ -7,14 +7,14 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 
-use crate::counters::Tally;
+use crate::counters::AtomicCounters;
 use crate::hold::Hold;
 use crate::shape::{Direction, Shape};
 use crate::throttle::Throttle;
 
 /// A link's desired configuration, with a generation that increases on each shape change.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(crate) struct Order {
+pub(crate) struct LinkConfig {
     pub(crate) generation: u64,
     pub(crate) shape: Shape,
     pub(crate) hold: Option<Hold>,
@@ -40,13 +40,13 @@ pub(crate) struct PortState {
 #[derive(Debug)]
 pub(crate) struct LinkContext {
     pub(crate) target: SocketAddr,
-    pub(crate) tally: Tally,
+    pub(crate) counters: AtomicCounters,
     towards: Mutex<Throttle>,
     back: Mutex<Throttle>,
     trouble: Mutex<Option<String>>,
     /// Requests a new probe from the task that watches the target. Senders wait if the channel is
     /// full, but the task responds quickly.
-    questions: mpsc::Sender<oneshot::Sender<bool>>,
+    probes: mpsc::Sender<oneshot::Sender<bool>>,
     state: watch::Receiver<PortState>,
 }
 
@@ -54,17 +54,17 @@ impl LinkContext {
     pub(crate) fn new(
         target: SocketAddr,
         seed: u64,
-        questions: mpsc::Sender<oneshot::Sender<bool>>,
+        probes: mpsc::Sender<oneshot::Sender<bool>>,
         state: watch::Receiver<PortState>,
     ) -> Self {
         let now = Instant::now();
         Self {
             target,
-            tally: Tally::default(),
+            counters: AtomicCounters::default(),
             towards: Mutex::new(Throttle::new(seed ^ 1, now)),
             back: Mutex::new(Throttle::new(seed ^ 2, now)),
             trouble: Mutex::new(None),
-            questions,
+            probes,
             state,
         }
     }
@@ -76,7 +76,7 @@ impl LinkContext {
 
     /// Records an error that was not caused by an injected fault.
     pub(crate) fn report(&self, what: &str, error: &std::io::Error) {
-        Tally::one(&self.tally.errors);
+        AtomicCounters::increment(&self.counters.errors);
         let mut trouble = self.trouble.lock();
         *trouble = Some(format!("{what}: {error}"));
     }
@@ -94,8 +94,8 @@ impl LinkContext {
     /// the proxy.
     pub(crate) async fn settle(&self) {
         let settled = async {
-            let (ask, answer) = oneshot::channel();
-            if self.questions.send(ask).await.is_err() || answer.await != Ok(false) {
+            let (probe_sender, response) = oneshot::channel();
+            if self.probes.send(probe_sender).await.is_err() || response.await != Ok(false) {
                 return;
             }
             let mut state = self.state.clone();
@@ -104,8 +104,8 @@ impl LinkContext {
         };
         // A target with a full backlog does not respond. The timeout keeps the connection from
         // waiting forever.
-        drop(timeout(SETTLE_MAX, settled).await);
+        drop(timeout(SETTLE_TIMEOUT, settled).await);
     }
 }
 
-const SETTLE_MAX: Duration = Duration::from_secs(1);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(1);

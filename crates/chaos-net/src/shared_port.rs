@@ -14,9 +14,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::link::{Port, shut};
+use crate::link::{Port, close_listener};
 use crate::shared::LinkContext;
-use crate::target::{DIAL_EVERY, watch_target};
+use crate::target::{DIAL_INTERVAL, watch_target};
 
 /// Maps a connection's source address to the node that opened it, if known. The function runs on a
 /// separate thread, so it may block.
@@ -33,18 +33,18 @@ pub(crate) struct SharedPort {
     pub(crate) links: BTreeMap<u64, mpsc::Sender<TcpStream>>,
     /// Closed to shut the port down.
     pub(crate) open: watch::Receiver<()>,
-    pub(crate) questions: mpsc::Receiver<oneshot::Sender<bool>>,
+    pub(crate) probes: mpsc::Receiver<oneshot::Sender<bool>>,
     pub(crate) shared: Arc<LinkContext>,
 }
 
 /// Routes connections to their links until `open` is closed. The port is open whenever the target's
 /// port is.
 pub(crate) async fn serve_shared(shared_port: SharedPort) {
-    let SharedPort { port, who, links, mut open, questions, shared } = shared_port;
+    let SharedPort { port, who, links, mut open, probes, shared } = shared_port;
     let (sender, accepts) = watch::channel(None);
     let mut router = ConnectionRouter { port, who, links, accepts, lookups: JoinSet::new() };
     tokio::select! {
-        never = watch_target(&shared, questions, sender) => match never {},
+        never = watch_target(&shared, probes, sender) => match never {},
         () = router.run(&shared) => (),
         // Nothing is ever sent on this channel, so this completes only when it closes.
         _ended = open.changed() => (),
@@ -75,23 +75,23 @@ impl ConnectionRouter {
                 }
             }
             let failed = wanted && listener.is_none();
-            let room = self.lookups.len() < LOOKUPS_MAX;
+            let has_capacity = self.lookups.len() < LOOKUPS_MAX;
             tokio::select! {
                 biased;
                 changed = self.accepts.changed() => if changed.is_err() { return },
-                Some(ended) = self.lookups.join_next() => {
-                    if let Err(error) = ended {
+                Some(result) = self.lookups.join_next() => {
+                    if let Err(error) = result {
                         std::panic::resume_unwind(error.into_panic());
                     }
                 }
-                accepted = accept(listener.as_ref()), if room => match accepted {
+                accepted = accept(listener.as_ref()), if has_capacity => match accepted {
                     Ok((stream, from)) => self.route(stream, from),
                     Err(error) => {
                         shared.report("could not accept a connection", &error);
-                        sleep(DIAL_EVERY).await;
+                        sleep(DIAL_INTERVAL).await;
                     }
                 },
-                () = sleep(DIAL_EVERY), if failed => (),
+                () = sleep(DIAL_INTERVAL), if failed => (),
             }
         }
     }
@@ -122,7 +122,7 @@ struct Listener(TcpListener);
 
 impl Drop for Listener {
     fn drop(&mut self) {
-        shut(&self.0);
+        close_listener(&self.0);
     }
 }
 

@@ -17,10 +17,10 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::shared::LinkContext;
 
 /// Retry interval for a target that refuses connections or closes them immediately.
-pub(crate) const DIAL_EVERY: Duration = Duration::from_millis(10);
+pub(crate) const DIAL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Timeout for a target that neither accepts nor refuses a connection.
-const DIAL_MAX: Duration = Duration::from_millis(500);
+const DIAL_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Whether a link's port mirrors the target's port. Mirroring requires an idle connection.
 #[derive(Clone, Copy, Debug)]
@@ -45,17 +45,17 @@ pub(crate) async fn dial(address: SocketAddr) -> io::Result<TcpStream> {
 /// Reports to `accepts` whether the target accepts connections. Never returns.
 pub(crate) async fn watch_target(
     shared: &LinkContext,
-    mut questions: mpsc::Receiver<oneshot::Sender<bool>>,
+    mut probes: mpsc::Receiver<oneshot::Sender<bool>>,
     accepts: watch::Sender<Option<bool>>,
 ) -> Infallible {
     let mut idle: Option<TcpStream> = None;
     let mut dialled: Option<Instant> = None;
     loop {
-        let question = tokio::select! {
-            question = questions.recv() => question,
+        let probe = tokio::select! {
+            probe = probes.recv() => probe,
             () = wait_for_redial(idle.as_ref(), dialled) => None,
         };
-        match timeout(DIAL_MAX, dial(shared.target)).await {
+        match timeout(DIAL_TIMEOUT, dial(shared.target)).await {
             Ok(Ok(stream)) => {
                 if let Some(old) = idle.replace(stream) {
                     // Best effort: avoid leaving a socket in TIME_WAIT.
@@ -81,20 +81,20 @@ pub(crate) async fn watch_target(
             }
         }
         dialled = Some(Instant::now());
-        if let Some(question) = question {
+        if let Some(probe) = probe {
             // The requester may have exited in the meantime.
-            question.send(accepts.borrow().unwrap_or(true)).ok();
+            probe.send(accepts.borrow().unwrap_or(true)).ok();
         }
     }
 }
 
 /// Reports to `accepts` that the target accepts connections, and never dials it. Never returns.
 pub(crate) async fn assume_target(
-    questions: mpsc::Receiver<oneshot::Sender<bool>>,
+    probes: mpsc::Receiver<oneshot::Sender<bool>>,
     accepts: watch::Sender<Option<bool>>,
 ) -> Infallible {
     // Drop the receiver, so that connections do not wait for a probe.
-    drop(questions);
+    drop(probes);
     accepts.send_replace(Some(true));
     std::future::pending().await
 }
@@ -115,6 +115,6 @@ async fn wait_for_redial(idle: Option<&TcpStream>, dialled: Option<Instant>) {
     }
     // Dial immediately the first time, or if the idle connection outlasted the interval.
     if let Some(dialled) = dialled {
-        sleep_until(dialled + DIAL_EVERY).await;
+        sleep_until(dialled + DIAL_INTERVAL).await;
     }
 }

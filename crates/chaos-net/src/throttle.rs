@@ -58,7 +58,7 @@ impl Throttle {
     }
 
     /// Refunds the tokens for bytes that the caller could not send.
-    pub(crate) fn give_back(&mut self, bytes: usize) {
+    pub(crate) fn refund(&mut self, bytes: usize) {
         self.bucket.tokens += as_f64(bytes);
     }
 
@@ -133,11 +133,11 @@ mod tests {
 
     /// The bucket never exceeds its rate and burst size, regardless of the request size.
     #[test]
-    fn a_bucket_keeps_the_rate() {
+    fn bucket_enforces_the_rate() {
         for (rate, want) in [(1_u32, 1), (10, 7), (100_000, 16_384), (3_000_000, 900)] {
-            let begin = Instant::now();
-            let mut now = begin;
-            let mut bucket = Bucket::new(begin);
+            let start = Instant::now();
+            let mut now = start;
+            let mut bucket = Bucket::new(start);
             let mut passed = 0_usize;
             for _ in 0..2000 {
                 match bucket.take(now, u64::from(rate), want) {
@@ -149,7 +149,7 @@ mod tests {
                 }
             }
             let per_second = f64::from(rate);
-            let allowed = (now - begin).as_secs_f64() * per_second;
+            let allowed = (now - start).as_secs_f64() * per_second;
             let full = (per_second * BURST_SECONDS).max(1.0) + 1.0;
             let passed = as_f64(passed);
             assert!(passed <= allowed + full, "{passed} of {allowed} at {rate}");
@@ -159,13 +159,13 @@ mod tests {
 
     /// The same seed produces the same stalls, and bytes pass between them.
     #[test]
-    fn pauses_come_and_go() {
-        let begin = Instant::now();
+    fn stalls_are_intermittent_and_deterministic() {
+        let start = Instant::now();
         let stall = Stall { length: Duration::from_millis(30), per_second: 10.0 };
         let shape = Shape { stall: Some(stall), ..Shape::default() };
         let run = |seed| {
-            let mut throttle = Throttle::new(seed, begin);
-            let at = |ms| throttle.permit(begin + Duration::from_millis(ms), 1, &shape, 1).is_ok();
+            let mut throttle = Throttle::new(seed, start);
+            let at = |ms| throttle.permit(start + Duration::from_millis(ms), 1, &shape, 1).is_ok();
             (0..10_000).map(at).collect::<Vec<bool>>()
         };
         let passes = run(7).iter().filter(|passed| **passed).count();

@@ -10,42 +10,42 @@ use tokio::net::TcpStream;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
-use crate::support::{LINK, Lab, ends, is_refused, is_reset, says};
+use crate::support::{Fixture, LINK, assert_delivers, assert_reset, is_refused, read_to_eof};
 
 /// If the receiver never reads, the link's bounded buffer applies backpressure to the sender.
 #[tokio::test]
 async fn unread_bytes_are_bounded() {
-    let lab = Lab::new().await;
-    let (mut client, mut target) = lab.connect().await;
+    let fixture = Fixture::new().await;
+    let (mut client, mut target) = fixture.connect().await;
     let chunk = vec![7; 64 * 1024];
     for shape in
         [Shape::clear(), Shape::hang(), Shape::late(Duration::from_mins(1), Duration::ZERO)]
     {
-        lab.shape(shape).await;
+        fixture.shape(shape).await;
         for stream in [&mut client, &mut target] {
             while timeout(Duration::from_millis(200), stream.write_all(&chunk)).await.is_ok() {}
         }
-        assert_eq!(lab.counters().bytes_held_now, 2 * HELD_MAX as u64);
+        assert_eq!(fixture.counters().bytes_held_now, 2 * HELD_MAX as u64);
     }
 }
 
 /// Each chunk has a memory overhead, so the link also limits the number of chunks.
 #[tokio::test]
 async fn small_chunks_are_bounded() {
-    let lab = Lab::new().await;
-    let (mut client, _target) = lab.connect().await;
-    lab.shape(Shape::hang()).await;
+    let fixture = Fixture::new().await;
+    let (mut client, _target) = fixture.connect().await;
+    fixture.shape(Shape::hang()).await;
     for round in 1..10_000 {
         client.write_all(b"x").await.unwrap();
         // A timer tick for each chunk would add up to many seconds.
         let taken = async {
-            while lab.counters().bytes_held_now < round.min(4096) {
+            while fixture.counters().bytes_held_now < round.min(4096) {
                 tokio::task::yield_now().await;
             }
         };
         within(taken).await;
     }
-    assert_eq!(lab.counters().bytes_held_now, 4096);
+    assert_eq!(fixture.counters().bytes_held_now, 4096);
 }
 
 /// Counts this process's sockets that are bound to the link's port or connected to its target.
@@ -67,30 +67,30 @@ fn sockets(proxy: SocketAddr, target: SocketAddr) -> usize {
 /// sockets.
 #[tokio::test]
 async fn ended_connections_leave_no_task_or_socket() {
-    let lab = Lab::new().await;
-    until("settled", async || sockets(lab.proxy, lab.target) == 2).await; // The port and the idle connection to the target.
+    let fixture = Fixture::new().await;
+    until("settled", async || sockets(fixture.proxy, fixture.target) == 2).await; // The port and the idle connection to the target.
     let tasks = Handle::current().metrics().num_alive_tasks();
     assert_eq!(tasks, 1);
     for round in 0..1000 {
-        let (mut client, mut target) = lab.connect().await;
+        let (mut client, mut target) = fixture.connect().await;
         match round % 4 {
-            0 => says(&mut client, &mut target, b"bye").await,
+            0 => assert_delivers(&mut client, &mut target, b"bye").await,
             1 => client.set_zero_linger().unwrap(),
             2 => target.set_zero_linger().unwrap(),
             _ => {
                 client.shutdown().await.unwrap();
-                ends(&mut target).await.unwrap();
+                read_to_eof(&mut target).await.unwrap();
             }
         }
     }
     until("the tasks have exited", async || Handle::current().metrics().num_alive_tasks() == tasks)
         .await;
-    until("gone", async || sockets(lab.proxy, lab.target) == 2).await;
-    let counters = lab.counters();
+    until("gone", async || sockets(fixture.proxy, fixture.target) == 2).await;
+    let counters = fixture.counters();
     assert_eq!((counters.connections, counters.connections_now), (1000, 0));
-    lab.net.shutdown().await;
+    fixture.net.shutdown().await;
     assert_eq!(Handle::current().metrics().num_alive_tasks(), 0);
-    until("all sockets are closed", async || sockets(lab.proxy, lab.target) == 0).await;
+    until("all sockets are closed", async || sockets(fixture.proxy, fixture.target) == 0).await;
 }
 
 /// Stopping a link resets its open connections, even while it is hanging, and frees the port. This
@@ -98,12 +98,12 @@ async fn ended_connections_leave_no_task_or_socket() {
 #[tokio::test]
 async fn shutdown_resets_connections_and_frees_the_port() {
     for (way, shape) in [(0, Shape::clear()), (1, Shape::hang()), (2, Shape::hang())] {
-        let lab = Lab::new().await;
-        let (mut client, mut target) = lab.connect().await;
-        lab.shape(shape).await;
-        let mut late = within(TcpStream::connect(lab.proxy)).await.unwrap();
-        until("accepted", async || lab.counters().connections == 2).await;
-        let Lab { net, proxy, .. } = lab;
+        let fixture = Fixture::new().await;
+        let (mut client, mut target) = fixture.connect().await;
+        fixture.shape(shape).await;
+        let mut late = within(TcpStream::connect(fixture.proxy)).await.unwrap();
+        until("accepted", async || fixture.counters().connections == 2).await;
+        let Fixture { net, proxy, .. } = fixture;
         match way {
             0 => net.shutdown().await,
             1 => {
@@ -115,9 +115,9 @@ async fn shutdown_resets_connections_and_frees_the_port() {
         }
         for stream in [&mut client, &mut target, &mut late] {
             if way == 2 {
-                drop(ends(stream).await); // Closed or reset.
+                drop(read_to_eof(stream).await); // Closed or reset.
             } else {
-                is_reset(stream).await;
+                assert_reset(stream).await;
             }
         }
         assert!(is_refused(proxy).await);

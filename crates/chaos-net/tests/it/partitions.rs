@@ -31,7 +31,7 @@ fn partitions_around_one_node() {
 }
 
 #[test]
-fn halves_put_a_node_where_it_is_wanted() {
+fn halves_honour_the_placement() {
     for count in 1..=9 {
         for seed in 0..50 {
             let all = nodes(count);
@@ -51,7 +51,7 @@ fn halves_put_a_node_where_it_is_wanted() {
 }
 
 #[test]
-fn everybody_in_a_ring_hears_another_majority() {
+fn each_ring_node_sees_a_different_majority() {
     for count in 3..=9_u64 {
         for seed in 0..20 {
             let all = nodes(count);
@@ -82,7 +82,7 @@ fn a_bridge_sees_both_halves() {
 }
 
 #[test]
-fn groups_are_read() {
+fn groups_are_parsed() {
     let five = nodes(5);
     let read = groups("1,2/3, 4,5", &five).unwrap();
     assert_eq!(read, [Group::from([1, 2]), Group::from([3, 4, 5])]);

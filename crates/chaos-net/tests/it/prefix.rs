@@ -22,7 +22,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
-use crate::support::Lab;
+use crate::support::Fixture;
 
 /// The bytes that one end of a connection sent and received.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +45,7 @@ fn byte(number: u64, end: usize, at: u64) -> u8 {
     (mixed >> 17 ^ mixed).to_le_bytes()[2]
 }
 
-async fn sends(
+async fn send_stream(
     mut to: OwnedWriteHalf,
     seed: u64,
     number: u64,
@@ -71,7 +71,7 @@ async fn sends(
 
 type Stop = watch::Receiver<bool>;
 
-async fn receives(mut from: OwnedReadHalf, number: u64, end: usize) -> (u64, bool) {
+async fn receive_stream(mut from: OwnedReadHalf, number: u64, end: usize) -> (u64, bool) {
     let mut received = 0;
     let mut scratch = vec![0; 30_000];
     loop {
@@ -89,10 +89,12 @@ async fn receives(mut from: OwnedReadHalf, number: u64, end: usize) -> (u64, boo
 }
 
 /// Sends and receives until both directions are closed, and records the result.
-async fn talks(stream: TcpStream, seed: u64, number: u64, end: usize, stop: Stop, ends: Ends) {
+async fn exchange(stream: TcpStream, seed: u64, number: u64, end: usize, stop: Stop, ends: Ends) {
     let (from, to) = stream.into_split();
-    let ((sent, unbroken), (received, closed)) =
-        tokio::join!(sends(to, seed, number, end, stop), receives(from, number, 1 - end));
+    let ((sent, unbroken), (received, closed)) = tokio::join!(
+        send_stream(to, seed, number, end, stop),
+        receive_stream(from, number, 1 - end)
+    );
     // The kernel reports a reset only once. If the write half sees it, the read half sees a
     // graceful close.
     let end_of = End { sent, received, closed: closed && unbroken };
@@ -108,7 +110,7 @@ async fn client(proxy: SocketAddr, first: u64, seed: u64, stop: Stop, ends: Ends
             continue;
         };
         if stream.write_all(&number.to_le_bytes()).await.is_ok() {
-            talks(stream, seed ^ number, number, CLIENT, stop.clone(), Arc::clone(&ends)).await;
+            exchange(stream, seed ^ number, number, CLIENT, stop.clone(), Arc::clone(&ends)).await;
         }
     }
 }
@@ -124,7 +126,7 @@ async fn target(listener: TcpListener, seed: u64, stop: Stop, ends: Ends) {
             // The link's idle connection never sends anything.
             if stream.read_exact(&mut number).await.is_ok() {
                 let number = u64::from_le_bytes(number);
-                talks(stream, seed ^ !number, number, TARGET, stop, ends).await;
+                exchange(stream, seed ^ !number, number, TARGET, stop, ends).await;
             }
         });
         while let Some(ended) = connections.try_join_next() {
@@ -154,21 +156,21 @@ fn random_shape(rng: &mut ChaCha8Rng) -> Shape {
 
 /// Runs the test once, and returns the number of connections and the bytes received.
 async fn run(seed: u64) -> (usize, u64) {
-    let mut lab = Lab::new().await;
-    let listener = lab.listener.take().unwrap();
+    let mut fixture = Fixture::new().await;
+    let listener = fixture.listener.take().unwrap();
     let ends = Ends::default();
     let (stop_sender, stop) = watch::channel(false);
     let mut tasks = JoinSet::new();
     let served = tasks.spawn(target(listener, seed, stop.clone(), Arc::clone(&ends)));
     for who in 1..=3 {
-        tasks.spawn(client(lab.proxy, who << 32, seed, stop.clone(), Arc::clone(&ends)));
+        tasks.spawn(client(fixture.proxy, who << 32, seed, stop.clone(), Arc::clone(&ends)));
     }
     let mut rng = ChaCha8Rng::seed_from_u64(seed);
     for _ in 0..30 {
-        lab.shape(random_shape(&mut rng)).await;
+        fixture.shape(random_shape(&mut rng)).await;
         sleep(Duration::from_millis(rng.random_range(0..40))).await;
     }
-    lab.net.heal().await.unwrap();
+    fixture.net.heal().await.unwrap();
     sleep(Duration::from_millis(20)).await;
     stop_sender.send_replace(true);
     for _ in 1..=3 {
@@ -176,13 +178,13 @@ async fn run(seed: u64) -> (usize, u64) {
     }
     // The target side of a reset connection closes slightly later.
     within(async {
-        while lab.counters().connections_now != 0 {
+        while fixture.counters().connections_now != 0 {
             sleep(Duration::from_millis(1)).await;
         }
     })
     .await;
     served.abort();
-    let counters = lab.counters();
+    let counters = fixture.counters();
     let moved = counters.bytes_towards + counters.bytes_back;
     assert_eq!(counters.bytes_held_now, 0);
     assert_eq!(counters.bytes_read, moved + counters.bytes_discarded, "{counters:?}");

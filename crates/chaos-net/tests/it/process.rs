@@ -11,7 +11,7 @@ use test_support::{until, within};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 
-use crate::support::{LINK, ends, hears, hears_nothing, is_refused, listen};
+use crate::support::{LINK, assert_receives, assert_silent, is_refused, listen, read_to_eof};
 
 /// This environment variable makes the test binary act as the target, listening on the given
 /// address.
@@ -39,20 +39,20 @@ async fn a_process_is_seen_through_its_link() {
         process.signal(Signal::STOP);
         until("suspended", async || process.is_suspended()).await;
         client.write_all(b"ping").await.unwrap();
-        hears_nothing(&mut client).await;
+        assert_silent(&mut client).await;
         let mut late = within(TcpStream::connect(proxy)).await.unwrap();
         late.write_all(b"ping").await.unwrap();
-        hears_nothing(&mut late).await;
+        assert_silent(&mut late).await;
         if round % 2 == 0 {
             process.signal(Signal::CONT);
-            hears(&mut client, b"ping").await;
-            hears(&mut late, b"ping").await;
+            assert_receives(&mut client, b"ping").await;
+            assert_receives(&mut late, b"ping").await;
         }
 
         drop(process);
-        drop(ends(&mut client).await); // Closed, or reset if the process had not read everything.
+        drop(read_to_eof(&mut client).await); // Closed, or reset if the process had not read everything.
         assert!(is_refused(proxy).await, "the port must close before the connection");
-        drop(ends(&mut late).await);
+        drop(read_to_eof(&mut late).await);
     }
     let counters = net.counters(LINK).unwrap();
     assert_eq!((counters.closures_mirrored, counters.errors), (10, 0));
@@ -60,7 +60,7 @@ async fn a_process_is_seen_through_its_link() {
 
 async fn echoes(client: &mut TcpStream, what: &[u8]) {
     client.write_all(what).await.unwrap();
-    hears(client, what).await;
+    assert_receives(client, what).await;
 }
 
 /// Runs an echo server until the parent closes its standard input.

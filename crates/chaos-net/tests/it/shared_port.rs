@@ -11,7 +11,7 @@ use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;
 
-use crate::support::{ends, is_refused, is_reset, listen};
+use crate::support::{assert_reset, is_refused, listen, read_to_eof};
 
 /// Nodes 1 and 2 dial node 3 on the same port.
 struct SharedPort {
@@ -56,10 +56,10 @@ impl SharedPort {
 
 /// Echoes the first byte of each connection.
 async fn echo(listener: TcpListener) {
-    let mut answering = JoinSet::new();
+    let mut echo_tasks = JoinSet::new();
     loop {
         let (mut stream, _) = listener.accept().await.unwrap();
-        answering.spawn(async move {
+        echo_tasks.spawn(async move {
             let mut byte = [0; 1];
             if stream.read_exact(&mut byte).await.is_ok() {
                 stream.write_all(&byte).await.ok();
@@ -70,26 +70,26 @@ async fn echo(listener: TcpListener) {
 }
 
 #[tokio::test]
-async fn each_dialler_meets_its_own_link() {
+async fn connections_are_routed_by_origin() {
     let (port, listener) = SharedPort::new().await;
-    let mut answering = JoinSet::new();
-    answering.spawn(echo(listener));
-    let mut heard = [0; 1];
+    let mut echo_tasks = JoinSet::new();
+    echo_tasks.spawn(echo(listener));
+    let mut received = [0; 1];
     let mut one = port.dial(1).await;
     let mut two = port.dial(2).await;
     for stream in [&mut one, &mut two] {
-        within(stream.read_exact(&mut heard)).await.unwrap();
+        within(stream.read_exact(&mut received)).await.unwrap();
     }
     assert_eq!((port.carried(1), port.carried(2)), (1, 1));
 
     // Node 1 is cut off: its connection is reset, and so is its next attempt. Node 2 can still
     // connect.
     port.net.shape(Link::new(1, 3), Shape::refuse()).await.unwrap();
-    is_reset(&mut one).await;
-    is_reset(&mut port.dial(1).await).await;
+    assert_reset(&mut one).await;
+    assert_reset(&mut port.dial(1).await).await;
     let mut more = port.dial(2).await;
-    within(more.read_exact(&mut heard)).await.unwrap();
-    assert_eq!((heard, port.carried(1), port.carried(2)), ([2], 1, 2));
+    within(more.read_exact(&mut received)).await.unwrap();
+    assert_eq!((received, port.carried(1), port.carried(2)), ([2], 1, 2));
 
     // Node 1's link is hanging: it accepts a connection, but the target receives the data only
     // after healing.
@@ -98,16 +98,16 @@ async fn each_dialler_meets_its_own_link() {
     let held = || port.net.counters(Link::new(1, 3)).unwrap().connections_hung;
     until("hung", async || held() == 1).await;
     port.net.heal().await.unwrap();
-    within(late.read_exact(&mut heard)).await.unwrap();
-    assert_eq!((heard, port.carried(1)), ([1], 2));
+    within(late.read_exact(&mut received)).await.unwrap();
+    assert_eq!((received, port.carried(1)), ([1], 2));
 }
 
 #[tokio::test]
-async fn strangers_are_reset() {
+async fn unknown_origins_are_reset() {
     let (port, _listener) = SharedPort::new().await;
-    is_reset(&mut port.dial(9).await).await;
+    assert_reset(&mut port.dial(9).await).await;
     let mut unnamed = within(TcpStream::connect(port.proxy)).await.unwrap();
-    is_reset(&mut unnamed).await;
+    assert_reset(&mut unnamed).await;
     assert_eq!((port.carried(1), port.carried(2)), (0, 0));
 }
 
@@ -121,7 +121,7 @@ async fn shared_port_is_open_while_its_target_is() {
     until("open again", async || !port.is_closed()).await;
     let mut open = port.dial(1).await;
     port.net.shutdown().await;
-    drop(ends(&mut open).await); // Closed or reset.
+    drop(read_to_eof(&mut open).await); // Closed or reset.
     assert!(is_refused(port.proxy).await);
     assert_eq!(Handle::current().metrics().num_alive_tasks(), 0);
     drop(listener);

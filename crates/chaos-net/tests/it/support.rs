@@ -15,7 +15,7 @@ use tokio::time::{sleep, timeout};
 pub(crate) const LINK: Link = Link { from: 1, to: 2 };
 
 /// A network with one link and its target.
-pub(crate) struct Lab {
+pub(crate) struct Fixture {
     pub(crate) net: Net,
     pub(crate) proxy: SocketAddr,
     pub(crate) target: SocketAddr,
@@ -25,7 +25,7 @@ pub(crate) struct Lab {
     idle: RefCell<Vec<TcpStream>>,
 }
 
-impl Lab {
+impl Fixture {
     pub(crate) async fn new() -> Self {
         Self::of(Net::new(7)).await
     }
@@ -114,32 +114,32 @@ pub(crate) fn listen(address: SocketAddr) -> TcpListener {
 }
 
 /// Sends bytes from one end and checks that the other end receives them.
-pub(crate) async fn says(from: &mut TcpStream, to: &mut TcpStream, what: &[u8]) {
+pub(crate) async fn assert_delivers(from: &mut TcpStream, to: &mut TcpStream, what: &[u8]) {
     from.write_all(what).await.unwrap();
-    hears(to, what).await;
+    assert_receives(to, what).await;
 }
 
-pub(crate) async fn hears(at: &mut TcpStream, what: &[u8]) {
-    let mut heard = vec![0; what.len()];
-    within(at.read_exact(&mut heard)).await.unwrap();
-    assert!(heard == what, "received unexpected bytes");
+pub(crate) async fn assert_receives(at: &mut TcpStream, what: &[u8]) {
+    let mut received = vec![0; what.len()];
+    within(at.read_exact(&mut received)).await.unwrap();
+    assert!(received == what, "received unexpected bytes");
 }
 
 /// Checks that no data arrives for a while.
-pub(crate) async fn hears_nothing(at: &mut TcpStream) {
+pub(crate) async fn assert_silent(at: &mut TcpStream) {
     let mut byte = [0];
-    let heard = timeout(Duration::from_millis(100), at.read(&mut byte)).await;
-    assert!(heard.is_err(), "{heard:?}");
+    let received = timeout(Duration::from_millis(100), at.read(&mut byte)).await;
+    assert!(received.is_err(), "{received:?}");
 }
 
 /// Reads a stream to EOF, and returns the bytes or the error.
-pub(crate) async fn ends(at: &mut TcpStream) -> io::Result<Vec<u8>> {
-    let mut heard = Vec::new();
-    within(at.read_to_end(&mut heard)).await.map(|_| heard)
+pub(crate) async fn read_to_eof(at: &mut TcpStream) -> io::Result<Vec<u8>> {
+    let mut received = Vec::new();
+    within(at.read_to_end(&mut received)).await.map(|_| received)
 }
 
-pub(crate) async fn is_reset(at: &mut TcpStream) {
-    let ended = ends(at).await;
+pub(crate) async fn assert_reset(at: &mut TcpStream) {
+    let ended = read_to_eof(at).await;
     assert_eq!(ended.unwrap_err().kind(), ErrorKind::ConnectionReset);
 }
 
