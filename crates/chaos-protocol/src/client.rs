@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::process::{NoLine, Process};
+use crate::process::{Process, ReceiveError};
 use crate::protocol::{Answer, Call, ClientError, Request};
 
 /// A client counts as hung if it does not respond within this time.
@@ -28,8 +28,8 @@ pub struct Client {
     pending: Option<(Call, Instant)>,
     calls: u64,
     /// Number of exits since the last response.
-    exits_in_a_row: u32,
-    all_exits: u64,
+    consecutive_exits: u32,
+    total_exits: u64,
     has_answered: bool,
 }
 
@@ -43,8 +43,8 @@ impl Client {
             process: None,
             pending: None,
             calls: 0,
-            exits_in_a_row: 0,
-            all_exits: 0,
+            consecutive_exits: 0,
+            total_exits: 0,
             has_answered: false,
         }
     }
@@ -56,7 +56,7 @@ impl Client {
 
     /// How many times the client has exited on its own.
     pub fn exits(&self) -> u64 {
-        self.all_exits
+        self.total_exits
     }
 
     /// Sends a request once, and waits for the response.
@@ -101,21 +101,21 @@ impl Client {
     async fn receive(&mut self) -> Result<Answer, ClientError> {
         let (call, deadline) = self.pending.as_ref().expect("a call was sent");
         let process = self.process.as_mut().expect("a pending call has a process");
-        let line = process.receive(call.answer_bytes_max(), *deadline).await;
+        let line = process.receive(call.response_bytes_max(), *deadline).await;
         let (call, _) = self.pending.take().expect("a call was sent");
-        let ended = match line.map(|line| call.parse(&line)) {
-            Ok(Ok(answer)) => {
-                self.exits_in_a_row = 0;
+        let result = match line.map(|line| call.parse(&line)) {
+            Ok(Ok(response)) => {
+                self.consecutive_exits = 0;
                 self.has_answered = true;
-                return Ok(answer);
+                return Ok(response);
             }
             Ok(Err(error)) => Err(error),
-            Err(NoLine::TooLong) => Err(call.too_long()),
-            Err(NoLine::TimedOut) => self.on_timeout(),
-            Err(NoLine::Exited(cause)) => self.on_exit(&cause),
+            Err(ReceiveError::TooLong) => Err(call.too_long()),
+            Err(ReceiveError::TimedOut) => self.on_timeout(),
+            Err(ReceiveError::Exited(cause)) => self.on_exit(&cause),
         };
         self.process = None;
-        ended
+        result
     }
 
     /// A client that has never responded may not be flushing its output, which is an error. One
@@ -130,9 +130,9 @@ impl Client {
     }
 
     fn on_exit(&mut self, cause: &str) -> Result<Answer, ClientError> {
-        self.exits_in_a_row = self.exits_in_a_row.saturating_add(1);
-        self.all_exits += 1;
-        if self.exits_in_a_row < EXITS_MAX {
+        self.consecutive_exits = self.consecutive_exits.saturating_add(1);
+        self.total_exits += 1;
+        if self.consecutive_exits < EXITS_MAX {
             return Ok(Answer::Unknown(format!("the client exited: {cause}")));
         }
         let log = self.log.as_ref().map(|log| format!("; its log is {}", log.display()));
@@ -171,7 +171,7 @@ mod tests {
         }
     }
 
-    async fn ends(pid: &str) {
+    async fn await_exit(pid: &str) {
         let stat = || std::fs::read_to_string(format!("/proc/{pid}/stat"));
         let deadline = Instant::now() + ANSWER_TIMEOUT;
         while stat().is_ok_and(|stat| !stat.contains(") Z ")) {
@@ -198,20 +198,20 @@ mod tests {
 
     #[tokio::test]
     async fn exit_is_noticed_although_a_child_keeps_the_pipes() {
-        let answer = get(&mut Client::new("sleep 100 & exit 3", None)).await;
-        assert_eq!(answer, Ok(Answer::Unknown("the client exited: exit status: 3".to_owned())));
+        let response = get(&mut Client::new("sleep 100 & exit 3", None)).await;
+        assert_eq!(response, Ok(Answer::Unknown("the client exited: exit status: 3".to_owned())));
     }
 
     #[tokio::test]
-    async fn client_that_never_answered_is_wrong_also_if_futures_are_dropped() {
+    async fn unresponsive_client_fails_even_if_futures_are_dropped() {
         let mut client = client(":", None);
         client.timeout = Duration::from_millis(100);
-        let ended = loop {
-            if let Ok(ended) = timeout(Duration::from_millis(10), get(&mut client)).await {
-                break ended;
+        let result = loop {
+            if let Ok(result) = timeout(Duration::from_millis(10), get(&mut client)).await {
+                break result;
             }
         };
-        assert_eq!(ended.unwrap_err().error, "the client did not respond within 0.1 s");
+        assert_eq!(result.unwrap_err().error, "the client did not respond within 0.1 s");
     }
 
     #[tokio::test]
@@ -222,26 +222,26 @@ mod tests {
         assert!(matches!(get(&mut client).await, Ok(Answer::Unknown(_))));
         client.timeout = ANSWER_TIMEOUT;
         assert_ne!(value(&mut client).await, first);
-        ends(&first).await;
+        await_exit(&first).await;
     }
 
     #[tokio::test]
-    async fn answer_to_a_dropped_future_is_skipped() {
+    async fn response_to_a_dropped_future_is_skipped() {
         let mut client = client("sleep 0.1; ok $id", None);
         tokio::select! {
             biased;
-            answer = get(&mut client) => panic!("{answer:?}"),
+            response = get(&mut client) => panic!("{response:?}"),
             () = std::future::ready(()) => (),
         }
         assert_eq!(value(&mut client).await, "2");
     }
 
     #[tokio::test]
-    async fn drop_ends_the_children_of_the_client() {
+    async fn drop_kills_the_process_group() {
         let mut client = client("sleep 100 & ok $!", None);
         let child = value(&mut client).await;
         drop(client);
-        ends(&child).await;
+        await_exit(&child).await;
     }
 
     #[tokio::test]

@@ -49,7 +49,7 @@ pub(crate) struct Process {
 
 /// Why no line was received from a client.
 #[derive(Debug)]
-pub(crate) enum NoLine {
+pub(crate) enum ReceiveError {
     /// Holds the last line of standard error, or else the exit status.
     Exited(String),
     TimedOut,
@@ -90,10 +90,10 @@ impl Process {
         &mut self,
         bytes_max: usize,
         mut deadline: Instant,
-    ) -> Result<Vec<u8>, NoLine> {
+    ) -> Result<Vec<u8>, ReceiveError> {
         loop {
-            let room = (bytes_max + 1).saturating_sub(self.received.len());
-            let mut stdout = (&mut self.stdout).take(room as u64);
+            let remaining = (bytes_max + 1).saturating_sub(self.received.len());
+            let mut stdout = (&mut self.stdout).take(remaining as u64);
             tokio::select! {
                 biased;
                 sent = self.stdin.write(&self.unsent), if !self.unsent.is_empty() => {
@@ -108,7 +108,7 @@ impl Process {
                     deadline = Instant::now() + EXIT_WAIT;
                 }
                 () = sleep_until(deadline) => match self.group {
-                    Some(_) => return Err(NoLine::TimedOut),
+                    Some(_) => return Err(ReceiveError::TimedOut),
                     None => break,
                 }
             }
@@ -116,13 +116,13 @@ impl Process {
         if self.received.ends_with(b"\n") {
             Ok(std::mem::take(&mut self.received))
         } else if self.received.len() > bytes_max {
-            Err(NoLine::TooLong)
+            Err(ReceiveError::TooLong)
         } else {
-            Err(NoLine::Exited(self.cause_of_exit().await))
+            Err(ReceiveError::Exited(self.exit_cause().await))
         }
     }
 
-    async fn cause_of_exit(&mut self) -> String {
+    async fn exit_cause(&mut self) -> String {
         let status = timeout(EXIT_WAIT, self.child.wait()).await;
         self.kill();
         let tail = timeout(EXIT_WAIT, self.stderr.join_next()).await;

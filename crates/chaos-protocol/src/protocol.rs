@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 /// Maximum response sizes. `list` has a higher limit.
-const ANSWER_BYTES_MAX: usize = 16 << 20;
+const RESPONSE_BYTES_MAX: usize = 16 << 20;
 const LIST_BYTES_MAX: usize = 128 << 20;
 
 /// Maximum number of bytes that a message quotes from a line or from a client's error.
@@ -132,12 +132,12 @@ impl Call {
         line
     }
 
-    pub(crate) fn answer_bytes_max(&self) -> usize {
-        if self.request == Request::List { LIST_BYTES_MAX } else { ANSWER_BYTES_MAX }
+    pub(crate) fn response_bytes_max(&self) -> usize {
+        if self.request == Request::List { LIST_BYTES_MAX } else { RESPONSE_BYTES_MAX }
     }
 
     pub(crate) fn too_long(&self) -> ClientError {
-        let limit = self.answer_bytes_max() >> 20;
+        let limit = self.response_bytes_max() >> 20;
         let call = quote(&self.line());
         let error = format!("the client's response to {call} is longer than {limit} MiB");
         ClientError::new(error, "end each response with a newline")
@@ -147,7 +147,7 @@ impl Call {
     pub(crate) fn parse(&self, line: &[u8]) -> Result<Answer, ClientError> {
         let mut fields = match serde_json::from_slice(line) {
             Ok(Value::Object(all)) if all.contains_key("id") || all.contains_key("result") => all,
-            _ => return Err(self.no_answer(line)),
+            _ => return Err(self.not_a_response(line)),
         };
         let wrong = |problem: &str, hint: String| {
             let call = quote(&self.line());
@@ -165,7 +165,7 @@ impl Call {
             let hint = fields.remove("hint").and_then(text);
             return Err(ClientError { error: error.replace(char::is_control, " "), hint });
         }
-        self.answer(&mut fields).map_err(|WrongField { name, wanted, is_missing }| {
+        self.response(&mut fields).map_err(|FieldError { name, wanted, is_missing }| {
             let problem = if is_missing {
                 format!("which has no `{name}`")
             } else {
@@ -175,7 +175,7 @@ impl Call {
         })
     }
 
-    fn no_answer(&self, line: &[u8]) -> ClientError {
+    fn not_a_response(&self, line: &[u8]) -> ClientError {
         let call = quote(&self.line());
         let line = quote(line);
         let error = format!("the client printed \"{line}\", which is not a response to {call}");
@@ -189,7 +189,7 @@ impl Call {
         ClientError::new(error, "write logs to standard error")
     }
 
-    fn answer(&self, fields: &mut Map<String, Value>) -> Result<Answer, WrongField> {
+    fn response(&self, fields: &mut Map<String, Value>) -> Result<Answer, FieldError> {
         let error = match fields.remove("error") {
             None | Some(Value::Null) => String::new(),
             Some(Value::String(text)) => quote(text.as_bytes()),
@@ -206,7 +206,7 @@ impl Call {
 
     /// Parses the result of a successful operation. Missing fields have no defaults, because the
     /// checker could blame the system under test for an invented value.
-    fn reply(&self, fields: &mut Map<String, Value>) -> Result<Reply, WrongField> {
+    fn reply(&self, fields: &mut Map<String, Value>) -> Result<Reply, FieldError> {
         let flag = |json: Value| json.as_bool();
         let number = |json: Value| json.as_u64();
         Ok(match self.request {
@@ -243,7 +243,7 @@ impl Call {
     }
 }
 
-struct WrongField {
+struct FieldError {
     name: &'static str,
     wanted: &'static str,
     is_missing: bool,
@@ -254,9 +254,9 @@ fn required<T>(
     name: &'static str,
     wanted: &'static str,
     read: impl FnOnce(Value) -> Option<T>,
-) -> Result<T, WrongField> {
-    let value = fields.remove(name).ok_or(WrongField { name, wanted, is_missing: true })?;
-    read(value).ok_or(WrongField { name, wanted, is_missing: false })
+) -> Result<T, FieldError> {
+    let value = fields.remove(name).ok_or(FieldError { name, wanted, is_missing: true })?;
+    read(value).ok_or(FieldError { name, wanted, is_missing: false })
 }
 
 fn optional<T>(
@@ -264,7 +264,7 @@ fn optional<T>(
     name: &'static str,
     wanted: &'static str,
     read: impl FnOnce(Value) -> Option<T>,
-) -> Result<Option<T>, WrongField> {
+) -> Result<Option<T>, FieldError> {
     if fields.get(name).is_none_or(Value::is_null) {
         return Ok(None);
     }
@@ -282,9 +282,9 @@ fn texts(value: Value) -> Option<Vec<String>> {
 /// Truncates `text` and formats it as a single line without control characters.
 pub(crate) fn quote(text: &[u8]) -> String {
     let text = text.trim_ascii();
-    let beginning = String::from_utf8_lossy(&text[..text.len().min(QUOTE_BYTES_MAX)]);
+    let prefix = String::from_utf8_lossy(&text[..text.len().min(QUOTE_BYTES_MAX)]);
     let more = if text.len() > QUOTE_BYTES_MAX { "..." } else { "" };
-    beginning.replace(char::is_control, " ") + more
+    prefix.replace(char::is_control, " ") + more
 }
 
 #[cfg(test)]
@@ -323,8 +323,8 @@ mod tests {
             (Request::List, r#""values":["a"]"#, Reply::Values(vec!["a".to_owned()])),
             (Request::Status, state, Reply::Status(status)),
         ] {
-            let answer = parse(request, &format!(r#""result":"ok",{fields}"#));
-            assert_eq!(answer, Ok(Answer::Ok(reply)));
+            let response = parse(request, &format!(r#""result":"ok",{fields}"#));
+            assert_eq!(response, Ok(Answer::Ok(reply)));
         }
         let failed = parse(get(), r#""result":"fail","error":"no\nleader""#);
         assert_eq!(failed, Ok(Answer::Fail("no leader".to_owned())));
@@ -350,7 +350,7 @@ mod tests {
     }
 
     #[test]
-    fn line_that_is_no_answer_is_quoted() {
+    fn unexpected_output_is_quoted() {
         let call = Call { id: 1, request: Request::List };
         let error =
             r#"the client printed "connecting", which is not a response to {"id":1,"op":"list"}"#;
