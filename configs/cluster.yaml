@@ -1,10 +1,10 @@
-# A cluster on one machine, with three nodes. Servers, clients and chaos-ctl read this file. Only
-# `nodes` is required: all other values are the defaults, except the name (`default`) and the
-# directories (in .raft/ beside this file).
+# A three-node cluster on one machine. Servers, clients and chaos-ctl read this file. Only `nodes`
+# is required. All other values shown are the defaults, except for the name (`default`) and the
+# directories (in .raft/ next to this file).
 version: 1
 
 cluster:
-  name: demo             # Nodes of clusters with different names refuse each other.
+  name: demo             # Nodes reject peers with a different cluster name.
   host: 127.0.0.1
   base_port: 7000        # Node 1 uses 7001 for peers, 7101 for clients, 7201 for health checks.
 
@@ -14,27 +14,27 @@ nodes:
   - id: 3
   # A node on another machine (its client port is 100 higher, its http port 200 higher):
   #   - {id: 4, addr: 10.0.0.4:7001}
-  # A node with all its keys:
+  # A node with every key set:
   #   - {id: 5, peer: 10.0.0.5:7001, client: 10.0.0.5:7101, http: 10.0.0.5:7201,
   #      env: {RUST_LOG: debug}, args: []}
 
 raft:
   heartbeat: 50ms
-  election_timeout: 300-600ms   # A time from this range; the minimum is three heartbeats.
-  fast_failover: true           # If the process of the leader ends, it is replaced at once.
-  command_max: 4MiB             # Larger writes are refused.
+  election_timeout: 300-600ms   # Randomized in this range; at least three heartbeats.
+  fast_failover: true           # Elect a new leader immediately if the leader's process exits.
+  command_max: 4MiB             # Larger writes are rejected.
   snapshot:
-    bytes: 32MiB         # A node takes a snapshot when its new entries reach this size, and twice that of its last snapshot.
-    trailing: 10k        # Entries that are kept for slower nodes.
+    bytes: 32MiB         # Snapshot once new entries reach this size and twice the last snapshot's.
+    trailing: 10k        # Entries retained for lagging nodes.
 
 storage:
   dir: ../.raft/{name}/n{id}    # Paths are relative to this file.
-  segment: 64MiB                # Size of a log file.
-  # memory: 4GiB                # By default, half of what the process may use.
-  # quota: 2GiB                 # Of all keys and values. By default, two thirds of `memory`.
+  segment: 64MiB                # WAL segment size.
+  # memory: 4GiB                # Default: half of the memory available to the process.
+  # quota: 2GiB                 # Total size of keys and values. Default: two thirds of `memory`.
 
 runner:
-  bin: raft-server       # Searched beside chaos-ctl, in target/, and in PATH.
+  bin: raft-server       # Looked up next to chaos-ctl, in target/, and in PATH.
   ready_timeout: 10s
   stop:
     grace: 5s            # Time between SIGTERM and SIGKILL.

@@ -1,5 +1,5 @@
-# Five nodes: any two may fail. Its ports and directories are its own, so that it can run beside
-# cluster.yaml, where all the keys are explained.
+# A five-node cluster, which tolerates two failures. It uses separate ports and directories, so it
+# can run alongside cluster.yaml, which explains all the keys.
 version: 1
 
 cluster:

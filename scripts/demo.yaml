@@ -1,9 +1,10 @@
 # `scripts/local-cluster.sh demo` runs this scenario: `kill-leader` with one pause before the kills.
 version: 1
 name: kill-leader
-shows: A killed leader is replaced within moments, and a paused one after an election timeout. No write is lost or applied twice.
+shows: A killed leader is replaced almost immediately, and a paused one after an election timeout. No write is lost or applied twice.
 rounds: 10
-# Like real users, the clients send on time however slow the cluster is. So an outage delays every request that falls into it.
+# The workload is open-loop: like real users, clients send on schedule however slow the cluster is.
+# An outage therefore delays every request scheduled during it.
 load: {rate: 1500, concurrency: 100}
 schedule:
   - {at: 0s, pause: {target: leader, for: 1500ms}}

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run broken-elections`.
 version: 1
 name: broken-elections
-shows: A node that loses power in an election, during or right after a sync, starts again and loses no write.
+shows: A node that loses power mid-election, during or right after an fsync, restarts and loses no writes.
 needs: {faults: [power_loss]}
 rounds: 6
 guards: {max_down: all}
@@ -11,7 +11,8 @@ random:
     - kill: {target: leader, downtime: 500ms-2s}
       then:
         - {after: sync, power_loss: {target: any, downtime: 50-300ms}}
-    # With slow disks, the power loss meets the sync of a term or a vote, and can tear its file.
+    # With slow disks, the power loss hits while a term or vote is being synced, and can cause a
+    # torn write.
     - weight: 2
       kill: {target: leader, downtime: 500ms-2s}
       then:

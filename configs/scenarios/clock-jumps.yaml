@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run clock-jumps`.
 version: 1
 name: clock-jumps
-shows: Wall clocks that jump by an hour, or run too fast or too slow, cause no wrong results.
+shows: Wall clocks that jump by an hour, or run fast or slow, do not affect correctness.
 rounds: 8
 random:
   every: 500ms-1s

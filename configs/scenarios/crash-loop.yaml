@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run crash-loop`.
 version: 1
 name: crash-loop
-shows: A node that crashes after every start does not disturb the other nodes.
+shows: A crash-looping node does not disrupt the other nodes.
 rounds: 25
 guards: {healthy_first: false}
 random:

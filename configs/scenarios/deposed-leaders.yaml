@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run deposed-leaders`.
 version: 1
 name: deposed-leaders
-shows: A leader that returns right after the next election wins no vote with its old log, and gives no outdated answer. Its late messages erase no entry.
+shows: A deposed leader that rejoins right after the election wins no votes with its stale log, and returns no stale data. Its delayed messages erase no entries.
 needs: {faults: [partition]}
 rounds: 10
 guards: {max_down: all}
@@ -15,14 +15,14 @@ random:
       then:
         - {wait: 100ms, until: next_step, partition: {target: leader, mode: refuse, for: 30s}}
         - {after: first_commit, until: new_leader, partition: {target: leader, mode: refuse, for: 5s}}
-    # Its clients still wait when their entries are replaced.
+    # Its clients are still waiting when their entries are overwritten.
     - {until: new_leader, partition: {target: leader, mode: refuse, for: 5s}}
-    # It resumes, and has noticed neither the time nor its successor.
+    # It resumes, unaware of the elapsed time and of its successor.
     - weight: 2
       partition: {target: leader, for: 2s}
       then:
         - {until: new_leader, pause: {target: leader, for: 5s}}
-    # The last messages that its followers get are old ones, which later ones have overtaken.
+    # Messages are reordered, so the last ones that its followers receive are stale.
     - weight: 2
       until: next_step
       link: {links: all, hold: 2-3s, for: 3s}

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run disk-trouble`.
 version: 1
 name: disk-trouble
-shows: A node exits when a sync fails, and a full disk stops the writes of that node only.
+shows: A node exits when an fsync fails, and a full disk stops writes only on that node.
 needs: {faults: [disk_error, disk_full]}
 rounds: 6
 random:

@@ -8,7 +8,7 @@ guards: {max_down: all}
 random:
   every: 200-400ms
   faults:
-    # With slow disks, an entry that a follower has acknowledged before its sync is not durable yet.
+    # With slow disks, an entry that a follower acknowledges before its fsync is not yet durable.
     - until: last_step
       slow_disk: {target: all, sync: 150ms, for: 30s}
       then:

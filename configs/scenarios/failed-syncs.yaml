@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run failed-syncs`.
 version: 1
 name: failed-syncs
-shows: A write whose sync has failed is not acknowledged.
+shows: A write is not acknowledged if its fsync fails.
 rounds: 4
 guards: {max_down: all}
 random:

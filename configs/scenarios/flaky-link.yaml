@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run flaky-link`.
 version: 1
 name: flaky-link
-shows: Slow, lossy, narrow and broken links slow the cluster down, and cause no wrong results.
+shows: Slow, lossy, throttled and broken links slow the cluster down, but do not affect correctness.
 rounds: 8
 random:
   every: 500ms-1s

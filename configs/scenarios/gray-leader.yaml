@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run gray-leader`.
 version: 1
 name: gray-leader
-shows: If the leader's disk is slow, writes are as fast as the disks of a majority, and none is lost.
+shows: If the leader's disk is slow, writes commit at the speed of the fastest quorum, and none is lost.
 rounds: 6
 random:
   every: 500ms-1s

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run isolate-follower`.
 version: 1
 name: isolate-follower
-shows: A follower that is cut off returns no outdated data, and catches up afterwards.
+shows: An isolated follower serves no stale reads, and catches up afterwards.
 rounds: 5
 random:
   every: 500ms-1s

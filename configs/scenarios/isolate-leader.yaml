@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run isolate-leader`.
 version: 1
 name: isolate-leader
-shows: A leader that is cut off is replaced, and neither acknowledges writes nor returns outdated data.
+shows: An isolated leader is replaced, and neither acknowledges writes nor serves stale reads.
 rounds: 5
 random:
   every: 500ms-1s

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run kill-all`.
 version: 1
 name: kill-all
-shows: After SIGKILL of all nodes at once, every acknowledged write is still on disk.
+shows: If all nodes are killed (SIGKILL) simultaneously, every acknowledged write is still on disk.
 rounds: 30
 guards: {max_down: all}
 random:

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run kill-leader`.
 version: 1
 name: kill-leader
-shows: After SIGKILL of the leader, writes continue within moments, and none is lost.
+shows: If the leader is killed (SIGKILL), writes resume quickly, and none is lost.
 rounds: 30
 random:
   every: 200-700ms

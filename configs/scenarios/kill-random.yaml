@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run kill-random`.
 version: 1
 name: kill-random
-shows: After SIGKILL of any node, the majority continues, and the node catches up when it is back.
+shows: If any node is killed (SIGKILL), the cluster stays available, and the node catches up after restarting.
 rounds: 20
 random:
   every: 200-700ms

@@ -1,14 +1,14 @@
 # Run it with `chaos-ctl run late-answers`.
 version: 1
 name: late-answers
-shows: Votes, answers and snapshots that arrive several election timeouts late cause no wrong results.
+shows: Votes, responses and snapshots that arrive several election timeouts late do not affect correctness.
 needs: {faults: [link]}
 nodes: 4
 duration: 20s
 guards: {max_down: all, healthy_first: false}
 schedule:
   - {at: 0s, link: {links: all, hold: 200ms-2500ms, for: 20s}}
-# The leaders change all the time, so that the late messages meet new terms.
+# Constant leader changes make the delayed messages arrive in later terms.
 random:
   every: 1-2s
   faults:

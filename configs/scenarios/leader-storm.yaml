@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run leader-storm`.
 version: 1
 name: leader-storm
-shows: Leaders that crash, pause or lose their connections one after another cost moments each, and no data.
+shows: Repeated leader crashes, pauses and partitions cause only brief outages, and no data loss.
 needs: {faults: [kill, pause, partition]}
 nodes: 5
 rounds: 20

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run minority-partition`.
 version: 1
 name: minority-partition
-shows: Nodes without a majority acknowledge no writes, and the majority continues without them.
+shows: Nodes without a quorum acknowledge no writes, and the majority side stays available.
 nodes: 5
 rounds: 8
 random:

@@ -1,17 +1,18 @@
 # Run it with `chaos-ctl run old-entries`.
 version: 1
 name: old-entries
-shows: Leaders that are cut off one after another, each with entries that the others lack, lose no committed entry.
+shows: No committed entry is lost when successive leaders are isolated, each with unreplicated entries.
 needs: {faults: [partition]}
 rounds: 4
-# Frequent snapshots would overwrite the state of a node that has applied a wrong entry, before a check sees it.
+# If a node applied a wrong entry, frequent snapshots would overwrite its state before a check saw
+# it.
 snapshot: 5000
 guards: {max_down: all}
 random:
   every: 300-600ms
   faults:
-    # Figure 8 of the Raft paper. The first leader returns, and sends a part of its old entries. Then the second
-    # leader returns, whose entries have a higher term.
+    # Figure 8 of the Raft paper. The first leader rejoins, and replicates some of its old entries.
+    # Then the second leader rejoins with entries from a higher term.
     - until: last_step
       link: {links: all, delay: 40ms, rate: 32k, for: 1m}
       then:

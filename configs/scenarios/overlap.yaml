@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run overlap`.
 version: 1
 name: overlap
-shows: Overlapping faults of many kinds cause no wrong results.
+shows: Overlapping faults of many types do not affect correctness.
 needs: {faults: [kill, partition]}
 nodes: 5
 duration: 1m

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run pause-leader`.
 version: 1
 name: pause-leader
-shows: A paused leader (SIGSTOP) is replaced, and returns no outdated data when it resumes.
+shows: A paused leader (SIGSTOP) is replaced, and serves no stale reads when it resumes.
 rounds: 10
 random:
   every: 300-700ms

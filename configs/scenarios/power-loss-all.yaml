@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run power-loss-all`.
 version: 1
 name: power-loss-all
-shows: After a power loss on all nodes at once, every acknowledged write is still there.
+shows: Every acknowledged write survives a simultaneous power loss on all nodes.
 rounds: 10
 guards: {max_down: all}
 random:

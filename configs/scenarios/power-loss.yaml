@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run power-loss`.
 version: 1
 name: power-loss
-shows: After a power loss on one node or all nodes, unsynced data is gone, and every acknowledged write is still there.
+shows: A power loss on one node or all nodes drops unsynced data, but every acknowledged write survives.
 rounds: 15
 guards: {max_down: all}
 random:

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run refused-leader`.
 version: 1
 name: refused-leader
-shows: A leader whose connections are refused is replaced, keeps running, and returns no outdated data.
+shows: A leader whose connections are refused is replaced, keeps running, and serves no stale reads.
 rounds: 10
 random:
   every: 300-700ms

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run replace-nodes`.
 version: 1
 name: replace-nodes
-shows: Under load and kills, a cluster can grow, have every node replaced, and shrink, and loses no write.
+shows: Under load and crashes, a cluster can grow, replace every node, and shrink without losing a write.
 schedule:
   - {at: 0s, membership: {change: grow}}
   - {at: 2s, kill: {target: leader}}

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run rolling-restart`.
 version: 1
 name: rolling-restart
-shows: Each node can be stopped with SIGTERM and started again, and clients hardly notice.
+shows: Clients barely notice a rolling restart that stops each node with SIGTERM.
 rounds: 15
 random:
   every: 200-700ms

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run slow-power`.
 version: 1
 name: slow-power
-shows: If all nodes lose power while their disks are slow, a majority has already synced every acknowledged write.
+shows: If all nodes lose power while their disks are slow, a quorum has already synced every acknowledged write.
 needs: {faults: [slow_disk, power_loss]}
 rounds: 16
 guards: {max_down: all, healthy_first: false}

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run snapshot-catchup`.
 version: 1
 name: snapshot-catchup
-shows: A node that needs entries which the leader has already deleted gets a snapshot under load, and catches up.
+shows: A node that needs entries the leader has already compacted receives a snapshot under load, and catches up.
 rounds: 3
 random:
   every: 500ms-1s

@@ -1,7 +1,7 @@
 # Run it with `chaos-ctl run starved`.
 version: 1
 name: starved
-shows: Nodes that cannot open files, or whose log output is not read, keep working or are replaced as leaders.
+shows: Nodes that run out of file descriptors, or whose log output blocks, keep working or lose leadership.
 needs: {faults: [fds, block_log]}
 rounds: 6
 random:

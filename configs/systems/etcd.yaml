@@ -4,11 +4,11 @@ name: etcd
 ports: [CLIENT, PEER]
 settings:
   PROGRAM: etcd
-  FLAGS: ""  # Further flags, as in --set FLAGS=--unsafe-no-fsync.
+  FLAGS: ""  # Extra flags, as in --set FLAGS=--unsafe-no-fsync.
 lists:
   CLUSTER: {all: "n$ID=http://$HOST:$PEER"}
-# The token is the directory of the run, so that members of different runs refuse each other.
-# Snapshots are as frequent as those of raft-server in a run. A long run would reach the default quota of 2 GiB.
+# The cluster token is the run directory, so that members of different runs reject each other. The
+# snapshot frequency matches raft-server's in a run. A long run would hit the default 2 GiB quota.
 start: |
   exec "$PROGRAM" --name n$ID --data-dir "$DATA" \
     --listen-peer-urls "http://$HOST:$PEER" --initial-advertise-peer-urls "http://$HOST:$PEER" \

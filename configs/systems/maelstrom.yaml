@@ -1,9 +1,10 @@
-# Runs a program that was written for Maelstrom's workload lin-kv, unchanged:
+# Runs an unmodified node written for Maelstrom's lin-kv workload:
 #
 #   chaos-ctl search --system configs/systems/maelstrom.yaml --set NODE="python3 $PWD/raft.py" --skip kill,restart
 #
-# It needs Python 3.11. The program starts in $DATA, so name it by an absolute path. If it stores its log there, add `durable` to the
-# promises, and leave out --skip. A node without files forgets its votes and entries when it is killed, which Raft does not allow.
+# Requires Python 3.11. The node starts in $DATA, so use an absolute path. If it persists its Raft
+# log there, add `durable` to the promises, and omit --skip. An in-memory node forgets its votes and
+# entries when it is killed, which Raft does not allow.
 version: 1
 name: maelstrom
 ports: [CLIENT, PEER]

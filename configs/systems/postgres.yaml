@@ -1,5 +1,5 @@
 # One PostgreSQL server with its default durability. With --set SYNCHRONOUS_COMMIT=off, a power loss drops acknowledged
-# writes. Debian keeps the program outside PATH: use --bin /usr/lib/postgresql/15/bin/postgres.
+# writes. Debian installs the binary outside PATH: use --bin /usr/lib/postgresql/15/bin/postgres.
 version: 1
 name: postgres
 nodes: 1
@@ -14,7 +14,8 @@ start: |
     echo 'CREATE TABLE pairs (key text PRIMARY KEY, value text)' | $as "$bin/postgres" --single -F -D "$DATA" postgres
     touch made
   fi
-  # A power loss during the start can leave this file empty, and PostgreSQL then waits for an operator.
+  # A power loss during startup can leave this file empty, and PostgreSQL then needs manual
+  # intervention.
   rm -f "$DATA/postmaster.pid"
   exec $as "$bin/postgres" -D "$DATA" -h $HOST -p $CLIENT -k '' -c synchronous_commit=$SYNCHRONOUS_COMMIT \
     -c shared_buffers=8MB -c dynamic_shared_memory_type=mmap -c recovery_init_sync_method=syncfs

@@ -1,5 +1,6 @@
-# PySyncObj as a Raft that can only append a command, and list the commands that a node has applied. It survives SIGKILL
-# of all nodes. A power loss drops acknowledged commands, because the library does not sync its journal.
+# PySyncObj as a plain replicated log: clients can only append a command, and list the commands that
+# a node has applied. It survives SIGKILL on all nodes. A power loss drops acknowledged commands,
+# because the library does not sync its journal.
 version: 1
 name: pysyncobj-log
 ports: [CLIENT, PEER]

@@ -1,5 +1,5 @@
-# A small store on PySyncObj, a Raft library for Python. Its reads go through the log. With --set READS=local, a node
-# answers from its own state, so a node that is cut off returns stale values.
+# A small store built on PySyncObj, a Raft library for Python. Reads go through the Raft log. With
+# --set READS=local, a node serves reads locally, so an isolated node returns stale values.
 version: 1
 name: pysyncobj
 ports: [CLIENT, PEER]

@@ -1,5 +1,6 @@
-# Each node is a Redis server and a Sentinel. A primary that is cut off acknowledges writes, and drops them when it learns
-# of its successor. There is no safe setting: with --set WAIT=1, a write waits for a replica, but reads are still stale.
+# Each node runs a Redis server and a Sentinel. An isolated primary acknowledges writes, and drops
+# them when it discovers its successor. There is no safe setting: with --set WAIT=1, a write waits
+# for a replica, but reads are still stale.
 version: 1
 name: sentinel
 ports: [REDIS, SENTINEL]
@@ -7,7 +8,7 @@ settings: {PROGRAM: redis-server, WAIT: "0"}
 lists:
   SERVERS: {all: "$REDIS", join: " "}
 start: |
-  # Both programs save their roles in their configuration files, so only the first start writes them.
+  # Both processes save their roles in their configuration files, so write those only once.
   if [ ! -e sentinel.conf ]; then
     printf '%s\n' "bind $HOST" "port $REDIS" "dir \"$DATA\"" "appendonly yes" "repl-diskless-sync-delay 0" > redis.conf
     [ $ID = 1 ] || echo "replicaof $HOST $REDIS_1" >> redis.conf

@@ -1,5 +1,5 @@
 # SQLite behind a small server, with a write-ahead log that it syncs at each commit. With --set SYNCHRONOUS=normal, a power
-# loss drops acknowledged writes. With --set JOURNAL=off, it can damage the database.
+# loss drops acknowledged writes. With --set JOURNAL=off, it can corrupt the database.
 version: 1
 name: sqlite
 nodes: 1

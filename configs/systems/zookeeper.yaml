@@ -1,10 +1,11 @@
-# A ZooKeeper ensemble. By default, a server answers reads from its own state, so a follower that is cut off returns stale
-# values. The safe setting is --set READS=quorum. With --set FORCE_SYNC=no, a power loss drops acknowledged writes.
+# A ZooKeeper ensemble. By default, a server serves reads locally, so an isolated follower returns
+# stale values. The safe setting is --set READS=quorum. With --set FORCE_SYNC=no, a power loss drops
+# acknowledged writes.
 version: 1
 name: zookeeper
 nodes: 3
 ports: [CLIENT, QUORUM, ELECTION]
-# scripts/install-systems writes this program, which runs `java $JVMFLAGS -cp JARS ...QuorumPeerMain FILE`.
+# scripts/install-systems creates this wrapper for `java $JVMFLAGS -cp JARS ...QuorumPeerMain FILE`.
 settings: {PROGRAM: zookeeper-server, READS: local, FORCE_SYNC: "yes"}
 lists:
   SERVERS: {all: "server.$ID=$HOST:$QUORUM:$ELECTION", join: " "}
