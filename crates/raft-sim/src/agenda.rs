@@ -1,5 +1,4 @@
-//! The schedule of the simulation: one queue of events, and the state that all parts of the world
-//! share.
+//! The event queue of the discrete-event simulation, and the state shared by all its components.
 
 use std::collections::BTreeMap;
 
@@ -15,97 +14,96 @@ use crate::rng::Rng;
 use crate::scenario::{Sabotage, Scenario};
 use crate::sometimes::StoreMark;
 
-/// An event of the simulation.
+/// A simulation event.
 pub enum Event {
     /// An input reaches a machine from outside the cluster.
     Arrive(NodeId, Arrival),
-    /// A message of this process reaches a machine.
+    /// A message from this process reaches a machine.
     Deliver(NodeId, Sender, Message),
-    /// A node's own disk or writer reports to the node, if the process still lives.
+    /// A node receives an I/O completion, if the process is still alive.
     Complete(NodeId, Life, Arrival),
-    /// A node processes its waiting inputs.
+    /// A node processes its pending inputs.
     Wake(NodeId, Life),
-    /// A node's log writer writes the log records that have gathered.
+    /// A node's WAL writer writes the queued records.
     Write(NodeId, Life),
-    /// A node does its next piece of work on snapshot files.
+    /// A node runs its next snapshot job.
     Snapshot(NodeId, Life),
-    /// A node prepares a segment of its log.
+    /// A node preallocates a WAL segment.
     Prepare(NodeId, Life),
-    /// A node's log writer looks for free space, unless it has written since. The number is that of
-    /// the writer's idle period.
+    /// A node's WAL writer probes for free space, unless it has written in the meantime. The number
+    /// identifies the writer's idle period.
     LookForSpace(NodeId, Life, u64),
     /// A node starts.
     Start(NodeId),
-    /// The reply of a node of this party reaches its client.
+    /// A response from a node in this party reaches its client.
     Answer(Party, Token, Outcome),
-    /// The client at this position acts, if it is still in the step with this number.
+    /// The client at this index acts, if it is still in the given step.
     Client(usize, u64),
     /// The operator removes members whose disks are lost.
     Operator,
-    /// The event of the plan at this position.
+    /// The plan event at this index.
     Act(usize),
-    /// These links are repaired, unless all links were repaired since the cut. The number counts
-    /// the repairs of all links before the cut.
+    /// These links heal, unless the whole network has healed since they were cut. The number counts
+    /// the network-wide heals before the cut.
     Mend(u64, Vec<Path>),
-    /// A disk is as fast as before.
+    /// A disk returns to its normal speed.
     Hasten(NodeId),
     /// A disk has free space again.
     Free(NodeId),
-    /// The process on a copied disk ends for good.
+    /// The process on a copied disk exits permanently.
     EndCopy(NodeId),
 }
 
-/// A process, named by its machine and its life.
+/// A process, identified by its machine and generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Sender {
     /// The machine.
     pub at: NodeId,
-    /// The process among those that the machine has started.
+    /// The process generation on that machine.
     pub life: Life,
 }
 
-/// The group to which a process belongs. Each party has invariants of its own.
+/// The group that a process belongs to. Invariants are checked separately for each party.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Party {
     /// The cluster that the clients use.
     Cluster,
-    /// The cluster that lost its majority for good before an operator founded a new cluster from a
-    /// survivor.
+    /// The cluster that permanently lost its quorum before an operator bootstrapped a new one from
+    /// a survivor.
     Former,
-    /// Processes on copied disks. The simulator demands nothing of them, but the cluster must work
-    /// in spite of them.
+    /// Processes on copied disks. They are not checked, but the cluster must tolerate them.
     Copies,
 }
 
-/// An input of a replica.
+/// An input to a replica.
 pub enum Arrival {
     /// A peer sent this message.
     Message(Message),
     /// A client sent this request.
     Ask(Token, Ask),
-    /// The log's writer has finished all writes up to this number.
+    /// The WAL writer has completed all writes up to this sequence number.
     Persisted(u64),
-    /// The amount of free space for the log has changed.
+    /// The free space for the WAL has changed.
     Space,
-    /// A piece of work on snapshot files is done.
+    /// A snapshot job has completed.
     Snapshot(SnapshotDone<SimStore>),
-    /// The connection to this peer broke, and another attempt was refused.
+    /// The connection to this peer broke, and a reconnect was refused.
     PeerDown(NodeId),
 }
 
-/// The state that all parts of the world share.
+/// The state shared by all simulated components.
 pub struct Env {
-    /// The time of the simulation, in microseconds.
+    /// The simulated time, in microseconds.
     pub now_us: u64,
-    /// The settings that follow from the seed.
+    /// The settings derived from the seed.
     pub scenario: Scenario,
     /// The links between the nodes.
     pub network: Network,
     /// Checks the invariants of the cluster.
     pub witness: Witness,
-    /// Decides how a test makes the network change messages.
+    /// Randomness for tests that tamper with messages.
     saboteur: Rng,
-    /// Whether faults still happen.
+    /// Whether faults are still being injected.
     pub faulty: bool,
     /// The witnesses of the other parties.
     others: BTreeMap<Party, Witness>,
@@ -148,8 +146,8 @@ impl Env {
         }
     }
 
-    /// Lets `successor` watch the cluster from now on. The previous witness watches the remaining
-    /// processes of the former cluster.
+    /// Makes `successor` the cluster's witness. The previous witness keeps checking the former
+    /// cluster's remaining processes.
     pub fn succeed(&mut self, successor: Witness) {
         let mut former = std::mem::replace(&mut self.witness, successor);
         std::mem::swap(&mut self.witness.trace, &mut former.trace);
@@ -157,12 +155,12 @@ impl Env {
         self.others.insert(Party::Former, former);
     }
 
-    /// Whether the cluster was founded from a survivor of another cluster.
+    /// Whether the cluster was bootstrapped from a survivor of another cluster.
     pub fn has_former(&self) -> bool {
         self.others.contains_key(&Party::Former)
     }
 
-    /// Counts an event of transactions, watches or leases.
+    /// Counts a transaction, watch or lease event.
     pub(crate) fn note_store(&mut self, mark: StoreMark) {
         self.witness.sometimes.hit_store(mark);
     }
@@ -172,14 +170,13 @@ impl Env {
         self.at(self.now_us + delay_us, event);
     }
 
-    /// Schedules an event at `at_us`. Events of the same instant happen in the order in which they
-    /// were scheduled.
+    /// Schedules an event at `at_us`. Simultaneous events run in FIFO order.
     pub fn at(&mut self, at_us: u64, event: Event) {
         self.scheduled += 1;
         self.queue.insert((at_us.max(self.now_us), self.scheduled), event);
     }
 
-    /// Takes the next event, and moves the clock to it, unless it is later than `until_us`.
+    /// Pops the next event and advances the clock to it, unless it is later than `until_us`.
     pub fn next(&mut self, until_us: u64) -> Option<Event> {
         let next = self.queue.first_entry()?;
         let (at_us, _) = *next.key();
@@ -190,8 +187,8 @@ impl Env {
         Some(next.remove())
     }
 
-    /// Sends messages of a process to the addresses that the log names for their recipients. These
-    /// are the machines with the recipients' ids.
+    /// Sends a process's messages to the addresses recorded in the log, that is, to the machines
+    /// with the recipients' IDs.
     pub fn send(&mut self, by: Sender, messages: Vec<Message>) -> Result<(), Violation> {
         for mut message in messages {
             self.witness.on_send(&message)?;
@@ -206,10 +203,10 @@ impl Env {
         Ok(())
     }
 
-    /// Changes a message as a test demands, to prove that the invariants notice it.
+    /// Tampers with a message if a test requests it, to prove that the invariants catch it.
     fn sabotage(&mut self, message: &mut Message) {
         match (self.scenario.sabotage, &mut message.body) {
-            // A refusal in a later term would end the campaign, whether it says yes or no.
+            // A response from a later term would end the campaign, granted or not.
             (
                 Some(Sabotage::ForgedVotes),
                 Body::VoteReply(VoteReply { granted, asked })

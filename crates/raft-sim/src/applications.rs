@@ -1,8 +1,9 @@
-//! The applications that use transactions, watches, leases and locks, and the services that nodes run
-//! for them. The applications record their calls, and `lin-check` audits the records.
+//! Applications that use transactions, watches, leases and locks, and the node services behind
+//! them.
 //!
-//! They have timers and random numbers of their own, so a run without them does not depend on this
-//! module.
+//! The applications record their calls, and `lin-check` audits the records.
+//!
+//! They use separate timers and random streams, so this module does not affect runs without them.
 
 mod caller;
 mod holder;
@@ -41,70 +42,70 @@ use upkeep::{Compactor, Filler};
 use watcher::Watcher;
 use writer::Writer;
 
-/// How late an abandoned lease may end: after an extension for an election, and a repeated expiry.
+/// How late an abandoned lease may expire. Allows for an election extension and a retried expiry.
 const EXPIRY_DELAY_MS: u64 = 5_000;
 
-/// The time after which a stable cluster must have ended all abandoned leases, by any clock.
+/// The time within which a stable cluster must expire all abandoned leases, by any clock.
 pub(crate) const EXPIRY_US: u64 = 2 * (holder::TTL_MAX * 1_000_000 + EXPIRY_DELAY_MS * 1_000);
 
-/// The time after which a node continues unfinished work for its watchers.
+/// The delay before a node resumes unfinished watch work.
 const YIELD_US: u64 = 300;
 
-/// The client in the records that the simulator makes itself.
+/// The client ID in the simulator's own records.
 const SIMULATOR: u64 = 0;
 
-/// Takes the place of the node in a record or a call that has none.
+/// The placeholder for a record or call without a node.
 const NO_NODE: NodeId = NodeId(0);
 
 type Hosts = BTreeMap<NodeId, Host>;
 
-/// The applications of one cluster. A cluster that is founded from a survivor gets new applications
-/// with other keys, because it may have lost any part of the old data.
+/// The applications of one cluster. A cluster bootstrapped from a survivor starts new applications
+/// on different keys, because it may have lost any of the old data.
 pub(crate) struct Applications {
     common: Common,
     callers: Vec<Caller>,
     watchers: Vec<Watcher>,
     services: BTreeMap<NodeId, Services>,
     revisions: Revisions,
-    /// Sorted by the due time, and then by the order of scheduling.
+    /// Sorted by due time, then by scheduling order.
     timers: BTreeMap<(u64, u64), Timer>,
     scheduled: u64,
-    /// Decides how long requests travel.
+    /// Randomness for request latency.
     delay_rng: Rng,
     outbox: Vec<Dispatch>,
 }
 
-/// What the applications tell each other, and their records.
+/// The applications' shared state and records.
 #[derive(Default)]
 struct Common {
-    /// The beginning of all recorded keys. They sort after all other keys.
+    /// The prefix of all recorded keys. They sort after all other keys.
     prefix: String,
-    /// Whether applications may begin new calls.
+    /// Whether applications may start new calls.
     is_open: bool,
-    /// The highest revision in any answer.
+    /// The highest revision in any response.
     revision: i64,
-    /// The highest revision in any request for a compaction.
+    /// The highest revision in any compaction request.
     compacted: i64,
-    /// The id of the latest lease. Each cluster has its own range of ids.
+    /// The latest lease ID. Each cluster uses a separate ID range.
     lease: i64,
-    /// The keys of locks that their holders have abandoned.
+    /// The keys of abandoned locks.
     abandoned: BTreeSet<Bytes>,
     records: Vec<Record>,
-    /// The users as some node knows them, which may lag.
+    /// Some node's auth state, which may be stale.
     auth: Arc<Auth>,
-    /// The first violation that an application has noticed by itself.
+    /// The first violation detected by an application itself.
     violation: Option<Violation>,
 }
 
 /// A scheduled event.
 enum Timer {
-    /// The caller at this position acts, unless its [`Caller::step`] has changed since.
+    /// The caller at this index acts, unless its [`Caller::step`] has changed in the meantime.
     Caller(usize, u64),
     /// A watcher reads its stream.
     Watcher(usize),
-    /// A node looks at its clock.
+    /// A node's clock ticks.
     Tick(NodeId),
-    /// A node continues the work for its watchers.
+    /// A node resumes its watch work.
     Resume(NodeId),
 }
 
@@ -113,11 +114,11 @@ enum Timer {
 pub(crate) enum Origin {
     /// A caller in one of its steps.
     Caller(usize, u64),
-    /// A node that ends a lease.
+    /// A node expiring a lease.
     Expiry,
 }
 
-/// A request on its way to a node.
+/// A request in flight to a node.
 pub(crate) struct Dispatch {
     pub(crate) origin: Origin,
     pub(crate) to: NodeId,
@@ -150,7 +151,8 @@ impl Applications {
         if workload.has_users {
             roles.push(Box::new(Revoker::new(rng())));
         }
-        let callers: Vec<_> = (0..).zip(roles).map(|(at, it)| Caller::new(rng(), at, it)).collect();
+        let callers: Vec<_> =
+            (0..).zip(roles).map(|(at, role)| Caller::new(rng(), at, role)).collect();
 
         let prefix = format!("x{cluster}/");
         let numbers = (0..workload.watchers).map(|number| callers.len() as u64 + number);
@@ -175,7 +177,8 @@ impl Applications {
         Some(all)
     }
 
-    /// Audits the calls to the former cluster, and begins again with the cluster of this founder.
+    /// Audits the calls to the former cluster, and starts over with the cluster bootstrapped from
+    /// this node.
     pub(crate) fn succeed(self, env: &mut Env, founder: NodeId) -> Result<Option<Self>, Violation> {
         let former = self.revisions.newest();
         self.audit(env)?;
@@ -252,7 +255,7 @@ impl Applications {
         }
     }
 
-    /// Checks the store of a node after a turn, and passes its changes to the node's watchers.
+    /// Checks a node's store after a turn, and passes its changes to the node's watchers.
     pub(crate) fn on_turn(&mut self, env: &mut Env, host: &Host) -> Result<(), Violation> {
         if let Some(violation) = self.common.violation.take() {
             return Err(violation);
@@ -286,7 +289,7 @@ impl Applications {
         for expiry in services.tick(env, host) {
             let line = format_args!("{} proposes to end lease {:x}", host.id, expiry.id);
             env.witness.trace.note(env.now_us, line);
-            // A proposal may wait in a queue while the client renews its lease.
+            // A proposal may be queued while the client renews its lease.
             let delay_us = if env.faulty { self.delay_rng.pick(&[10, 5_000, 300_000]) } else { 10 };
             let command = Request::Revoke(expiry).encode();
             let ask = Ask::Write(RequestKind::Command { session: None, command });
@@ -300,17 +303,17 @@ impl Applications {
         self.timers.insert((env.now_us + delay_us, self.scheduled), timer);
     }
 
-    /// Keeps the applications from beginning further calls, so that they abandon their leases.
+    /// Stops the applications from starting new calls, so that they abandon their leases.
     pub(crate) fn close(&mut self) {
         self.common.is_open = false;
     }
 
-    /// Whether no call waits for its answer.
+    /// Whether no call is pending.
     pub(crate) fn is_idle(&self) -> bool {
         self.callers.iter().all(Caller::is_idle)
     }
 
-    /// A watcher that has not heard of the newest revision.
+    /// Describes a watcher that has not seen the latest revision.
     pub(crate) fn late_watcher(&self) -> Option<String> {
         let newest = self.revisions.newest();
         self.watchers.iter().find_map(|watcher| watcher.lag(newest))
@@ -334,7 +337,7 @@ impl Applications {
         }
     }
 
-    /// Ends all calls and watches, and checks their records.
+    /// Stops all calls and watches, and checks their records.
     pub(crate) fn audit(mut self, env: &mut Env) -> Result<(), Violation> {
         for caller in &mut self.callers {
             caller.stop(env, &mut self.common);
@@ -342,8 +345,8 @@ impl Applications {
         for watcher in &mut self.watchers {
             watcher.stop(env, &mut self.common);
         }
-        // With all changes, the checker can decide everything. In some runs it gets only what clients
-        // saw, as in a test with real processes.
+        // Given every change, the checker can decide everything. Some runs give it only what
+        // clients saw, as a test with real processes would.
         if self.delay_rng.chance(750) {
             self.common.records.extend(self.revisions.into_records(env.now_us));
         }
@@ -358,7 +361,7 @@ impl Applications {
 }
 
 impl Common {
-    /// Records a call of a client to a node, which ends now.
+    /// Records a client call that has just returned.
     fn record(&mut self, env: &mut Env, client: u64, node: NodeId, since_us: u64, action: Action) {
         let record = Record {
             client,
@@ -372,7 +375,8 @@ impl Common {
     }
 }
 
-/// Whether applications can connect to a machine: its process runs, and is in the current cluster.
+/// Whether applications can connect to a machine: its process must be running in the current
+/// cluster.
 fn accepts(host: &Host) -> bool {
     host.party == Party::Cluster && host.replica().is_some()
 }

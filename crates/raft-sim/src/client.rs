@@ -1,7 +1,7 @@
-//! A simulated client. It runs a single operation at a time, with or without a session. It repeats
-//! an operation with the same sequence number until a node answers it, or until the client gives
-//! up, and it follows the nodes' hints about the leader. The history records the operations and
-//! their results.
+//! A simulated closed-loop client, with or without a session.
+//!
+//! It retries an operation with the same sequence number until a node responds or the client gives
+//! up, and it follows leader hints. The history records the operations and their results.
 
 use std::collections::BTreeMap;
 
@@ -15,22 +15,22 @@ use crate::rng::Rng;
 use crate::scenario::{Fault, Scenario};
 use crate::sometimes::{Mark, Sometimes};
 
-/// The time that a client waits for an answer before it asks again.
+/// The timeout for a single attempt.
 const ATTEMPT_TIMEOUT_US: u64 = 400_000;
-/// The time after which a client gives up an operation.
+/// The timeout for an operation, including retries.
 const CALL_TIMEOUT_US: u64 = 3_000_000;
-/// The maximum time between two restarts of a client. Each restart abandons a session.
+/// The maximum interval between client restarts. Each restart abandons a session.
 const RESTART_US: u64 = 2_000_000;
-/// The maximum time that a client waits after a refusal.
+/// The maximum backoff after a rejection.
 const BACKOFF_US: u64 = 20_000;
-/// The time that a client or an application waits after a timeout when the faults are over. Otherwise they could
-/// overload a slow cluster for ever.
+/// The backoff after a timeout once faults have stopped. Without it, clients and applications could
+/// overload a slow cluster indefinitely.
 pub(crate) const OVERLOAD_US: u64 = 3_000_000;
 
 /// A request to a node.
 #[derive(Clone, Debug)]
 pub enum Ask {
-    /// A request for the log.
+    /// A request that goes through the Raft log.
     Write(RequestKind),
     /// A linearizable read.
     Read(Bytes),
@@ -39,7 +39,7 @@ pub enum Ask {
     Change(Membership, Option<Membership>, bool),
     /// An operator's request for a leadership transfer.
     Transfer(Option<NodeId>),
-    /// An operator's request to use the newest formats and rules.
+    /// An operator's request to upgrade to the latest format and state machine versions.
     Upgrade,
 }
 
@@ -51,24 +51,24 @@ pub struct Client {
     keys: u64,
     padding: usize,
     think_us: u64,
-    /// The number of operations that the client may still begin before the faults end.
+    /// The number of operations that the client may still start during the fault phase.
     ops_left: u64,
     /// Whether the client uses a session.
     wants_session: bool,
     session: Option<u64>,
     /// The sequence number of the last write in the session.
     sequence: u64,
-    /// Decides when the client restarts and needs a new session. Clients restart only in runs
-    /// that lose a majority, so that some clients open sessions in the new cluster while others
-    /// still use their sessions from the lost cluster.
+    /// Decides when the client restarts and needs a new session. Clients restart only in runs with
+    /// quorum loss, so that some open sessions in the new cluster while others still use sessions
+    /// from the lost one.
     restarts: Option<Rng>,
     restart_us: u64,
     target: NodeId,
     task: Task,
-    /// The number of the current step. Timers and answers of earlier steps are ignored.
+    /// The current step. Timers and responses from earlier steps are ignored.
     pub step: u64,
     writes: u64,
-    /// For each key, the value that the client saw last.
+    /// The last observed value of each key.
     seen: BTreeMap<String, Option<String>>,
 }
 
@@ -85,32 +85,32 @@ struct Operation {
     deadline_us: u64,
     /// Whether an attempt may have taken effect.
     may_have_effect: bool,
-    /// The requests sent for this operation. A refusal resets the number to 0, or to 1 if an
+    /// The number of requests sent for this operation. A rejection resets it to 0, or to 1 if an
     /// attempt may have taken effect.
     attempts: u64,
 }
 
-/// The parts of the world that a client uses.
+/// The simulation state that a client uses.
 pub struct Surroundings<'a> {
     /// The current time.
     pub now_us: u64,
     /// The history in which the client records its operations.
     pub history: &'a mut History,
-    /// The marks that the client has reached.
+    /// The coverage marks that the client has hit.
     pub sometimes: &'a mut Sometimes,
     /// The commands that may take effect, and their operations.
     pub commands: &'a mut BTreeMap<Bytes, OpId>,
-    /// Whether new operations may begin.
+    /// Whether new operations may start.
     pub open: bool,
-    /// Whether faults still happen.
+    /// Whether faults are still being injected.
     pub faulty: bool,
 }
 
-/// The next action of a client.
+/// A client's next action.
 pub struct Move {
     /// The request to send, and its recipient.
     pub ask: Option<(NodeId, Ask)>,
-    /// The time after which the client wants to act again.
+    /// The delay before the client acts again.
     pub timer_us: Option<u64>,
 }
 
@@ -142,7 +142,7 @@ impl Client {
         }
     }
 
-    /// Whether the client waits for nothing.
+    /// Whether the client has nothing pending.
     pub fn is_idle(&self) -> bool {
         matches!(self.task, Task::Nothing)
     }
@@ -155,7 +155,7 @@ impl Client {
         }
     }
 
-    /// Begins an operation or repeats the current operation, because the timer has expired.
+    /// Starts an operation, or retries the current one, when the timer fires.
     pub fn on_timer(&mut self, around: &mut Surroundings<'_>) -> Move {
         self.step += 1;
         match &mut self.task {
@@ -168,7 +168,7 @@ impl Client {
                 self.ask()
             }
             Task::Operation(operation) => {
-                // A node that has not answered may have executed the operation.
+                // A node that has not responded may have executed the operation.
                 if operation.attempts > 0 {
                     operation.may_have_effect = true;
                 }
@@ -188,7 +188,7 @@ impl Client {
         }
     }
 
-    /// Handles the answer to the last request.
+    /// Handles the response to the last request.
     pub fn on_answer(&mut self, around: &mut Surroundings<'_>, outcome: Outcome) -> Move {
         self.step += 1;
         match (&mut self.task, outcome) {
@@ -217,11 +217,11 @@ impl Client {
                     Refused::NotLeader { leader } => self.redirect(leader),
                     Refused::Overloaded | Refused::DiskFull | Refused::Transferring { .. } => (),
                     refused @ (Refused::Membership(_) | Refused::Transfer(_)) => {
-                        panic!("invalid answer to a command: {refused:?}")
+                        panic!("invalid response to a command: {refused:?}")
                     }
-                    Refused::Invalid(text) => panic!("a valid request was refused: {text}"),
+                    Refused::Invalid(text) => panic!("a valid request was rejected: {text}"),
                 }
-                // This attempt has an answer, and `may_have_effect` already accounts for it.
+                // This attempt received a response, which `may_have_effect` already reflects.
                 if let Task::Operation(operation) = &mut self.task {
                     operation.attempts = u64::from(operation.may_have_effect);
                 }
@@ -232,8 +232,8 @@ impl Client {
                 self.wait(BACKOFF_US)
             }
             (Task::Open, _) => self.wait(BACKOFF_US),
-            (Task::Nothing, outcome) => panic!("unexpected answer: {outcome:?}"),
-            (Task::Operation(_), outcome) => panic!("invalid answer to a command: {outcome:?}"),
+            (Task::Nothing, outcome) => panic!("unexpected response: {outcome:?}"),
+            (Task::Operation(_), outcome) => panic!("invalid response to a command: {outcome:?}"),
         }
     }
 
@@ -285,7 +285,7 @@ impl Client {
         }
     }
 
-    /// Sends the request of the current task.
+    /// Sends the request for the current task.
     fn ask(&mut self) -> Move {
         let ask = match &mut self.task {
             Task::Nothing => return self.rest(),
@@ -310,9 +310,9 @@ impl Client {
 
     fn applied(&mut self, around: &mut Surroundings<'_>, index: u64, result: &Bytes) -> Move {
         let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) else {
-            panic!("unexpected answer to a write");
+            panic!("unexpected response to a write");
         };
-        let output = match Reply::decode(result).expect("the store's replies are sound") {
+        let output = match Reply::decode(result).expect("the store's replies are well-formed") {
             Reply::Put { replaced } => Output::Put { replaced },
             Reply::Cas { swapped: true, .. } => Output::Swapped,
             Reply::Cas { swapped: false, actual } => {
@@ -321,7 +321,7 @@ impl Client {
                 self.seen.insert(operation.key, actual.clone());
                 Output::DiffersFrom(actual)
             }
-            reply => panic!("invalid answer to {}: {reply:?}", operation.input),
+            reply => panic!("invalid response to {}: {reply:?}", operation.input),
         };
         around.sometimes.hit(Mark::WriteDone);
         around.history.ok(operation.op, output, around.now_us * 1_000);
@@ -331,10 +331,10 @@ impl Client {
 
     fn read(&mut self, around: &mut Surroundings<'_>, applied: u64, result: &Bytes) -> Move {
         let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) else {
-            panic!("unexpected answer to a read");
+            panic!("unexpected response to a read");
         };
         let Ok(Answer::Value(value)) = Answer::decode(result) else {
-            panic!("invalid answer to a read: {result:?}");
+            panic!("invalid response to a read: {result:?}");
         };
         let value = value.map(|value| text(&value));
         around.sometimes.hit(Mark::ReadDone);
@@ -344,7 +344,7 @@ impl Client {
         self.rest()
     }
 
-    /// Ends the operation without an answer.
+    /// Abandons the operation without a response.
     fn give_up(&mut self, around: &mut Surroundings<'_>) -> Move {
         if let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) {
             if operation.may_have_effect {

@@ -1,14 +1,15 @@
-//! A simulated disk that loses exactly the data that a power loss may destroy. Every file has a
-//! durable image and a list of later writes; every directory has durable names and a list of later
-//! changes. A power loss keeps any part of the unsynced changes: none, all, the first few, or an
-//! arbitrary subset, down to single sectors of a write. Names are synced separately from the bytes
-//! of the files.
+//! A simulated disk for crash-consistency testing. It loses exactly the data that a power loss may
+//! destroy.
 //!
-//! A disk can also fail while it has power: in a write, a read or a sync, or because it is full. A
-//! bit of old durable data can flip. The disk reports a failed sync only once, like an operating
-//! system that afterwards treats the unwritten data as written. A disk can also lie: it reports a
-//! sync as done and keeps nothing. No system survives that; the lie exists to show that the
-//! simulator notices it.
+//! Every file has a durable image and a list of unsynced writes; every directory has durable
+//! entries and a list of unsynced changes. A power loss keeps none, all, a prefix or an arbitrary
+//! subset of the unsynced changes, and can tear a write at sector boundaries. Directory entries are
+//! synced separately from file contents.
+//!
+//! The disk also injects I/O errors: a write, read or fsync can fail, and the disk can fill up. Old
+//! durable data can suffer bit rot. A failed fsync is reported only once, as by an operating system
+//! that then marks the dirty pages clean. The disk can also lie, and acknowledge an fsync without
+//! persisting anything. No system survives that; it exists to show that the simulator detects it.
 
 mod file;
 mod io_faults;
@@ -26,20 +27,20 @@ use self::io_faults::IoFaults;
 use crate::rng::Rng;
 use file::{Inode, OpenFile};
 
-/// The disk of one node. A clone is the same disk.
+/// One node's disk. Clones share the same state.
 #[derive(Clone)]
 pub struct SimDisk(Arc<Mutex<State>>);
 
-/// The damage of a power loss.
+/// What a power loss destroyed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Loss {
-    /// Writes and changes of names that are gone, completely or in part.
+    /// Writes and directory changes that were fully or partly lost.
     pub lost: u64,
-    /// Writes of which the disk kept some sectors and lost others.
+    /// Torn writes, where only some sectors survived.
     pub torn: u64,
 }
 
-/// How a power loss chooses among the unsynced changes.
+/// Which unsynced changes survive a power loss.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Keep {
     Nothing,
@@ -71,8 +72,7 @@ enum Entry {
 enum NameChange {
     Link(String, Entry),
     Unlink(String),
-    /// The rename is atomic, as rename(2) promises: a reader never sees both names, or neither of
-    /// them.
+    /// Atomic, as rename(2) guarantees: a reader always sees exactly one of the two names.
     Rename(String, String, Entry),
 }
 
@@ -92,7 +92,7 @@ impl SimDisk {
         })))
     }
 
-    /// Another disk with all data that can be read from this disk now.
+    /// Copies all currently readable data to a new disk.
     #[must_use]
     pub fn copy(&self) -> Self {
         let state = self.state();
@@ -105,7 +105,7 @@ impl SimDisk {
         })))
     }
 
-    /// Cuts the power. No process may use an open file of this disk afterwards.
+    /// Cuts the power. Files that are open on this disk must not be used afterwards.
     pub fn lose_power(&self, rng: &mut Rng) -> Loss {
         let mut state = self.state();
         state.io_faults.calm();
@@ -154,12 +154,12 @@ impl State {
         self.dirs.get_mut(dir).ok_or_else(|| io::ErrorKind::NotFound.into())
     }
 
-    /// Removes directories whose names did not survive.
+    /// Removes directories whose entries in their parents did not survive.
     fn drop_unreachable(&mut self) {
         let known = |dirs: &BTreeMap<PathBuf, Directory>, dir: &Path| {
             let name = dir.file_name();
             let parent = dir.parent().and_then(|parent| dirs.get(parent));
-            // The root has no parent here, and always stays.
+            // The root has no parent here, and always survives.
             parent.is_none_or(|parent| {
                 name.is_some_and(|name| parent.live.contains_key(&*name.to_string_lossy()))
             })
@@ -212,7 +212,7 @@ impl Directory {
     }
 }
 
-/// Applies a change of names. An earlier change that it builds on may be lost, so the names need
+/// Applies a directory change. It may depend on an earlier change that was lost, so the names need
 /// not exist.
 fn apply(names: &mut BTreeMap<String, Entry>, change: &NameChange) {
     match change {
@@ -254,7 +254,7 @@ impl Disk for SimDisk {
         if directory.live.contains_key(&name) {
             return Err(io::ErrorKind::AlreadyExists.into());
         }
-        state.io_faults.grow(1)?; // A name takes space as well.
+        state.io_faults.grow(1)?; // A directory entry takes space too.
         let directory = state.directory(dir)?;
         let inode = Inode::default();
         directory.change(NameChange::Link(name, Entry::File(Arc::clone(&inode))));
@@ -277,7 +277,7 @@ impl Disk for SimDisk {
         state.io_faults.change()?;
         let (dir, from) = split(from)?;
         let (same, to) = split(to)?;
-        assert_eq!(dir, same, "renamed from one directory into another");
+        assert_eq!(dir, same, "rename across directories");
         let directory = state.directory(dir)?;
         let entry = directory.live.get(&from).cloned().ok_or(io::ErrorKind::NotFound)?;
         directory.change(NameChange::Rename(from, to, entry));
@@ -329,7 +329,7 @@ impl Drop for Lock {
     }
 }
 
-/// The directory of a path, and the name in it.
+/// Splits a path into its directory and file name.
 fn split(path: &Path) -> io::Result<(&Path, String)> {
     match (path.parent(), path.file_name()) {
         (Some(dir), Some(name)) => Ok((dir, name.to_string_lossy().into_owned())),

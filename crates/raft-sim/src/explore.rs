@@ -1,95 +1,90 @@
-//! Bounded exhaustive exploration. The explorer runs the real consensus core through every possible
-//! order of events, within bounds, and checks the invariants after every step.
+//! Bounded explicit-state model checking. The explorer runs the real consensus core through every
+//! interleaving of events within the bounds, and checks the invariants after every step.
 //!
 //! # What is explored
 //!
-//! A state holds each node (the real [`raft_core::Node`]), the contents of its disk, and the
-//! messages under way. From a state, any of these steps may come next:
+//! A state consists of each node (the real [`raft_core::Node`]), its disk contents, and the
+//! messages in flight. Any of these steps may come next:
 //!
 //! * any message that was ever sent arrives: in any order, any number of times, or never;
-//! * a timer of a node expires: a follower or candidate starts an election, or a leader that has
-//!   not heard from a majority for an election timeout steps down; a leader's next heartbeat is
-//!   due;
-//! * a follower is told, rightly or wrongly, that its leader's process is gone;
-//! * a write becomes durable, and the messages that waited for it leave; the node hears that the
-//!   write is durable;
-//! * a process crashes, loses all data that is not durable, and starts again;
-//! * a client proposes a command or begins a read at a leader.
+//! * a node's timer fires: a follower or candidate starts an election, a leader that has not heard
+//!   from a quorum for an election timeout steps down (CheckQuorum), or a leader sends a heartbeat;
+//! * a follower is notified, rightly or wrongly, that its leader is down;
+//! * a write becomes durable, which releases the messages waiting for it; the node is notified that
+//!   the write is durable;
+//! * a process crashes, loses all unsynced data, and restarts;
+//! * a client proposes a command or starts a read on a leader.
 //!
-//! The node processes each input separately. The simulator covers several inputs at once, and also
-//! snapshots, lost disks, membership changes and leadership transfers. Reads begin only at leaders,
-//! because a network that repeats every message could make a follower forward the same read for
-//! ever.
+//! The node processes each input separately. The simulator covers batched inputs, as well as
+//! snapshots, disk loss, membership changes and leadership transfers. Reads start only on leaders,
+//! because a network that duplicates every message could make a follower forward the same read
+//! forever.
 //!
 //! # Time
 //!
-//! A node uses its clock only to compare it with deadlines. So each node's clock stands still until
-//! the explorer decides that a deadline of the node has passed. For this one step, the clock shows
-//! exactly the time of the deadline. The clocks of different nodes are independent, so they can do
-//! everything that real clocks can do, and more: any drift, any pause, any delay. A state contains
-//! a point in time only as "in the future" or "past".
+//! A node only ever compares its clock with deadlines. Each clock is therefore frozen until the
+//! explorer decides that one of the node's deadlines has passed. For that one step, the clock reads
+//! exactly the deadline. The clocks are independent, so they cover everything that real clocks can
+//! do, and more: any drift, pause or delay. A state records an instant only as "future" or "past".
 //!
-//! The explorer removes the random part of the election timeout. An election may therefore begin at
-//! the earliest possible moment, even while a write is under way. A longer timeout would make only
-//! two differences. First, the write may become so old that the node considers its disk stalled,
-//! and waits; this only removes possibilities. Second, a follower may help to depose the leader
-//! without campaigning itself. [`Bounds::lapses`] covers that case: it makes the random part longer
-//! than everything else, and turns the end of the minimal timeout into a step of its own.
+//! The explorer removes the jitter from the election timeout. An election may therefore start at
+//! the earliest possible moment, even while a write is in flight. A longer timeout would differ in
+//! only two ways. First, the write may take so long that the node considers its disk stalled, and
+//! waits; this only removes behaviours. Second, a follower may help to depose the leader without
+//! campaigning itself. [`Bounds::lapses`] covers that case: it makes the jitter longer than
+//! everything else, and makes the expiry of the minimum timeout a separate step.
 //!
-//! # Which states are left out, and why no violation is lost
+//! # State space reductions, and why they are sound
 //!
-//! Two facts support most reductions. First, messages under way stay under way, and *additional
-//! messages never remove a possibility*. Second, an event at a node affects other nodes only
-//! through the messages that this node sends. Every rule is checked on each state that is found. A
-//! rule concerns either a single node, the history (which only grows), or the logs and disks of all
-//! nodes together.
+//! Most reductions rest on two facts. First, in-flight messages stay in flight, and *additional
+//! messages never remove a behaviour*. Second, an event on one node affects other nodes only
+//! through the messages that it sends. Every invariant is checked in every state found. An
+//! invariant applies to a single node, to the history (which only grows), or to all logs and disks
+//! together.
 //!
-//! **Names.** The explorer treats states that differ only in the names of the nodes as the same
-//! state. Fingerprints have 64 bits (see `fingerprint`), so among `n` states two different states
-//! share a fingerprint with a probability of about n²/2⁶⁵: [`Exploration::chance_missed`].
+//! **Symmetry.** States that differ only in node IDs are treated as equal. Fingerprints have 64
+//! bits (see `fingerprint`), so the probability of a collision among `n` states is about n²/2⁶⁵:
+//! [`Exploration::chance_missed`].
 //!
-//! **Writes** ([`Reduction::Writes`]). A write becomes durable at once or never. The moment of
-//! durability is visible only through the messages that waited for it, and to a process that starts
-//! again. If a write becomes durable before the crash, it may as well do so at once: then its
-//! messages are under way earlier, which only adds possibilities. If it does not, no later write of
-//! that process does either, because the disk writes in order. So before any step that writes, the
-//! explorer may decide that the node's disk keeps nothing from now on (the node is *doomed*) and
-//! that a crash will follow. Until the crash, the node continues, and sends all messages that do
-//! not wait for the disk. If a doomed node learns something without sending a message about it, the
-//! same node also learns it in the state where its disk is not doomed. This reduction weakens a
-//! single rule, the rule that committed entries are on a majority of disks. The explorer does not
-//! check it between a write and the moment when that write becomes durable; where a crash could
-//! make a difference, the doomed disk shows it.
+//! **Writes** ([`Reduction::Writes`]). A write becomes durable immediately or never. Its timing is
+//! observable only through the messages waiting for it, and after a restart. If a write becomes
+//! durable before the crash, it may as well do so immediately: its messages are then sent earlier,
+//! which only adds behaviours. If it does not, no later write by that process does either, because
+//! the disk writes in order. Before any step that writes, the explorer may therefore decide that
+//! the node's disk persists nothing from now on (the node is *doomed*) and that a crash will
+//! follow. Until the crash, the node keeps running, and sends all messages that do not wait for the
+//! disk. If a doomed node learns something without sending a message about it, it also learns it in
+//! the state where it is not doomed. This reduction weakens one invariant: that committed entries
+//! are on a quorum of disks. It is not checked while a write is in flight; where a crash could make
+//! a difference, the doomed disk exposes it.
 //!
-//! A follower or candidate hears at once that a write is durable, unless the bounds allow
-//! heartbeats or reads: the replies to heartbeats contain the durable index. A follower does
-//! nothing else with this information. A candidate may become leader; but instead of hearing later
-//! that its own vote is durable, it may receive the deciding vote later, which is another order of
-//! messages. A leader hears of its durable writes when the explorer decides so.
+//! A follower or candidate is notified of a durable write immediately, unless the bounds allow
+//! heartbeats or reads, because heartbeat responses carry the durable index. A follower has no
+//! other use for this information. A candidate may become leader, but learning late that its own
+//! vote is durable is equivalent to receiving the deciding vote late, which is just another message
+//! order. The explorer chooses when a leader is notified of its durable writes.
 //!
-//! A doomed node that is not a leader and can no longer start an election sends nothing more than
-//! answers to pre-vote requests. It sends these first, and its crash follows at once. A crash can
-//! change places with events at other nodes.
+//! A doomed non-leader that can no longer start an election sends only PreVote responses. It sends
+//! these first, and then crashes immediately. A crash commutes with events on other nodes.
 //!
-//! **Messages** ([`Reduction::All`]). If a message makes its recipient send something but does not
-//! change the recipient, it arrives at once: it only adds messages. A message that can have no
-//! effect, now or later, is *dead*, and the explorer removes it. The module `dead_messages` says
-//! which messages are dead, and why. These statements about the core are assumptions, so
-//! [`audit()`] tests them: for every state of a node that a search reaches and for every message,
-//! and also after every further event at that node.
+//! **Messages** ([`Reduction::All`]). A message that makes its recipient send something without
+//! changing state is delivered immediately, since it only adds messages. A message that can have no
+//! effect, now or later, is *dead*, and the explorer removes it. The `dead_messages` module
+//! explains which messages are dead, and why. These are assumptions about the core, so [`audit()`]
+//! tests them for every reached node state and every message, and again after every subsequent
+//! event on that node.
 //!
-//! **Dominated states.** The explorer skips a state if it has found another state with the same
-//! nodes and the same history that has at least all its messages and whose bounds allow at least as
-//! much.
+//! **Dominated states.** The explorer skips a state if it has found another with the same nodes and
+//! history, a superset of its messages, and at least as much budget left.
 //!
-//! **Order.** Independent events at different nodes lead to the same state in either order, so the
-//! explorer follows only one order. `Search::comes_in_turn` says which order, and why the state is
-//! still found.
+//! **Partial-order reduction.** Independent events on different nodes commute, so the explorer
+//! follows only one order. `Search::comes_in_turn` explains which, and why the state is still
+//! found.
 //!
-//! Tests check these arguments. [`Reduction::Nothing`] ignores only the names of nodes, and must
-//! find the same number of [`Exploration::views`]. [`Reduction::Writes`] keeps the same states of
-//! the nodes, and must find the same number of [`Exploration::scenes`]. And an exploration must find
-//! deliberate errors: see [`BrokenRule`].
+//! Tests check these arguments. [`Reduction::Nothing`] ignores only node IDs, and must find the
+//! same number of [`Exploration::views`]. [`Reduction::Writes`] keeps the same node states, and
+//! must find the same number of [`Exploration::scenes`]. An exploration must also find injected
+//! bugs: see [`BrokenRule`].
 
 mod action;
 mod audit;
@@ -121,34 +116,35 @@ pub struct Bounds {
     pub nodes: u64,
     /// The highest term in which a node may start an election.
     pub terms: u64,
-    /// The number of commands that clients propose. Each term adds an entry of its own.
+    /// The number of commands that clients propose. Each term adds one more entry.
     pub entries: u8,
-    /// The number of expired timeouts of followers, candidates and leaders together.
+    /// The total number of timeouts on followers, candidates and leaders.
     pub timeouts: u8,
-    /// The number of times that a follower is told that its leader's process is gone.
+    /// The number of times that a follower is notified that its leader is down.
     pub hints: u8,
     /// The number of crashes.
     pub crashes: u8,
-    /// The number of heartbeats that leaders send because they are due.
+    /// The number of periodic heartbeats that leaders send.
     pub heartbeats: u8,
     /// The number of reads.
     pub reads: u8,
-    /// Whether a follower may wait for an election timeout and still not campaign. Such a node
-    /// helps to depose a leader; in exchange, it never campaigns while a write is under way.
+    /// Whether a follower may wait out an election timeout without campaigning. Such a node helps
+    /// to depose a leader, but never campaigns while a write is in flight.
     pub lapses: bool,
-    /// The maximum number of entries in an append message.
+    /// The maximum number of entries per AppendEntries message.
     pub append_entries: usize,
-    /// How many redundant states the explorer leaves out.
+    /// Which redundant states to prune.
     pub reduction: Reduction,
-    /// A deliberate error that the exploration must find.
+    /// An injected bug that the exploration must find.
     pub broken_rule: Option<BrokenRule>,
     /// The number of states after which the explorer gives up.
     pub states: usize,
 }
 
-/// Explores everything within the bounds, and then tests the assumptions by which the explorer left
-/// out messages and nodes, in every state of a node that it reached. The result is the number of
-/// tested assumptions, or an assumption that is wrong.
+/// Explores everything within the bounds, and then tests the pruning assumptions in every node
+/// state reached.
+///
+/// Returns the number of assumptions tested, or one that does not hold.
 pub fn audit(bounds: Bounds) -> Result<u64, Violation> {
     let mut search = Search::new(bounds);
     while !search.frontier.is_empty() {
@@ -159,13 +155,13 @@ pub fn audit(bounds: Bounds) -> Result<u64, Violation> {
     audit::audit(&mut search)
 }
 
-/// How many redundant states the explorer leaves out. With a weaker reduction, it finds the same
-/// violations, but much later.
+/// Which redundant states the explorer prunes. A weaker reduction finds the same violations, but
+/// takes much longer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum Reduction {
-    /// Only states that differ in the names of the nodes.
+    /// Only states that differ in node IDs.
     Nothing,
-    /// Also states that differ in the moment at which a write becomes durable.
+    /// Also states that differ in when a write becomes durable.
     Writes,
     /// All redundant states.
     All,
@@ -180,21 +176,21 @@ pub struct Exploration {
     pub states: usize,
     /// The number of steps taken between states.
     pub steps: u64,
-    /// The length of the longest among the shortest paths to each state.
+    /// The greatest distance from the initial state to any state.
     pub depth: u64,
-    /// The number of different views of the cluster: role, term, log and commit index of each node,
-    /// whatever its name. A reduced exploration finds as many views as a complete exploration.
+    /// The number of distinct cluster views: each node's role, term, log and commit index,
+    /// regardless of its ID. A reduced exploration finds as many views as a full one.
     pub views: usize,
-    /// The number of different combinations of nodes' states and history, whatever the messages
-    /// under way. [`Reduction::Writes`] and [`Reduction::All`] find the same number.
+    /// The number of distinct combinations of node states and history, ignoring in-flight messages.
+    /// [`Reduction::Writes`] and [`Reduction::All`] find the same number.
     pub scenes: usize,
-    /// The number of different states of a single node.
+    /// The number of distinct single-node states.
     pub node_states: usize,
-    /// The number of different messages.
+    /// The number of distinct messages.
     pub messages: usize,
     /// How often the explorer ran the core itself.
     pub runs: usize,
-    /// The number of different sets of messages under way.
+    /// The number of distinct sets of in-flight messages.
     pub networks: usize,
     /// The duration of the exploration.
     pub elapsed: Duration,
@@ -207,37 +203,37 @@ pub struct Exploration {
 pub struct Progress {
     /// The number of states found.
     pub states: usize,
-    /// The number of states whose successors are not explored yet.
+    /// The number of states not yet expanded.
     pub waiting: usize,
-    /// The number of steps from the first state.
+    /// The number of steps from the initial state.
     pub depth: u64,
-    /// The time since the exploration began.
+    /// The time since the exploration started.
     pub elapsed: Duration,
 }
 
 impl Bounds {
-    /// The ids of the nodes.
+    /// The node IDs.
     pub(crate) fn ids(&self) -> impl Iterator<Item = NodeId> + use<> {
         (1..=self.nodes).map(NodeId)
     }
 }
 
 impl Exploration {
-    /// The probability that the explorer treated two different states as the same state.
+    /// The probability of a fingerprint collision between two distinct states.
     pub fn chance_missed(&self) -> f64 {
         let states = f64::from(u32::try_from(self.states).unwrap_or(u32::MAX));
         states * states / 2_f64.powi(65)
     }
 }
 
-/// The number of the state that the explorer expands. A failed assertion of the core ends a release
-/// build at once, and the path to this state must not be lost. See [`way`].
+/// The number of the state being expanded. A failed assertion in the core aborts a release build,
+/// and the path to this state must not be lost. See [`way`].
 pub static LOOKING_AT: AtomicU32 = AtomicU32::new(0);
 
 /// The path by which an exploration within these bounds first reached the state with this number.
 pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
     let mut search = Search::new(bounds);
-    let wanted = usize::try_from(number).expect("it is a position");
+    let wanted = usize::try_from(number).expect("an index fits in usize");
     while search.states() <= wanted && !search.frontier.is_empty() {
         for waiting in mem::take(&mut search.frontier) {
             if search.states() <= wanted && search.expand(&waiting).is_err() {
@@ -252,8 +248,8 @@ pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
     trace::describe(&mut search, &way)
 }
 
-/// Explores everything within the bounds, or up to the first violation. It calls `progress` now and
-/// then.
+/// Explores everything within the bounds, stopping at the first violation. Calls `progress`
+/// periodically.
 pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploration {
     const STATES_PER_PROGRESS: usize = 10_000;
     assert!(bounds.nodes > 0 && bounds.nodes <= 5, "{} nodes", bounds.nodes);

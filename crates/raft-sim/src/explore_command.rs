@@ -1,4 +1,4 @@
-//! `raft-sim explore` tries every order of events within bounds.
+//! `raft-sim explore`: bounded model checking from the command line.
 
 use std::io::{self, Write as _};
 use std::sync::atomic::Ordering;
@@ -10,20 +10,20 @@ use raft_sim::explore::{
 
 use crate::{VIOLATED, mutants_command};
 
-/// The interval between two lines of progress.
+/// The interval between progress lines.
 const PROGRESS: Duration = Duration::from_secs(5);
 
 const EXIT_CODES: &str = "\
 Exit codes:
-  0  every order of events was tried, without a violation
+  0  no violation in any interleaving
   1  there are more states than --states allows
   2  error
   5  a guarantee was violated";
 
-/// Try every order of events in a small cluster, within limits.
+/// Model-check a small cluster: try every interleaving of events, within bounds.
 ///
-/// The events are messages, timeouts, completed writes and crashes. After each event, the command
-/// checks the guarantees of Raft.
+/// Events are messages, timeouts, completed writes and crashes. Raft's guarantees are checked after
+/// each event.
 #[derive(clap::Args)]
 #[command(after_help = EXIT_CODES)]
 pub(crate) struct Explore {
@@ -33,45 +33,45 @@ pub(crate) struct Explore {
     /// Highest term in which a node may start an election.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=9))]
     terms: u64,
-    /// Number of commands that clients propose. Each term adds an entry of its own.
+    /// Number of commands that clients propose. Each term adds one more entry.
     #[arg(long, default_value_t = 1)]
     entries: u8,
-    /// Number of timeouts that expire, for all nodes together.
+    /// Total number of timeouts across all nodes.
     #[arg(long, default_value_t = 2)]
     timeouts: u8,
-    /// Number of reports to followers that the leader's process has ended. A report may be wrong.
+    /// Number of times that a follower is notified, rightly or wrongly, that its leader is down.
     #[arg(long, default_value_t = 1)]
     hints: u8,
     /// Number of crashes.
     #[arg(long, default_value_t = 1)]
     crashes: u8,
-    /// Number of heartbeats that leaders send because they are due. A read may need one.
+    /// Number of periodic heartbeats that leaders send. A read may need one.
     #[arg(long, default_value_t = 0)]
     heartbeats: u8,
     /// Number of reads.
     #[arg(long, default_value_t = 0)]
     reads: u8,
-    /// Also try followers that wait for an election timeout and start no election.
+    /// Also try followers that wait out an election timeout without campaigning.
     #[arg(long)]
     lapses: bool,
-    /// Maximum number of entries in an append message.
+    /// Maximum number of entries per AppendEntries message.
     #[arg(long, default_value_t = 4096, value_parser = clap::value_parser!(u16).range(1..))]
     append_entries: u16,
-    /// Which redundant states to skip. If the command skips fewer, it finds the same violations, but
-    /// takes much longer.
+    /// Which redundant states to prune. Pruning fewer finds the same violations, but takes much
+    /// longer.
     #[arg(long, value_enum, default_value_t = Reduction::All)]
     reduce: Reduction,
-    /// Test the assumptions that allow the command to skip states.
+    /// Test the assumptions behind state pruning.
     #[arg(long)]
     audit: bool,
     /// Break this rule on purpose. The command must then find a violation.
     #[arg(long, value_enum, value_name = "RULE")]
     sabotage: Option<BrokenRule>,
-    /// Explore a copy of the sources that contains this deliberate bug. The names are in
+    /// Explore a copy of the sources with this mutant enabled. Mutants are listed in
     /// `crates/raft-sim/mutants`.
     #[arg(long, value_name = "NAME")]
     mutant: Option<String>,
-    /// Show the events that lead to the state with this number. A failed assertion names the state.
+    /// Show the events that lead to this state. A failed assertion reports the state's number.
     #[arg(long, value_name = "NUMBER")]
     way: Option<u32>,
     /// Maximum number of states. Each state takes about 40 bytes.
@@ -96,7 +96,7 @@ impl Explore {
         name_state_on_panic();
         if self.audit {
             return match audit(self.bounds()) {
-                Ok(tested) => writeln!(out, "{tested} assumptions tested, all right").map(|()| 0),
+                Ok(tested) => writeln!(out, "{tested} assumptions tested, all hold").map(|()| 0),
                 Err(wrong) => writeln!(out, "wrong assumption: {wrong}").map(|()| VIOLATED),
             };
         }
@@ -141,8 +141,8 @@ impl Explore {
         )?;
         writeln!(
             out,
-            "{} views, {} scenes, {} states of single nodes, {} messages in {} sets, {} runs of the core; \
-             probability that two states were mistaken for one: {:.0e}",
+            "{} views, {} scenes, {} node states, {} messages in {} sets, {} core runs; \
+             fingerprint collision probability: {:.0e}",
             report.views,
             report.scenes,
             report.node_states,
@@ -160,7 +160,7 @@ impl Explore {
             return Ok(VIOLATED);
         }
         if report.complete {
-            writeln!(out, "no violation in any order of events within the limits")?;
+            writeln!(out, "no violation in any interleaving within the bounds")?;
             return Ok(0);
         }
         writeln!(out, "stopped: there are more than {} states", self.states)?;
@@ -168,18 +168,22 @@ impl Explore {
     }
 }
 
-/// Prints the path to the current state if an assertion fails, because a failed assertion ends a
-/// release build at once.
+/// Reports how to reach the current state if an assertion fails, because a release build aborts on
+/// panic.
 fn name_state_on_panic() {
     std::panic::set_hook(Box::new(|panic| {
         let number = LOOKING_AT.load(Ordering::Relaxed);
         let mut err = io::stderr();
         drop(writeln!(err, "violated: no assertion fails: {panic}"));
-        drop(writeln!(err, "the events before it: raft-sim {} --way {number}", arguments()));
+        drop(writeln!(
+            err,
+            "to show the preceding events: raft-sim {} --way {number}",
+            arguments()
+        ));
         if cfg!(panic = "abort") {
             #[expect(
                 clippy::exit,
-                reason = "the process is about to be aborted with another status"
+                reason = "the process would otherwise abort with a different status"
             )]
             std::process::exit(i32::from(VIOLATED));
         }
@@ -193,7 +197,7 @@ fn arguments() -> String {
 fn line(progress: Progress) -> String {
     let Progress { states, waiting, depth, elapsed } = progress;
     format!(
-        "{states} states, {waiting} of them not explored yet, {depth} steps from the start, {} per second",
+        "{states} states, {waiting} unexplored, depth {depth}, {} per second",
         rate(states, elapsed)
     )
 }

@@ -1,6 +1,7 @@
-//! A machine with its disk and, while it runs, its process. The process works like a server: it has
-//! a replica that takes turns, a writer for the log, and a worker for snapshot files and segments.
-//! Each of them takes time, and a crash can interrupt all of them.
+//! A simulated machine, with its disk and process.
+//!
+//! Like a server, the process has a replica that runs in turns, a WAL writer, and a worker for
+//! snapshot files and segments. Each takes simulated time, and a crash can interrupt any of them.
 
 mod disk_copies;
 mod log_length;
@@ -40,8 +41,7 @@ const BUDGET_IN_QUOTAS: u64 = 4;
 pub struct Host {
     /// The node on this machine.
     pub id: NodeId,
-    /// The address of the machine. Other nodes expect a member at the machine with the member's own
-    /// id.
+    /// The machine's address. Peers expect each member at the machine with the same ID.
     pub at: NodeId,
     /// The party of the machine's process.
     pub party: Party,
@@ -53,50 +53,50 @@ pub struct Host {
     life: Life,
     /// The time until which the machine is paused.
     paused_until: u64,
-    /// The time of the next planned turn.
+    /// The time of the next scheduled turn.
     wake_at: Option<u64>,
     clock: Clock,
-    /// Decides the faults of this machine.
+    /// Randomness for this machine's faults.
     rng: Rng,
-    /// Decides how long operations take on this machine.
+    /// Randomness for this machine's latencies.
     timing: Rng,
-    /// The factor by which the disk is slower than usual.
+    /// The disk's slowdown factor.
     slowness: u64,
-    /// The lowest such factor until the faults end.
+    /// The minimum slowdown factor during the fault phase.
     slowness_min: u64,
-    /// The time until which the disk finishes no operation.
+    /// The time until which the disk is stalled.
     stalled_until: u64,
-    /// The last leader that the process has known.
+    /// The last known leader.
     following: Option<NodeId>,
-    /// The end of the log before it was last truncated, until the log is longer again.
+    /// The last log index before the latest truncation. Cleared once the log grows past it.
     end_before_truncation: Option<Index>,
     /// The term that the node led when it was paused for longer than an election takes.
     paused_as_leader_in: Option<Term>,
-    /// The members of the cluster, as the node assumes them while its disk is empty.
+    /// The membership that the node assumes while its disk is empty.
     bootstrap: Membership,
     /// Whether the disk was ever replaced.
     was_disk_replaced: bool,
-    /// Whether a bit of the disk has flipped since the last process ended.
+    /// Whether a bit has flipped on disk since the last process exited.
     has_flipped_bit: bool,
-    /// Whether the machine is switched on.
+    /// Whether the machine is powered on.
     is_on: bool,
 }
 
-/// A clock with its own start time, which runs a little fast or slow.
+/// A clock with an offset and drift.
 struct Clock {
     start_us: u64,
-    /// The speed in millionths of the real speed.
+    /// The rate, in millionths of real time.
     speed: u64,
-    /// The error of the wall clock.
+    /// The wall clock skew.
     wall_ms: u64,
 }
 
-/// The way in which a process ends.
+/// How a process terminates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
-    /// The machine loses its power. Unsynced data may be lost.
+    /// The machine loses power. Unsynced data may be lost.
     Power,
-    /// The process ends by itself or by a signal. All written data is still there.
+    /// The process exits or is killed. All written data survives.
     Kill,
 }
 
@@ -137,22 +137,22 @@ impl Host {
         }
     }
 
-    /// The incarnation of the process, if it runs.
+    /// The incarnation, if the process is running.
     pub fn incarnation(&self) -> Option<Incarnation> {
         self.replica().map(|replica| replica.node().incarnation())
     }
 
-    /// Whether the machine is switched on.
+    /// Whether the machine is powered on.
     pub fn is_on(&self) -> bool {
         self.is_on
     }
 
-    /// Switches the machine on or off.
+    /// Powers the machine on or off.
     pub fn switch(&mut self, on: bool) {
         self.is_on = on;
     }
 
-    /// Replaces the disk by an empty disk. The node then begins without being a member.
+    /// Replaces the disk with an empty one. The node then starts as a non-member.
     pub fn wipe(&mut self, env: &mut Env) {
         if self.process.is_some() {
             self.end(env, End::Power);
@@ -166,7 +166,7 @@ impl Host {
         self.was_disk_replaced = true;
     }
 
-    /// Replaces the disk by an empty disk. The node then begins as an initial member again.
+    /// Replaces the disk with an empty one. The node then starts as an initial member again.
     pub fn wipe_founder(&mut self, env: &mut Env) {
         self.wipe(env);
         self.bootstrap = env.scenario.bootstrap().clone();
@@ -184,7 +184,7 @@ impl Host {
         env.now_us < self.paused_until
     }
 
-    /// The replica, if the process runs.
+    /// The replica, if the process is running.
     pub fn replica(&self) -> Option<&Replica<SimStore>> {
         self.process.as_ref().map(|process| &process.replica)
     }
@@ -194,12 +194,12 @@ impl Host {
         Sender { at: self.at, life: self.life }
     }
 
-    /// The number of the current process.
+    /// The current process generation.
     pub fn life(&self) -> Life {
         self.life
     }
 
-    /// Starts the process, unless it runs already or the machine is switched off.
+    /// Starts the process, unless it is already running or the machine is powered off.
     pub fn start(&mut self, env: &mut Env) -> Result<(), Violation> {
         if self.process.is_some() || !self.is_on {
             return Ok(());
@@ -225,7 +225,7 @@ impl Host {
         let opened = match open_at_level(&disk, &dir, options, env.scenario.level, empty, now) {
             Ok(mut opened) => {
                 if self.life.is_multiple_of(2) {
-                    opened.replica.limit_results(0); // One result in a turn.
+                    opened.replica.limit_results(0); // One result per turn.
                 }
                 opened.replica.free_state_before_loading(empty);
                 self.limit_history(&env.scenario, &mut opened.replica);
@@ -292,13 +292,14 @@ impl Host {
         Ok(())
     }
 
-    /// Ends the process, if it runs.
+    /// Terminates the process, if it is running.
     pub fn end(&mut self, env: &mut Env, how: End) {
         let ended = self.process.take();
         let receives = |process: &Process| process.snapshots.arriving().is_some();
         let broken_off = ended.as_ref().is_some_and(receives);
         env.witness.sometimes.add(Mark::SnapshotBrokenOff, u64::from(broken_off));
-        let waits = |process: &Process| process.writes.iter().any(|it| it.hard_state.is_some());
+        let waits =
+            |process: &Process| process.writes.iter().any(|write| write.hard_state.is_some());
         if how == End::Power && ended.as_ref().is_some_and(waits) {
             env.witness.sometimes.hit(Mark::PromiseLost);
         }
@@ -325,12 +326,13 @@ impl Host {
         }
     }
 
-    /// Tells the other nodes that the process has ended. The operating system closes its
-    /// connections and refuses new connections, so the other nodes notice it soon, unless the
-    /// network is cut. A machine without power sends nothing.
+    /// Notifies the peers that the process has exited.
+    ///
+    /// The operating system closes its connections and refuses new ones, so peers notice quickly
+    /// unless they are partitioned. A machine without power sends nothing.
     fn notify_peers(&mut self, env: &mut Env) {
         if self.party == Party::Copies {
-            return; // The original process still answers at the member's address.
+            return; // The original process still responds at the member's address.
         }
         for id in env.scenario.ids() {
             let sees = self.rng.chance(env.scenario.hints_permille);
@@ -341,9 +343,9 @@ impl Host {
         }
     }
 
-    /// Ends the process after a failure of its disk, and starts it again later.
+    /// Terminates the process after a disk failure, and schedules a restart.
     fn end_and_restart(&mut self, env: &mut Env) {
-        // If the power did not fail, the process ends by itself.
+        // If the power did not fail, the process exits by itself.
         let how = if self.disk.is_burnt() {
             self.rng.pick(&[End::Power, End::Power, End::Kill])
         } else {
@@ -362,9 +364,10 @@ impl Host {
         &self.disk
     }
 
-    /// Flips a bit on the disk of a stopped node, and starts the node. If the node does not notice
-    /// the flipped bit, the function repairs it, because the node might notice it later. Returns
-    /// whether the node refuses to start.
+    /// Flips a bit on a stopped node's disk, and starts the node. Returns whether it refuses to
+    /// start.
+    ///
+    /// An undetected flip is repaired, because the node might detect it later.
     pub fn rot(&mut self, env: &mut Env, salt: u64) -> Result<bool, Violation> {
         let Some(flip) = self.disk.rot(&mut Rng::stream(salt, "rot")) else {
             self.start(env)?;
@@ -377,12 +380,12 @@ impl Host {
         Ok(!std::mem::take(&mut self.has_flipped_bit))
     }
 
-    /// Pauses the machine. Returns whether the node leads and the pause is long enough for an
-    /// election.
+    /// Pauses the machine. Returns whether the node is the leader and the pause is long enough for
+    /// an election.
     pub fn pause(&mut self, env: &Env, lasts_us: u64) -> bool {
         self.paused_until = env.now_us + lasts_us;
         let node = self.replica().map(Replica::node);
-        let led_term = node.filter(|it| it.role() == RoleName::Leader).map(Node::term);
+        let led_term = node.filter(|node| node.role() == RoleName::Leader).map(Node::term);
         self.paused_as_leader_in =
             if env.scenario.election_us() < lasts_us { led_term } else { None };
         self.paused_as_leader_in.is_some()
@@ -393,12 +396,12 @@ impl Host {
         self.slowness = times.max(self.slowness_min);
     }
 
-    /// Stops all disk operations until this time.
+    /// Stalls all disk operations until this time.
     pub fn stall(&mut self, until_us: u64) {
         self.stalled_until = until_us;
     }
 
-    /// Ends all faults of this machine.
+    /// Clears all faults on this machine.
     pub fn heal(&mut self) {
         self.disk.calm();
         self.disk.limit(None);
@@ -418,7 +421,7 @@ impl Host {
             env.witness.pending.asked(*token, self.id, self.life);
         }
         process.inbox.push_back(arrival);
-        // The process handles all inputs that arrive within a moment in the same turn.
+        // Inputs that arrive close together are batched into one turn.
         let moment = self.timing.within((0, 60));
         self.plan_wake(env, env.now_us + moment);
     }
@@ -431,10 +434,10 @@ impl Host {
         }
     }
 
-    /// Lets the process take a turn.
+    /// Runs one turn of the process.
     pub fn wake(&mut self, env: &mut Env) -> Result<(), Violation> {
         if self.wake_at != Some(env.now_us) {
-            return Ok(()); // An earlier turn has replaced this turn.
+            return Ok(()); // Superseded by an earlier turn.
         }
         self.wake_at = None;
         if env.now_us < self.paused_until {
@@ -447,7 +450,7 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         let has_late_reads = self.paused_as_leader_in.take().is_some() && process.has_reads();
         env.witness.sometimes.add(Mark::ReadsAfterPause, u64::from(has_late_reads));
-        // After the faults, the clients must be able to write something of any size.
+        // After the fault phase, writes of any size must be possible.
         let quota = if env.faulty { env.scenario.quota } else { u64::MAX };
         process.replica.set_quota(quota);
         process.replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
@@ -510,7 +513,7 @@ impl Clock {
         Instant(self.start_us + now_us * self.speed / 1_000_000)
     }
 
-    /// The first time at which the clock shows `instant`.
+    /// The earliest time at which the clock reads `instant`.
     fn global(&self, instant: Instant) -> u64 {
         let elapsed = instant.0.saturating_sub(self.start_us);
         (elapsed * 1_000_000).div_ceil(self.speed)

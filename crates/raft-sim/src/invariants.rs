@@ -1,5 +1,5 @@
-//! The invariants, one file for each property, and the [`Witness`] that checks them. Every turn of
-//! a node, every message that leaves it, every start and every reply passes through the witness.
+//! The safety invariants, one per file, and the [`Witness`] that checks them. Every turn, outgoing
+//! message, node start and response passes through the witness.
 
 mod acknowledged;
 mod commit_on_quorum;
@@ -39,15 +39,16 @@ pub(crate) use ledger::checksum;
 pub use ledger::{Committed, DiskModel, Ledger, RecoveredState, has_quorum};
 pub use one_outcome::Pending;
 
-/// Counts the starts of a node. An event for an earlier process never reaches a later process.
+/// A process generation, incremented on each node start. Events for one generation never reach a
+/// later one.
 pub type Life = u64;
 
-/// A broken invariant.
+/// A violated invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     /// The property that does not hold.
     pub property: &'static str,
-    /// The observation that breaks it.
+    /// The observation that violates it.
     pub what: String,
 }
 
@@ -55,7 +56,7 @@ pub struct Violation {
 pub struct View<'a> {
     /// The node.
     pub id: NodeId,
-    /// The process of this node.
+    /// The node's process generation.
     pub life: Life,
     /// The replica.
     pub replica: &'a Replica<SimStore>,
@@ -76,15 +77,15 @@ pub trait Invariant {
         Ok(())
     }
 
-    /// A node's disk has been replaced by an empty disk.
+    /// A node's disk has been wiped.
     fn on_wipe(&mut self, _id: NodeId) {}
 
-    /// A message leaves a node.
+    /// A node sends a message.
     fn on_send(&mut self, _message: &Message) -> Result<(), String> {
         Ok(())
     }
 
-    /// A node has been opened.
+    /// A node has started.
     fn on_start(
         &mut self,
         _ledger: &mut Ledger,
@@ -97,19 +98,19 @@ pub trait Invariant {
     /// A read has reached a node.
     fn on_read(&mut self, _ledger: &Ledger, _token: Token) {}
 
-    /// A node answers a client.
+    /// A node responds to a client.
     fn on_answer(&mut self, _ledger: &Ledger, _answer: &Answer) -> Result<(), String> {
         Ok(())
     }
 }
 
-/// Watches a party of nodes and checks its invariants.
+/// Observes a party of nodes and checks its invariants.
 pub struct Witness {
     /// The observed events.
     pub trace: Trace,
-    /// How often each mark was reached.
+    /// How often each mark was hit.
     pub sometimes: Sometimes,
-    /// The common knowledge about all nodes.
+    /// The ground truth about all nodes.
     pub ledger: Ledger,
     /// Requests without an outcome.
     pub pending: Pending,
@@ -117,7 +118,7 @@ pub struct Witness {
     candidates: BTreeMap<Term, NodeId>,
     halves: milestones::Halves,
     invariants: Vec<Box<dyn Invariant>>,
-    /// Whether the witness checks nothing.
+    /// Whether checks are disabled.
     blind: bool,
 }
 
@@ -141,8 +142,8 @@ impl Witness {
             Box::<read_floor::ReadFloor>::default(),
             Box::<rights::Rights>::default(),
         ];
-        // With forged votes, this invariant would fail at once. The test must show that other
-        // invariants notice the consequences.
+        // Forged votes would trip this invariant immediately. The test must show that other
+        // invariants catch the consequences.
         if scenario.sabotage != Some(Sabotage::ForgedVotes) {
             invariants.push(Box::<elected::ElectedByMajority>::default());
         }
@@ -163,8 +164,7 @@ impl Witness {
         Self { invariants: Vec::new(), blind: true, ..Self::new(scenario, Trace::new(None)) }
     }
 
-    /// A witness for a cluster that an operator has founded from the data of another cluster's
-    /// survivor.
+    /// A witness for a cluster bootstrapped from a survivor of another cluster.
     pub fn heir(scenario: &Scenario, recovered_state: RecoveredState) -> Self {
         let mut witness = Self::new(scenario, Trace::new(None));
         witness.ledger.inherit(scenario.bootstrap(), recovered_state);
@@ -184,12 +184,12 @@ impl Witness {
         milestones::count(&self.ledger, known, view, &mut self.sometimes);
         self.halves.count(&self.ledger, view, &mut self.sometimes);
         let news = &self.ledger.all_committed()[committed..];
-        let later = news.iter().filter(|it| it.entry.id.term < it.in_term).count();
+        let later = news.iter().filter(|new| new.entry.id.term < new.in_term).count();
         self.sometimes.add(Mark::CommittedLater, later as u64);
         self.each(|invariant, ledger| invariant.on_turn(ledger, view))
     }
 
-    /// The active configuration of a node has changed in its last turn.
+    /// A node's active configuration changed in its last turn.
     pub fn on_membership(&mut self, view: &View<'_>) -> Result<(), Violation> {
         let node = view.node();
         for index in (self.ledger.commit().next().0..=node.last().index.0).map(Index) {
@@ -202,7 +202,7 @@ impl Witness {
         Ok(())
     }
 
-    /// A node's disk is replaced by an empty disk.
+    /// A node's disk is wiped.
     pub fn on_wipe(&mut self, id: NodeId) {
         self.ledger.wipe(id);
         for invariant in &mut self.invariants {
@@ -210,12 +210,12 @@ impl Witness {
         }
     }
 
-    /// A message leaves a node.
+    /// A node sends a message.
     pub fn on_send(&mut self, message: &Message) -> Result<(), Violation> {
         self.each(|invariant, _| invariant.on_send(message))
     }
 
-    /// A node has been opened.
+    /// A node has started.
     pub fn on_start(&mut self, view: &View<'_>, report: &OpenReport) -> Result<(), Violation> {
         self.each(|invariant, ledger| invariant.on_start(ledger, view, report))
     }
@@ -227,7 +227,7 @@ impl Witness {
         }
     }
 
-    /// Whether this witness checks nothing.
+    /// Whether this witness's checks are disabled.
     pub fn is_blind(&self) -> bool {
         self.blind
     }
@@ -239,7 +239,7 @@ impl Witness {
         }
     }
 
-    /// A node answers a client.
+    /// A node responds to a client.
     pub fn on_answer(&mut self, id: NodeId, answer: &Answer) -> Result<(), Violation> {
         if self.blind {
             return Ok(());
@@ -269,7 +269,7 @@ impl View<'_> {
 }
 
 impl Violation {
-    /// Makes a violation of this property.
+    /// Returns a constructor for violations of this property.
     pub fn named(property: &'static str) -> impl Fn(String) -> Self {
         move |what| Self { property, what }
     }

@@ -1,12 +1,13 @@
-//! Deterministic simulation of whole clusters. It runs the real consensus core, log, snapshots and
-//! sessions on a simulated clock, network and disks, in a single thread. The same seed gives the
-//! same run, byte for byte.
+//! Deterministic simulation testing of whole clusters.
 //!
-//! A [`Plan`] is drawn from the seed. It contains a [`Scenario`] and the times of all faults.
-//! [`run()`] executes the plan in a [`world`] of nodes and clients: first with faults, then without
-//! them. The invariants are checked after every turn of every node, and the clients' history is
+//! Runs the real consensus core, WAL, snapshots and sessions on a simulated clock, network and
+//! disks, in a single thread. The same seed produces the same run, byte for byte.
+//!
+//! A [`Plan`] is generated from the seed. It contains a [`Scenario`] and the fault schedule.
+//! [`run()`] executes the plan in a [`world`] of nodes and clients: first with faults, then
+//! without. The invariants are checked after every turn of every node, and the client history is
 //! checked at the end. In some runs, applications also use transactions, watches, leases and locks.
-//! The simulation has no sockets, no threads and no gRPC. Tests with real processes cover them.
+//! The simulation does not use sockets, threads or gRPC; tests with real processes cover those.
 
 pub mod agenda;
 mod applications;

@@ -1,4 +1,4 @@
-//! The state machine of the simulated nodes: the key-value store, with rules that change.
+//! The simulated nodes' state machine: the key-value store, with an evolving state machine version.
 
 use std::io::{self, Read, Write};
 use std::sync::Arc;
@@ -11,22 +11,23 @@ use raft_replica::{Image, Invalid, KvImage, KvStore, MachineLimits, StateMachine
 
 use crate::scenario::Workload;
 
-/// The key-value store, and a hash of the versions by which each command was applied. If two replicas
-/// applied a command by different versions, their hashes differ.
+/// The key-value store, and a hash of the version under which each command was applied. If two
+/// replicas applied a command under different versions, their hashes differ.
 #[derive(Debug, Default)]
 pub struct SimStore {
     store: KvStore,
-    /// A second store with the newest rules, for the application with users. Its first command creates it.
+    /// A second store at the latest version, for the RBAC application. Created by its first
+    /// command.
     guarded: Option<KvStore>,
     applied: VersionTrail,
     version: u32,
 }
 
-/// A frozen copy of a [`SimStore`].
+/// A point-in-time copy of a [`SimStore`].
 #[derive(Debug)]
 pub struct SimImage(VersionTrail, KvImage, Option<KvImage>);
 
-/// The part of the state that depends on the rules.
+/// The version-dependent part of the state.
 #[derive(Clone, Copy, Debug, Default)]
 struct VersionTrail {
     commands: u32,
@@ -35,13 +36,13 @@ struct VersionTrail {
     hash: u64,
 }
 
-/// The number of commands after which [`SimStore`] knows one more version of the rules.
+/// The number of commands after which [`SimStore`] supports one more version.
 const COMMANDS_OF_A_VERSION: u32 = 20;
 
 /// The first byte of a command for the second store.
 const GUARDED: u8 = 0xff;
 
-/// Marks a command for the second store.
+/// Tags a command for the second store.
 pub(crate) fn for_guarded_store(command: &[u8]) -> Bytes {
     [&[GUARDED], command].concat().into()
 }
@@ -69,7 +70,7 @@ impl SimStore {
         self.guarded.as_ref().map(|guarded| guarded.store().auth())
     }
 
-    /// The store for a command, and the command without its mark.
+    /// The store for a command, and the command without its tag.
     fn route(&mut self, command: &Bytes) -> (&mut KvStore, Bytes) {
         if command.first() != Some(&GUARDED) {
             return (&mut self.store, command.clone());
@@ -83,9 +84,11 @@ impl SimStore {
 impl StateMachine for SimStore {
     type Image = SimImage;
 
-    /// Half of the long commands run at once. The others run in parts that are so costly that they need several turns.
+    /// Half of the long commands run in one step. The others run in chunks that are costly enough
+    /// to take several turns.
     fn prepare(&mut self, command: &Bytes) -> u64 {
-        // This method must not create the second store, because the replica may still skip the command.
+        // This method must not create the second store, because the replica may still skip the
+        // command.
         let has_store = self.guarded.is_some() || command.first() != Some(&GUARDED);
         if !(has_store && self.applied.commands.is_multiple_of(2)) {
             return 0;
@@ -103,9 +106,10 @@ impl StateMachine for SimStore {
         store.apply(&command)
     }
 
-    /// A real program knows a fixed version. Here the version grows with the applied commands, to
-    /// simulate nodes that restart with newer programs. A replica that applies an upgrade has
-    /// applied all earlier commands, so it knows the version of that upgrade.
+    /// Grows with the number of applied commands, to simulate nodes restarting with newer binaries.
+    ///
+    /// A real binary supports a fixed version. A replica that applies an upgrade has applied all
+    /// earlier commands, so it supports the new version.
     fn version(&self) -> u32 {
         self.applied.commands / COMMANDS_OF_A_VERSION + 1
     }
@@ -125,7 +129,7 @@ impl StateMachine for SimStore {
         if command.first() == Some(&GUARDED) { Ok(()) } else { self.store.validate(command) }
     }
 
-    /// Also answers a transaction that only reads, as a server does after a linearizable read.
+    /// Also serves read-only transactions, as a server does after a linearizable read.
     fn query(&self, query: &[u8]) -> Result<Bytes, Invalid> {
         let Ok(Request::Txn(txn)) = Request::decode(&Bytes::copy_from_slice(query)) else {
             return self.store.query(query);

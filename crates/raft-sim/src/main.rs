@@ -1,5 +1,4 @@
-//! Searches for seeds under which a cluster breaks an invariant, and replays them; or tries every
-//! order of events of a small cluster.
+//! Searches for seeds that violate an invariant and replays them, or model-checks a small cluster.
 
 mod explore_command;
 mod mutants_command;
@@ -20,15 +19,14 @@ use trial::{VERDICT, VIOLATED};
 const EXIT_CODES: &str = "\
 Exit codes:
   0  no violation
-  1  a search of 1000 seeds or more missed a situation that it must test
+  1  a search of 1000 seeds or more missed a required coverage mark
   2  error
   5  a guarantee was violated";
 
-/// Simulates whole clusters with faults, and checks the guarantees of Raft.
+/// Simulates whole clusters under fault injection, and checks Raft's guarantees.
 ///
-/// A seed determines the cluster, its faults and their times. Without a seed or a plan, the program
-/// searches: it runs many seeds, and reduces the plan of a failed run to the faults that the
-/// failure needs.
+/// A seed determines the cluster and its fault schedule. Without a seed or a plan, the simulator
+/// searches many seeds, and shrinks a failing plan to the faults needed to reproduce the failure.
 #[derive(Parser)]
 #[command(version, arg_required_else_help = true, args_conflicts_with_subcommands = true)]
 #[command(after_help = EXIT_CODES, max_term_width = 100)]
@@ -41,13 +39,13 @@ struct Arguments {
     /// Run the plan in this file, and show every event.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "count"])]
     plan: Option<PathBuf>,
-    /// First seed of a search.
+    /// First seed to search.
     #[arg(long, default_value_t = 1)]
     from: u64,
-    /// Number of seeds in a search.
+    /// Number of seeds to search.
     #[arg(long, default_value_t = 1000, value_parser = clap::value_parser!(u64).range(1..))]
     count: u64,
-    /// Number of threads for a search.
+    /// Number of search threads.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=256))]
     jobs: u64,
     /// Directory for the plans of failed runs.
@@ -59,7 +57,7 @@ struct Arguments {
     /// Show only the result of a seed or plan.
     #[arg(long, short)]
     quiet: bool,
-    /// Print the plan of a seed, and do not run it.
+    /// Print a seed's plan without running it.
     #[arg(long, requires = "seed")]
     draw: bool,
 }
@@ -89,7 +87,7 @@ fn main() -> ExitCode {
     };
     match done {
         Ok(code) => ExitCode::from(code),
-        // The reader has closed the output, so there is no more to do.
+        // The reader has closed the pipe, so there is nothing left to do.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,
         Err(error) => {
             drop(writeln!(io::stderr(), "error: {error}"));

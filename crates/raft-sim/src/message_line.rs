@@ -1,13 +1,13 @@
-//! Prints a message between nodes as a single line.
+//! Formats a peer message as a single line.
 
 use std::fmt;
 
 use raft_core::{AppendReply, Body, Entry, Message};
 
-/// The maximum number of entries that a line names.
+/// The maximum number of entries listed in a line.
 const NAMED_MAX: usize = 5;
 
-/// The text form of a message, as a single line.
+/// Displays a message as a single line.
 pub struct MessageLine<'a>(pub &'a Message);
 
 impl fmt::Display for MessageLine<'_> {

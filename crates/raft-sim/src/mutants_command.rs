@@ -1,5 +1,5 @@
-//! `raft-sim mutants` tests whether the tests find deliberate bugs, and after how many seeds the
-//! simulation does. The bugs are only in a copy of the sources.
+//! `raft-sim mutants`: mutation testing. Checks that the tests catch each mutant, and counts the
+//! seeds that the simulation needs. Mutants exist only in a copy of the sources.
 
 mod bugs;
 mod choices;
@@ -18,24 +18,24 @@ use copy::Copy;
 
 const EXIT_CODES: &str = "\
 Exit codes:
-  0  every bug was found
-  1  a bug was not found
+  0  every mutant was found
+  1  a mutant survived
   2  error
-  5  a test fails without any bug";
+  5  a test fails without a mutant";
 
-/// Check that the tests find deliberate bugs.
+/// Run mutation tests: check that the tests find deliberate bugs (mutants).
 ///
-/// The files in `crates/raft-sim/mutants` describe the bugs. The command writes a copy of the source
-/// tree that contains them, and switches on one bug at a time. It counts the seeds until the
-/// simulation finds a violation, and runs the other tests that must find the bug. At the end, it
-/// runs all these tests without a bug. It needs the source tree and cargo.
+/// Mutants are defined in `crates/raft-sim/mutants`. The command adds them to a copy of the source
+/// tree, and enables one at a time. It counts the seeds until the simulation finds a violation, and
+/// runs the other tests that must find the mutant. Finally, it runs all these tests without a
+/// mutant. Requires the source tree and cargo.
 #[derive(clap::Args)]
 #[command(after_help = EXIT_CODES)]
 pub(crate) struct Mutants {
-    /// Use only bugs whose name contains this text. Can be repeated.
+    /// Run only mutants whose name contains this text. Can be repeated.
     #[arg(long, value_name = "TEXT")]
     only: Vec<String>,
-    /// Maximum number of seeds for each bug.
+    /// Maximum number of seeds per mutant.
     #[arg(long, default_value_t = 2000, value_parser = clap::value_parser!(u64).range(1..))]
     seeds: u64,
     /// First seed.
@@ -44,23 +44,23 @@ pub(crate) struct Mutants {
     /// Also describe each violation.
     #[arg(long, short)]
     verbose: bool,
-    /// Write the copy, print its directory, and do nothing else.
+    /// Write the copy, print its directory, and exit.
     #[arg(long)]
     copy: bool,
 }
 
-/// The first violation that the simulation finds with a bug.
+/// The first violation that the simulation finds with a mutant.
 struct Kill {
     property: String,
     seed: u64,
     what: String,
 }
 
-/// The discovery of a bug.
+/// How a mutant was found.
 struct Discovery {
-    /// The number of seeds that the simulation needed, or 0 if another test found the bug.
+    /// The number of seeds that the simulation needed, or 0 if another test found the mutant.
     seeds: u64,
-    /// The rest of the bug's row in the table.
+    /// The rest of the mutant's table row.
     row: String,
 }
 
@@ -80,7 +80,7 @@ impl Mutants {
         copy.build(&finders)?;
 
         let started = Instant::now();
-        writeln!(out, "| deliberate bug | found by | seeds |\n|---|---|---|")?;
+        writeln!(out, "| mutant | found by | seeds |\n|---|---|---|")?;
         let mut longest = 1;
         let mut survivors = 0_u64;
         for Bug { name, found_by, .. } in bugs {
@@ -104,9 +104,9 @@ impl Mutants {
         if self.finds_without_any(&copy, &finders, longest)? {
             return Ok(VIOLATED);
         }
-        writeln!(out, "without a bug, the same {longest} seeds have no violation")?;
+        writeln!(out, "without a mutant, the same {longest} seeds pass")?;
         if survivors > 0 {
-            writeln!(out, "bugs not found: {survivors}")?;
+            writeln!(out, "surviving mutants: {survivors}")?;
         }
         Ok(u8::from(survivors > 0))
     }
@@ -124,7 +124,7 @@ impl Mutants {
         }))
     }
 
-    /// Whether the tests find something in the copy if no bug is switched on.
+    /// Whether any test fails in the copy with no mutant enabled.
     fn finds_without_any(
         &self,
         copy: &Copy,
@@ -134,13 +134,13 @@ impl Mutants {
         let mut out = io::stdout();
         let kill = self.simulate(copy, None, seeds)?;
         if let Some(Kill { property, seed, what }) = &kill {
-            writeln!(out, "without a bug: seed {seed} violates {property}: {what}")?;
+            writeln!(out, "without a mutant: seed {seed} violates {property}: {what}")?;
         }
         let mut failed = kill.is_some();
         for finder in finders {
             if *finder != Finder::Simulation && finds(copy, finder, None)? {
                 failed = true;
-                writeln!(out, "without a bug: {finder} fails")?;
+                writeln!(out, "without a mutant: {finder} fails")?;
             }
         }
         Ok(failed)
@@ -177,7 +177,7 @@ fn finds(copy: &Copy, finder: &Finder, bug: Option<&str>) -> io::Result<bool> {
     Ok(code != 0)
 }
 
-/// Runs a command that may end with any of these codes.
+/// Runs a command that may exit with any of these codes.
 fn output(command: &mut Command, codes: &[u8]) -> io::Result<(u8, String)> {
     let output = command.output()?;
     let code = output.status.code().and_then(|code| u8::try_from(code).ok());
@@ -190,7 +190,7 @@ fn output(command: &mut Command, codes: &[u8]) -> io::Result<(u8, String)> {
 
 /// Prints the first of these seeds that violates a property.
 pub(crate) fn first_violation(from: u64, count: u64) -> io::Result<u8> {
-    // Deliberate bugs cause panics now and then. Their messages do not matter.
+    // Mutants sometimes panic. The messages are irrelevant.
     std::panic::set_hook(Box::new(|_| ()));
     for seed in from..from.saturating_add(count) {
         if let Some(violation) = run(Plan::draw(seed), None).violation {
@@ -201,12 +201,11 @@ pub(crate) fn first_violation(from: u64, count: u64) -> io::Result<u8> {
     Ok(0)
 }
 
-/// Runs this program once more with the same arguments, except `--mutant`, but from a copy that has
-/// this bug.
+/// Reruns this command without `--mutant`, from a copy with this mutant enabled.
 pub(crate) fn run_with(bug: &str) -> io::Result<u8> {
     let bugs = bugs::all()?;
-    if !bugs.iter().any(|it| it.name == bug) {
-        return Err(io::Error::other(format!("unknown deliberate bug `{bug}`")));
+    if !bugs.iter().any(|known| known.name == bug) {
+        return Err(io::Error::other(format!("unknown mutant `{bug}`")));
     }
     let copy = Copy::write(&bugs)?;
     copy.build(&BTreeSet::new())?;
@@ -220,7 +219,7 @@ pub(crate) fn run_with(bug: &str) -> io::Result<u8> {
         }
     }
     let code = command.status()?.code().and_then(|code| u8::try_from(code).ok());
-    code.ok_or_else(|| io::Error::other("a signal ended the simulator of the copy"))
+    code.ok_or_else(|| io::Error::other("the mutated simulator was killed by a signal"))
 }
 
 #[cfg(test)]
@@ -229,13 +228,13 @@ mod tests {
 
     use super::*;
 
-    /// An edit of the product may remove or repeat a text that a bug replaces. Then change the bug
-    /// in `mutants/` as well.
+    /// A source change may remove or duplicate text that a mutant replaces. If so, update the
+    /// mutant in `mutants/`.
     #[test]
     fn every_bug_has_its_places() {
         let bugs = bugs::all().unwrap();
         let names: BTreeSet<&str> = bugs.iter().map(|bug| bug.name.as_str()).collect();
-        assert_eq!(names.len(), bugs.len(), "two bugs have the same name");
+        assert_eq!(names.len(), bugs.len(), "duplicate mutant name");
         for bug in &bugs {
             assert!(!bug.places.is_empty() && !bug.found_by.is_empty(), "{}", bug.name);
         }

@@ -1,5 +1,5 @@
-//! The simulated network. Each link has its own delay, losses and random numbers in each direction,
-//! and may be cut.
+//! The simulated network. Each direction of a link has independent latency, loss and randomness,
+//! and can be cut.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,22 +12,22 @@ use crate::sometimes::{Mark, Sometimes};
 /// A link from a sender to a recipient.
 pub type Path = (NodeId, NodeId);
 
-/// The longest delay of a message beyond the distance that [`Network::set_distance`] has set.
+/// The maximum jitter on top of the latency set by [`Network::set_distance`].
 pub(crate) const NEAR_US: u64 = 400;
 
-/// Some messages take this multiple of the usual longest delay.
+/// Some messages take up to this multiple of the usual maximum delay.
 const LATE_FACTOR: u64 = 4;
 
 /// All links.
 pub struct Network {
     seed: u64,
     links: BTreeMap<Path, Link>,
-    /// The number of cuts of each link that is cut.
+    /// The number of overlapping cuts on each cut link.
     cut: BTreeMap<Path, u64>,
-    /// For each clogged node, the time until which its messages in both directions wait.
+    /// For each clogged node, the time until which its traffic is held in both directions.
     clogged_until: BTreeMap<NodeId, u64>,
     delay_us: (u64, u64),
-    /// The time that every message takes in addition.
+    /// The latency added to every message.
     distance_us: u64,
     loss_permille: u64,
     reorders: bool,
@@ -65,14 +65,14 @@ impl Network {
         }
     }
 
-    /// The times at which a message that leaves now arrives: none, one or two.
+    /// The arrival times of a message sent now: none, one or two.
     pub fn arrivals(
         &mut self,
         now_us: u64,
         (from, to): Path,
         sometimes: &mut Sometimes,
     ) -> Vec<u64> {
-        // A machine that is added later gets its links with its first messages.
+        // Links to machines added later are created on first use.
         let new = || Link::new(self.seed, (from, to));
         let link = self.links.entry((from, to)).or_insert_with(new);
         let lost = link.rng.chance(self.loss_permille);
@@ -108,7 +108,7 @@ impl Network {
         arrivals
     }
 
-    /// Whether no message gets from one node to the other.
+    /// Whether the link from one node to the other is cut.
     pub fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
         self.cut.contains_key(&(from, to))
     }
@@ -120,7 +120,7 @@ impl Network {
         }
     }
 
-    /// Repairs a cut of each of these links. A link that was cut twice is still cut.
+    /// Undoes one cut on each of these links. A link that was cut twice stays cut.
     pub fn mend(&mut self, links: &[Path]) {
         for link in links {
             if let Some(cuts) = self.cut.get_mut(link) {
@@ -142,13 +142,13 @@ impl Network {
         *until = until_us.max(*until);
     }
 
-    /// From now on, every message takes this time, and at most [`NEAR_US`] more.
+    /// Sets the latency of every message, with up to [`NEAR_US`] of jitter.
     pub(crate) fn set_distance(&mut self, distance_us: u64) {
         self.distance_us = distance_us;
         self.delay_us = (1, NEAR_US / LATE_FACTOR);
     }
 
-    /// Ends all faults: from now on, no message is lost, delayed or overtaken.
+    /// Clears all faults: messages are no longer lost, delayed or reordered.
     pub fn heal(&mut self) {
         self.cut.clear();
         self.clogged_until.clear();

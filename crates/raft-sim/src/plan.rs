@@ -1,9 +1,9 @@
-//! A plan describes a run: the properties of the world, the faults and operator actions with their
-//! times, and the recovery.
+//! A plan describes a run: the scenario, the schedule of faults and operator actions, and the
+//! recovery.
 //!
-//! The simulator first draws a plan from the seed and then executes only the plan. So it can leave
-//! out parts of a plan to find out which parts a failure needs. All other random decisions come
-//! from separate streams, so that leaving out a part changes as little else as possible.
+//! The simulator first generates a plan from the seed, and then executes only the plan. It can
+//! therefore shrink a plan to the parts that a failure needs. All other random decisions come from
+//! separate streams, so that removing one part disturbs the rest as little as possible.
 
 mod act;
 mod draw;
@@ -16,11 +16,11 @@ pub use act::{Act, ChangeKind, Who};
 /// The description of a run.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The properties of the world.
+    /// The settings of the simulated world.
     pub scenario: Scenario,
-    /// The faults and the operator's actions, ascending by time.
+    /// The faults and operator actions, sorted by time.
     pub acts: Vec<Planned>,
-    /// The way in which the faults end.
+    /// How the faults are healed.
     pub recovery: Recovery,
 }
 
@@ -33,17 +33,17 @@ pub struct Planned {
     pub act: Act,
 }
 
-/// The way in which the faults of a run end.
+/// How a run's faults are healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Recovery {
-    /// All faults end at once.
+    /// All faults heal simultaneously.
     All,
-    /// First the simulator restores a majority of every membership that may decide. It keeps the
-    /// other nodes stopped or cut off until this majority has made progress.
+    /// The simulator first restores a quorum of every membership that may be active. The other
+    /// nodes stay stopped or partitioned until this quorum has made progress.
     Majority {
-        /// Determines the nodes of the majority.
+        /// Selects the nodes in the quorum.
         salt: Salt,
-        /// Whether the other nodes are stopped, and not only cut off.
+        /// Whether the other nodes are stopped rather than just partitioned.
         down: bool,
     },
 }

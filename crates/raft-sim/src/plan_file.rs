@@ -1,4 +1,4 @@
-//! Reads and writes plan files. The simulation itself uses no files.
+//! Reads and writes plan files. The simulation itself does no file I/O.
 
 use std::fs;
 use std::io;
@@ -6,7 +6,7 @@ use std::path::Path;
 
 use raft_sim::Plan;
 
-/// Reads a plan. An error message contains the name of the file.
+/// Reads a plan. Errors include the file name.
 pub(crate) fn read(path: &Path) -> io::Result<Plan> {
     let named = |fault: String| io::Error::other(format!("{}: {fault}", path.display()));
     let text = fs::read_to_string(path).map_err(|error| named(error.to_string()))?;

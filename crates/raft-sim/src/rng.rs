@@ -1,6 +1,5 @@
-//! Random numbers from a seed, in separate streams. The numbers that one part of the world draws
-//! never change the numbers of another part. So two runs that differ in a single detail stay
-//! similar in everything else.
+//! A seeded PRNG with independent streams. One component's draws never affect another's, so two
+//! runs that differ in one detail stay otherwise similar.
 
 /// A stream of random numbers (xoshiro256**, seeded by `SplitMix64`).
 #[derive(Clone, Debug)]
@@ -19,7 +18,7 @@ impl Rng {
         Self { state }
     }
 
-    /// Any 64-bit number.
+    /// A random 64-bit number.
     pub fn draw(&mut self) -> u64 {
         let [_, second, _, _] = self.state;
         let result = second.wrapping_mul(5).rotate_left(7).wrapping_mul(9);
@@ -34,16 +33,16 @@ impl Rng {
         result
     }
 
-    /// A number from `low` to `high`, both included.
+    /// A number from `low` to `high`, inclusive.
     pub fn between(&mut self, low: u64, high: u64) -> u64 {
-        assert!(low <= high, "nothing lies between {low} and {high}");
+        assert!(low <= high, "empty range {low}..={high}");
         let span = u128::from(high - low) + 1;
         // Multiplying and shifting has a bias of 2^-64, which does not matter here.
         let scaled = (u128::from(self.draw()) * span) >> 64;
         low + u64::try_from(scaled).expect("less than the span, which fits")
     }
 
-    /// A number in a range, both ends included.
+    /// A number in an inclusive range.
     pub fn within(&mut self, (low, high): (u64, u64)) -> u64 {
         self.between(low, high)
     }
@@ -54,7 +53,7 @@ impl Rng {
         usize::try_from(self.between(0, count - 1)).expect("less than a length")
     }
 
-    /// True in `permille` of 1000 cases.
+    /// Returns true with probability `permille` / 1000.
     pub fn chance(&mut self, permille: u64) -> bool {
         self.between(0, 999) < permille
     }

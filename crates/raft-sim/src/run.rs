@@ -1,4 +1,4 @@
-//! Runs a plan from its beginning to its verdict.
+//! Runs a plan, and checks the resulting history for linearizability.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -30,9 +30,9 @@ pub struct Report {
     pub events: u64,
     /// The duration of the run in simulated microseconds.
     pub simulated_us: u64,
-    /// How often each mark was reached.
+    /// How often each mark was hit.
     pub sometimes: Sometimes,
-    /// The violation, if there is any.
+    /// The violation, if any.
     pub violation: Option<Violation>,
     /// The last lines of the trace.
     pub recent: Vec<String>,
@@ -63,7 +63,7 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
     }
 }
 
-/// Checks that the history of the clients is linearizable.
+/// Checks that the client history is linearizable.
 fn judge_history(world: &mut World) -> Result<(), Violation> {
     world.history = world.history_without_doubted();
     add_final_reads(world);
@@ -97,8 +97,8 @@ fn judge_history(world: &mut World) -> Result<(), Violation> {
     }
 }
 
-/// Adds a read of every key at every member to the history. All members have applied all entries by
-/// now, so their states are the answers that a reader would get.
+/// Adds a read of every key on every member to the history. All members have applied all entries by
+/// now, so their state is what a reader would see.
 fn add_final_reads(world: &mut World) {
     for id in world.env.witness.ledger.membership().members() {
         let Some(replica) = world.hosts.get(&id).and_then(Host::replica) else { continue };
@@ -106,9 +106,9 @@ fn add_final_reads(world: &mut World) {
         for number in 1..=world.env.scenario.keys {
             let key = format!("k{number}");
             let query = Query::Get { key: key.clone().into() }.encode();
-            let answer = replica.machine().query(&query).expect("a sound query");
+            let answer = replica.machine().query(&query).expect("the query is valid");
             let Ok(Answer::Value(value)) = Answer::decode(&answer) else {
-                panic!("the store did not answer with a value");
+                panic!("the store did not return a value");
             };
             let now_ns = world.env.now_us * 1_000;
             let op = world.history.invoke(Process(1_000 + id.0), key, Input::Get, now_ns);
@@ -118,11 +118,12 @@ fn add_final_reads(world: &mut World) {
     }
 }
 
-/// Finds out which writes with an unknown outcome are in the log, and at which index. In its entry,
-/// a command follows a header with one of two lengths. A command in the log may have had no effect,
-/// because its session had expired. So this function places a write only if a client has seen its
-/// value. If this is wrong for a write, the certificate fails, and the checker searches for an
-/// order without it.
+/// Determines which writes with an unknown outcome are in the log, and at which index.
+///
+/// Within an entry, the command follows a header of one of two lengths. A logged command has no
+/// effect if its session had expired, so a write is placed only if a client has seen its value. If
+/// that guess is wrong, the certificate fails, and the checker falls back to searching for an
+/// order.
 fn place_unknown_writes(world: &mut World) {
     const HEADER_LENGTHS: [usize; 2] = [9, 33];
     let seen = seen_values(&world.history);
@@ -150,7 +151,7 @@ fn place_unknown_writes(world: &mut World) {
     place_unseen_creators(&mut world.history, &unseen);
 
     let is_unknown_write =
-        |it: &&lin_check::Operation| it.outcome == Outcome::Unknown && it.input != Input::Get;
+        |op: &&lin_check::Operation| op.outcome == Outcome::Unknown && op.input != Input::Get;
     let unknown = world.history.operations().iter().filter(is_unknown_write).count();
     let not_in_log = unknown.saturating_sub(in_log.len());
     world.env.witness.sometimes.add(Mark::UnknownWithoutEffect, not_in_log as u64);
@@ -189,7 +190,7 @@ fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
     }
 }
 
-/// The value that a write leaves behind. Each write has a unique value.
+/// The value that a write stores. Each write has a unique value.
 fn written(input: &Input) -> Option<&String> {
     match input {
         Input::Put { value } => Some(value),

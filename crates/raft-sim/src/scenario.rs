@@ -1,6 +1,7 @@
-//! The settings that follow from a seed: the size of the cluster, its limits and timing, and the
-//! classes of faults. Every seed draws its own settings and leaves out some classes of faults,
-//! because a fault that is always present can hide other bugs.
+//! The settings derived from a seed: cluster size, limits, timing and fault classes.
+//!
+//! This is swarm testing: each seed picks different settings and omits some fault classes, because
+//! a fault that is always present can mask other bugs.
 
 pub(crate) mod conditions;
 mod settings;
@@ -16,44 +17,44 @@ use crate::rng::Rng;
 use conditions::Conditions;
 pub(crate) use workload::Workload;
 
-/// The time within which all members must agree after all faults and all client operations have ended.
+/// The time within which all members must converge once faults and client operations have stopped.
 pub(crate) const CONVERGENCE_US: u64 = 30_000_000;
 
-/// The maximum number of machines of a cluster.
+/// The maximum number of machines in a cluster.
 const MACHINES_MAX: u64 = 7;
 
-/// A class of faults.
+/// A fault class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
-    /// The power of a node fails between two events.
+    /// A node loses power between two events.
     Power,
-    /// The power of a node fails in the middle of a disk operation.
+    /// A node loses power during a disk operation.
     Fuse,
-    /// A sync fails, and the operating system forgets the unwritten data.
+    /// An fsync fails, and the operating system drops the unwritten data.
     SyncError,
-    /// A process is killed. The operating system keeps the file contents in its memory.
+    /// A process is killed. The page cache survives.
     Kill,
-    /// All nodes end at the same instant.
+    /// All nodes crash simultaneously.
     AllDown,
     /// A node is paused for a while.
     Pause,
-    /// A partition divides the network into two parts.
+    /// The network is partitioned in two.
     Partition,
-    /// The leader is cut off, or a single link in one direction.
+    /// The leader is isolated, or a single link is cut in one direction.
     Cut,
-    /// Messages are lost or arrive twice.
+    /// Messages are lost or duplicated.
     Loss,
-    /// Messages overtake each other.
+    /// Messages are reordered.
     Reorder,
     /// A disk is slow for a while.
     SlowDisk,
-    /// Clocks run at different speeds.
+    /// Clocks drift.
     Drift,
-    /// A disk completes no operation for a while.
+    /// A disk stalls for a while.
     Stall,
-    /// A node is told that a process is gone, although it is not.
+    /// A node is falsely notified that a peer is down.
     FalseHint,
-    /// A member's disk is lost for good; a new one takes its place.
+    /// A member's disk is permanently lost, and replaced with a new one.
     DiskLost,
     /// A write fails.
     WriteError,
@@ -63,13 +64,13 @@ pub enum Fault {
     Full,
     /// A bit flips on the disk of a stopped node.
     Rot,
-    /// All messages from and to a node wait.
+    /// All messages to and from a node are held back.
     Clog,
-    /// Several nodes are clogged in turn, and released in a different order.
+    /// Several nodes are clogged one by one, and unclogged in a different order.
     Swizzle,
     /// A second process runs on a copy of a node's disk.
     Copy,
-    /// A majority is lost for good, and the operator founds a new cluster from a survivor.
+    /// The quorum is permanently lost, and the operator bootstraps a new cluster from a survivor.
     MajorityLost,
 }
 
@@ -105,14 +106,14 @@ impl Fault {
         matches!(self, Self::Loss | Self::Reorder | Self::Drift)
     }
 
-    /// Whether the fault concerns the cluster as a whole or the identity of a disk. The plan draws
-    /// such faults separately.
+    /// Whether the fault affects the entire cluster or a disk's identity. Such faults are generated
+    /// separately.
     pub fn is_singular(self) -> bool {
         matches!(self, Self::Copy | Self::MajorityLost)
     }
 }
 
-/// The operator's habits.
+/// The operator's behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Habits {
     /// Whether the operator adds, removes, promotes and demotes members.
@@ -123,14 +124,14 @@ pub struct Habits {
     pub gap_us: u64,
 }
 
-/// A deliberate error of the simulated world that an invariant must notice.
+/// A defect injected into the environment, which an invariant must catch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sabotage {
-    /// Disks report syncs as done and keep nothing.
+    /// Disks acknowledge fsyncs without persisting anything.
     LyingDisks,
-    /// The network turns refused votes into granted votes.
+    /// The network turns rejected votes into granted votes.
     ForgedVotes,
-    /// The network changes entries on their way.
+    /// The network alters entries in flight.
     ForgedEntries,
 }
 
@@ -138,59 +139,60 @@ impl Sabotage {
     const ALL: &[Self] = &[Self::LyingDisks, Self::ForgedVotes, Self::ForgedEntries];
 }
 
-/// The settings that follow from a seed.
+/// The settings derived from a seed.
 #[derive(Clone, Debug)]
 pub struct Scenario {
     /// The seed.
     pub seed: u64,
     /// How long the simulator injects faults, in simulated microseconds.
     pub faults_us: u64,
-    /// The classes of faults.
+    /// The enabled fault classes.
     pub faults: BTreeSet<Fault>,
     /// The mean time between faults.
     pub fault_gap_us: u64,
-    /// The number of nodes in the first membership.
+    /// The number of initial members.
     pub nodes: u64,
     /// The number of learners among them. These are the last nodes.
     pub learners: u64,
     /// The number of machines that may join.
     pub spares: u64,
-    /// The operator's habits.
+    /// The operator's behaviour.
     pub habits: Habits,
-    /// When a process ends, the share of other processes that are told so, in thousandths.
+    /// The fraction of peers that are notified when a process exits, in thousandths.
     pub hints_permille: u64,
-    /// The numbers of the clients.
+    /// The client numbers.
     pub clients: BTreeSet<u64>,
-    /// The maximum number of operations that each client begins before the faults end.
+    /// The maximum number of operations that each client starts during the fault phase.
     pub client_ops: u64,
     /// The number of keys.
     pub keys: u64,
     /// The number of additional bytes in each value.
     pub padding: usize,
-    /// The maximum size of the state until the faults end. With such a quota, the memory budget is
-    /// also small. `u64::MAX` means that there is no quota.
+    /// The maximum state size during the fault phase, or `u64::MAX` for no quota. A quota also
+    /// implies a small memory budget.
     pub quota: u64,
-    /// The machine whose disk is slower than the others until the faults end, or 0 for none.
+    /// The machine with a slow disk throughout the fault phase, or 0 for none.
     pub slow_machine: u64,
-    /// Whether at the end a majority of the initial members start with empty disks beside a survivor.
+    /// Whether the run ends with a majority of the initial members starting on empty disks
+    /// alongside a survivor.
     pub(crate) has_empty_founders: bool,
-    /// The distance and the slow disks under which the cluster must serve at the end.
+    /// The WAN and disk latency under which the cluster must stay available at the end.
     pub(crate) conditions: Conditions,
-    /// The maximum time that a client waits between two operations.
+    /// The maximum client think time between operations.
     pub think_us: u64,
-    /// The shortest and the longest delay of a message.
+    /// The minimum and maximum message latency.
     pub delay_us: (u64, u64),
-    /// The share of lost messages, in thousandths.
+    /// The message loss rate, in thousandths.
     pub loss_permille: u64,
-    /// The shortest and the longest duration of a write with its sync.
+    /// The minimum and maximum write latency, including fsync.
     pub write_us: (u64, u64),
-    /// The shortest and the longest time until a replica hears that a write is done.
+    /// The minimum and maximum delay before a replica is notified of a completed write.
     pub notice_us: (u64, u64),
-    /// The deliberate error of a test.
+    /// The defect injected by a test.
     pub sabotage: Option<Sabotage>,
-    /// The level at which the cluster begins.
+    /// The cluster's initial format version.
     pub level: u32,
-    /// Whether clients have names, and an intruder tries to write in their sessions.
+    /// Whether clients have names, and an intruder tries to hijack their sessions.
     pub has_names: bool,
     /// The applications that use transactions, watches and leases.
     pub(crate) workload: Workload,
@@ -198,7 +200,7 @@ pub struct Scenario {
 }
 
 impl Scenario {
-    /// Draws the settings for `seed`.
+    /// Generates the settings for `seed`.
     pub fn draw(seed: u64) -> Self {
         let mut rng = Rng::stream(seed, "scenario");
         let rng = &mut rng;
@@ -208,7 +210,7 @@ impl Scenario {
         let mut scenario = Self {
             seed,
             faults_us: rng.between(4, 12) * 1_000_000,
-            // Each class of faults is present only in some seeds, and some seeds have hardly any
+            // Each fault class is enabled only in some seeds, and some seeds have hardly any
             // faults.
             faults: draw_faults(seed, rng),
             has_empty_founders: Rng::stream(seed, "has empty founders").chance(300),
@@ -222,7 +224,7 @@ impl Scenario {
                 gap_us: rng.pick(&[60_000, 250_000, 1_000_000]),
             },
             hints_permille: rng.pick(&[0, 500, 1_000]),
-            // With many clients, a leader that is cut off has many requests that fail.
+            // With many clients, an isolated leader has many failing requests.
             clients: (1..=rng.pick(&[1, 2, 2, 3, 3, 4, 4, 12, 12, 12])).collect(),
             client_ops: u64::MAX,
             keys: rng.between(1, 4),
@@ -242,8 +244,8 @@ impl Scenario {
         if !scenario.can_serve_many_clients() {
             scenario.clients.retain(|&number| number <= 4);
         }
-        // Applications add a history to the snapshots. So a seed whose snapshots already need
-        // larger chunks to arrive in time gets no applications.
+        // Applications add history to the snapshots, so skip them if the snapshots already need
+        // larger chunks to arrive in time.
         if !scenario.enlarge_chunks() {
             scenario.draw_workload();
         }
@@ -251,14 +253,15 @@ impl Scenario {
         scenario
     }
 
-    /// Enlarges the chunks of snapshots until a transfer takes at most half of the time that the members
-    /// have to agree, so that a second leader can begin again. A leader sends one chunk at a time.
-    /// Returns whether the chunks were too small.
+    /// Enlarges the snapshot chunks until a transfer takes at most half the convergence timeout, so
+    /// that a second leader can start over.
+    ///
+    /// A leader sends one chunk at a time. Returns whether the chunks were too small.
     fn enlarge_chunks(&mut self) -> bool {
-        // The sessions of a client keep about three answers with a value.
+        // A client's sessions cache about three responses that contain a value.
         let size = (self.keys + 3 * self.clients.len() as u64) * self.padding as u64;
-        // The average time for a chunk: two messages, two disk operations with their notices, and
-        // repetitions after losses.
+        // The average time per chunk: two messages, two disk operations with their notifications,
+        // and retransmissions.
         let repetitions_us = self.loss_permille * 200;
         let (_, delay_max_us) = self.delay_us;
         let (write_min_us, write_max_us) = self.write_us;
@@ -274,7 +277,7 @@ impl Scenario {
         is_too_small
     }
 
-    /// Draws a quota that the data reaches. Most seeds have none.
+    /// Picks a quota that the data will hit. Most seeds have none.
     fn draw_quota(&mut self) {
         let mut rng = Rng::stream(self.seed, "quota");
         if rng.chance(120) {
@@ -284,7 +287,7 @@ impl Scenario {
         }
     }
 
-    /// Draws a machine with a slow disk, and clients that keep it busy. Most seeds have none.
+    /// Picks a machine with a slow disk, and clients that keep it busy. Most seeds have none.
     fn draw_slow_machine(&mut self) {
         let mut rng = Rng::stream(self.seed, "slow machine");
         let (_, write_max_us) = self.write_us;
@@ -294,8 +297,8 @@ impl Scenario {
         }
     }
 
-    /// The factor by which the disk of a machine is always slower than usual, until the faults end. Its
-    /// syncs take up to a third of an election timeout.
+    /// A machine's constant disk slowdown factor during the fault phase. A slow disk's fsyncs take
+    /// up to a third of an election timeout.
     pub(crate) fn slowness_of(&self, id: NodeId) -> u64 {
         let (_, write_max_us) = self.write_us;
         let times = self.election_us() / 3 / write_max_us.max(1);
@@ -307,8 +310,8 @@ impl Scenario {
         self.template.snapshot_entries
     }
 
-    /// Draws the level of the program that founds the cluster. Half of the clusters begin at the
-    /// highest level.
+    /// Picks the format version of the binary that bootstraps the cluster. Half of the clusters
+    /// start at the latest version.
     fn draw_level(&mut self) {
         let mut rng = Rng::stream(self.seed, "level");
         if rng.chance(500) {
@@ -317,7 +320,7 @@ impl Scenario {
         self.has_names = rng.chance(500);
     }
 
-    /// Draws limits so small that the cluster often reaches them.
+    /// Picks limits small enough that the cluster often hits them.
     fn draw_limits(&mut self, rng: &mut Rng) {
         let election = rng.between(100, 300);
         let core = &mut self.template.core;
@@ -343,15 +346,15 @@ impl Scenario {
         self.template.check_entries = rng.pick(&[0, 1, 5, 20, 60]);
     }
 
-    /// Whether a message can hold more than a few entries. If it cannot, many clients send more
-    /// requests than the cluster can process before they time out, and this never ends.
+    /// Whether a message can hold more than a few entries. If not, many clients send more requests
+    /// than the cluster can process before they time out, and the overload never clears.
     fn can_serve_many_clients(&self) -> bool {
         let core = &self.template.core;
         core.append_entries_max >= 8 && (8 << 10) <= core.append_bytes_max
     }
 
-    /// A quiet world: three nodes, a client, no faults, and limits that are never reached. A plan
-    /// need only name the settings that differ from it.
+    /// The baseline: three nodes, one client, no faults, and limits that are never reached. A plan
+    /// only needs to list the settings that differ from it.
     pub fn plain() -> Self {
         let mut plain = Self {
             seed: 0,
@@ -398,17 +401,17 @@ impl Scenario {
         };
     }
 
-    /// Whether the seed has this class of faults.
+    /// Whether this fault class is enabled.
     pub fn has(&self, fault: Fault) -> bool {
         self.faults.contains(&fault)
     }
 
-    /// Whether the size of the state has a limit.
+    /// Whether the state size is limited.
     pub(crate) fn has_quota(&self) -> bool {
         self.quota != u64::MAX
     }
 
-    /// The number that stands for the hash of the cluster's name.
+    /// The cluster ID, which stands in for the hash of the cluster name.
     pub fn cluster(&self) -> ClusterId {
         self.template.cluster
     }
@@ -420,17 +423,17 @@ impl Scenario {
         self.template.bootstrap = members;
     }
 
-    /// The ids of all machines.
+    /// The IDs of all machines.
     pub fn ids(&self) -> Vec<NodeId> {
         (1..=self.nodes + self.spares).map(NodeId).collect()
     }
 
-    /// The first membership of the cluster.
+    /// The cluster's initial membership.
     pub fn bootstrap(&self) -> &Membership {
         &self.template.bootstrap
     }
 
-    /// The shortest time without a leader after which a follower campaigns, in microseconds.
+    /// The minimum election timeout, in microseconds.
     pub fn election_us(&self) -> u64 {
         u64::try_from(self.template.core.election_timeout.as_micros()).unwrap_or(u64::MAX)
     }
@@ -446,8 +449,7 @@ impl Scenario {
     }
 }
 
-/// Draws the classes of faults. Each class is absent in some seeds, and some seeds lack most
-/// classes.
+/// Picks the fault classes. Each class is absent from some seeds, and some seeds omit most classes.
 fn draw_faults(seed: u64, rng: &mut Rng) -> BTreeSet<Fault> {
     let permille = rng.pick(&[150, 500, 500, 700]);
     let (singular, usual): (Vec<Fault>, Vec<Fault>) =

@@ -10,27 +10,27 @@ use raft_sim::{Plan, Report, Sometimes, run};
 
 use crate::trial::{self, VIOLATED};
 
-/// This many seeds reach every mark of [`Sometimes`]. Fewer seeds need not reach all of them.
+/// This many seeds must hit every [`Sometimes`] mark. Smaller searches may miss some.
 const SEEDS_FOR_ALL_MARKS: u64 = 1_000;
 
-/// The maximum number of characters in a line of an explanation. The replay shows complete lines.
+/// The maximum line width in a failure report. A replay shows complete lines.
 const WIDTH: usize = 180;
 
-/// The number of failures that are shrunk. Of further failures, only the seed is printed.
+/// The number of failures to shrink. Later failures are reported without shrinking.
 const SHRUNK_FAILURES_MAX: u64 = 3;
 
-/// The interval between two lines of progress.
+/// The interval between progress lines.
 const PROGRESS: Duration = Duration::from_secs(5);
 
-/// The maximum number of finished reports that wait to be counted. Above it, the threads wait.
+/// The capacity of the report channel. Workers block when it is full.
 const WAITING_REPORTS_MAX: usize = 64;
 
-/// The seeds of a search, and the number of threads.
+/// The seed range and thread count for a search.
 pub(crate) struct SeedSearch<'a> {
     pub(crate) from: u64,
     pub(crate) count: u64,
     pub(crate) jobs: u64,
-    /// The directory for the plans of failures.
+    /// The directory for failing plans.
     pub(crate) dir: &'a Path,
 }
 
@@ -60,8 +60,7 @@ impl SeedSearch<'_> {
         self.conclude(&sum)
     }
 
-    /// The work of a thread: it runs seeds until no seed is left, or until the collector has
-    /// stopped.
+    /// The worker loop: runs seeds until none are left, or the collector has stopped.
     fn work(&self, next: &AtomicU64, reports: &SyncSender<Report>) {
         loop {
             let position = next.fetch_add(1, Ordering::Relaxed);
@@ -125,7 +124,7 @@ impl SeedSearch<'_> {
         if missing.is_empty() {
             return Ok(0);
         }
-        writeln!(out, "not tested, because it never happened: {}", missing.join(", "))?;
+        writeln!(out, "not covered by any seed: {}", missing.join(", "))?;
         Ok(u8::from(self.count >= SEEDS_FOR_ALL_MARKS))
     }
 }

@@ -1,7 +1,7 @@
-//! Shrinking: starting from a plan that fails, the shrinker looks for the shortest plan that fails
-//! in the same way. It removes actions, classes of faults, clients and machines, resets settings to
-//! the values of a quiet world, and shortens durations, as long as the plan still violates the same
-//! property.
+//! Shrinking: reduces a failing plan to the shortest one that fails in the same way.
+//!
+//! The shrinker removes actions, fault classes, clients and machines, resets settings to their
+//! baseline values, and shortens durations, as long as the plan still violates the same property.
 
 use std::collections::BTreeSet;
 
@@ -9,21 +9,21 @@ use crate::plan::{Plan, Recovery};
 use crate::scenario::Scenario;
 use crate::word::{Span, Word as _};
 
-/// The part of a violation's text that identifies its kind: the property, and for an assertion also
-/// the words before the first number.
+/// A violation's signature: the property and, for an assertion, the text before the first number.
 pub fn kind_of(violation: &str) -> &str {
     const ASSERTION: &str = "no assertion fails: ";
     match violation.strip_prefix(ASSERTION) {
         Some(what) => {
-            let words = what.find(|it: char| it.is_ascii_digit() || it == '\n');
+            let words =
+                what.find(|character: char| character.is_ascii_digit() || character == '\n');
             &violation[..ASSERTION.len() + words.unwrap_or(what.len())]
         }
         None => violation.split(": ").next().unwrap_or_default(),
     }
 }
 
-/// Shrinks a plan that fails, with at most this many trials. `fails` executes a plan, and says
-/// whether it fails in the same way.
+/// Shrinks a failing plan in at most this many trials. `fails` executes a plan, and returns whether
+/// it fails in the same way.
 pub fn shrink(plan: Plan, trials: u64, fails: impl FnMut(&Plan) -> bool) -> Plan {
     let mut shrinker = Shrinker { best: plan, trials, fails };
     loop {
@@ -80,8 +80,7 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
         self.attempt(Plan { scenario, ..self.best.clone() })
     }
 
-    /// Removes actions in smaller and smaller ranges (delta debugging), beginning with the last
-    /// actions.
+    /// Removes ever smaller ranges of actions (delta debugging), starting from the end.
     fn drop_acts(&mut self) {
         let mut chunk_length = self.best.acts.len();
         while chunk_length > 0 {
@@ -104,7 +103,7 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
         }
     }
 
-    /// Ends the faults earlier, but not before the last action.
+    /// Shortens the fault phase, but not past the last action.
     fn end_earlier(&mut self) {
         for eighths in [0, 2, 4, 6, 7] {
             let least = self.best.acts.last().map_or(0, |planned| planned.at.0 + 1);
@@ -149,7 +148,7 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
         }
     }
 
-    /// Resets all other settings to the values of a quiet world.
+    /// Resets all other settings to their baseline values.
     fn reset_settings(&mut self) {
         let plain = Scenario::plain().settings();
         for ((name, value), (_, now)) in plain.iter().zip(self.best.scenario.settings()) {

@@ -1,5 +1,5 @@
-//! The trace of a run, line by line. A hash of all lines makes runs comparable, and the last lines
-//! explain a failure. On request, all lines are also written out.
+//! The event trace of a run. A hash of all lines makes runs comparable, and a ring buffer of recent
+//! lines explains a failure. Optionally, every line is also written out.
 
 use std::collections::VecDeque;
 use std::fmt::{self, Write as _};
@@ -32,7 +32,7 @@ impl Trace {
         };
         line.clear();
         write!(line, "{:>4}.{:06} {what}", now_us / 1_000_000, now_us % 1_000_000)
-            .expect("memory takes what is written to it");
+            .expect("writing to a string cannot fail");
         self.hash = fnv(self.hash, line.as_bytes());
         self.events += 1;
         // If the reader has closed the output, the run continues without it.
@@ -50,7 +50,7 @@ impl Trace {
         self.events
     }
 
-    /// The last lines.
+    /// The most recent lines.
     pub fn recent(&self) -> Vec<String> {
         self.recent.iter().cloned().collect()
     }

@@ -1,5 +1,5 @@
-//! Runs plans for the command line. If a failed assertion can be caught, the plan runs in this
-//! process. If an assertion would end the process, the plan runs in a child process.
+//! Runs plans for the command line: in this process if panics unwind, or in a child process if they
+//! abort.
 
 use std::cell::Cell;
 use std::io::{self, Write as _};
@@ -14,7 +14,7 @@ use crate::plan_file;
 /// The exit status after a violation.
 pub(crate) const VIOLATED: u8 = 5;
 
-/// The beginning of the line that names the violation.
+/// The prefix of the line that reports the violation.
 pub(crate) const VERDICT: &str = "violated: ";
 
 /// The maximum number of trials for shrinking a plan.
@@ -25,7 +25,7 @@ thread_local! {
     static SEED: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
-/// Runs a plan and returns its violation, if there is any.
+/// Runs a plan and returns its violation, if any.
 fn violation(plan: &Plan) -> io::Result<Option<String>> {
     if cfg!(panic = "unwind") {
         return Ok(run(plan.clone(), None).violation.map(|violation| violation.to_string()));
@@ -39,8 +39,8 @@ fn violation(plan: &Plan) -> io::Result<Option<String>> {
     Ok(text.lines().find_map(|line| line.strip_prefix(VERDICT)).map(str::to_owned))
 }
 
-/// Shrinks the plan of a seed that violates this property, writes the plan to a file in `dir`, and
-/// prints the command that repeats it.
+/// Shrinks the plan of a seed that violates this property, saves it in `dir`, and prints the
+/// command to reproduce it.
 pub(crate) fn reduce(seed: u64, violated: &str, dir: &Path) -> io::Result<()> {
     let mut out = io::stdout();
     let kind = kind_of(violated);
@@ -58,7 +58,7 @@ pub(crate) fn reduce(seed: u64, violated: &str, dir: &Path) -> io::Result<()> {
     let first = latest.lines().next().unwrap_or_default();
     let text = format!("{plan}# From seed {seed}. Violates {first}\n");
     let saved = plan_file::write(&path, &text);
-    writeln!(out, "the failure needs {} of {acts} actions:\n", plan.acts.len())?;
+    writeln!(out, "shrunk to {} of {acts} actions:\n", plan.acts.len())?;
     for line in text.lines() {
         writeln!(out, "    {line}")?;
     }
@@ -71,14 +71,13 @@ pub(crate) fn reduce(seed: u64, violated: &str, dir: &Path) -> io::Result<()> {
     }
 }
 
-/// Notes that this thread runs this seed.
+/// Records the seed that this thread is running.
 pub(crate) fn begin(seed: u64) {
     SEED.set(Some(seed));
 }
 
-/// Reports a failed assertion with its seed, and shrinks its plan. This is necessary in release
-/// builds, where a failed assertion ends the process at once. Other builds report it like every
-/// other violation.
+/// Reports a failed assertion with its seed, and shrinks its plan. Release builds need this because
+/// they abort on panic. Other builds report it like any other violation.
 pub(crate) fn report_on_panic(dir: PathBuf) {
     std::panic::set_hook(Box::new(move |panic| {
         if cfg!(panic = "unwind") {
@@ -94,7 +93,7 @@ pub(crate) fn report_on_panic(dir: PathBuf) {
             drop(writeln!(io::stdout(), "seed {seed}"));
             drop(reduce(seed, &format!("no assertion fails: {text}"), &dir));
         }
-        #[expect(clippy::exit, reason = "the process would be aborted with another status")]
+        #[expect(clippy::exit, reason = "the process would abort with a different status")]
         std::process::exit(i32::from(VIOLATED));
     }));
 }

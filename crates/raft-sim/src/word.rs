@@ -1,4 +1,4 @@
-//! Values as words of a plan: printing and parsing.
+//! Formats and parses the values in a plan.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use raft_core::NodeId;
 
-/// A value that a plan contains as a single word.
+/// A value that appears in a plan as a single word.
 pub trait Word: Sized {
-    /// Prints the value.
+    /// Formats the value.
     fn show(&self) -> String;
     /// Parses a word. The error says what is wrong with it.
     fn read(word: &str) -> Result<Self, String>;
@@ -18,7 +18,7 @@ pub trait Word: Sized {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Span(pub u64);
 
-/// A seed for further random decisions.
+/// A seed for derived random decisions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Salt(pub u64);
 
@@ -40,10 +40,10 @@ plain! {
     u32 = "number",
     u64 = "number",
     usize = "number",
-    bool = "truth value (true or false)",
+    bool = "boolean (true or false)",
 }
 
-/// Seconds with six digits after the point.
+/// Seconds with six decimal places.
 impl Word for Span {
     fn show(&self) -> String {
         format!("{}.{:06}", self.0 / 1_000_000, self.0 % 1_000_000)
@@ -52,14 +52,15 @@ impl Word for Span {
     fn read(word: &str) -> Result<Self, String> {
         let fault = || format!("invalid time `{word}`: expected seconds, such as 1.250000");
         let (seconds, rest) = word.split_once('.').unwrap_or((word, "0"));
-        let digits = |text: &str| !text.is_empty() && text.bytes().all(|it| it.is_ascii_digit());
+        let digits =
+            |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         if !digits(seconds) || !digits(rest) || rest.len() > 6 {
             return Err(fault());
         }
-        let micros: u64 = format!("{rest:0<6}").parse().expect("six digits are a number");
+        let micros: u64 = format!("{rest:0<6}").parse().expect("six digits always parse");
         let seconds: Option<u64> = seconds.parse().ok();
-        let whole = seconds.and_then(|it| it.checked_mul(1_000_000)?.checked_add(micros));
-        whole.filter(|&it| it < TIME_MAX_US).map(Self).ok_or_else(fault)
+        let whole = seconds.and_then(|seconds| seconds.checked_mul(1_000_000)?.checked_add(micros));
+        whole.filter(|&total_us| total_us < TIME_MAX_US).map(Self).ok_or_else(fault)
     }
 }
 
@@ -98,7 +99,7 @@ impl Word for NodeId {
     }
 }
 
-/// A range, such as `50..300`. Both ends are included.
+/// An inclusive range, such as `50..300`.
 impl Word for (u64, u64) {
     fn show(&self) -> String {
         let (low, high) = self;
@@ -115,7 +116,7 @@ impl Word for (u64, u64) {
     }
 }
 
-/// The words with commas between them, or `-` for an empty set.
+/// A comma-separated list, or `-` for an empty set.
 impl<T: Word + Ord> Word for BTreeSet<T> {
     fn show(&self) -> String {
         let words: Vec<_> = self.iter().map(T::show).collect();
@@ -130,11 +131,11 @@ impl<T: Word + Ord> Word for BTreeSet<T> {
     }
 }
 
-/// Finds a value by the name that it has in the code.
+/// Finds a variant by its `Debug` name.
 pub(crate) fn named<T: Copy + Debug>(all: &[T], word: &str) -> Result<T, String> {
-    let found = all.iter().copied().find(|it| format!("{it:?}").eq_ignore_ascii_case(word));
+    let found = all.iter().copied().find(|value| format!("{value:?}").eq_ignore_ascii_case(word));
     found.ok_or_else(|| {
-        let names: Vec<_> = all.iter().map(|it| format!("{it:?}")).collect();
+        let names: Vec<_> = all.iter().map(|value| format!("{value:?}")).collect();
         format!("invalid name `{word}`: expected one of {}", names.join(", "))
     })
 }

@@ -1,5 +1,5 @@
-//! The world of a seed: nodes, network and clients under a common clock, and the loop that executes
-//! their events in order.
+//! The simulated world: nodes, network and clients on a shared virtual clock, and the
+//! discrete-event loop that drives them.
 
 mod arrivals;
 mod empty_founders;
@@ -36,45 +36,45 @@ enum Asker {
     /// A client in one of its steps.
     Client(usize, u64),
     Operator,
-    /// The operator, who asks for an upgrade.
+    /// The operator, requesting an upgrade.
     Upgrader,
-    /// An application, or a node that works for applications.
+    /// An application, or a node acting on its behalf.
     Application(Origin),
-    /// The check that the cluster serves under lasting conditions.
+    /// The availability check under lasting conditions.
     Probe,
 }
 
-/// The world of a seed.
+/// The simulated world for one seed.
 pub struct World {
     pub(crate) env: Env,
     pub(crate) hosts: BTreeMap<NodeId, Host>,
     pub(crate) history: History,
     /// The operation to which each command belongs.
     pub(crate) commands: BTreeMap<Bytes, OpId>,
-    /// Operations that a cluster confirmed before it lost its majority. They may be lost with it.
+    /// Operations acknowledged by a cluster that then lost its quorum. They may have been lost with
+    /// it.
     doubted: BTreeSet<OpId>,
     clients: Vec<Client>,
     applications: Option<Applications>,
     operator: Operator,
-    /// The streams that arrive at each machine.
+    /// Each machine's inbound streams.
     streams: BTreeMap<NodeId, Streams>,
-    /// The commands of requests without a reply.
+    /// The command in each pending request.
     commands_asked: BTreeMap<Token, Bytes>,
-    /// The sender of each request without a reply.
+    /// The sender of each pending request.
     tokens: BTreeMap<Token, Asker>,
     tokens_given: u64,
-    /// The answers to probes, each with its time.
+    /// The probe responses, with their arrival times.
     probe_answers: BTreeMap<Token, (u64, Outcome)>,
     acts: Vec<Planned>,
     recovery: Recovery,
-    /// For each client and for the operator (`None`), decides how long requests travel and which
-    /// requests are lost.
+    /// Randomness for request latency and loss, for each client and for the operator (`None`).
     request_rngs: BTreeMap<Option<usize>, Rng>,
-    /// How often the whole network was restored.
+    /// The number of network-wide heals.
     healings: u64,
     /// The number of events so far.
     event_count: u64,
-    /// Whether clients may begin new operations.
+    /// Whether clients may start new operations.
     open: bool,
 }
 
@@ -82,7 +82,7 @@ pub struct World {
 const EVENTS_MAX: u64 = 3_000_000;
 
 impl World {
-    /// The initial world. Every machine is switched on.
+    /// Creates the initial world, and schedules a start for every machine.
     pub fn new(plan: Plan, trace: Trace) -> Self {
         let Plan { scenario, acts, recovery } = plan;
         let witness = Witness::new(&scenario, trace);
@@ -140,8 +140,8 @@ impl World {
         self.recover()
     }
 
-    /// Executes events until a time, or until `wanted` is true. Returns whether `wanted` became
-    /// true.
+    /// Executes events until the deadline, or until `wanted` is true. Returns whether `wanted`
+    /// became true.
     fn run_until(
         &mut self,
         deadline_us: u64,
@@ -161,7 +161,7 @@ impl World {
             }
             self.event_count += 1;
             if self.event_count > EVENTS_MAX {
-                let what = format!("the run has not ended after {EVENTS_MAX} events");
+                let what = format!("the run did not terminate within {EVENTS_MAX} events");
                 return Err(Violation::named("every run ends")(what));
             }
         }
@@ -238,7 +238,7 @@ impl World {
         }
     }
 
-    /// Passes an answer to the sender of the request.
+    /// Routes a response to the requester.
     fn pass_on(&mut self, party: Party, token: Token, outcome: Outcome) -> Result<(), Violation> {
         match self.tokens.remove(&token) {
             None => Ok(()),
@@ -295,7 +295,7 @@ impl World {
         Some(self.env.among(host.party, |env| happen(host, env)))
     }
 
-    /// Runs `happen` for a process, unless it has ended.
+    /// Runs `happen` for a process, unless it has exited.
     fn of_life(
         &mut self,
         id: NodeId,
@@ -380,10 +380,10 @@ impl World {
             Asker::Client(client, _) => Some(client),
             Asker::Operator | Asker::Upgrader | Asker::Application(_) | Asker::Probe => None,
         };
-        let rng = self.request_rngs.get_mut(&client).expect("everybody who asks has a road");
+        let rng = self.request_rngs.get_mut(&client).expect("every requester has an RNG");
         let delay = rng.within(self.env.scenario.delay_us);
         if rng.chance(20) && self.env.faulty {
-            return; // The request is lost on its way.
+            return; // The request is lost in transit.
         }
         self.env.after(delay, Event::Arrive(to, Arrival::Ask(token, ask)));
     }

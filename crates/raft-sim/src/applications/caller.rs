@@ -1,5 +1,5 @@
-//! An application that makes one call at a time. Its [`Role`] chooses the calls. It has no session, so
-//! it repeats a write only after a refusal.
+//! A closed-loop application whose [`Role`] chooses the calls. It has no session, so it retries a
+//! write only after a rejection.
 
 use bytes::Bytes;
 use lin_check::store::{Action, Reply, Step, Txn};
@@ -14,31 +14,31 @@ use crate::agenda::Env;
 use crate::client::{Ask, Move, OVERLOAD_US};
 use crate::rng::Rng;
 
-/// The time that a caller waits for an answer.
+/// The timeout for a single attempt.
 const ATTEMPT_TIMEOUT_US: u64 = 400_000;
-/// The time after which a caller gives up a call that nodes refuse.
+/// How long a caller keeps retrying a rejected call.
 const CALL_TIMEOUT_US: u64 = 1_000_000;
-/// The maximum time that a caller waits after a refusal.
+/// The maximum backoff after a rejection.
 const BACKOFF_US: u64 = 40_000;
-/// The minimum time that a caller waits after a call has failed.
+/// The minimum delay after a failed call.
 const FAILURE_US: u64 = 100_000;
 
-/// What a call asks for. The checker audits only the recorded calls.
+/// The operation that a call requests. The checker audits only recorded calls.
 pub(super) enum Intent {
     /// A recorded transaction.
     Txn(Txn),
-    /// The recorded grant of a lease, with its id and its TTL in seconds.
+    /// A recorded lease grant, with the lease ID and the TTL in seconds.
     Grant(i64, u64),
-    /// The recorded renewal of a lease.
+    /// A recorded lease renewal.
     Renew(i64),
-    /// The recorded revocation of a lease.
+    /// A recorded lease revocation.
     Revoke(i64),
-    /// A command without a record.
+    /// An unrecorded command.
     Write(Request),
-    /// An encoded command without a record. If the command changes the users, the role sees
-    /// success as [`Response::Put`], and any error as [`StoreError::Malformed`].
+    /// An unrecorded, encoded command. For an auth change, the role sees success as
+    /// [`Response::Put`], and any error as [`StoreError::Malformed`].
     Command(Bytes),
-    /// A linearizable read without a record.
+    /// An unrecorded linearizable read.
     Read(TxnRequest),
 }
 
@@ -62,10 +62,11 @@ pub(super) struct Caller {
     number: u64,
     rng: Rng,
     role: Box<dyn Role>,
-    /// The node that the caller takes for the leader.
+    /// The presumed leader.
     leader: Option<NodeId>,
     call: Option<Call>,
-    /// Grows with each timer and each answer. Timers and answers of an earlier step are ignored.
+    /// Incremented on every timer and response. Timers and responses from earlier steps are
+    /// ignored.
     step: u64,
 }
 
@@ -74,7 +75,7 @@ struct Call {
     ask: Ask,
     since_us: u64,
     node: NodeId,
-    /// Whether a node has the request, and has not answered.
+    /// Whether the request is in flight.
     is_sent: bool,
 }
 
@@ -91,7 +92,7 @@ impl Caller {
         self.call.is_none()
     }
 
-    /// Begins a call, repeats it or gives it up.
+    /// Starts, retries or abandons a call.
     pub(super) fn on_timer(&mut self, env: &mut Env, common: &mut Common, hosts: &Hosts) -> Move {
         self.step += 1;
         let call = match &mut self.call {
@@ -126,7 +127,8 @@ impl Caller {
         Move { ask: Some((call.node, call.ask.clone())), timer_us: Some(ATTEMPT_TIMEOUT_US) }
     }
 
-    /// Handles the answer to the last request, and returns the time until the caller acts again.
+    /// Handles the response to the last request, and returns the delay before the caller acts
+    /// again.
     pub(super) fn on_answer(
         &mut self,
         env: &mut Env,
@@ -141,7 +143,9 @@ impl Caller {
                 let response = match AuthChange::decode_result(&result) {
                     Some(Ok(_)) => Ok(Response::Put(PutResponse::default())),
                     Some(Err(_)) => Err(StoreError::Malformed),
-                    None => Response::decode(&result).expect("the store's responses are sound"),
+                    None => {
+                        Response::decode(&result).expect("the store's responses are well-formed")
+                    }
                 };
                 Reply::Done(response)
             }
@@ -155,7 +159,7 @@ impl Caller {
             Outcome::Refused(Refused::Overloaded | Refused::Transferring { .. }) => {
                 return self.rng.between(1, BACKOFF_US);
             }
-            outcome => panic!("invalid answer to an application: {outcome:?}"),
+            outcome => panic!("invalid response to an application: {outcome:?}"),
         };
         if matches!(call.ask, Ask::Write(_)) && ending != Reply::Failed {
             self.leader = Some(call.node);
@@ -163,7 +167,7 @@ impl Caller {
         self.end(env, common, &ending)
     }
 
-    /// Gives up the current call for good.
+    /// Abandons the current call.
     pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
         self.end(env, common, &Reply::Unknown);
         self.role.stop(env, common);
@@ -254,7 +258,8 @@ impl Intent {
     }
 }
 
-/// Converts an outcome for a record. `convert` returns `None` for an error that counts as a failure.
+/// Converts an outcome for a record. `convert` returns `None` for an error that counts as a
+/// failure.
 fn reply<T>(
     ending: &Ending,
     convert: impl FnOnce(&Result<Response, StoreError>) -> Option<T>,

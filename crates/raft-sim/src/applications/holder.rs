@@ -1,5 +1,7 @@
-//! An application that takes one lease after the other. It attaches a key to the lease, and often
-//! contends for a lock. It renews the lease in time or too late, and finally revokes or abandons it.
+//! An application that acquires one lease after another.
+//!
+//! It attaches a key to the lease, and often contends for a lock. It renews the lease on time or
+//! too late, and finally revokes or abandons it.
 
 use bytes::Bytes;
 use lin_check::store::{Action, Keys, Reply, Step, Txn, lock_key};
@@ -16,10 +18,10 @@ use crate::sometimes::StoreMark;
 /// The longest TTL, in seconds.
 pub(super) const TTL_MAX: u64 = 2;
 
-/// The time after which a holder stops waiting for the lock.
+/// The lock acquisition timeout.
 const WAIT_US: u64 = 3_000_000;
 
-/// The maximum time between two calls.
+/// The maximum think time between calls.
 const THINK_US: u64 = 150_000;
 
 pub(super) struct Holder {
@@ -30,12 +32,12 @@ pub(super) struct Holder {
     ttl: u64,
     /// The time of the next renewal.
     renew_us: u64,
-    /// The time at which the holder began to contend for the lock, until it has an answer.
+    /// When the pending lock attempt started.
     contends_since_us: Option<u64>,
     has_lock: bool,
 }
 
-/// The next call of a holder, unless a renewal is due.
+/// The holder's next call, unless a renewal is due.
 enum Phase {
     Grant,
     Attach,
@@ -70,7 +72,7 @@ impl Holder {
         format!("{}held/{:x}", common.prefix, self.lease)
     }
 
-    /// Plans the next renewal. Some renewals race with the expiry.
+    /// Schedules the next renewal. Some renewals race with lease expiry.
     fn plan_renewal(&mut self, env: &Env) {
         let permille = if self.rng.chance(350) { self.rng.between(800, 1_300) } else { 330 };
         self.renew_us = env.now_us + self.ttl * 1_000 * permille;
@@ -80,7 +82,7 @@ impl Holder {
         Phase::Hold(env.now_us + self.rng.pick(&[0, 300_000, 2_000_000]))
     }
 
-    /// Records the end of the contention for the lock, if there is one.
+    /// Records the outcome of the pending lock attempt, if any.
     fn end_contention(&mut self, env: &mut Env, common: &mut Common, reply: Reply<i64>) {
         let Some(since_us) = self.contends_since_us.take() else { return };
         self.has_lock = matches!(reply, Reply::Done(_));
@@ -111,7 +113,7 @@ impl Holder {
 
     fn on_enqueued(&mut self, env: &mut Env, common: &mut Common, response: &TxnResponse) -> Phase {
         let found = Claim::from_response(lock_name(common).as_bytes(), self.lease, response);
-        let (claim, holds) = found.expect("the response belongs to the request");
+        let (claim, holds) = found.expect("the response matches the request");
         if holds { self.acquire(env, common, &claim) } else { Phase::Wait(claim, None) }
     }
 
@@ -123,7 +125,8 @@ impl Holder {
         predecessor: Option<Bytes>,
         response: Option<&TxnResponse>,
     ) -> Phase {
-        let keeps_waiting = self.contends_since_us.is_some_and(|it| env.now_us < it + WAIT_US);
+        let keeps_waiting =
+            self.contends_since_us.is_some_and(|since_us| env.now_us < since_us + WAIT_US);
         match response.and_then(LockState::from_response) {
             Some(LockState::Holds) => {
                 env.note_store(StoreMark::LockPassed);
@@ -152,7 +155,7 @@ impl Holder {
         }
     }
 
-    /// Moves on after the call of the current phase.
+    /// Advances the phase once its call has completed.
     fn advance(&mut self, env: &mut Env, common: &mut Common, ending: &Ending) {
         let response = match ending {
             Reply::Done(Ok(Response::Txn(response))) => Some(response),

@@ -1,5 +1,5 @@
-//! Checks that every node gives each revision the same changes, also after it has loaded them from a
-//! snapshot, and that a new cluster repeats no revision.
+//! Checks that all nodes agree on the changes in each MVCC revision, even after loading a snapshot,
+//! and that a new cluster never reuses a revision.
 
 use std::collections::BTreeMap;
 
@@ -25,19 +25,20 @@ pub(super) struct Revisions {
     /// The highest revision of any node.
     newest: i64,
     checked: BTreeMap<NodeId, CheckedStore>,
-    /// The changes of the applications' keys, each at the time at which the first node applied it.
-    /// Each watch has its start time.
+    /// The changes to the applications' keys, timestamped when a node first applied them. Each
+    /// watch is paired with its start time.
     watches: Vec<(u64, Watch)>,
-    /// The founder of this cluster until its first turn, and the last revision of the former cluster.
+    /// The node that bootstrapped this cluster, and the former cluster's last revision. Cleared on
+    /// that node's first turn.
     founder: Option<(NodeId, i64)>,
 }
 
-/// A store after the last check.
+/// A store as of the last check.
 #[derive(Clone, Copy)]
 struct CheckedStore {
     /// The process, and the number of snapshots that it had received.
     origin: (Life, u64),
-    /// 0 under version 1 of the rules.
+    /// 0 under state machine version 1.
     revision: i64,
     oldest: i64,
 }
@@ -59,7 +60,8 @@ impl Revisions {
         self.newest
     }
 
-    /// Demands that the founder's store begins above this revision, unless it has missed the upgrade.
+    /// Requires the bootstrapping node's store to start above this revision, unless it missed the
+    /// upgrade.
     pub(super) fn expect_above(&mut self, founder: NodeId, revision: i64) {
         self.founder = Some((founder, revision));
     }
@@ -83,12 +85,13 @@ impl Revisions {
 
         if let Some((_, former)) = former {
             if revision <= former {
-                let what = format!("{id} founds a cluster at revision {revision}, after {former}");
+                let what =
+                    format!("{id} bootstrapped a cluster at revision {revision}, after {former}");
                 return Err(Violation::named("revisions never go back")(what));
             }
             env.note_store(StoreMark::RevisionsSkipped);
         }
-        // The upgrade of a store that has keys leaves it compacted at revision 2.
+        // Upgrading a non-empty store leaves it compacted at revision 2.
         let is_first_upgraded_store = self.newest == 0;
         if is_first_upgraded_store && store.compacted() == 2 {
             env.note_store(StoreMark::UpgradedWithKeys);
@@ -118,20 +121,20 @@ impl Revisions {
         let mut changes = changes.peekable();
         for revision in from..=store.revision() {
             let own: Vec<_> =
-                std::iter::from_fn(|| changes.next_if(|it| it.revision == revision)).collect();
+                std::iter::from_fn(|| changes.next_if(|change| change.revision == revision))
+                    .collect();
             let hash = own.iter().fold(FNV_START, add);
             if *self.hashes.entry(revision).or_insert(hash) != hash {
-                let keys: Vec<_> = own.iter().map(|it| String::from_utf8_lossy(it.key)).collect();
-                return Err(format!(
-                    "differs at revision {revision}, which changes {keys:?} there"
-                ));
+                let keys: Vec<_> =
+                    own.iter().map(|change| String::from_utf8_lossy(change.key)).collect();
+                return Err(format!("diverges at revision {revision}, where it changes {keys:?}"));
             }
             if self.newest < revision {
                 self.extend(now_us, revision, &own);
             }
         }
         match changes.next() {
-            Some(stray) => Err(format!("has a stray change of {}", stray.revision)),
+            Some(stray) => Err(format!("has a stray change at revision {}", stray.revision)),
             None => Ok(()),
         }
     }
@@ -158,7 +161,7 @@ impl Revisions {
         watch.responses.push((now_us * 1_000, Notice::Progress(revision)));
     }
 
-    /// All changes, as the records of a watcher that is never late.
+    /// All changes, as recorded by a watcher that never lags.
     pub(super) fn into_records(self, now_us: u64) -> impl Iterator<Item = Record> {
         self.watches.into_iter().map(move |(since_us, watch)| Record {
             client: SIMULATOR,

@@ -1,6 +1,7 @@
-//! An application that gives a new user a right, takes it away again, and writes as this user before and after.
+//! An application that exercises RBAC. It grants a new user a permission, revokes it, and writes as
+//! that user before and after.
 //!
-//! Its commands go to a second store, so that the other applications need no credentials.
+//! Its commands go to a second store, so that the other applications do not need credentials.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ use crate::machine::for_guarded_store;
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
 
-/// The changes after each of which a user may no longer write.
+/// The changes that each revoke a user's write access.
 const REVOCATIONS: [ChangeKind; 5] = [
     ChangeKind::RevokePermission,
     ChangeKind::RevokeRole,
@@ -30,14 +31,14 @@ const REVOCATIONS: [ChangeKind; 5] = [
 
 /// The only key that the users write.
 const KEY: Bytes = Bytes::from_static(b"a");
-/// The end of the range that begins at [`KEY`].
+/// The end of the range that starts at [`KEY`].
 const RANGE_END: Bytes = Bytes::from_static(b"b");
 
-/// A call of a round.
+/// One call in a round.
 #[derive(Clone, Copy, Debug)]
 enum Step {
     Change(ChangeKind),
-    /// A write of the user, and whether it has the right.
+    /// A write by the user, and whether it is permitted.
     Write(bool),
     AnonymousWrite,
 }
@@ -51,7 +52,7 @@ pub(super) struct Revoker {
     /// The remaining calls of the round, in reverse order.
     steps: Vec<Step>,
     is_enabled: bool,
-    /// The identity that some node has found for the user.
+    /// The user's identity, as resolved by some node.
     identity: Option<Identity>,
 }
 
@@ -87,8 +88,8 @@ impl Revoker {
         self.steps.reverse();
     }
 
-    /// The command that a node with the users `auth`, which may be outdated, appends for a write.
-    /// Half of the writes delete a range, which the store treats as a long command.
+    /// The command that a node appends for a write, given its possibly stale `auth` state. Half of
+    /// the writes delete a range, which the store treats as a long command.
     fn write(&mut self, identity: &Identity, auth: &Auth) -> Bytes {
         let request = if self.rng.chance(500) {
             Request::Put(PutRequest { key: KEY, ..PutRequest::default() })

@@ -1,4 +1,4 @@
-//! What a process runs beside its replica: the watchers and the clock of the leases.
+//! The services that run alongside a replica: the watchers and the lease clock.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -13,14 +13,14 @@ use crate::agenda::{Env, Life};
 use crate::host::Host;
 use crate::rng::Rng;
 
-/// The time between two ticks, as in a server.
+/// The tick interval, as in the server.
 pub(super) const TICK_US: u64 = 100_000;
 
 /// The services of one process.
 pub(super) struct Services {
     life: Life,
     pub(super) watchers: Watchers,
-    /// The work that the watchers may do before the store can change again.
+    /// The watchers' work budget before the store can change again.
     work: usize,
     /// Whether a continuation of this work is scheduled.
     pub(super) will_resume: bool,
@@ -30,7 +30,8 @@ pub(super) struct Services {
 }
 
 impl Services {
-    /// The services of a machine's process, if it runs now. A new process gets new services.
+    /// The services of a machine's process, if it is running. They are recreated for each new
+    /// process.
     pub(super) fn of<'a>(
         all: &'a mut BTreeMap<NodeId, Self>,
         env: &Env,
@@ -45,7 +46,7 @@ impl Services {
         all.get_mut(&host.id)
     }
 
-    /// Draws limits so small that streams often reach them.
+    /// Picks limits small enough that streams often hit them.
     fn new(env: &Env, host: &Host) -> Self {
         let id = host.id;
         let life = host.life();
@@ -77,7 +78,7 @@ impl Services {
         self.loads += u64::from(was_loading && !self.is_loading);
     }
 
-    /// Lets the watchers work. Returns whether work is left.
+    /// Advances the watchers. Returns whether work remains.
     pub(super) fn serve(&mut self, host: &Host) -> bool {
         host.store().is_some_and(|store| self.watchers.advance(store, self.work))
     }

@@ -1,4 +1,4 @@
-//! The applications that determine the length of the history.
+//! Applications that grow and compact the history.
 
 use bytes::Bytes;
 use lin_check::store::Reply;
@@ -18,11 +18,11 @@ const VALUE_BYTES: usize = 24 << 10;
 pub(super) struct Compactor {
     rng: Rng,
     think_us: u64,
-    /// The number of revisions that stay.
+    /// The number of revisions to retain.
     kept: i64,
 }
 
-/// Fills the history through small commands: it puts a large key again and again, and keeps its value.
+/// Grows the history with small commands, by repeatedly putting a large key with `ignore_value`.
 pub(super) struct Filler {
     rng: Rng,
     has_key: bool,
@@ -40,7 +40,7 @@ impl Role for Compactor {
     fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
         let revision = common.revision - self.kept;
         if revision <= common.compacted {
-            return Intent::Read(TxnRequest::default()); // The answer has the current revision.
+            return Intent::Read(TxnRequest::default()); // The response carries the revision.
         }
         common.compacted = revision;
         Intent::Write(Request::Compact(CompactionRequest { revision, physical: false }))

@@ -1,5 +1,5 @@
-//! An application that watches keys through one stream. It reads the stream fast or slowly, asks for
-//! its progress, and resumes at another node after a crash or at random.
+//! An application that watches keys over one stream. It reads quickly or slowly, requests progress
+//! notifications, and resumes on another node after a crash or at random.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +15,7 @@ use crate::agenda::{Env, Life};
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
 
-/// The watch id of a response that concerns the whole stream.
+/// The watch ID of a response that applies to the whole stream.
 const WHOLE_STREAM: i64 = -1;
 
 pub(super) struct Watcher {
@@ -25,7 +25,7 @@ pub(super) struct Watcher {
     think_us: u64,
     connection: Option<Connection>,
     subscriptions: Vec<Subscription>,
-    /// The id of the latest watch.
+    /// The latest watch ID.
     watch_id: i64,
 }
 
@@ -34,7 +34,7 @@ struct Connection {
     node: NodeId,
     life: Life,
     stream: StreamId,
-    /// The time at which the watcher moves to another node.
+    /// When the watcher switches to another node.
     until_us: u64,
 }
 
@@ -42,7 +42,7 @@ struct Connection {
 struct Subscription {
     keys: Keys,
     prev_kv: bool,
-    /// The first revision that the watcher has not heard of. 0 stands for the present.
+    /// The first revision that the watcher has not seen. 0 means "from now on".
     next: i64,
     watch: Option<OpenWatch>,
 }
@@ -50,13 +50,13 @@ struct Subscription {
 struct OpenWatch {
     id: i64,
     since_us: u64,
-    /// The record, after the node has created the watch.
+    /// The record, once the node has created the watch.
     record: Option<Watch>,
     /// The events of an incomplete response.
     fragments: Vec<Event>,
-    /// Whether the watch continues an earlier watch, until its first events.
+    /// Whether the watch resumes an earlier one. Cleared by its first events.
     is_resumed: bool,
-    /// The number of snapshots that the node had loaded at the latest events.
+    /// The number of snapshots that the node had loaded when the latest events arrived.
     loads: u64,
 }
 
@@ -75,17 +75,23 @@ impl Watcher {
         Self { number, rng, think_us, connection: None, subscriptions, watch_id: 0 }
     }
 
-    /// The node of the stream.
+    /// The node serving the stream.
     pub(super) fn node(&self) -> Option<NodeId> {
         self.connection.map(|connection| connection.node)
     }
 
-    /// Describes a watch that has not heard of this revision.
+    /// Describes a watch that has not seen this revision.
     pub(super) fn lag(&self, revision: i64) -> Option<String> {
-        let late = self.subscriptions.iter().find(|it| revision > 0 && it.next <= revision)?;
+        let late = self
+            .subscriptions
+            .iter()
+            .find(|subscription| revision > 0 && subscription.next <= revision)?;
         let number = self.number;
         let node = self.node();
-        Some(format!("watcher {number} at {node:?} waits for revision {} of {revision}", late.next))
+        Some(format!(
+            "watcher {number} at {node:?} is waiting for revision {} of {revision}",
+            late.next
+        ))
     }
 
     /// Reads the stream or opens one, and returns the time until the watcher acts again.
@@ -108,7 +114,7 @@ impl Watcher {
             return pause_us;
         }
         let Some(services) = Services::of(all, env, host) else { return pause_us };
-        // At the end, a watcher stays at a member, so that a stalled stream is noticed.
+        // At the end of a run, a watcher stays on one member, so that a stalled stream is detected.
         let stays = if common.is_open {
             env.now_us < connection.until_us
         } else {
@@ -126,22 +132,25 @@ impl Watcher {
     fn connect(&mut self, env: &Env, hosts: &Hosts, all: &mut BTreeMap<NodeId, Services>) {
         let host = &hosts[&self.rng.pick(&env.scenario.ids())];
         let Some(services) = Services::of(all, env, host) else { return };
-        // A server opens no stream before the upgrade.
+        // A server does not open streams before the upgrade.
         let is_upgraded = host.store().is_some_and(|store| store.rules() > 1);
         if !is_upgraded {
             return;
         }
-        let stream = services.watchers.open().expect("the limit is far away");
+        let stream = services.watchers.open().expect("well below the stream limit");
         let until_us = env.now_us + self.rng.pick(&[300_000, 1_500_000, 5_000_000]);
         self.connection = Some(Connection { node: host.id, life: host.life(), stream, until_us });
         self.create(env, services, stream);
     }
 
-    /// Asks for a watch for each subscription that has none.
+    /// Creates a watch for each subscription that has none.
     fn create(&mut self, env: &Env, services: &mut Services, stream: StreamId) {
-        // A progress request has no answer while any watch of the stream begins in the future.
+        // A progress request gets no response while any watch on the stream starts at a future
+        // revision.
         let notify_permille = if self.subscriptions.len() > 1 { 1_000 } else { 300 };
-        for subscription in self.subscriptions.iter_mut().filter(|it| it.watch.is_none()) {
+        for subscription in
+            self.subscriptions.iter_mut().filter(|subscription| subscription.watch.is_none())
+        {
             self.watch_id += 1;
             let (key, range_end) = messages::range(&subscription.keys);
             let create = RequestUnion::CreateRequest(WatchCreateRequest {
@@ -173,7 +182,7 @@ impl Watcher {
             for subscription in &mut self.subscriptions {
                 if subscription.on_response(env, &response, services.loads()) {
                     subscription.end(env, common, self.number, node);
-                    // The watcher continues with the oldest history, or with the present.
+                    // Resume from either the oldest or the current revision.
                     subscription.next = self.rng.pick(&[0, response.compact_revision]);
                 }
             }
@@ -185,7 +194,7 @@ impl Watcher {
         }
     }
 
-    /// Forgets the stream, and records its watches.
+    /// Drops the stream, and records its watches.
     pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
         let Some(connection) = self.connection.take() else { return };
         for subscription in &mut self.subscriptions {
@@ -195,14 +204,14 @@ impl Watcher {
 }
 
 impl Subscription {
-    /// Handles a response of the stream. Returns whether the node has cancelled this watch.
+    /// Handles a watch response. Returns whether the node has cancelled this watch.
     fn on_response(&mut self, env: &mut Env, response: &WatchResponse, loads: u64) -> bool {
         let is_meant =
             |watch: &&mut OpenWatch| [watch.id, WHOLE_STREAM].contains(&response.watch_id);
         let Some(watch) = self.watch.as_mut().filter(is_meant) else { return false };
         let revision = response.header.unwrap_or_default().revision;
         if response.created {
-            assert!(!response.canceled, "a valid watch was refused: {}", response.cancel_reason);
+            assert!(!response.canceled, "a valid watch was rejected: {}", response.cancel_reason);
             if self.next == 0 {
                 self.next = revision + 1;
             }
@@ -216,7 +225,7 @@ impl Subscription {
         }
 
         let Some(record) = &mut watch.record else {
-            assert_eq!(response.watch_id, WHOLE_STREAM, "a response came before `created`");
+            assert_eq!(response.watch_id, WHOLE_STREAM, "a response arrived before `created`");
             return false;
         };
         watch.fragments.extend(response.events.iter().map(messages::event));

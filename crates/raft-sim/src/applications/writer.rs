@@ -1,4 +1,4 @@
-//! An application that runs transactions over several keys.
+//! An application that runs multi-key transactions.
 
 use std::collections::BTreeMap;
 
@@ -23,16 +23,16 @@ pub(super) struct Writer {
     rng: Rng,
     think_us: u64,
     writes: u64,
-    /// The mod revision of each key, as the writer saw it last.
+    /// The last observed mod revision of each key.
     seen: BTreeMap<String, i64>,
 }
 
-/// One of the keys of the writers.
+/// One of the writers' keys.
 pub(super) fn key(prefix: &str, number: u64) -> String {
     format!("{prefix}k{}", number % KEYS)
 }
 
-/// All keys of the writers.
+/// All of the writers' keys.
 pub(super) fn all_keys(prefix: &str) -> Keys {
     Keys::Prefix(format!("{prefix}k"))
 }
@@ -43,7 +43,7 @@ impl Writer {
         Self { number, rng, think_us, writes: 0, seen: BTreeMap::new() }
     }
 
-    /// Draws steps that write different keys, with reads between them.
+    /// Generates writes to distinct keys, interleaved with reads.
     fn draw_writes(&mut self, common: &Common) -> Vec<Step> {
         if self.rng.chance(50) {
             return vec![Step::Delete(all_keys(&common.prefix)), self.draw_read(common)];
@@ -54,7 +54,7 @@ impl Writer {
             let key = key(&common.prefix, number);
             self.writes += 1;
             let value = format!("{}-{}", self.number, self.writes);
-            // The latest lease belongs to a holder, and may have ended.
+            // The latest lease belongs to a holder, and may no longer exist.
             let lease = if self.rng.chance(80) { common.lease } else { 0 };
             steps.push(if self.rng.chance(200) {
                 Step::Delete(Keys::One(key))
@@ -74,7 +74,7 @@ impl Writer {
         } else {
             Keys::One(key(&common.prefix, self.rng.draw()))
         };
-        // The oldest revisions lie beyond the window that all nodes share.
+        // The oldest revisions fall outside the window that all nodes share.
         let distance = self.rng.pick(&[3, 30, 500]);
         let old = common.revision - self.rng.between(0, distance).cast_signed();
         Step::Range { keys, revision: if self.rng.chance(500) { old.max(0) } else { 0 } }
@@ -82,11 +82,12 @@ impl Writer {
 
     fn draw_compare(&mut self, common: &Common) -> Vec<(String, i64)> {
         let first = self.rng.between(1, KEYS);
-        let keys = (first..first + self.rng.between(0, 2)).map(|it| key(&common.prefix, it));
+        let keys =
+            (first..first + self.rng.between(0, 2)).map(|number| key(&common.prefix, number));
         keys.map(|key| (key.clone(), self.seen.get(&key).copied().unwrap_or_default())).collect()
     }
 
-    /// Remembers the revisions that the answer to a transaction shows.
+    /// Remembers the revisions in a transaction response.
     fn learn(&mut self, txn: &Txn, result: &lin_check::store::TxnResult) {
         for (step, found) in txn.branch(result.succeeded).iter().zip(&result.found) {
             match step {
@@ -94,7 +95,7 @@ impl Writer {
                 Step::Delete(keys) => self.seen.retain(|key, _| !keys.contains(key)),
                 Step::Range { keys, .. } => {
                     self.seen.retain(|key, _| !keys.contains(key));
-                    self.seen.extend(found.iter().map(|it| (it.key.clone(), it.mod_revision)));
+                    self.seen.extend(found.iter().map(|kv| (kv.key.clone(), kv.mod_revision)));
                 }
             }
         }
@@ -136,8 +137,12 @@ impl Role for Writer {
             (Intent::Txn(txn), Reply::Done(Err(StoreError::Compacted))) => {
                 let writes = txn.success.iter().any(|step| !matches!(step, Step::Range { .. }));
                 let mut revisions = old_revisions(&txn.success).chain(old_revisions(&txn.failure));
-                // The upgrade and a new cluster also compact, but before the first compaction by a client.
-                if writes && common.compacted > 0 && revisions.all(|it| common.compacted <= it) {
+                // The upgrade and a new cluster also compact, but before the first compaction by a
+                // client.
+                if writes
+                    && common.compacted > 0
+                    && revisions.all(|revision| common.compacted <= revision)
+                {
                     env.note_store(StoreMark::BeyondWindow);
                 }
             }
@@ -157,8 +162,8 @@ fn old_revisions(steps: &[Step]) -> impl Iterator<Item = i64> {
     })
 }
 
-/// A transaction that never has an effect. If the key exists, it deletes all keys from this key on,
-/// and then fails because it wants to keep the value of the key.
+/// A transaction that never takes effect. If the key exists, it deletes all keys from there on, and
+/// then fails on an `ignore_value` put of the deleted key.
 fn failing(key: &str) -> Request {
     let compare = vec![messages::compare(key, CompareResult::Greater, 0)];
     let key = Bytes::from(key.to_owned());

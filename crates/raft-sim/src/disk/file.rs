@@ -1,4 +1,4 @@
-//! A file: the bytes that readers see, the durable bytes, and the writes between the two.
+//! A simulated file: its visible contents, durable contents and unsynced writes.
 
 use std::io;
 use std::ops::Range;
@@ -9,7 +9,7 @@ use raft_replica::DiskFile;
 use super::{Keep, Loss, SimDisk, io_faults};
 use crate::rng::Rng;
 
-/// A power loss never splits a sector.
+/// Sector writes are atomic.
 const SECTOR: usize = 512;
 
 pub(super) type Inode = Arc<Mutex<File>>;
@@ -19,8 +19,8 @@ pub(super) struct File {
     live: Vec<u8>,
     durable: Vec<u8>,
     unsynced: Vec<Change>,
-    /// The range of the last write that became durable. Zeros do not count: a start writes them
-    /// behind the last frame of the log, which then is still the last frame.
+    /// The range of the last durable write. Zeros do not count: startup writes them after the last
+    /// WAL frame, which remains the last frame.
     last: Range<usize>,
 }
 
@@ -38,7 +38,7 @@ pub(super) fn guard(inode: &Inode) -> MutexGuard<'_, File> {
     inode.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Another file with the same bytes, all of them durable.
+/// Returns a fully durable copy of a file.
 pub(super) fn copy(inode: &Inode) -> Inode {
     let live = guard(inode).live.clone();
     Arc::new(Mutex::new(File { durable: live.clone(), live, ..File::default() }))
@@ -67,8 +67,8 @@ impl File {
         }
     }
 
-    /// Handles a failed sync. The disk treats the unsynced data as written. The data either stays
-    /// readable until the power fails (`stays`), or is gone at once.
+    /// Handles a failed fsync by marking the unsynced data clean. The data either stays readable
+    /// until the power fails (`stays`), or is lost immediately.
     fn fail(&mut self, stays: bool) {
         self.unsynced.clear();
         if !stays {
@@ -80,9 +80,8 @@ impl File {
         self.live.len()
     }
 
-    /// The first place at or after `from` where a bit may flip. It is a byte other than zero
-    /// outside the last write: a flipped bit in the last write looks like a write that a crash cut
-    /// short.
+    /// The first offset at or after `from` where a bit may flip: a non-zero byte outside the last
+    /// write. A bit flip in the last write is indistinguishable from a torn write.
     pub(super) fn rots_at(&self, from: usize) -> Option<usize> {
         let is_nonzero = |&at: &usize| self.durable.get(at).is_some_and(|&byte| byte != 0);
         (from..self.durable.len()).filter(|at| !self.last.contains(at)).find(is_nonzero)
@@ -110,12 +109,12 @@ impl File {
     pub(super) fn lose_power(&mut self, rng: &mut Rng, loss: &mut Loss) {
         let changes = std::mem::take(&mut self.unsynced);
         if changes.is_empty() {
-            // The data of a failed sync was never on the disk.
+            // Data from a failed fsync never reached the disk.
             self.live.clone_from(&self.durable);
             return;
         }
         let keep = Keep::draw(rng).choose(rng, changes.len());
-        // The disk may have kept a part of the first lost change.
+        // The first lost write may be torn.
         let mut tearable = rng.chance(800);
         for (change, keep) in changes.iter().zip(keep) {
             match change {
@@ -132,7 +131,7 @@ impl File {
         self.live.clone_from(&self.durable);
     }
 
-    /// Keeps some sectors of a write: either the first few or any subset.
+    /// Keeps either a prefix or an arbitrary subset of a write's sectors.
     fn tear(&mut self, rng: &mut Rng, offset: usize, data: &[u8]) {
         let sectors = (offset % SECTOR + data.len()).div_ceil(SECTOR);
         let keep = rng.pick(&[Keep::Beginning, Keep::Subset]).choose(rng, sectors);

@@ -1,36 +1,36 @@
-//! Faults that a disk with power reports to its user.
+//! I/O fault injection for the simulated disk.
 
 use std::io;
 
 use super::{Entry, SimDisk, file};
 use crate::rng::Rng;
 
-/// The faults to come, and the faults that have happened.
+/// Pending and past faults.
 #[derive(Default)]
 pub(super) struct IoFaults {
-    /// The number of changes until every further change fails, because the power is about to go.
+    /// The number of changes left before the power starts to fail, and all later changes with it.
     fuse: Option<u64>,
-    /// Set if the next sync of a file fails. The value says whether the unwritten data stays
+    /// Set if the next file fsync will fail. The value is whether the unwritten data stays
     /// readable.
     sync: Option<bool>,
     /// The number of changes until a single change fails.
     change: Option<u64>,
     /// The number of reads until a single read fails.
     read: Option<u64>,
-    /// The number of bytes that still fit.
+    /// The free space in bytes.
     room: Option<u64>,
-    /// The operation that failed first, if any has failed for another reason than a full disk.
+    /// The first operation that failed for a reason other than a full disk.
     first_failure: Option<IoFault>,
     /// Whether an operation has failed because the disk was full.
     ran_full: bool,
-    /// Whether syncs report success and do nothing.
+    /// Whether fsync reports success without doing anything.
     pub(super) lies: bool,
 }
 
-/// The kind of a failed operation.
+/// The type of a failed operation.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum IoFault {
-    /// A sync of a file.
+    /// A file fsync.
     Sync,
     /// Any other operation.
     Other,
@@ -45,7 +45,7 @@ pub struct Flip {
 }
 
 impl IoFaults {
-    /// Cancels all further faults, except a lack of space.
+    /// Cancels all pending faults, except the space limit.
     pub(super) fn calm(&mut self) {
         *self = Self { lies: self.lies, room: self.room, ..Self::default() };
     }
@@ -83,7 +83,7 @@ impl IoFaults {
         }
     }
 
-    /// Takes this many bytes of free space for a file that grows.
+    /// Allocates this many bytes for a growing file.
     pub(super) fn grow(&mut self, bytes: usize) -> io::Result<()> {
         match &mut self.room {
             Some(room) if *room < bytes as u64 => {
@@ -98,15 +98,14 @@ impl IoFaults {
         }
     }
 
-    /// Returns this many bytes to the free space.
+    /// Frees this many bytes.
     pub(super) fn shrink(&mut self, bytes: usize) {
         if let Some(room) = &mut self.room {
             *room += bytes as u64;
         }
     }
 
-    /// Counts a sync of a file. If the sync fails, the result says whether the unwritten data stays
-    /// readable.
+    /// Counts a file fsync. If it fails, returns whether the unwritten data stays readable.
     pub(super) fn sync(&mut self) -> Option<bool> {
         let fails = self.sync.take();
         if fails.is_some() {
@@ -116,30 +115,32 @@ impl IoFaults {
     }
 }
 
-/// The error EIO.
+/// An `EIO` error.
 pub(super) fn input_output() -> io::Error {
     io::Error::other("input/output error")
 }
 
 impl SimDisk {
-    /// Makes all later syncs report success without doing anything.
+    /// Makes all later fsyncs report success without doing anything.
     pub fn lie(&self) {
         self.state().io_faults.lies = true;
     }
 
-    /// Lets this many more changes and syncs succeed, and fails all later changes and syncs.
+    /// Allows this many more changes and fsyncs, and fails all later ones.
     pub fn light_fuse(&self, changes: u64) {
         self.state().io_faults.fuse = Some(changes);
     }
 
-    /// Makes the next sync of a file fail. The disk then treats the unwritten data as written, as
-    /// operating systems do: no later sync makes it durable. If `stays` is set, the data can be
-    /// read until the power fails. Later syncs of other writes succeed.
+    /// Makes the next file fsync fail.
+    ///
+    /// The disk then marks the unwritten data clean, as operating systems do, so no later fsync
+    /// makes it durable. If `stays` is set, the data is readable until the power fails. Later
+    /// fsyncs of other writes succeed.
     pub fn fail_next_sync(&self, stays: bool) {
         self.state().io_faults.sync = Some(stays);
     }
 
-    /// Makes one change of a file or a name fail after this many successful changes.
+    /// Makes one file or directory change fail after this many successful changes.
     pub fn fail_change(&self, after: u64) {
         self.state().io_faults.change = Some(after);
     }
@@ -159,12 +160,12 @@ impl SimDisk {
         self.state().io_faults.fuse == Some(0)
     }
 
-    /// Whether the first operation that failed since the last [`Self::calm`] was a sync of a file.
+    /// Whether the first failure since the last [`Self::calm`] was a file fsync.
     pub fn sync_has_failed(&self) -> bool {
         self.state().io_faults.first_failure == Some(IoFault::Sync)
     }
 
-    /// Whether an operation has failed since the last [`Self::calm`] for another reason than a full
+    /// Whether an operation has failed since the last [`Self::calm`] for a reason other than a full
     /// disk.
     pub fn has_failed(&self) -> bool {
         self.state().io_faults.first_failure.is_some()
@@ -175,7 +176,7 @@ impl SimDisk {
         self.state().io_faults.ran_full
     }
 
-    /// Cancels all further faults, except a lack of space.
+    /// Cancels all pending faults, except the space limit.
     pub fn calm(&self) {
         self.state().io_faults.calm();
     }

@@ -1,21 +1,20 @@
-//! The possible steps from a state, encoded in a number so that the explorer can store them for
-//! every state.
+//! State transitions, packed into an integer so that the explorer can store one for every state.
 
 use super::machine::NodeEvent;
 
-/// A possible step: its kind, its node, and the message or request that it concerns.
+/// A transition: its type, its node, and the message or request involved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Action {
     pub(super) kind: ActionKind,
-    /// The node's position, counted from 0.
+    /// The node's zero-based index.
     pub(super) at: u8,
-    /// The number of the message or of the request; otherwise 0.
+    /// The message or request number; otherwise 0.
     pub(super) about: u32,
-    /// Whether the node's disk keeps nothing from this step until the process ends.
+    /// Whether the node's disk loses all writes from this step until the crash.
     pub(super) loses: bool,
 }
 
-/// The kinds of [`NodeEvent`].
+/// The variants of [`NodeEvent`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ActionKind {
     Deliver,
@@ -47,16 +46,17 @@ const AT_BITS: u32 = 3;
 const ABOUT_BITS: u32 = 24;
 
 impl Action {
-    /// A step of this kind at the node at this position.
+    /// Creates a step for the node at this index.
     pub(super) fn new(kind: ActionKind, at: u8, about: u32) -> Self {
         Self { kind, at, about, loses: false }
     }
 
     /// Encodes the action as a number.
     pub(super) fn code(self) -> u32 {
-        let kind = KINDS.iter().position(|&kind| kind == self.kind).expect("all are listed");
-        let kind = u32::try_from(kind).expect("there are few");
-        assert!(self.about >> ABOUT_BITS == 0, "more than 2^{ABOUT_BITS} different messages");
+        let kind =
+            KINDS.iter().position(|&kind| kind == self.kind).expect("every variant is listed");
+        let kind = u32::try_from(kind).expect("there are few variants");
+        assert!(self.about >> ABOUT_BITS == 0, "more than 2^{ABOUT_BITS} distinct messages");
         kind << (AT_BITS + ABOUT_BITS + 1)
             | u32::from(self.loses) << (AT_BITS + ABOUT_BITS)
             | u32::from(self.at) << ABOUT_BITS
@@ -66,15 +66,15 @@ impl Action {
     /// Decodes an action.
     pub(super) fn from_code(code: u32) -> Self {
         let part = |shift: u32, bits: u32| code >> shift & ((1 << bits) - 1);
-        let kind = usize::try_from(code >> (AT_BITS + ABOUT_BITS + 1)).expect("it is small");
-        let at = u8::try_from(part(ABOUT_BITS, AT_BITS)).expect("it is small");
+        let kind = usize::try_from(code >> (AT_BITS + ABOUT_BITS + 1)).expect("the bit field fits");
+        let at = u8::try_from(part(ABOUT_BITS, AT_BITS)).expect("the bit field fits");
         let loses = part(AT_BITS + ABOUT_BITS, 1) == 1;
         Self { kind: KINDS[kind], at, about: part(0, ABOUT_BITS), loses }
     }
 
     /// The event that the node sees. `message` finds a message by its number.
     pub(super) fn node_event(self, message: impl FnOnce(u32) -> raft_core::Message) -> NodeEvent {
-        let number = || u8::try_from(self.about).expect("requests are few");
+        let number = || u8::try_from(self.about).expect("the request number fits in u8");
         match self.kind {
             ActionKind::Deliver => NodeEvent::Deliver(Box::new(message(self.about))),
             ActionKind::Timeout => NodeEvent::Timeout,

@@ -1,5 +1,5 @@
-//! Tests the assumptions by which the explorer leaves out messages and nodes, for every state of a
-//! node and every message that the search has reached.
+//! Tests the assumptions behind message and node pruning, for every node state and message that the
+//! search has reached.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +12,10 @@ use super::dead_messages::Campaigns;
 use super::search::Search;
 use super::tables::{Number, Tables};
 
-/// Tests all assumptions, and returns their number.
+/// Tests all assumptions, and returns how many were tested.
 pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
     let tables = &mut search.tables;
-    let machines = 0..Number::try_from(tables.machine_count()).expect("numbers are small");
+    let machines = 0..Number::try_from(tables.machine_count()).expect("the state count fits");
     let mut tried = 0;
     let mut answers = BTreeMap::new();
     for machine in machines {
@@ -28,7 +28,7 @@ pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
     Ok(tried)
 }
 
-/// Tests that a dead message changes nothing, and that its answer is the same in all states.
+/// Tests that a dead message changes nothing, and that its response is the same in all states.
 fn try_dead(
     tables: &mut Tables,
     machine: Number,
@@ -51,8 +51,8 @@ fn try_dead(
     Ok(tried)
 }
 
-/// Tests that a node whose disk keeps nothing sends nothing, unless it leads or starts an election,
-/// or answers a pre-vote request.
+/// Tests that a doomed node sends nothing, unless it leads, starts an election, or responds to a
+/// PreVote.
 fn try_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
     let is_mute = |tables: &Tables, machine| {
         let view = tables.view(machine);
@@ -63,7 +63,7 @@ fn try_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
     }
     let mut tried = 0;
     for message in messages_to(tables, machine).iter() {
-        if matches!(tables.message(message).it.body, Body::PreVote(_)) {
+        if matches!(tables.message(message).value.body, Body::PreVote(_)) {
             continue;
         }
         let (after, sent) = deliver(tables, machine, message)?;
@@ -142,14 +142,14 @@ fn deliver(
     message: Number,
 ) -> Result<(Number, Vec<Number>), Violation> {
     let place = super::dead_messages::place(tables.view(machine).id);
-    let at = u8::try_from(place).expect("nodes are few");
+    let at = u8::try_from(place).expect("the node index fits in u8");
     let outcome = tables.try_out(machine, Action::new(ActionKind::Deliver, at, message))?;
     let outcome = tables.outcome(outcome);
     Ok((outcome.machine, outcome.sent.clone()))
 }
 
 fn wrong(tables: &Tables, property: &'static str, machine: Number, message: Number) -> Violation {
-    let node = &tables.machine(machine).it.machine.node;
-    let message = &tables.message(message).it;
+    let node = &tables.machine(machine).value.machine.node;
+    let message = &tables.message(message).value;
     Violation { property, what: format!("{message:?} at {node:?}") }
 }

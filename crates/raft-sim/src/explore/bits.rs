@@ -1,15 +1,15 @@
-//! Sets of small numbers, and a table that stores each set once and gives it a number.
+//! Bitsets, and a table that interns them.
 
 use std::collections::HashMap;
 
 use super::fingerprint::mix;
 use super::tables::{BuildMixHasher, Number};
 
-/// A set of small numbers. Equal sets have equal words, because the last word is never zero.
+/// A bitset. Equal sets have equal words, because the last word is never zero.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Bits(Vec<u64>);
 
-/// A table of sets. The empty set has number 0.
+/// Interned sets. The empty set has number 0.
 pub(super) struct Sets {
     all: Vec<Box<[u64]>>,
     numbers: HashMap<u64, Number, BuildMixHasher>,
@@ -30,13 +30,13 @@ impl Bits {
         self.0[word] |= bit;
     }
 
-    /// Replaces the set by the set with these words.
+    /// Overwrites the set with these words.
     pub(super) fn become_set(&mut self, words: &[u64]) {
         self.0.clear();
         self.0.extend_from_slice(words);
     }
 
-    /// Adds all numbers of another set.
+    /// Adds all elements of another set.
     pub(super) fn extend(&mut self, other: &Self) {
         if self.0.len() < other.0.len() {
             self.0.resize(other.0.len(), 0);
@@ -46,7 +46,7 @@ impl Bits {
         }
     }
 
-    /// Adds the numbers that both sets contain.
+    /// Adds the intersection of two sets.
     pub(super) fn extend_common(&mut self, here: &Self, there: &Self) {
         let words = here.0.len().min(there.0.len());
         if self.0.len() < words {
@@ -58,7 +58,7 @@ impl Bits {
         self.trim();
     }
 
-    /// Removes all numbers of another set.
+    /// Removes all elements of another set.
     pub(super) fn remove_all(&mut self, other: &Self) {
         for (own, other) in self.0.iter_mut().zip(&other.0) {
             *own &= !other;
@@ -95,10 +95,10 @@ impl Sets {
         sets
     }
 
-    /// Stores a set, if it is new, and returns its number.
+    /// Interns a set, and returns its number.
     pub(super) fn add(&mut self, set: &Bits) -> Number {
         let hash = set.0.iter().fold(7, |hash, &word| mix(hash, word));
-        let next = Number::try_from(self.all.len()).expect("memory ends before numbers do");
+        let next = Number::try_from(self.all.len()).expect("memory runs out before numbers do");
         let number = *self.numbers.entry(hash).or_insert(next);
         if number == next {
             self.all.push(set.0.as_slice().into());
@@ -113,7 +113,7 @@ impl Sets {
 
     /// The words of a set.
     pub(super) fn words(&self, set: Number) -> &[u64] {
-        &self.all[usize::try_from(set).expect("numbers are positions")]
+        &self.all[usize::try_from(set).expect("an index fits in usize")]
     }
 
     /// The numbers in a set.
@@ -126,7 +126,7 @@ impl Sets {
         has(self.words(set), number)
     }
 
-    /// Whether `set` contains all numbers of `other`.
+    /// Whether `set` is a superset of `other`.
     pub(super) fn contains(&self, set: Number, other: Number) -> bool {
         let own = self.words(set);
         let other = self.words(other);
@@ -151,11 +151,11 @@ fn iter(words: &[u64]) -> impl Iterator<Item = Number> {
 }
 
 fn place(number: Number) -> (usize, u64) {
-    (usize::try_from(number / 64).expect("it is small"), 1 << (number % 64))
+    (usize::try_from(number / 64).expect("the word index fits"), 1 << (number % 64))
 }
 
 fn number(word: usize, bit: u32) -> Number {
-    Number::try_from(word).expect("it is small") * 64 + bit
+    Number::try_from(word).expect("the word index fits") * 64 + bit
 }
 
 #[cfg(test)]

@@ -1,30 +1,29 @@
-//! Deliberate errors around the core. An exploration that does not notice them would prove nothing.
+//! Bugs injected around the core. An exploration that misses them would prove nothing.
 
 use raft_core::{Body, Index, Input, Message, Node, RoleName, VoteReply};
 
 /// A rule that the explorer breaks on purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
 pub enum BrokenRule {
-    /// Messages that must wait for the disk leave at once.
+    /// Messages that must wait for the disk are sent immediately.
     EarlyPromises,
-    /// The disk reports writes as durable that are not.
+    /// The disk reports unsynced writes as durable.
     LyingDisks,
-    /// A restarted process has forgotten its vote.
+    /// A process forgets its vote on restart.
     ForgottenVotes,
-    /// A candidate's own vote counts once more in the name of each node that it asks.
+    /// A candidate's own vote is counted again for each RequestVote that it sends.
     DoubleVotes,
-    /// Refused votes arrive as granted votes.
+    /// Rejected votes arrive as granted.
     ForgedVotes,
-    /// A leader considers an entry committed when a majority has it, whatever its term (Figure 8).
+    /// A leader commits an entry once a quorum has it, regardless of its term (Figure 8).
     OldCommits,
-    /// A node loses its leader whenever another node asks it for a vote, so no follower protects
-    /// its leader.
+    /// A node forgets its leader on every vote request, which defeats leader stickiness.
     LostLeaders,
 }
 
 impl BrokenRule {
-    /// The messages that replace a message of a node. `claims` is the commit index that this node
-    /// assumes.
+    /// The messages to send in place of a node's message. `claims` is the commit index that the
+    /// node assumes.
     pub(super) fn forge(self, mut message: Message, claims: Index) -> Vec<Message> {
         let mut copy = None;
         match (self, &mut message.body) {

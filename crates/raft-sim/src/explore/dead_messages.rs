@@ -1,12 +1,12 @@
-//! Finds messages that can have no further effect and need not stay under way.
+//! Finds in-flight messages that can no longer have any effect, and can be pruned.
 //!
 //! Each function examines a message and the state of its recipient. A message is dead if this
 //! holds now and in every later state: its delivery changes nothing in the recipient, and every
 //! reply to it has been sent before or is dead itself. [`mod@super::audit`] tests all of these
 //! conclusions.
 //!
-//! They rest on two facts: a durable term never goes back, and no node leads or campaigns twice in
-//! the same term.
+//! They rest on two facts: the durable term never decreases, and no node leads or campaigns twice
+//! in the same term.
 
 use raft_core::{AppendReply, Body, Message, NodeId, RoleName};
 
@@ -20,16 +20,16 @@ pub(super) enum Campaigns {
 }
 
 impl Campaigns {
-    /// The number of values.
+    /// The number of variants.
     pub(super) const COUNT: usize = 2;
 
-    /// The value for this number of timeouts that may still happen.
+    /// The variant for this many remaining timeouts.
     pub(super) fn with(timeouts: u8) -> Self {
         if timeouts == 0 { Self::AreOver } else { Self::MayBegin }
     }
 }
 
-/// Whether this message can have no further effect on its recipient.
+/// Whether this message can no longer affect its recipient.
 pub(super) fn is_dead(
     message: &Message,
     view: &NodeView,
@@ -40,11 +40,11 @@ pub(super) fn is_dead(
         message.body,
         Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_)
     );
-    // If a doomed node has not answered a question yet, it can answer only after its crash.
+    // If a doomed node has not responded to a request yet, it can do so only after its crash.
     !(is_request && view.is_doomed) && is_dead_once_answered(message, view, campaigns, terms)
 }
 
-/// Like [`is_dead`], but for a message that its recipient has answered, if it needs an answer.
+/// Like [`is_dead`], but assumes that the recipient has already sent any required response.
 pub(super) fn is_dead_once_answered(
     message: &Message,
     view: &NodeView,
@@ -52,7 +52,7 @@ pub(super) fn is_dead_once_answered(
     terms: u64,
 ) -> bool {
     let durable = view.durable_term;
-    // In the last term, a refusal is final, and every repetition of it is the same message.
+    // In the last term, a rejection is final, and resending it yields the same message.
     let is_last_term = durable.0 == terms;
     let is_past = message.term <= durable;
     let is_of_own_term = message.term == view.term;
@@ -85,10 +85,11 @@ pub(super) fn is_dead_once_answered(
     }
 }
 
-/// Whether an append can have no further effect unless its recipient crashes. `reply` is the
-/// recipient's answer to it, and the append did not change the recipient. In the last term, the
-/// append is superfluous if the recipient has all its entries and knows its commit index, because a
-/// node never truncates entries of the leader of the last term.
+/// Whether an AppendEntries message can have no more effect unless its recipient crashes.
+///
+/// `reply` is the recipient's response, and the message did not change its state. In the last term,
+/// the message is redundant if the recipient has all its entries and its commit index, because a
+/// node never truncates entries from the last term's leader.
 pub(super) fn is_dead_until_crash(
     message: &Message,
     reply: &Message,
@@ -104,17 +105,17 @@ pub(super) fn is_dead_until_crash(
         && append.commit <= view.commit
 }
 
-/// Whether a refusal is outdated, because the leader knows that the follower has accepted this
-/// position since.
+/// Whether a rejection is stale, because the follower's match index has since reached the rejected
+/// index.
 fn is_settled(message: &Message, view: &NodeView) -> bool {
     let Body::AppendReply(AppendReply::Conflict { rejected, .. }) = &message.body else {
         return false;
     };
     let matched = view.matched.iter().find(|(id, _)| *id == message.from);
-    view.role == RoleName::Leader && matched.is_some_and(|(_, it)| rejected.index <= *it)
+    view.role == RoleName::Leader && matched.is_some_and(|(_, index)| rejected.index <= *index)
 }
 
-/// The position of a node, counted from 0.
+/// A node's zero-based index.
 pub(super) fn place(id: NodeId) -> usize {
-    usize::try_from(id.0 - 1).expect("nodes are few")
+    usize::try_from(id.0 - 1).expect("the node index fits in usize")
 }

@@ -1,25 +1,22 @@
-//! Decides when two states are the same, by a fingerprint of their contents.
+//! State fingerprinting with symmetry reduction.
 //!
-//! A fingerprint is computed from the [`Debug`] text of a state. This text names every field of
-//! every type, including fields that are added later. So a field that this module does not know can
-//! only make equal states look different, never the other way round. The fingerprint leaves out or
-//! simplifies these parts of the text:
+//! A fingerprint is computed from a state's [`Debug`] output, which includes every field of every
+//! type, even fields added later. A field unknown to this module can therefore only make equal
+//! states look different, never the reverse. The fingerprint omits or abstracts the following:
 //!
-//! * fields that do not influence the protocol: the configuration, which never changes; the state
-//!   of the random number generator, which decides only deadlines; the duration of writes and the
-//!   number of elections without a winner, which decide only deadlines and for how long a voter
-//!   refuses other campaigns (a refusal has the same effect as a lost request); and whether a disk
-//!   is slow or a peer's process is gone, which decides only when a leader transfers its
-//!   leadership, and to which node;
-//! * a point in time: the fingerprint contains only whether it is in the future, past, or past by
-//!   an election timeout. For the start of a write, it contains only whether the write will have
-//!   taken an election timeout when the node's timer expires;
-//! * the number of a write: the fingerprint contains only its place among the writes under way.
+//! * fields that do not affect the protocol: the configuration, which never changes; the RNG state,
+//!   which affects only deadlines; the write latency and the number of undecided elections, which
+//!   affect only deadlines and how long a voter rejects other campaigns (a rejection is equivalent
+//!   to a lost request); and whether a disk is slow or a peer is down, which affects only when a
+//!   leader transfers leadership, and to which node;
+//! * instants: the fingerprint records only whether one is in the future, in the past, or at least
+//!   an election timeout ago. For the start of a write, it records only whether the write will have
+//!   taken an election timeout when the node's timer fires;
+//! * write sequence numbers: the fingerprint records only the rank among the in-flight writes.
 //!
-//! Contents of braces have no order: names tell fields apart, and sets and maps must not depend on
-//! the names of the nodes. The nodes' names are interchangeable. A fingerprint has a *lane* for
-//! each permutation of the names, and states that differ only by a permutation have the same
-//! smallest lane.
+//! Items in braces are unordered: fields are identified by name, and sets and maps must not depend
+//! on node IDs, which are interchangeable. A fingerprint has a *lane* for each permutation of the
+//! IDs, and states that differ only by a permutation have the same smallest lane.
 
 use std::fmt::{Debug, Write as _};
 
@@ -27,7 +24,7 @@ use raft_core::Instant;
 
 use crate::rng::{FNV_START, fnv};
 
-/// Fields that do not influence the protocol.
+/// Fields that do not affect the protocol.
 const SKIPPED: [&[u8]; 10] = [
     b"config",
     b"rng",
@@ -51,21 +48,21 @@ const MEANINGS: [(&[u8], Meaning); 6] = [
     (b"then_send", Meaning::Bag),
 ];
 
-/// The lane in which all nodes keep their names.
+/// The lane of the identity permutation.
 pub(super) const IDENTITY_LANE: usize = 0;
 
-/// The times of a node with which the fingerprint compares the points in time in a value.
+/// The reference times against which a node's instants are compared.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Times {
-    /// The time that the node's clock shows.
+    /// The node's current time.
     pub(super) now: Instant,
-    /// The time at which the node's timer expires.
+    /// When the node's timer fires.
     pub(super) deadline: Instant,
 }
 
 /// Computes fingerprints.
 pub(super) struct Fingerprints {
-    /// For each lane, the new name of each id, beginning with id 1. The first lane keeps all names.
+    /// Each lane's permutation of the IDs, starting at ID 1. The first lane is the identity.
     renamings: Vec<Vec<u64>>,
     /// The election timeout in microseconds.
     timeout_us: u64,
@@ -91,11 +88,11 @@ impl Fingerprints {
         self.renamings.len()
     }
 
-    /// The fingerprint of a node's state, in each lane. `writes` are the numbers of the node's
-    /// writes under way, ascending.
+    /// The fingerprint of a node's state, in each lane. `writes` holds the sequence numbers of its
+    /// in-flight writes, in ascending order.
     pub(super) fn take(&mut self, value: &impl Debug, times: Times, writes: &[u64]) -> Box<[u64]> {
         self.text.clear();
-        write!(self.text, "{value:?}").expect("memory takes what is written to it");
+        write!(self.text, "{value:?}").expect("writing to a string cannot fail");
         let durable = number_after(&self.text, "durable_seq: ");
         let text = self.text.as_bytes();
         let timeout_us = self.timeout_us;
@@ -116,7 +113,11 @@ pub(super) fn mix(hash: u64, value: u64) -> u64 {
 
 fn number_after(text: &str, label: &str) -> u64 {
     let digits = text.split_once(label).map_or("", |(_, rest)| rest);
-    digits.split(|c: char| !c.is_ascii_digit()).next().and_then(|it| it.parse().ok()).unwrap_or(0)
+    digits
+        .split(|c: char| !c.is_ascii_digit())
+        .next()
+        .and_then(|number| number.parse().ok())
+        .unwrap_or(0)
 }
 
 /// The meaning of a bare number or a list.
@@ -125,17 +126,17 @@ enum Meaning {
     Plain,
     Node,
     Time,
-    /// The time at which a write began.
+    /// The start time of a write.
     Start,
-    /// The number of a write.
+    /// A write sequence number.
     Sequence,
-    /// Writes. Equal neighbours count as a single write.
+    /// Writes. Consecutive duplicates count as one.
     Runs,
-    /// A list whose order does not matter.
+    /// An unordered list.
     Bag,
 }
 
-/// Reads a `Debug` text once, for one lane.
+/// Parses `Debug` output once, for one lane.
 struct Reader<'a> {
     text: &'a [u8],
     at: usize,
@@ -194,7 +195,7 @@ impl<'a> Reader<'a> {
                 let position = number.checked_sub(1).and_then(|at| usize::try_from(at).ok());
                 *position.and_then(|at| self.names.get(at)).unwrap_or(&number)
             }
-            // 0 is the future, 1 is the past, and 2 is past by an election timeout.
+            // 0 is the future, 1 the past, and 2 at least an election timeout ago.
             Meaning::Time if self.times.now.0 < number => 0,
             Meaning::Time => {
                 1 + u64::from(number.saturating_add(self.timeout_us) <= self.times.now.0)
@@ -216,13 +217,13 @@ impl<'a> Reader<'a> {
         let from = self.at;
         while self.peek() != b'"' {
             self.at += if self.peek() == b'\\' { 2 } else { 1 };
-            assert!(self.at < self.text.len(), "a string without an end");
+            assert!(self.at < self.text.len(), "unterminated string");
         }
         self.at += 1;
         word(&self.text[from..self.at])
     }
 
-    /// Hashes the contents of brackets; `name` stands before them.
+    /// Hashes a bracketed group, which is preceded by `name`.
     fn group(&mut self, name: &[u8], outer: Meaning) -> u64 {
         let is_ordered = self.peek() != b'{' && outer != Meaning::Bag;
         self.at += 1;
@@ -276,7 +277,7 @@ impl<'a> Reader<'a> {
                 b'{' | b'[' | b'(' => depth += 1,
                 b',' | b'}' | b']' | b')' if depth == 0 => return,
                 b'}' | b']' | b')' => depth -= 1,
-                _ => assert!(self.at < self.text.len(), "a value without an end"),
+                _ => assert!(self.at < self.text.len(), "unterminated value"),
             }
             self.at += 1;
         }
@@ -297,9 +298,9 @@ mod tests {
     use raft_core::{Index, LogId, NodeId, Term};
     use std::collections::{BTreeMap, BTreeSet};
 
-    /// The fingerprint reads this type only through its `Debug` text.
+    /// The fingerprint reads this type only through its `Debug` output.
     #[derive(Debug)]
-    #[expect(dead_code, reason = "shown, not read")]
+    #[expect(dead_code, reason = "read only through Debug")]
     struct Sample {
         config: u64,
         heard: Instant,

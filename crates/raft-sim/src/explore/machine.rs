@@ -14,9 +14,9 @@ use super::broken_rule::BrokenRule;
 use super::fingerprint::Times;
 use super::{Bounds, Reduction};
 
-// Durations in microseconds. A clock stands still, except for one microsecond with every input,
-// until the explorer lets a timer expire. Each duration is far longer than any sum of shorter
-// durations within any bounds, so no timer expires by itself.
+// Durations in microseconds. A clock advances by only one microsecond per input, until the explorer
+// fires a timer. Each duration is far longer than any sum of shorter durations within any bounds,
+// so no timer fires by itself.
 const HEARTBEAT_US: u64 = 1 << 20;
 const FAILOVER_STAGGER_US: u64 = 1 << 40;
 pub(super) const TIMEOUT_US: u64 = 1 << 50;
@@ -27,19 +27,18 @@ const JITTER_US: u64 = 1 << 55;
 pub(super) struct Machine {
     id: NodeId,
     now: Instant,
-    /// How often the process has started again.
+    /// The number of restarts.
     starts: u64,
-    /// The leader that this node hears. The node has heard it in the current term, and since then
-    /// neither has the node's timer expired nor has the node been told that the leader's process is
-    /// gone.
+    /// The leader that this node is in contact with. The node has heard from it in the current
+    /// term, and has since neither timed out nor been notified that it is down.
     pub(super) hears: Option<NodeId>,
-    /// The commit index that the node assumes if a broken rule demands it.
+    /// The commit index that the node assumes under a broken rule.
     pub(super) claims: Index,
     pub(super) node: Node,
     pub(super) disk: Disk,
 }
 
-/// The contents of a disk, and the writes that are not finished.
+/// A disk's contents and in-flight writes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Disk {
     /// The durable term, vote and known peers.
@@ -48,10 +47,10 @@ pub(super) struct Disk {
     pub(super) entries: Vec<Entry>,
     /// Writes that are not durable yet, oldest first.
     pub(super) writing: VecDeque<Persist>,
-    /// Durable writes of which the node has not heard yet, oldest first.
+    /// Durable writes not yet reported to the node, oldest first.
     pub(super) synced: VecDeque<Synced>,
-    /// Whether the disk keeps nothing until the process ends. After its crash, the node has
-    /// forgotten everything that it wrote since.
+    /// Whether the disk persists nothing until the process crashes. The crash loses everything
+    /// written in between.
     pub(super) doomed: bool,
 }
 
@@ -66,29 +65,29 @@ pub(super) struct Synced {
 pub(super) enum NodeEvent {
     /// A message arrives.
     Deliver(Box<Message>),
-    /// The timer of a follower or candidate has expired, or a leader has not heard from a majority
-    /// for an election timeout.
+    /// A follower or candidate times out, or a leader has not heard from a quorum for an election
+    /// timeout.
     Timeout,
-    /// A follower has not heard its leader for an election timeout, but its own timer has not
-    /// expired.
+    /// A follower has not heard from its leader for an election timeout, but its own timer has not
+    /// fired.
     Lapse,
-    /// A follower is told, rightly or wrongly, that its leader's process is gone.
+    /// A follower is notified, rightly or wrongly, that its leader is down.
     Hint,
     /// A leader's next heartbeat is due.
     Beat,
-    /// The oldest write becomes durable, and the messages that waited for it leave.
+    /// The oldest write becomes durable, which releases the messages waiting for it.
     Sync,
-    /// The node hears that its oldest durable write is durable.
+    /// The node is notified of its oldest unreported durable write.
     Persisted,
-    /// The process ends, loses its unfinished writes, and starts again.
+    /// The process crashes, loses its in-flight writes, and restarts.
     Crash,
     /// A client proposes a command.
     Propose(u8),
-    /// A client begins a read.
+    /// A client starts a read.
     Read(u8),
 }
 
-/// A message, and the contents of the disk when it left.
+/// A message, and the disk contents when it was sent.
 #[derive(Debug)]
 pub(super) struct SentMessage {
     pub(super) message: Message,
@@ -101,15 +100,15 @@ pub(super) struct SentMessage {
 /// The effects of an event.
 #[derive(Debug, Default)]
 pub(super) struct Consequences {
-    /// The messages that left.
+    /// The messages sent.
     pub(super) sent: Vec<SentMessage>,
-    /// Whether the node began a write with data, and not only a write that holds messages back.
+    /// Whether the node started a write with data, rather than just a barrier for messages.
     pub(super) wrote: bool,
     /// The entries that the node delivered to the state machine.
     pub(super) applied: Vec<Entry>,
     /// The reads that the node may serve, and the index that each read must see.
     pub(super) reads: Vec<(Token, Index)>,
-    /// The requests that the node refused.
+    /// The requests that the node rejected.
     pub(super) refused: Vec<Token>,
 }
 
@@ -125,12 +124,12 @@ impl Machine {
         Self { id, now, starts: 0, hears: None, claims: Index(0), node, disk }
     }
 
-    /// The node's id.
+    /// The node's ID.
     pub(super) fn id(&self) -> NodeId {
         self.id
     }
 
-    /// The times with which a fingerprint compares the points in time in this node.
+    /// The reference times for fingerprinting this node.
     pub(super) fn times(&self) -> Times {
         Times { now: self.now, deadline: self.node.next_deadline() }
     }
@@ -209,11 +208,11 @@ impl Machine {
     }
 
     fn step(&mut self, input: Input, bounds: &Bounds, done: &mut Consequences) {
-        if let Some(before) = bounds.broken_rule.and_then(|it| it.before(&self.node, &input)) {
+        if let Some(before) = bounds.broken_rule.and_then(|rule| rule.before(&self.node, &input)) {
             self.node.step(self.now, before);
         }
         self.node.step(self.now, input);
-        // The time moves on, so that a write begins after the node has drawn the election deadline
+        // Advance the clock, so that a write starts after the node has picked the election deadline
         // that the write may have to meet.
         self.now = Instant(self.now.0 + 1);
         self.node.step(self.now, Input::Tick);
@@ -225,10 +224,10 @@ impl Machine {
         if let Some(persist) = effects.persist {
             self.write(persist, bounds, done);
         }
-        assert!(effects.snapshots.is_empty(), "there are no snapshots here");
+        assert!(effects.snapshots.is_empty(), "the explorer does not model snapshots");
         let entries = |apply| match apply {
             Apply::Entries(committed) => committed.entries.to_vec(),
-            Apply::Install(meta) => panic!("there are no snapshots here: {meta:?}"),
+            Apply::Install(meta) => panic!("the explorer does not model snapshots: {meta:?}"),
         };
         done.applied.extend(effects.apply.into_iter().flat_map(entries));
         done.reads.extend(effects.reads.into_iter().map(|ready| (ready.token, ready.index)));
@@ -245,8 +244,7 @@ impl Machine {
         done.sent.extend(sent);
     }
 
-    /// Begins a write. A reduced exploration decides its fate at once: the write is durable now, or
-    /// never.
+    /// Starts a write. In a reduced exploration, it becomes durable immediately or never.
     fn write(&mut self, persist: Persist, bounds: &Bounds, done: &mut Consequences) {
         let merged = self.disk.merge(&persist);
         if merged.is_none() && !is_only_messages(&persist) {
@@ -285,7 +283,7 @@ impl Machine {
         }
     }
 
-    /// Whether it makes no difference when the node hears of its durable writes: see [`super`].
+    /// Whether the timing of durability notifications is irrelevant: see [`super`].
     fn hears_at_once(&self, bounds: &Bounds) -> bool {
         let has_heartbeats = bounds.heartbeats > 0 || bounds.reads > 0;
         bounds.reduction != Reduction::Nothing
@@ -296,16 +294,17 @@ impl Machine {
 }
 
 impl Disk {
-    /// The numbers of the writes under way.
+    /// The sequence numbers of the in-flight writes.
     pub(super) fn writes(&self) -> Vec<u64> {
         let synced = self.synced.iter().map(|synced| synced.seq);
         synced.chain(self.writing.iter().map(|persist| persist.seq)).collect()
     }
 
-    /// Merges a write that contains only messages into the write before it, as a log writer may do.
-    /// This loses no behaviour: without the merge, the messages could only leave later, and any
-    /// message may be delayed anyway. Returns the messages that may leave at once, or `None` if the
-    /// write stays separate.
+    /// Coalesces a message-only write with the previous write, as a WAL writer may.
+    ///
+    /// No behaviour is lost: the messages could otherwise only be sent later, and any message may
+    /// be delayed anyway. Returns the messages to send immediately, or `None` if the write stays
+    /// separate.
     fn merge(&mut self, persist: &Persist) -> Option<Vec<Message>> {
         if self.doomed || !is_only_messages(persist) {
             return None;
@@ -322,7 +321,7 @@ impl Disk {
         Some(persist.then_send.clone())
     }
 
-    /// Makes the oldest write durable, and returns the messages that waited for it.
+    /// Makes the oldest write durable, and returns the messages waiting for it.
     fn sync(&mut self) -> Option<Vec<Message>> {
         let persist = self.writing.pop_front()?;
         self.synced.push_back(Synced { seq: persist.seq });
@@ -353,8 +352,8 @@ fn token(number: u8) -> Token {
 
 fn config(id: NodeId, seed: u64, bounds: &Bounds) -> Config {
     Config {
-        // The seed matters only to nodes that ask a leader for reads: a node must not accept a
-        // reply to its earlier process.
+        // The seed matters only for forwarded ReadIndex requests: a node must not accept a response
+        // meant for its previous process.
         seed: if bounds.reads == 0 { 0 } else { seed },
         heartbeat: Duration::from_micros(HEARTBEAT_US),
         election_timeout: Duration::from_micros(TIMEOUT_US),
@@ -373,5 +372,5 @@ fn start(config: Config, bounds: &Bounds, now: Instant, disk: &Disk) -> Node {
         base: LogId::ZERO,
         entries: disk.entries.clone(),
     };
-    Node::restore(config, restored, now).expect("what a node wrote in order can be read")
+    Node::restore(config, restored, now).expect("state written in order can be restored")
 }

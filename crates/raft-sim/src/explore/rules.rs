@@ -1,4 +1,4 @@
-//! The rules that must always hold: for each node, and for all nodes together with their history.
+//! The explorer's safety invariants: per node, and across all nodes and their history.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use super::machine::{Consequences, Machine, NodeEvent, SentMessage};
 use super::tables::StepOutcome;
 use crate::invariants::{Violation, checksum};
 
-/// The part of a node's state that the rules examine.
+/// The part of a node's state that the invariants examine.
 #[derive(Debug)]
 pub(super) struct NodeView {
     pub(super) id: NodeId,
@@ -22,21 +22,21 @@ pub(super) struct NodeView {
     /// The log in memory and the durable log: term and checksum of each entry.
     log: Vec<(Term, u64)>,
     durable: Vec<(Term, u64)>,
-    /// Whether a write is under way, and whether the node has not yet heard of a durable write.
+    /// Whether a write is in flight, and whether a durable write is still unreported.
     pub(super) is_writing: bool,
     pub(super) is_synced: bool,
-    /// Whether the disk keeps nothing until the process ends.
+    /// Whether the disk persists nothing until the process crashes.
     pub(super) is_doomed: bool,
     /// The last index that each follower has acknowledged to this leader.
     pub(super) matched: Vec<(NodeId, Index)>,
 }
 
-/// The events of the past that the rules need, although no node has to remember them.
+/// History variables: past events that the invariants need, but that no node has to remember.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct History {
     leaders: BTreeMap<Term, NodeId>,
     committed: Vec<CommittedEntry>,
-    /// For each read without an answer, the commit index at its start.
+    /// The commit index at the start of each pending read.
     reads: BTreeMap<Token, Index>,
 }
 
@@ -45,7 +45,7 @@ pub(super) struct History {
 struct CommittedEntry {
     term: Term,
     check: u64,
-    /// The earliest term of a node that knew it.
+    /// The earliest term in which a node knew this.
     in_term: Term,
 }
 
@@ -93,7 +93,7 @@ impl NodeView {
     }
 }
 
-/// Checks the rules that concern a single node.
+/// Checks the single-node invariants.
 pub(super) fn check_alone(
     before: &Machine,
     after: &Machine,
@@ -103,9 +103,9 @@ pub(super) fn check_alone(
     let hard = &after.disk.hard;
     let id = after.id();
     let has_changed_vote =
-        hard.term == old.term && old.vote.is_some_and(|it| hard.vote != Some(it));
+        hard.term == old.term && old.vote.is_some_and(|vote| hard.vote != Some(vote));
     if hard.term < old.term || has_changed_vote {
-        let what = format!("{id} replaced {old:?} by {hard:?}");
+        let what = format!("{id} replaced {old:?} with {hard:?}");
         return Err(violation("one vote per term", what));
     }
 
@@ -114,7 +114,7 @@ pub(super) fn check_alone(
         let is_durable = match &message.body {
             // No promise depends on these requests.
             Body::PreVote(_) | Body::ReadIndex(_) => true,
-            // A candidate asks for votes for its log in its term, so both must be durable.
+            // A candidate campaigns with its log and its term, so both must be durable.
             Body::Vote(request) => {
                 *term == message.term && *vote == Some(message.from) && request.last.index <= *held
             }
@@ -172,8 +172,8 @@ fn check_counting(before: &Machine, after: &Machine) -> Result<(), Violation> {
     Ok(())
 }
 
-/// Checks fast failover. A follower that hears its leader does not help another node to depose it,
-/// and a report that a leader's process is gone does not change any term.
+/// Checks fast failover. A follower in contact with its leader does not help to depose it, and a
+/// leader-down notification does not change any term.
 pub(super) fn check_failover(
     before: &Machine,
     after: &Machine,
@@ -185,9 +185,7 @@ pub(super) fn check_failover(
     let new = after.node.term();
     let what = match (node_event, before.hears) {
         (NodeEvent::Hint, _) if new != old || !done.sent.is_empty() => {
-            format!(
-                "{id} goes from term {old} to {new} only because its leader's process has ended"
-            )
+            format!("{id} moves from term {old} to {new} only because its leader is down")
         }
         (NodeEvent::Deliver(message), Some(leader)) if message.from != leader => {
             let granted = |sent: &SentMessage| match &sent.message.body {
@@ -199,7 +197,7 @@ pub(super) fn check_failover(
             if !helps_candidate {
                 return Ok(());
             }
-            format!("{id} hears {leader} in term {old}, but helps {}", message.from)
+            format!("{id} hears from {leader} in term {old}, but helps {}", message.from)
         }
         _ => return Ok(()),
     };
@@ -207,7 +205,7 @@ pub(super) fn check_failover(
 }
 
 impl History {
-    /// Notes that a read begins.
+    /// Records the start of a read.
     pub(super) fn begin_read(&mut self, number: u32) {
         self.reads.insert(Token(u64::from(number)), self.commit());
     }
@@ -216,7 +214,7 @@ impl History {
         Index(u64::try_from(self.committed.len()).unwrap_or(u64::MAX))
     }
 
-    /// Adds the news of an event to the history.
+    /// Records an event's effects in the history.
     pub(super) fn learn(
         &mut self,
         view: &NodeView,
@@ -230,7 +228,7 @@ impl History {
                 && index < began
             {
                 let what = format!(
-                    "{} answers a read at {index}, but {began} was committed before it",
+                    "{} serves a read at {index}, but {began} was committed before it",
                     view.id
                 );
                 return Err(violation("reads see all earlier commits", what));
@@ -249,7 +247,7 @@ impl History {
         Ok(())
     }
 
-    /// Checks the rules that concern all nodes together.
+    /// Checks the cluster-wide invariants.
     pub(super) fn check(&self, all: &[&NodeView]) -> Result<(), Violation> {
         for (at, view) in all.iter().enumerate() {
             if view.leads() {
@@ -294,15 +292,15 @@ impl History {
             let what = format!("{leader} and {id} both lead term {term}");
             return Err(violation("election safety", what));
         }
-        let mut earlier = (0..).zip(&self.committed).filter(|(_, it)| it.in_term < term);
-        match earlier.find(|(at, it)| view.log.get(*at) != Some(&(it.term, it.check))) {
+        let mut earlier = (0..).zip(&self.committed).filter(|(_, entry)| entry.in_term < term);
+        match earlier.find(|(at, entry)| view.log.get(*at) != Some(&(entry.term, entry.check))) {
             None => Ok(()),
-            Some((at, it)) => {
+            Some((at, entry)) => {
                 let what = format!(
                     "{id} leads term {term} without {}@{}, committed in term {}",
                     at + 1,
-                    it.term,
-                    it.in_term
+                    entry.term,
+                    entry.in_term
                 );
                 Err(violation("leader completeness", what))
             }

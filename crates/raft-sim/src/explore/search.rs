@@ -1,9 +1,10 @@
-//! The search. It is breadth-first, so the first violation has a shortest path.
+//! Breadth-first search with partial-order reduction. The first violation found has a shortest
+//! counterexample.
 //!
-//! [`Search::expand`] tries every action that is possible in a state. [`Search::successor`]
-//! computes the next state, together with the events that the reductions let follow at once.
-//! [`Search::keep`] checks the rules on that state and adds it to the frontier, unless a visited
-//! state dominates it. [`super`] explains why the reductions lose no violation.
+//! [`Search::expand`] tries every action enabled in a state. [`Search::successor`] computes the
+//! next state, including the events that the reductions run eagerly. [`Search::keep`] checks the
+//! invariants on that state and adds it to the frontier, unless a visited state dominates it.
+//! [`super`] explains why the reductions are sound.
 
 use std::collections::{HashMap, HashSet};
 use std::mem;
@@ -27,16 +28,16 @@ pub(super) const NODES_MAX: usize = 5;
 /// A state of the whole cluster.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ClusterState {
-    /// The state of each node. Positions after the last node are zero.
+    /// The state of each node. Unused slots are zero.
     pub(super) machines: [Number; NODES_MAX],
-    /// The part of the history that the rules need.
+    /// The history that the invariants need.
     history: Number,
     left: StepsLeft,
-    /// The set of messages under way.
+    /// The set of in-flight messages.
     pub(super) network: Number,
 }
 
-/// The steps that the bounds still allow.
+/// The remaining step budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct StepsLeft {
     timeouts: u8,
@@ -53,9 +54,9 @@ struct LastStep {
     kind: ActionKind,
     at: u8,
     rank: u32,
-    /// The nodes at which further events followed at once, as a bit mask of their positions.
+    /// A bit mask of the nodes on which more events ran eagerly.
     touched: u8,
-    /// The messages under way before the step.
+    /// The messages in flight before the step.
     network: Number,
 }
 
@@ -68,7 +69,7 @@ struct Edge {
     action_code: u32,
 }
 
-/// A state whose successors are not explored yet.
+/// A state that has not been expanded yet.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct FrontierState {
     pub(super) number: u32,
@@ -77,7 +78,7 @@ pub(super) struct FrontierState {
     identity: Identity,
 }
 
-/// The identity of a state. States that differ only in the nodes' names have the same identity.
+/// A state's canonical identity, shared by states that differ only in node IDs.
 #[derive(Clone, Copy, Debug)]
 struct Identity {
     key: u64,
@@ -95,23 +96,23 @@ pub(super) struct Search {
     renamed: HashMap<u64, Number, BuildMixHasher>,
     /// The next history for each history and outcome.
     next_histories: HashMap<u64, Number, BuildMixHasher>,
-    /// Memory for sets that are being changed.
+    /// Scratch space for set operations.
     scratch: (Bits, Bits),
     views: HashSet<u64, BuildMixHasher>,
     /// The keys that [`VisitedStates`] would have without reductions.
     scenes: HashSet<u64, BuildMixHasher>,
     /// For each state, in the order of discovery: the step by which it was first reached.
     edges: Vec<Edge>,
-    /// The states whose successors are not explored yet, in the order of their depth.
+    /// The unexpanded states, ordered by depth.
     pub(super) frontier: Vec<FrontierState>,
-    /// The number of steps from the first state to the states of the frontier.
+    /// The number of steps from the initial state to the frontier.
     pub(super) depth: u64,
     /// The total number of steps.
     pub(super) steps: u64,
 }
 
 impl Search {
-    /// A search that has found only the first state.
+    /// Creates a search that contains only the initial state.
     pub(super) fn new(bounds: Bounds) -> Self {
         let mut search = Self {
             tables: Tables::new(bounds),
@@ -131,11 +132,11 @@ impl Search {
         let first = search.first();
         search
             .keep(first, Edge { from: 0, action_code: 0 }, None)
-            .expect("nothing has happened yet");
+            .expect("the initial state is valid");
         search
     }
 
-    /// The first state.
+    /// The initial state.
     pub(super) fn first(&mut self) -> ClusterState {
         let mut machines = [0; NODES_MAX];
         for (slot, id) in machines.iter_mut().zip(self.bounds.ids()) {
@@ -205,8 +206,7 @@ impl Search {
         self.steps += 1;
         done.clear();
         let next = self.successor(state, action, done);
-        // The path contains this action, even if an action that followed at once caused the
-        // violation.
+        // The path records this action, even if an eager follow-up caused the violation.
         let (next, touched) = next.map_err(|(_, found)| (action, found))?;
         let last =
             LastStep { kind: action.kind, at: action.at, rank, touched, network: state.network };
@@ -214,15 +214,14 @@ impl Search {
         self.keep(next, edge, Some(last)).map_err(|found| (action, found))
     }
 
-    /// Whether the search must follow this action. Independent actions at different nodes lead to
-    /// the same state in either order, so the search follows only a single order.
+    /// Whether the search must follow this action. Independent actions on different nodes commute,
+    /// so the search follows only one order.
     ///
     /// Suppose that `action` could also have happened before the last action. Then the search has
-    /// found the state after `action` alone, or a state that dominates it, and the last action
-    /// leads from there to the same state as here. If the last action does not come in turn there
-    /// either, that state was found through another action with a higher rank, and the same
-    /// argument applies to it. This ends, because ranks cannot grow for ever. Ranks do not depend
-    /// on the nodes' names.
+    /// found the state after `action` alone, or one that dominates it, and the last action leads
+    /// from there to the same state as here. If the last action is pruned there too, that state was
+    /// found through an action of higher rank, and the same argument applies. This terminates,
+    /// because ranks cannot grow forever. Ranks do not depend on node IDs.
     fn comes_in_turn(&self, last: Option<&LastStep>, action: Action, rank: u32) -> bool {
         if !self.is_reduced() {
             return true;
@@ -251,17 +250,17 @@ impl Search {
             return Ok(());
         }
         self.check(&state)?;
-        let number = u32::try_from(self.edges.len()).expect("memory ends before numbers do");
+        let number = u32::try_from(self.edges.len()).expect("memory runs out before numbers do");
         self.edges.push(edge);
         self.frontier.push(FrontierState { number, state, last, identity });
         Ok(())
     }
 
-    /// The actions from the first state to this state.
+    /// The actions from the initial state to this state.
     pub(super) fn way_to(&self, mut number: u32) -> Vec<Action> {
         let mut way = Vec::new();
         while number != 0 {
-            let edge = self.edges[usize::try_from(number).expect("it is a position")];
+            let edge = self.edges[usize::try_from(number).expect("an index fits in usize")];
             way.push(Action::from_code(edge.action_code));
             number = edge.from;
         }
@@ -269,7 +268,7 @@ impl Search {
         way
     }
 
-    /// All actions that are possible in this state, except for messages that would change nothing.
+    /// All actions enabled in this state, except deliveries that would change nothing.
     fn actions(&self, state: &ClusterState) -> Vec<Action> {
         let mut actions = Vec::new();
         for (at, &machine) in (0..).zip(&state.machines[..self.nodes()]) {
@@ -292,7 +291,7 @@ impl Search {
             let entries = u32::from(state.left.entries);
             let reads = u32::from(state.left.reads);
             may(leads && entries > 0, ActionKind::Propose, entries);
-            // The numbers of reads and of proposals do not overlap.
+            // Read numbers and proposal numbers do not overlap.
             may(leads && reads > 0, ActionKind::Read, u32::from(self.bounds.entries) + reads);
         }
         let mut network = Bits::default();
@@ -307,12 +306,12 @@ impl Search {
     }
 
     fn delivery(&self, about: Number) -> Action {
-        let at = dead_messages::place(self.tables.message(about).it.to);
-        Action::new(ActionKind::Deliver, u8::try_from(at).expect("nodes are few"), about)
+        let at = dead_messages::place(self.tables.message(about).value.to);
+        Action::new(ActionKind::Deliver, u8::try_from(at).expect("there are few nodes"), about)
     }
 
     fn nodes(&self) -> usize {
-        usize::try_from(self.bounds.nodes).expect("nodes are few")
+        usize::try_from(self.bounds.nodes).expect("there are few nodes")
     }
 
     fn is_reduced(&self) -> bool {
@@ -330,9 +329,8 @@ impl Search {
         outcome.machine != state.machines[usize::from(action.at)] || outcome.sent.iter().any(is_new)
     }
 
-    /// Returns the state after an action and after all events that may as well follow at once, and
-    /// the nodes at which such events followed. The function adds all these events to `done`, in
-    /// order.
+    /// Returns the state after an action and its eager follow-up events, and the nodes on which
+    /// those ran. Appends all events to `done`, in order.
     pub(super) fn successor(
         &mut self,
         state: &ClusterState,
@@ -346,10 +344,11 @@ impl Search {
         let mut following = Some(action);
         while let Some(action) = following {
             fresh.become_set(&[]);
-            self.act(&mut next, action, &mut network, &mut fresh).map_err(|it| (action, it))?;
+            self.act(&mut next, action, &mut network, &mut fresh)
+                .map_err(|violation| (action, violation))?;
             done.push(action);
             following = self.immediate_crash(&next);
-            // A node that is about to lose what it wrote still answers pre-votes before it crashes.
+            // A doomed node still responds to PreVote requests before it crashes.
             if self.is_reduced() || following.is_some() {
                 touched |= self.let_answer(&next, &mut fresh, &mut network, done)?;
             }
@@ -366,10 +365,10 @@ impl Search {
         Ok((next, touched))
     }
 
-    /// Delivers messages that make their recipient send something and do not change it. All
-    /// messages stay under way, so every event that could happen before can still happen
-    /// afterwards, and the new messages only add possibilities. So these messages arrive at once.
-    /// Returns the nodes that sent something.
+    /// Eagerly delivers messages that make their recipient send something without changing state.
+    ///
+    /// All messages stay in flight, so every enabled event stays enabled, and the new messages only
+    /// add behaviours. Returns the nodes that sent something.
     fn let_answer(
         &mut self,
         state: &ClusterState,
@@ -402,23 +401,24 @@ impl Search {
         Ok(touched)
     }
 
-    /// Finds a doomed node whose crash may as well come at once. Only leaders and nodes whose
-    /// timers expire send messages that need not be durable. All other work of a doomed node is
-    /// lost without a trace. The node still answers pre-vote requests, but its answers are the same
-    /// as those of the same node with an intact disk.
+    /// Finds a doomed node that may as well crash immediately.
+    ///
+    /// Only leaders and nodes that time out send messages without waiting for the disk. Everything
+    /// else that a doomed node does is lost without a trace. It still responds to PreVote requests,
+    /// but exactly as it would with an intact disk.
     fn immediate_crash(&self, state: &ClusterState) -> Option<Action> {
         if state.left.timeouts > 0 || self.bounds.heartbeats > 0 || self.bounds.reads > 0 {
             return None;
         }
         if self.bounds.broken_rule.is_some() {
-            return None; // With a deliberate error, this argument may be wrong.
+            return None; // An injected bug may invalidate this argument.
         }
         let is_lost = |machine: &Number| {
             let view = self.view(*machine);
             view.is_doomed && matches!(view.role, RoleName::Follower | RoleName::Candidate)
         };
         let at = state.machines[..self.nodes()].iter().position(is_lost)?;
-        Some(Action::new(ActionKind::Crash, u8::try_from(at).expect("nodes are few"), 0))
+        Some(Action::new(ActionKind::Crash, u8::try_from(at).expect("there are few nodes"), 0))
     }
 
     fn drop_dead(&mut self, state: &ClusterState, network: &mut Bits) {
@@ -429,7 +429,7 @@ impl Search {
                 network.remove_all(self.tables.dead_until_crash(machine));
             }
             let view = self.tables.view(machine);
-            // Every answer to these requests is dead.
+            // Every response to these requests is dead.
             if campaigns == Campaigns::AreOver
                 && view.role != RoleName::PreCandidate
                 && view.durable_term.0 == self.bounds.terms
@@ -439,8 +439,8 @@ impl Search {
         }
     }
 
-    /// Executes an action. Adds to `fresh` the messages that may now get a new answer: the newly
-    /// sent messages and, if the node has changed, all messages under way to that node.
+    /// Executes an action. Adds to `fresh` the messages that may now get a new response: those just
+    /// sent and, if the node has changed, all those in flight to it.
     fn act(
         &mut self,
         state: &mut ClusterState,
@@ -498,7 +498,7 @@ impl Search {
         }
         let outcome = self.tables.outcome(outcome);
         let view = self.view(outcome.machine);
-        let mut after = self.tables.history(history).it.clone();
+        let mut after = self.tables.history(history).value.clone();
         if is_read {
             after.begin_read(action.about);
         }
@@ -510,12 +510,12 @@ impl Search {
         Ok(after)
     }
 
-    /// Records the view of a state, and checks the rules that concern all nodes.
+    /// Records a state's view, and checks the cluster-wide invariants.
     fn check(&mut self, state: &ClusterState) -> Result<(), Violation> {
         let node_views = state.machines[..self.nodes()].iter();
         let node_views: Vec<&NodeView> = node_views.map(|&number| self.view(number)).collect();
-        let view = node_views.iter().fold(0, |sum: u64, it| sum.wrapping_add(it.view()));
-        self.tables.history(state.history).it.check(&node_views)?;
+        let view = node_views.iter().fold(0, |sum: u64, node| sum.wrapping_add(node.view()));
+        self.tables.history(state.history).value.check(&node_views)?;
         self.views.insert(view);
         Ok(())
     }
@@ -530,7 +530,8 @@ impl Search {
             let nodes = nodes.map(|&number| mix(5, self.tables.machine(number).lanes[lane]));
             (nodes.fold(history, u64::wrapping_add), lane)
         };
-        let (key, lane) = (0..self.tables.lanes()).map(key_in).min().expect("there is one lane");
+        let (key, lane) =
+            (0..self.tables.lanes()).map(key_in).min().expect("there is at least one lane");
         let network = self.rename(state.network, lane);
         if self.is_reduced() {
             return Identity { key, allowed, network };
@@ -540,9 +541,9 @@ impl Search {
         Identity { key, allowed: [0; 4], network: 0 }
     }
 
-    /// The set that these messages become if the nodes are renamed as in `lane`.
+    /// Applies the ID permutation of `lane` to a set of messages.
     fn rename(&mut self, set: Number, lane: usize) -> Number {
-        let key = u64::from(set) << 8 | u64::try_from(lane).expect("lanes are few");
+        let key = u64::from(set) << 8 | u64::try_from(lane).expect("there are few lanes");
         if let Some(&renamed) = self.renamed.get(&key) {
             return renamed;
         }

@@ -1,7 +1,7 @@
-//! Tables of all states of nodes, messages and histories that the explorer has seen, each stored
-//! once and numbered, and of the outcome of each event at a node. So a few numbers describe the
-//! state of a cluster, and the core runs once for each pair of a node's state and an event, not
-//! once for each state of the cluster.
+//! Interning of node states, messages and histories, and memoisation of node transitions.
+//!
+//! A few numbers are therefore enough to describe a cluster state, and the core runs once per node
+//! state and event, rather than once per cluster state.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasherDefault, Hasher};
@@ -22,22 +22,22 @@ pub(super) type Number = u32;
 
 /// A stored item and its fingerprints.
 pub(super) struct TableItem<T> {
-    pub(super) it: T,
+    pub(super) value: T,
     pub(super) lanes: Box<[u64]>,
 }
 
-/// A node's state, the part of it that the rules examine, and facts about messages to this node.
+/// A node state, its view for the invariants, and a classification of the messages to it.
 pub(super) struct MachineInfo {
     pub(super) machine: Machine,
     pub(super) view: NodeView,
     /// The tested messages that do not change the node.
     without_change: Bits,
-    /// The tested messages that change the node, or that it does not answer.
+    /// The tested messages that change the node, or get no response.
     silent: Bits,
-    /// The messages that can have no further effect, and the number of messages examined for that.
+    /// The dead messages, and the number of messages examined so far.
     dead: [Bits; Campaigns::COUNT],
     looked_at: [Number; Campaigns::COUNT],
-    /// The tested messages that can have no further effect unless the node crashes.
+    /// The tested messages that are dead unless the node crashes.
     dead_until_crash: Bits,
 }
 
@@ -46,15 +46,15 @@ pub(super) struct MachineInfo {
 pub(super) struct StepOutcome {
     /// The node's state after the event.
     pub(super) machine: Number,
-    /// The messages that left.
+    /// The messages sent.
     pub(super) sent: Vec<Number>,
-    /// Whether the node began a write.
+    /// Whether the node started a write.
     pub(super) wrote: bool,
     /// The reads that the node may serve, and the index that each read must see.
     pub(super) reads: Vec<(Token, Index)>,
-    /// The requests that the node refused.
+    /// The requests that the node rejected.
     pub(super) refused: Vec<Token>,
-    /// Orders events at different nodes in a way that does not depend on the nodes' names.
+    /// Orders events on different nodes, independently of node IDs.
     pub(super) rank: u32,
 }
 
@@ -70,18 +70,18 @@ pub(super) struct Tables {
     prints: Fingerprints,
     machines: Table<MachineInfo>,
     messages: Table<Message>,
-    /// The messages to each node, by the node's position.
+    /// The messages to each node, by node index.
     to: Vec<Bits>,
-    /// The pre-vote requests of each node, by the node's position.
+    /// Each node's PreVote requests, by node index.
     pre_votes: Vec<Bits>,
-    /// The name of each message in each lane. Messages that differ only by the nodes' names share
-    /// their names.
+    /// The name of each message in each lane. Messages that differ only in node IDs share their
+    /// names.
     names: Vec<Box<[Number]>>,
     names_by_print: HashMap<u64, Number, BuildMixHasher>,
     histories: Table<History>,
     outcomes: Vec<StepOutcome>,
-    /// For each state of a node and each message, the number of the outcome, or 0 if the message
-    /// was not tested. Outcomes are numbered from 1.
+    /// The outcome number for each node state and message, or 0 if untested. Outcomes are numbered
+    /// from 1.
     of_messages: Vec<Vec<Number>>,
     of_others: HashMap<u64, Number, BuildMixHasher>,
 }
@@ -107,7 +107,7 @@ impl Tables {
         }
     }
 
-    /// The number of different states of a single node.
+    /// The number of distinct single-node states.
     pub(super) fn machine_count(&self) -> usize {
         self.machines.values.len()
     }
@@ -116,12 +116,12 @@ impl Tables {
         self.messages.values.len()
     }
 
-    /// The number of events at nodes for which the core has run.
+    /// The number of node events for which the core has run.
     pub(super) fn outcome_count(&self) -> usize {
         self.outcomes.len()
     }
 
-    /// The number of permutations of the nodes' names.
+    /// The number of node ID permutations.
     pub(super) fn lanes(&self) -> usize {
         self.prints.lanes()
     }
@@ -131,7 +131,7 @@ impl Tables {
     }
 
     pub(super) fn view(&self, number: Number) -> &NodeView {
-        &self.machines.get(number).it.view
+        &self.machines.get(number).value.view
     }
 
     pub(super) fn message(&self, number: Number) -> &TableItem<Message> {
@@ -142,17 +142,17 @@ impl Tables {
         self.histories.get(number)
     }
 
-    /// The messages to the node at this position.
+    /// The messages to the node at this index.
     pub(super) fn to(&self, at: usize) -> &Bits {
         &self.to[at]
     }
 
-    /// The pre-vote requests of the node at this position.
+    /// The PreVote requests from the node at this index.
     pub(super) fn pre_votes(&self, at: usize) -> &Bits {
         &self.pre_votes[at]
     }
 
-    /// Stores a node's state, if it is new, and returns its number.
+    /// Interns a node state, and returns its number.
     pub(super) fn add_machine(&mut self, machine: Machine) -> Number {
         let lanes = self.prints.take(&machine, machine.times(), &machine.disk.writes());
         match self.machines.numbers.get(&lanes[IDENTITY_LANE]) {
@@ -164,7 +164,7 @@ impl Tables {
         }
     }
 
-    /// Stores a history, if it is new, and returns its number.
+    /// Interns a history, and returns its number.
     pub(super) fn add_history(&mut self, history: History) -> Number {
         let lanes = self.prints.take(&history, Times::default(), &[]);
         self.histories.add(history, lanes)
@@ -178,7 +178,7 @@ impl Tables {
     fn add_message(&mut self, message: Message) -> Number {
         let lanes = self.prints.take(&message, Times::default(), &[]);
         let mut name = |print: &u64| {
-            let next = Number::try_from(self.names_by_print.len()).expect("messages are few");
+            let next = Number::try_from(self.names_by_print.len()).expect("the message count fits");
             *self.names_by_print.entry(*print).or_insert(next)
         };
         let names = lanes.iter().map(&mut name).collect();
@@ -196,15 +196,15 @@ impl Tables {
         number
     }
 
-    /// The messages that can have no further effect once their recipient is in this state.
+    /// The messages that are dead once their recipient is in this state.
     pub(super) fn dead(&mut self, machine: Number, campaigns: Campaigns) -> &Bits {
-        let info = &mut self.machines.values[position(machine)].it;
-        let known = Number::try_from(self.messages.values.len()).expect("numbers are small");
+        let info = &mut self.machines.values[position(machine)].value;
+        let known = Number::try_from(self.messages.values.len()).expect("the message count fits");
         let at = usize::from(campaigns == Campaigns::AreOver);
         let dead = &mut info.dead[at];
         let looked_at = &mut info.looked_at[at];
         while *looked_at < known {
-            let message = &self.messages.get(*looked_at).it;
+            let message = &self.messages.get(*looked_at).value;
             if message.to == info.view.id
                 && dead_messages::is_dead(message, &info.view, campaigns, self.bounds.terms)
             {
@@ -215,30 +215,31 @@ impl Tables {
         dead
     }
 
-    /// The tested messages that can have no further effect unless this node crashes.
+    /// The tested messages that are dead unless this node crashes.
     pub(super) fn dead_until_crash(&self, machine: Number) -> &Bits {
-        &self.machines.get(machine).it.dead_until_crash
+        &self.machines.get(machine).value.dead_until_crash
     }
 
     /// The tested messages that do not change a node in this state.
     pub(super) fn without_change(&self, machine: Number) -> &Bits {
-        &self.machines.get(machine).it.without_change
+        &self.machines.get(machine).value.without_change
     }
 
-    /// The tested messages that change a node in this state, or that it does not answer.
+    /// The tested messages that change a node in this state, or get no response.
     pub(super) fn silent(&self, machine: Number) -> &Bits {
-        &self.machines.get(machine).it.silent
+        &self.machines.get(machine).value.silent
     }
 
-    /// Finds the outcome of an action at a node in this state. The first time, this function runs
-    /// the node's code and checks the rules for a single node.
+    /// Looks up the outcome of an action on a node in this state. On a cache miss, runs the core
+    /// and checks the single-node invariants.
     pub(super) fn try_out(&mut self, before: Number, action: Action) -> Result<Number, Violation> {
         if let Some(number) = self.find(before, action) {
             return Ok(number);
         }
         let outcome = self.run(before, action)?;
         self.outcomes.push(outcome);
-        let number = Number::try_from(self.outcomes.len()).expect("memory ends before numbers do");
+        let number =
+            Number::try_from(self.outcomes.len()).expect("memory runs out before numbers do");
         if is_plain_delivery(action) {
             let at = position(before);
             if self.of_messages.len() <= at {
@@ -257,10 +258,10 @@ impl Tables {
         Ok(number)
     }
 
-    /// Classifies a message by its outcome, which is the latest outcome.
+    /// Classifies a message by its outcome, which has just been recorded.
     fn note(&mut self, before: Number, about: Number) {
         let Some(outcome) = self.outcomes.last() else { return };
-        let info = &mut self.machines.values[position(before)].it;
+        let info = &mut self.machines.values[position(before)].value;
         if outcome.machine != before || outcome.sent.is_empty() {
             info.silent.add(about);
         }
@@ -268,9 +269,9 @@ impl Tables {
             return;
         }
         info.without_change.add(about);
-        let message = &self.messages.get(about).it;
+        let message = &self.messages.get(about).value;
         for &reply in &outcome.sent {
-            let reply = &self.messages.get(reply).it;
+            let reply = &self.messages.get(reply).value;
             if dead_messages::is_dead_until_crash(message, reply, &info.view, self.bounds.terms) {
                 info.dead_until_crash.add(about);
             }
@@ -292,8 +293,8 @@ impl Tables {
     }
 
     fn run(&mut self, before: Number, action: Action) -> Result<StepOutcome, Violation> {
-        let node_event = action.node_event(|number| self.messages.get(number).it.clone());
-        let old = &self.machines.get(before).it.machine;
+        let node_event = action.node_event(|number| self.messages.get(number).value.clone());
+        let old = &self.machines.get(before).value.machine;
         let mut machine = old.clone();
         let bounds = &self.bounds;
         let ran = catch_unwind(AssertUnwindSafe(|| {
@@ -308,11 +309,11 @@ impl Tables {
             Some(broken_rule) => broken_rule.forge(message, claims),
             None => vec![message],
         };
-        // A node may ask for a later term without a timeout. Such a request is lost if the term
-        // lies outside the bounds.
+        // A node may campaign for a later term without a timeout. Such a request is dropped if the
+        // term is out of bounds.
         let terms = self.bounds.terms;
         let sent = done.sent.into_iter().map(|sent| sent.message);
-        let sent: Vec<_> = sent.filter(|it| it.term.0 <= terms).flat_map(forge).collect();
+        let sent: Vec<_> = sent.filter(|message| message.term.0 <= terms).flat_map(forge).collect();
         Ok(StepOutcome {
             rank: self.rank(before, action),
             machine: self.add_machine(machine),
@@ -331,20 +332,19 @@ impl Tables {
         };
         let kind = Action { at: 0, about: 0, ..action }.code();
         let rank = mix(mix(about, kind.into()), sum(&self.machine(before).lanes));
-        u32::try_from(rank >> 32).expect("it has 32 bits")
+        u32::try_from(rank >> 32).expect("the value has 32 bits")
     }
 }
 
 /// Functions for the audit.
 impl Tables {
-    /// The messages that can have no further effect on a node in this state, provided that it has
-    /// answered them.
+    /// The messages that are dead for a node in this state, provided that it has responded to them.
     pub(super) fn dead_once_answered(&self, machine: Number, campaigns: Campaigns) -> Bits {
         let view = self.view(machine);
         let mut dead = Bits::default();
         for message in self.to[dead_messages::place(view.id)].iter() {
             if dead_messages::is_dead_once_answered(
-                &self.message(message).it,
+                &self.message(message).value,
                 view,
                 campaigns,
                 self.bounds.terms,
@@ -358,10 +358,10 @@ impl Tables {
     /// Every tested event: the state before it, the action, and the number of its outcome.
     pub(super) fn tested_events(&self) -> Vec<(Number, Action, Number)> {
         let deliveries = self.of_messages.iter().enumerate().flat_map(|(before, row)| {
-            let before = Number::try_from(before).expect("numbers are positions");
+            let before = Number::try_from(before).expect("a table index fits");
             let outcomes = row.iter().enumerate().filter(|(_, outcome)| **outcome != 0);
             outcomes.map(move |(about, &outcome)| {
-                let about = Number::try_from(about).expect("numbers are positions");
+                let about = Number::try_from(about).expect("a table index fits");
                 (before, Action::new(ActionKind::Deliver, 0, about), outcome)
             })
         });
@@ -369,8 +369,8 @@ impl Tables {
             self.of_others.iter().map(|(&key, &outcome)| (key, outcome)).collect();
         others.sort_unstable();
         let others = others.into_iter().map(|(key, outcome)| {
-            let before = Number::try_from(key >> 32).expect("it has 32 bits");
-            let code = Number::try_from(key & u64::from(u32::MAX)).expect("it has 32 bits");
+            let before = Number::try_from(key >> 32).expect("the value has 32 bits");
+            let code = Number::try_from(key & u64::from(u32::MAX)).expect("the value has 32 bits");
             (before, Action::from_code(code), outcome)
         });
         deliveries.chain(others).collect()
@@ -382,7 +382,7 @@ fn is_plain_delivery(action: Action) -> bool {
 }
 
 fn position(number: Number) -> usize {
-    usize::try_from(number).expect("numbers are positions")
+    usize::try_from(number).expect("a table index fits")
 }
 
 fn key(before: Number, action: Action) -> u64 {
@@ -408,11 +408,11 @@ impl<T> Table<T> {
         &self.values[position(number)]
     }
 
-    fn add(&mut self, it: T, lanes: Box<[u64]>) -> Number {
-        let next = Number::try_from(self.values.len()).expect("memory ends before numbers do");
+    fn add(&mut self, value: T, lanes: Box<[u64]>) -> Number {
+        let next = Number::try_from(self.values.len()).expect("memory runs out before numbers do");
         let number = *self.numbers.entry(lanes[IDENTITY_LANE]).or_insert(next);
         if number == next {
-            self.values.push(TableItem { it, lanes });
+            self.values.push(TableItem { value, lanes });
         }
         number
     }
@@ -424,7 +424,7 @@ impl<T> Default for Table<T> {
     }
 }
 
-/// Builds the hasher of maps whose keys are almost hashes already.
+/// Builds the hasher for maps whose keys are nearly hashes already.
 pub(super) type BuildMixHasher = BuildHasherDefault<MixHasher>;
 
 /// The hasher of [`BuildMixHasher`].

@@ -1,4 +1,4 @@
-//! Describes the path to a violation in words, step by step.
+//! Renders a counterexample as human-readable steps.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -16,11 +16,11 @@ struct PathEvent {
     action: Action,
     /// The state of the node before the action.
     before: Number,
-    /// `None` if the action broke a rule for a single node.
+    /// `None` if the action violated a single-node invariant.
     outcome: Option<Number>,
 }
 
-/// Describes the steps of a path that begins at the first state.
+/// Describes the steps of a path from the initial state.
 pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
     let mut state = search.first();
     let mut story = Vec::new();
@@ -28,7 +28,7 @@ pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
         let mut machines = state.machines;
         let mut done = Vec::new();
         let next = search.successor(&state, action, &mut done);
-        // An event that followed at once may have caused the violation.
+        // An eager follow-up event may have caused the violation.
         done.extend(next.as_ref().err().map(|(action, _)| *action));
         for action in done {
             let at = usize::from(action.at);
@@ -44,18 +44,18 @@ pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
         }
     }
     let steps = what_matters(search, story).into_iter().enumerate();
-    steps.map(|(at, it)| format!("{:>3}  {}", at + 1, step(search, it))).collect()
+    steps.map(|(at, event)| format!("{:>3}  {}", at + 1, step(search, event))).collect()
 }
 
 /// Removes events that changed no node and whose replies had no effect. The explorer delivers many
-/// messages at once, and most of them do not matter.
+/// messages eagerly, and most of them are irrelevant.
 fn what_matters(search: &Search, story: Vec<PathEvent>) -> Vec<PathEvent> {
     let mut wanted = BTreeSet::new();
     let mut steps = Vec::new();
     for event in story.into_iter().rev() {
         let PathEvent { action, before, outcome } = event;
-        let matters = outcome.is_none_or(|it| {
-            let outcome = search.tables.outcome(it);
+        let matters = outcome.is_none_or(|number| {
+            let outcome = search.tables.outcome(number);
             outcome.machine != before || outcome.sent.iter().any(|sent| wanted.contains(sent))
         });
         if matters {
@@ -72,17 +72,16 @@ fn what_matters(search: &Search, story: Vec<PathEvent>) -> Vec<PathEvent> {
 fn step(search: &Search, event: PathEvent) -> String {
     let PathEvent { action, before, outcome } = event;
     let mut line = what(search, action);
-    let Some(outcome) = outcome.map(|it| search.tables.outcome(it)) else { return line };
-    let node = |number| &search.tables.machine(number).it.machine.node;
+    let Some(outcome) = outcome.map(|number| search.tables.outcome(number)) else { return line };
+    let node = |number| &search.tables.machine(number).value.machine.node;
     let old = status(node(before));
     let new = status(node(outcome.machine));
     if old != new {
-        write!(line, "; {new}").expect("memory takes what is written to it");
+        write!(line, "; {new}").expect("writing to a string cannot fail");
     }
     for &message in &outcome.sent {
-        let message = &search.tables.message(message).it;
-        write!(line, "; sends {}", MessageLine(message))
-            .expect("memory takes what is written to it");
+        let message = &search.tables.message(message).value;
+        write!(line, "; sends {}", MessageLine(message)).expect("writing to a string cannot fail");
     }
     line
 }
@@ -91,22 +90,22 @@ fn what(search: &Search, action: Action) -> String {
     let id = u64::from(action.at) + 1;
     let what = match action.kind {
         ActionKind::Deliver => {
-            let message = &search.tables.message(action.about).it;
+            let message = &search.tables.message(action.about).value;
             format!("n{id} receives {}", MessageLine(message))
         }
-        ActionKind::Timeout => format!("a timeout of n{id} expires"),
-        ActionKind::Hint => format!("n{id} is told that its leader's process has ended"),
+        ActionKind::Timeout => format!("n{id} times out"),
+        ActionKind::Hint => format!("n{id} is notified that its leader is down"),
         ActionKind::Lapse => format!(
-            "n{id} has not heard its leader for an election timeout, and starts no election"
+            "n{id} has not heard from its leader for an election timeout, but does not campaign"
         ),
-        ActionKind::Beat => format!("a heartbeat of n{id} is due"),
-        ActionKind::Sync => format!("the oldest write of n{id} becomes durable"),
+        ActionKind::Beat => format!("n{id}'s heartbeat is due"),
+        ActionKind::Sync => format!("n{id}'s oldest write becomes durable"),
         ActionKind::Persisted => format!("n{id} learns that its write is durable"),
         ActionKind::Crash => format!("n{id} crashes and restarts"),
         ActionKind::Propose => format!("a client proposes {} at n{id}", action.about),
-        ActionKind::Read => format!("a client begins read {} at n{id}", action.about),
+        ActionKind::Read => format!("a client starts read {} at n{id}", action.about),
     };
-    let fate = if action.loses { "; its disk keeps nothing from now on" } else { "" };
+    let fate = if action.loses { "; its disk loses all writes from now on" } else { "" };
     what + fate
 }
 
@@ -115,9 +114,9 @@ fn status(node: &Node) -> String {
     let log: Vec<_> = log.map(|id| id.to_string()).collect();
     let mut status = format!("{:?} in term {}", node.role(), node.term());
     if let Some(vote) = node.vote() {
-        write!(status, " voting {vote}").expect("memory takes what is written to it");
+        write!(status, " voting {vote}").expect("writing to a string cannot fail");
     }
     write!(status, ", log [{}], commit {}", log.join(" "), node.commit_index())
-        .expect("memory takes what is written to it");
+        .expect("writing to a string cannot fail");
     status
 }

@@ -1,17 +1,17 @@
-//! The visited states. For the same nodes, the table keeps only states that no other state
-//! dominates.
+//! The visited set, with subsumption. Among states with the same nodes, it keeps only those that no
+//! other dominates.
 //!
-//! Messages under way stay under way, and a remaining bound allows a step whatever else happens. So
-//! every event that can happen with fewer messages or narrower bounds can also happen with more. A
-//! state need not be explored if the table has a state that differs from it only by more messages
-//! or wider bounds.
+//! In-flight messages stay in flight, and remaining budget allows a step whatever else happens.
+//! Every event enabled with fewer messages or less budget is therefore also enabled with more. A
+//! state need not be explored if a visited state differs from it only in having more messages or
+//! more budget.
 
 use std::collections::HashMap;
 
 use super::bits::Sets;
 use super::tables::{BuildMixHasher, Number};
 
-/// The steps that the bounds still allow, of each kind.
+/// The remaining budget for each type of step.
 pub(super) type Allowed = [u8; 4];
 
 /// For each key, the entries that no other entry of this key dominates.
@@ -20,7 +20,7 @@ pub(super) struct VisitedStates {
     /// For each key, the position of its first entry.
     first: HashMap<u64, u32, BuildMixHasher>,
     entries: Vec<VisitedState>,
-    /// The positions of removed entries, for reuse.
+    /// The free list of entry slots.
     free: Vec<u32>,
 }
 
@@ -34,8 +34,7 @@ struct VisitedState {
 const NONE: u32 = u32::MAX;
 
 impl VisitedStates {
-    /// Adds an entry, unless another entry dominates it. The result says whether the entry was
-    /// added.
+    /// Adds an entry, unless another dominates it. Returns whether it was added.
     pub(super) fn add(&mut self, sets: &Sets, key: u64, allowed: Allowed, set: Number) -> bool {
         let first = self.first.get(&key).copied().unwrap_or(NONE);
         let mut at = first;
@@ -55,15 +54,15 @@ impl VisitedStates {
             }
             None => {
                 self.entries.push(entry);
-                u32::try_from(self.entries.len() - 1).expect("memory ends before numbers do")
+                u32::try_from(self.entries.len() - 1).expect("memory runs out before numbers do")
             }
         };
         self.first.insert(key, at);
         true
     }
 
-    /// Removes the entries that `by_allowed` and `by_set` dominate from the list that begins at
-    /// `first`, and returns the new first entry.
+    /// Removes the entries dominated by `by_allowed` and `by_set` from the list starting at
+    /// `first`, and returns the new head.
     fn remove_covered(
         &mut self,
         sets: &Sets,
@@ -117,7 +116,7 @@ fn covers(own: Allowed, other: Allowed) -> bool {
 }
 
 fn position(at: u32) -> usize {
-    usize::try_from(at).expect("it is a position")
+    usize::try_from(at).expect("an index fits in usize")
 }
 
 #[cfg(test)]

@@ -1,5 +1,5 @@
-//! Further uses of a node's disk: a copy with a process of its own, and a new cluster founded from
-//! it.
+//! Disk cloning and disaster recovery: running a second process on a copy of a node's disk, and
+//! bootstrapping a new cluster from the disk.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -34,14 +34,13 @@ impl Host {
         copy
     }
 
-    /// Counts this node among the remaining nodes of a cluster that has lost its majority.
+    /// Marks this node as a remnant of a cluster that has lost its quorum.
     pub fn is_left_behind(&mut self) {
         self.party = Party::Former;
     }
 
-    /// Founds a cluster from the contents of the disk, as `raft-server recover` does, and leaves
-    /// the process stopped. Returns the new members and the data that they take over, or `None` if
-    /// the disk holds nothing.
+    /// Bootstraps a cluster from the disk, as `raft-server recover` does, and leaves the process
+    /// stopped. Returns the new membership and the inherited data, or `None` if the disk is empty.
     pub fn found_anew(
         &mut self,
         env: &mut Env,
@@ -85,7 +84,7 @@ impl Host {
         let last = entries.last().map(|entry| entry.id);
         if last != Some(founded.last) {
             return Err(impossible(&format!(
-                "the new cluster begins with {:?}, not {last:?}",
+                "the new cluster starts at {:?}, not {last:?}",
                 founded.last
             )));
         }
@@ -110,5 +109,5 @@ impl Host {
 fn whole_log(ledger: &Ledger, log: &LogInspection) -> Vec<Entry> {
     let covered = usize::try_from(log.base.index.0).unwrap_or(usize::MAX);
     let committed = ledger.all_committed().iter().take(covered);
-    committed.map(|it| it.entry.clone()).chain(log.entries.iter().cloned()).collect()
+    committed.map(|known| known.entry.clone()).chain(log.entries.iter().cloned()).collect()
 }

@@ -1,8 +1,8 @@
-//! Checks that a node takes snapshots even if the load never pauses, so that its log stays bounded.
+//! Checks that a node takes snapshots even under sustained load, so that its log stays bounded.
 //!
-//! When a snapshot is overdue, the node may still apply the entries that are committed by then, and
-//! wait until the entries that it has then applied are durable. After that, it must write a snapshot.
-//! So the log holds only the entries of this time, and of the time in which the snapshot is written.
+//! Once a snapshot is overdue, the node may still apply the entries committed so far, and wait for
+//! those that it has applied to become durable. It must then write a snapshot. The log therefore
+//! grows only during that wait and while the snapshot is being written.
 
 use raft_core::Index;
 use raft_replica::{Replica, SnapshotDone, SnapshotJob};
@@ -10,7 +10,7 @@ use raft_replica::{Replica, SnapshotDone, SnapshotJob};
 use crate::invariants::Violation;
 use crate::machine::SimStore;
 
-/// What a process still may wait for before it must write a snapshot.
+/// What a process may still wait for before it must write a snapshot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Step {
     #[default]
@@ -21,11 +21,11 @@ enum Step {
     Syncs(Index),
     /// The node is writing the snapshot.
     Writes,
-    /// The disk had no space, and the node pauses before its next attempt.
+    /// The disk was full, and the node is backing off.
     Pauses,
 }
 
-/// Follows the snapshots of a process.
+/// Tracks a process's snapshots.
 #[derive(Debug, Default)]
 pub(super) struct LogLength(Step);
 
@@ -60,7 +60,8 @@ impl LogLength {
             Step::Applies(index) if index <= applied => Step::Syncs(applied),
             Step::Syncs(index) if index <= node.durable_index() => {
                 let what = format!(
-                    "{} has applied {applied} and synced {index}, but writes no snapshot after {last}",
+                    "{} has applied {applied} and synced {index}, but has not started a snapshot \
+                     since {last}",
                     node.id()
                 );
                 return Err(Violation::named("the log stays bounded")(what));

@@ -1,5 +1,4 @@
-//! The names under which requests reach a replica, and an intruder that tries to write in the sessions
-//! of the clients.
+//! Client identities for requests, and an intruder that tries to hijack client sessions.
 
 use bytes::Bytes;
 use raft_core::Token;
@@ -7,17 +6,17 @@ use raft_replica::{Answer, Outcome, Owner, Request, RequestKind, SessionHeader};
 
 use crate::invariants::Violation;
 
-/// The first level at which sessions have owners.
+/// The first format version in which sessions have owners.
 const LEVEL_OF_OWNERS: u32 = 4;
 
 const CLIENTS: Owner = Owner::named(Bytes::from_static(b"clients"));
 const INTRUDER: Owner = Owner::named(Bytes::from_static(b"intruder"));
 
-/// This bit marks the tokens of the intruder.
+/// This bit marks the intruder's tokens.
 const FORGED: u64 = 1 << 62;
 
-/// Gives two thirds of the requests a name, as in a cluster in which TLS is optional. Directly after
-/// some of these writes, the intruder uses the next sequence number of the session.
+/// Attaches a name to two thirds of the requests, as in a cluster with optional TLS. Right after
+/// some of these writes, the intruder uses the session's next sequence number.
 pub(super) fn with_names(requests: Vec<Request>, level: u32) -> Vec<(Owner, Request)> {
     let mut named = Vec::new();
     for request in requests {
@@ -39,13 +38,13 @@ fn forge(Request { token, kind }: &Request) -> Option<Request> {
     Some(Request { token: Token(token.0 | FORGED), kind })
 }
 
-/// Removes the answers to the intruder, and checks that none of its writes was applied.
+/// Removes the responses to the intruder, and checks that none of its writes was applied.
 pub(super) fn without_intruder(answers: Vec<Answer>) -> Result<Vec<Answer>, Violation> {
     let (forged, others): (Vec<_>, _) =
         answers.into_iter().partition(|answer| answer.token.0 & FORGED != 0);
     for Answer { outcome, .. } in forged {
         if let Outcome::Applied { id, duplicate: false, .. } = outcome {
-            let what = format!("entry {id} applied the write of another client in a session");
+            let what = format!("entry {id} applied a write in another client's session");
             return Err(Violation::named("a session belongs to its client")(what));
         }
     }

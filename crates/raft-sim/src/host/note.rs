@@ -1,5 +1,4 @@
-//! Handles the events that a node reports: counts them, checks that they are possible, and writes
-//! them to the trace.
+//! Counts, validates and traces the events that a node reports.
 
 use raft_core::{DropReason, ElectionCause, Event, NodeId, RoleName, Token, TransferRefusal};
 use raft_replica::{Outcome, Refused, Replica};
@@ -29,8 +28,8 @@ impl Host {
                 }
                 (Event::SnapshotInstalled { last }, _) => {
                     let ledger = &env.witness.ledger;
-                    let held = before.tail.iter().filter(|it| it.index <= last.index);
-                    let has_conflict = held.copied().any(|it| ledger.contradicts(it));
+                    let held = before.tail.iter().filter(|id| id.index <= last.index);
+                    let has_conflict = held.copied().any(|id| ledger.contradicts(id));
                     env.witness.sometimes.add(Mark::SnapshotOverConflict, u64::from(has_conflict));
                 }
                 _ => (),
@@ -100,8 +99,8 @@ impl Host {
             | Event::MembershipChanged { .. }
             | Event::LeaderLost { .. }
             | Event::DiskStalled
-            // A rejection that was overtaken contradicts later messages. And a node is not a member
-            // before it hears that it was added, or after it was removed.
+            // A reordered rejection contradicts later messages. A node is not a member until it
+            // learns that it was added, or after it was removed.
             | Event::Dropped {
                 reason: DropReason::Contradiction | DropReason::NotAMember, ..
             } => (),
@@ -116,18 +115,18 @@ impl Host {
                 marks.hit(Mark::FormerHeard);
             }
             Event::Dropped { .. } | Event::Stranger { .. } if !is_blind => {
-                // No node sends false messages, so a node should never drop such a message.
+                // No node is Byzantine, so these messages should never be dropped.
                 let what = format!("{}: {event:?}", self.id);
                 return Err(Violation::named("nodes accept each other's messages")(what));
             }
-            // The trace contains all other events.
+            // All other events are only traced.
             _ => (),
         }
         env.witness.trace.note(env.now_us, format_args!("{} {event:?}", self.id));
         Ok(())
     }
 
-    /// Counts the marks that an answer to a client reaches.
+    /// Counts the marks hit by a client response.
     pub(super) fn note_answer(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
         let Some(process) = &mut self.process else { return };
         let led = process.reads.remove(&token);

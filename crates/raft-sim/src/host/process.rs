@@ -1,5 +1,4 @@
-//! The process on a machine: a replica that takes turns, the log and its writer, and the work that
-//! waits for them.
+//! A simulated server process: the replica, the WAL and its writer, and their queues.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -23,25 +22,24 @@ pub(super) struct Process {
     pub(super) replica: Replica<SimStore>,
     pub(super) wal: Wal,
     pub(super) snapshots: SnapshotStore,
-    /// Held while the process lives.
+    /// Held for the lifetime of the process.
     _lock: Box<dyn DirLock>,
     pub(super) inbox: VecDeque<Arrival>,
-    /// The data to write, and whether the writer is working.
+    /// The queued writes, and whether the writer is busy.
     pub(super) writes: Vec<Persist>,
     pub(super) writing: bool,
-    /// How often the writer has finished its work.
+    /// The number of times that the writer has gone idle.
     pub(super) idle_periods: u64,
-    /// The amount of free space, and the amount that the replica's driver knows.
+    /// The actual free space, and the driver's view of it.
     pub(super) space: Space,
     known_space: Space,
     pub(super) snapshot_jobs: VecDeque<SnapshotJob<SimStore>>,
-    /// The time before which the process does no work on snapshot files, because there was no
-    /// space.
+    /// Snapshot jobs back off until this time, because the disk was full.
     pub(super) snapshots_rest_until: u64,
     pub(super) preparation: Option<PrepareJob>,
     /// The reads that arrived while this node was leader, and its term.
     pub(super) reads: BTreeMap<Token, Term>,
-    /// Whether the node transfers its leadership because its disk is full.
+    /// Whether the node is transferring leadership because its disk is full.
     pub(super) transfers_for_space: bool,
     pub(super) log_length: LogLength,
 }
@@ -49,7 +47,7 @@ pub(super) struct Process {
 /// The state of a node before a turn.
 pub(super) struct LogBeforeTurn {
     pub(super) last: LogId,
-    /// The entries that may not be committed, if a snapshot may soon replace them.
+    /// The possibly uncommitted entries, if a snapshot may be about to replace them.
     pub(super) tail: Vec<LogId>,
 }
 
@@ -80,7 +78,7 @@ impl Process {
         }
     }
 
-    /// The state of the node before it processes its waiting inputs.
+    /// The node's state before it processes its pending inputs.
     pub(super) fn before(&self) -> LogBeforeTurn {
         let node = self.replica.node();
         let staged = self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Snapshot(_)));
@@ -90,18 +88,18 @@ impl Process {
         LogBeforeTurn { last: node.last(), tail }
     }
 
-    /// Whether reads are among the waiting inputs.
+    /// Whether the pending inputs include reads.
     pub(super) fn has_reads(&self) -> bool {
         self.inbox.iter().any(|arrival| matches!(arrival, Arrival::Ask(_, Ask::Read(_))))
     }
 
-    /// Passes all waiting inputs to the replica.
+    /// Passes all pending inputs to the replica.
     pub(super) fn take_in(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) {
         let mut requests = Vec::new();
         for arrival in std::mem::take(&mut self.inbox) {
             match arrival {
-                // If the replica has no room for entries, a server queues the append, and drops it
-                // if too many are queued. The simulator always drops it.
+                // Under backpressure, a server queues AppendEntries messages, and drops them if the
+                // queue is full. The simulator always drops them.
                 Arrival::Message(message) if has_entries(&message) && self.replica.room() == 0 => {}
                 Arrival::Message(message) => self.replica.receive(now, message),
                 Arrival::Persisted(seq) => self.replica.persisted(now, seq),
@@ -125,7 +123,8 @@ impl Process {
                 }
                 Arrival::Ask(token, Ask::Transfer(to)) => self.replica.transfer(now, token, to),
                 Arrival::Ask(token, Ask::Upgrade) => {
-                    // Half of the operators have a program that is only one level ahead.
+                    // Half of the upgrades come from a binary that is only one format version
+                    // ahead.
                     let next = LEVEL_MAX.min(self.replica.level() + 1);
                     let level = if token.0.is_multiple_of(2) { next } else { LEVEL_MAX };
                     self.replica.upgrade(now, token, level);
@@ -142,8 +141,8 @@ impl Process {
         }
     }
 
-    /// Tells the replica whether there is enough space. Without space, a leader refuses clients and
-    /// transfers its leadership.
+    /// Reports the free space to the replica. A leader that is short of space rejects client
+    /// requests and transfers leadership.
     fn on_space(&mut self) {
         self.known_space = self.space;
         self.replica.set_short_of_space(self.space != Space::Enough);

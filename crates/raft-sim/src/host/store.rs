@@ -13,26 +13,26 @@ use crate::rng::Rng;
 use crate::scenario::Scenario;
 
 impl Host {
-    /// The store, if the process runs and is not loading a snapshot.
+    /// The store, if the process is running and not loading a snapshot.
     pub(crate) fn store(&self) -> Option<&Store> {
         let replica = self.replica().filter(|replica| !replica.is_loading())?;
         Some(replica.machine().store())
     }
 
-    /// The time of the machine's monotonic clock.
+    /// Reads the machine's monotonic clock.
     pub(crate) fn time(&self, env: &Env) -> Duration {
         Duration::from_micros(self.clock.local(env.now_us).0)
     }
 
-    /// Gives each process its own limits for the history. So replicas diverge if a command depends on
-    /// more than the window that all of them keep.
+    /// Gives each process different history limits, so that replicas diverge if a command depends
+    /// on more than the window that they all retain.
     pub(super) fn limit_history(&self, scenario: &Scenario, replica: &mut Replica<SimStore>) {
         let mut rng = Rng::stream(scenario.seed, &format!("history {} {}", self.at, self.life));
         let bytes = rng.pick(&[0, WINDOW_BYTES * 3 / 2, WINDOW_BYTES * 4]);
         replica.set_history_limits(bytes, rng.pick(&[0, 0, WINDOW_BYTES * 5 / 4]));
     }
 
-    /// Lets a leader tell its followers of a commit after some of its turns, as it does for watchers.
+    /// Makes a leader announce its commit index after some turns, as it does for watchers.
     pub(super) fn announce_commit(&mut self, env: &mut Env) -> Result<(), Violation> {
         let sender = self.sender();
         let Some(process) = &mut self.process else { return Ok(()) };

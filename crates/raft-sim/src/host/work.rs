@@ -1,4 +1,5 @@
-//! The work of a process between its turns: it writes the log, snapshot files and segments.
+//! Background I/O between turns: WAL writes with group commit, snapshot files and segment
+//! preallocation.
 
 use raft_core::Persist;
 use raft_replica::{DiskError, Durable, SnapshotJob, StorageError};
@@ -10,18 +11,18 @@ use crate::machine::SimStore;
 use crate::scenario::Fault;
 use crate::sometimes::Mark;
 
-/// The interval at which a writer without space looks for space again.
+/// How often the writer probes a full disk for space.
 const LOOK_AGAIN_US: u64 = 250_000;
 
-/// The amount of free space for a log.
+/// The free space available to the WAL.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Space {
-    /// As much as the log needs, as far as the writer knows.
+    /// As much as the WAL needs, as far as the writer knows.
     #[default]
     Enough,
     /// Only enough for small records, such as votes.
     Short,
-    /// None. The log's writer waits for space.
+    /// None. The WAL writer is waiting for space.
     Out,
 }
 
@@ -34,7 +35,7 @@ impl Host {
         snapshots: Vec<SnapshotJob<SimStore>>,
     ) {
         let Some(process) = &mut self.process else { return };
-        // A writer that waits for space looks for it again when there is more to write.
+        // A writer blocked on space retries when there is more to write.
         let more = persist.is_some();
         process.writes.extend(persist);
         if more && !process.writing {
@@ -54,8 +55,8 @@ impl Host {
         env.after(delay, Event::Snapshot(self.at, self.life));
     }
 
-    /// Writes all queued records to the log, and sends the messages that waited for them. The
-    /// replica hears of it a little later. If there is no space, the writer waits.
+    /// Writes all queued records to the WAL, and sends the messages waiting for them. The replica
+    /// is notified a little later. If the disk is full, the writer waits.
     pub fn write(&mut self, env: &mut Env) -> Result<(), Violation> {
         let until_us = self.paused_until.max(self.stalled_until);
         if env.now_us < until_us {
@@ -73,7 +74,7 @@ impl Host {
             env.witness.sometimes.hit(Mark::WritesMerged);
         }
         if env.faulty && env.scenario.has(Fault::Fuse) && self.rng.chance(8) {
-            self.disk.light_fuse(1); // The write succeeds, and its sync fails.
+            self.disk.light_fuse(1); // The write succeeds, but its fsync fails.
         }
         env.witness.ledger.disk(self.id).begin(&jobs);
         let rolls = process.wal.stats().rolls;
@@ -94,7 +95,7 @@ impl Host {
         env.send(self.sender(), then_send)
     }
 
-    /// Handles a lack of space. Nothing in the log is in doubt, and the writer tries again.
+    /// Handles a full disk. The WAL is still consistent, and the writer retries.
     fn wait_for_space(&mut self, env: &mut Env, error: DiskError) -> Result<(), Violation> {
         if !error.is_full() {
             return self.failed(env, &error.into());
@@ -106,7 +107,7 @@ impl Host {
         Ok(())
     }
 
-    /// Handles the end of the writer's work.
+    /// Called when the writer goes idle.
     fn on_writer_idle(&mut self, env: &mut Env) {
         self.plan_preparation(env);
         let Some(process) = &self.process else { return };
@@ -123,8 +124,8 @@ impl Host {
         env.after(LOOK_AGAIN_US, Event::LookForSpace(self.at, self.life, process.idle_periods));
     }
 
-    /// Looks for space after the writer has been idle for a while and had no space. `since` is the
-    /// number of the idle period.
+    /// Probes for space after the writer has been idle on a full disk for a while. `since`
+    /// identifies the idle period.
     pub fn look_for_space(&mut self, env: &mut Env, since: u64) -> Result<(), Violation> {
         let until_us = self.paused_until.max(self.stalled_until);
         let Some(process) = &mut self.process else { return Ok(()) };
@@ -144,7 +145,7 @@ impl Host {
         self.write(env)
     }
 
-    /// Tells the replica's driver how much space there is, if that has changed.
+    /// Reports a change in free space to the driver.
     fn report_space(&mut self, env: &mut Env, space: Space) {
         let Some(process) = &mut self.process else { return };
         if process.space != space {
@@ -155,7 +156,7 @@ impl Host {
         }
     }
 
-    /// Starts the preparation of a segment, if the log wants another segment.
+    /// Starts preallocating a segment, if the WAL needs one.
     pub(super) fn plan_preparation(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
         if process.preparation.is_none() {
@@ -167,7 +168,7 @@ impl Host {
         }
     }
 
-    /// Does the next piece of work on snapshot files.
+    /// Runs the next snapshot job.
     pub fn snapshot(&mut self, env: &mut Env) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
         let until_us = self.paused_until.max(self.stalled_until).max(process.snapshots_rest_until);
@@ -179,7 +180,7 @@ impl Host {
         env.witness.trace.note(env.now_us, format_args!("{} {job:?}", self.id));
         let arriving = process.snapshots.arriving().is_some();
         if arriving && env.faulty && env.scenario.has(Fault::Fuse) && self.rng.chance(200) {
-            self.disk.light_fuse(self.rng.between(0, 3)); // A transfer may break off at any chunk.
+            self.disk.light_fuse(self.rng.between(0, 3)); // Any chunk may be interrupted.
         }
         let resumed = process.snapshots.resumed_bytes();
         let done = match process.snapshots.run(job) {
@@ -193,8 +194,8 @@ impl Host {
         let mut delay = self.timing.within(env.scenario.notice_us);
         if done.full().is_some() {
             env.witness.sometimes.hit(Mark::NoSpaceForSnapshot);
-            // A peer that hears of the lack of space asks again at once, so the next job has to
-            // wait.
+            // A peer retries as soon as it learns that the disk is full, so the next job must back
+            // off.
             process.snapshots_rest_until = env.now_us + LOOK_AGAIN_US;
             delay += LOOK_AGAIN_US;
         }
@@ -205,7 +206,7 @@ impl Host {
         Ok(())
     }
 
-    /// Prepares a segment.
+    /// Preallocates a segment.
     pub fn prepare(&mut self, env: &mut Env) -> Result<(), Violation> {
         let until_us = self.paused_until.max(self.stalled_until);
         if env.now_us < until_us {
@@ -224,7 +225,7 @@ impl Host {
         Ok(())
     }
 
-    /// Ends the process after a failed disk operation, as a server would.
+    /// Terminates the process after a disk error, as a server would.
     fn failed(&mut self, env: &mut Env, error: &StorageError) -> Result<(), Violation> {
         env.witness.trace.note(env.now_us, format_args!("{}: {error}", self.id));
         if let StorageError::Disk(error) = error

@@ -1,5 +1,4 @@
-//! If a client hears that its command was applied, the command is committed at exactly the index
-//! that the reply names.
+//! An acknowledged command is committed at exactly the index reported in the response.
 
 use raft_replica::{Answer, Outcome};
 

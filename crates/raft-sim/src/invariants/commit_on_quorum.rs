@@ -1,6 +1,8 @@
-//! A committed entry is durable on a majority of the voters' disks, and in a joint configuration on
-//! a majority of each half (§5.3, §6). The check runs when a node first considers an entry
-//! committed. It uses the contents of the disks, and not the statements of the nodes.
+//! A committed entry is durable on a quorum: a majority of the voters, or of each half of a joint
+//! configuration (§5.3, §6).
+//!
+//! The check runs when a node first considers an entry committed. It inspects the disks rather than
+//! trusting the nodes.
 
 use std::collections::BTreeMap;
 
@@ -29,8 +31,8 @@ impl Invariant for CommitOnQuorum {
             self.counted = self.counted.next();
             let Some(committed) = ledger.committed(self.counted) else { break };
             let entry = committed.entry.id;
-            // In the same turn, a leader may first count by its old membership and then append the
-            // next membership. So either membership may justify the commit.
+            // Within one turn, a leader may commit under its old membership and then append the
+            // next, so either may justify the commit.
             let is_on_quorum = |membership: &Membership| {
                 has_quorum(membership, |id| ledger.attests(membership, id, entry))
             };

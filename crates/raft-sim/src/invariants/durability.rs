@@ -1,5 +1,5 @@
-//! Durable data survives. After a restart, a node holds exactly the records that its log's writer
-//! had reported as done. A write that a crash interrupted is there completely or not at all.
+//! Durability: after a restart, a node has exactly the records that its WAL writer acknowledged. A
+//! write interrupted by a crash survives entirely or not at all.
 
 use std::collections::BTreeMap;
 
@@ -31,7 +31,7 @@ impl Invariant for Durability {
     ) -> Result<(), String> {
         let known = *self.incarnations.entry(view.id).or_insert(report.incarnation);
         if known != report.incarnation {
-            return Err(format!("{} restarted with another incarnation", view.id));
+            return Err(format!("{} restarted with a different incarnation", view.id));
         }
         let disk = ledger.disk(view.id);
         let perhaps = disk.perhaps.take();
@@ -46,8 +46,7 @@ impl Invariant for Durability {
     }
 }
 
-/// Describes the difference between a restarted node and the data that its disk must hold, if there
-/// is a difference.
+/// Describes how a restarted node differs from its expected disk contents, if at all.
 fn differs(disk: &DiskModel, node: &Node) -> Option<String> {
     if (node.term(), node.vote()) != (disk.term, disk.vote) {
         let term = node.term();
@@ -67,7 +66,7 @@ fn differs(disk: &DiskModel, node: &Node) -> Option<String> {
         let same =
             |entry: &raft_core::Entry| entry.id.term == term && checksum(&entry.payload) == check;
         if !node.entry(index).is_some_and(same) {
-            return Some(format!("another entry than {index}@{term}"));
+            return Some(format!("an entry other than {index}@{term}"));
         }
     }
     None

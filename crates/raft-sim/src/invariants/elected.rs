@@ -29,8 +29,8 @@ impl Invariant for ElectedByMajority {
         }
         let term = node.term();
         let members = node.membership();
-        // A node that is not a voter may lead if the voters lack entries that it has. Its own vote
-        // does not count then.
+        // A non-voter may lead if it has entries that the voters are missing. Its own vote then
+        // does not count.
         let nobody = BTreeSet::new();
         let votes = self.votes.get(&leadership).unwrap_or(&nobody);
         if has_quorum(members, |id| id == view.id || votes.contains(&id)) {

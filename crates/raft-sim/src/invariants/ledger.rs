@@ -1,5 +1,4 @@
-//! The common knowledge about all nodes: the log of all entries that were ever committed, and the
-//! data that each disk must hold.
+//! The ground truth about all nodes: every entry ever committed, and each disk's expected contents.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,21 +21,20 @@ pub struct Committed {
     pub in_term: Term,
 }
 
-/// The common knowledge about all nodes.
+/// The ground truth about all nodes.
 #[derive(Clone, Debug)]
 pub struct Ledger {
     /// All entries that were ever committed. Entry `i` is at position `i - 1`.
     committed: Vec<Committed>,
-    /// The last index that was taken over from a former cluster. The disks of that cluster do not
-    /// count any more.
+    /// The last index inherited from a former cluster, whose disks no longer count.
     inherited: Index,
-    /// The committed memberships, ascending, beginning with the cluster's first membership.
+    /// The committed memberships in log order, starting with the initial one.
     memberships: Vec<(LogId, Membership)>,
     /// Memberships that a node has appended and that may still be committed.
     appended: BTreeMap<LogId, Membership>,
-    /// The data that each disk must hold.
+    /// Each disk's expected contents.
     pub disks: BTreeMap<NodeId, DiskModel>,
-    /// The members whose disk is gone, and the data that it held. The cluster must never count on
+    /// The members that lost their disks, and what those disks held. The cluster must never rely on
     /// these members again.
     pub lost: BTreeMap<NodeId, (MemberId, DiskModel)>,
     /// The nodes whose disk was replaced since they were last members.
@@ -45,7 +43,7 @@ pub struct Ledger {
     wiped: BTreeSet<NodeId>,
 }
 
-/// The data that the first node of a new cluster has taken over from an old cluster.
+/// The data that a new cluster's first node inherited from the old cluster.
 #[derive(Clone, Debug)]
 pub struct RecoveredState {
     /// The node.
@@ -57,7 +55,7 @@ pub struct RecoveredState {
     pub disk: DiskModel,
 }
 
-/// The data that a disk must hold, according to the jobs of the log's writer and its reports.
+/// A disk's expected contents, according to the WAL writer's jobs and completions.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DiskModel {
     /// The term.
@@ -66,16 +64,16 @@ pub struct DiskModel {
     pub vote: Option<NodeId>,
     /// The known members and their incarnations.
     pub peers: BTreeMap<MemberId, Incarnation>,
-    /// The newest snapshot that the log names.
+    /// The latest snapshot referenced by the WAL.
     pub snapshot: Option<LogId>,
     /// The term and the checksum of each entry.
     pub entries: BTreeMap<Index, (Term, u64)>,
-    /// The contents of the disk if an interrupted write has succeeded after all.
+    /// The disk contents if an interrupted write succeeded after all.
     pub perhaps: Option<Box<DiskModel>>,
 }
 
 impl Ledger {
-    /// A ledger without any entries.
+    /// Creates an empty ledger.
     pub fn new(ids: &[NodeId], bootstrap: &Membership) -> Self {
         Self {
             committed: Vec::new(),
@@ -89,7 +87,7 @@ impl Ledger {
         }
     }
 
-    /// Begins with the data from a former cluster and with these members.
+    /// Initialises the ledger with a former cluster's data and these members.
     pub(super) fn inherit(&mut self, members: &Membership, recovered_state: RecoveredState) {
         let RecoveredState { node, entries, disk } = recovered_state;
         let last = entries.last().map(|entry| entry.id).unwrap_or_default();
@@ -101,19 +99,19 @@ impl Ledger {
         self.disks.insert(node, disk);
     }
 
-    /// The committed memberships, ascending, beginning with the cluster's first membership.
+    /// The committed memberships in log order, starting with the initial one.
     pub fn memberships(&self) -> &[(LogId, Membership)] {
         &self.memberships
     }
 
     /// The last committed membership.
     pub fn membership(&self) -> &Membership {
-        let (_, membership) = self.memberships.last().expect("the first one is always there");
+        let (_, membership) = self.memberships.last().expect("the initial membership exists");
         membership
     }
 
-    /// All memberships that may decide something from now on: the last committed membership, and
-    /// the memberships that may follow it.
+    /// All memberships that may form a quorum from now on: the last committed one, and its possible
+    /// successors.
     pub fn possible(&self) -> impl Iterator<Item = &Membership> {
         std::iter::once(self.membership()).chain(self.appended.values())
     }
@@ -141,8 +139,7 @@ impl Ledger {
         self.wiped.contains(&id)
     }
 
-    /// Notes that an empty disk replaces a node's disk. The node may be a member or a former
-    /// member.
+    /// Records that the disk of a current or former member was wiped.
     pub fn wipe(&mut self, id: NodeId) {
         let disk = std::mem::take(self.disk(id));
         self.renewed.insert(id);
@@ -156,7 +153,7 @@ impl Ledger {
         }
     }
 
-    /// Notes that a node has appended this membership.
+    /// Records that a node has appended this membership.
     pub(super) fn on_membership(&mut self, id: LogId, membership: &Membership) {
         if self.commit() < id.index {
             self.appended.insert(id, membership.clone());
@@ -179,7 +176,7 @@ impl Ledger {
         &self.committed
     }
 
-    /// The last index that was taken over from a former cluster.
+    /// The last index inherited from a former cluster.
     pub(super) fn inherited(&self) -> Index {
         self.inherited
     }
@@ -194,7 +191,7 @@ impl Ledger {
         self.disks.entry(id).or_default()
     }
 
-    /// Adds the entries that this node is the first to know as committed.
+    /// Adds the entries that this node is the first to commit.
     pub(super) fn on_turn(&mut self, view: &View<'_>) -> Result<(), String> {
         let node = view.node();
         while self.commit() < node.commit_index() {
@@ -236,7 +233,7 @@ pub fn has_quorum(membership: &Membership, holds: impl Fn(NodeId) -> bool) -> bo
 }
 
 impl DiskModel {
-    /// Notes that the disk begins these writes.
+    /// Records that these writes have started.
     pub fn begin(&mut self, persists: &[Persist]) {
         let mut after = Self { perhaps: None, ..self.clone() };
         for persist in persists {
@@ -245,7 +242,7 @@ impl DiskModel {
         self.perhaps = Some(Box::new(after));
     }
 
-    /// Notes that the writes are durable.
+    /// Records that the writes are durable.
     pub fn finish(&mut self) {
         if let Some(after) = self.perhaps.take() {
             *self = *after;
@@ -269,8 +266,7 @@ impl DiskModel {
         }
         if let Some(compact) = &persist.compact {
             self.entries = self.entries.split_off(&compact.first_kept);
-            // A compaction with an older snapshot than the snapshot that the same write installed
-            // changes nothing.
+            // Compaction does not replace a newer snapshot installed by the same write.
             self.snapshot = self.snapshot.max(Some(compact.snapshot.last));
         }
         if let Some(from) = persist.truncate_from {

@@ -1,6 +1,8 @@
 //! Log matching (§5.3): if two logs hold an entry with the same index and term, they are identical
-//! up to that entry. By induction, this is true if an index and a term always belong to the same
-//! payload after the same preceding entry. The check tests this for each entry of each node.
+//! up to that entry.
+//!
+//! By induction, this holds if an index and a term always determine the payload and the preceding
+//! entry. That is checked for every entry on every node.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Counts the marks that the ledger reveals, mostly the kinds of committed membership changes.
+//! Counts the coverage marks derived from the ledger, mostly types of committed membership changes.
 
 use std::collections::BTreeSet;
 
@@ -7,15 +7,15 @@ use raft_core::{LogId, NodeId, RoleName};
 use super::{Ledger, View, has_quorum};
 use crate::sometimes::{Mark, Sometimes};
 
-/// Counts the events behind the memberships that were committed since the ledger had `known` of
-/// them. The node in `view` is the node that committed them.
+/// Counts the marks for the memberships committed after the first `known`. `view` is the node that
+/// committed them.
 pub(super) fn count(ledger: &Ledger, known: usize, view: &View<'_>, marks: &mut Sometimes) {
     let node = view.node();
     let next = ledger.commit().next();
     if node.role() == RoleName::Leader
         && node.commit_index() == ledger.commit()
         && let Some(id) = node.id_at(next).filter(|id| id.term < node.term())
-        && has_quorum(node.membership(), |it| ledger.attests(node.membership(), it, id))
+        && has_quorum(node.membership(), |voter| ledger.attests(node.membership(), voter, id))
     {
         marks.hit(Mark::HeldNotCommitted);
     }
@@ -60,12 +60,12 @@ pub(super) fn count(ledger: &Ledger, known: usize, view: &View<'_>, marks: &mut 
 /// Finds joint configurations that only one half has accepted.
 #[derive(Default)]
 pub(super) struct Halves {
-    /// The configuration that a majority of one half holds, but no majority of the other half.
+    /// The configuration that has a majority in one half, but not in the other.
     waiting: Option<LogId>,
 }
 
 impl Halves {
-    /// Looks at a node after a turn.
+    /// Inspects a node after a turn.
     pub(super) fn count(&mut self, ledger: &Ledger, view: &View<'_>, marks: &mut Sometimes) {
         let node = view.node();
         let members = view.node().membership();

@@ -1,5 +1,5 @@
-//! Values that never decrease: term, commit index and applied index of a process, and, across its
-//! restarts, the term in which it has replied.
+//! Monotonicity: a process's term, commit index and applied index never decrease. Nor does the term
+//! of a node's replies, even across restarts.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::{Invariant, Ledger, Life, View};
 pub(super) struct Monotony {
     /// The term, commit index and applied index of each process after its last turn.
     last: BTreeMap<NodeId, (Life, [u64; 3])>,
-    /// The latest term in which each node has promised something, for each of its disks.
+    /// The latest term in which each node has made a promise, per incarnation.
     promised: BTreeMap<(NodeId, Incarnation), Term>,
 }
 

@@ -1,7 +1,8 @@
-//! Memberships change in steps that cannot split the cluster (§6). Voters change through a joint
-//! configuration, only one change happens at a time, and a leader begins none before it has
-//! committed an entry of its own term. A member that stays keeps its membership entry, and a new
-//! member gets a new entry.
+//! Membership changes cannot cause split brain (§6).
+//!
+//! Voters change through joint consensus, one change at a time, and only after the leader has
+//! committed an entry in its own term. An existing member keeps its membership entry, and a new
+//! member gets a new one.
 
 use raft_core::{Index, LogId, Membership, Payload, RoleName};
 
@@ -37,7 +38,7 @@ impl Invariant for OneStep {
                 None => seat.since == id,
             };
             if !is_correct {
-                return fault("a member has a wrong membership entry");
+                return fault("a member has the wrong membership entry");
             }
         }
         if node.role() != RoleName::Leader || node.term() != id.term {
@@ -52,7 +53,7 @@ impl Invariant for OneStep {
         if has_committed_in_term {
             Ok(())
         } else {
-            fault("no entry of the leader's term is committed")
+            fault("the leader has not committed an entry in its term")
         }
     }
 }

@@ -1,5 +1,5 @@
-//! A leader commits by counting replicas only for entries of its own term. An entry of an earlier
-//! term may still be lost although a majority holds it (§5.4.2, Figure 8).
+//! A leader commits only entries from its own term by counting replicas. An entry from an earlier
+//! term may be lost even if a quorum holds it (§5.4.2, Figure 8).
 
 use std::collections::BTreeMap;
 
@@ -9,8 +9,7 @@ use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct OwnTerm {
-    /// The nodes that led after their last turn, each with its process, its term and its commit
-    /// index.
+    /// The process, term and commit index of each node that was leader after its last turn.
     led: BTreeMap<NodeId, (Life, Term, Index)>,
 }
 

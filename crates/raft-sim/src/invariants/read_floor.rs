@@ -1,5 +1,5 @@
-//! A read sees every entry that was committed on any node before the read began (§8). So a deposed
-//! leader serves no reads.
+//! No stale reads: a read sees every entry committed on any node before it started (§8). A deposed
+//! leader therefore cannot serve reads.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use super::{Invariant, Ledger};
 
 #[derive(Default)]
 pub(super) struct ReadFloor {
-    /// The commit index at the time when each read reached its node.
+    /// The commit index when each read reached its node.
     floors: BTreeMap<Token, Index>,
 }
 
@@ -27,7 +27,7 @@ impl Invariant for ReadFloor {
         let Some(floor) = self.floors.remove(&answer.token) else { return Ok(()) };
         match &answer.outcome {
             Outcome::Read { applied, .. } if *applied < floor => {
-                Err(format!("a read shows {applied}, but {floor} was committed before it began"))
+                Err(format!("a read saw {applied}, but {floor} was committed before it started"))
             }
             _ => Ok(()),
         }

@@ -1,5 +1,5 @@
-//! Rights never go back. If a node restarts with older users than it had applied before, its log
-//! must contain an unapplied change of rights, so that the node knows its users to be outdated.
+//! Permissions never regress. If a node restarts with older auth state than it had applied, its log
+//! must contain an unapplied permission change, so that it knows that the state is stale.
 
 use std::collections::BTreeMap;
 
@@ -8,12 +8,13 @@ use raft_replica::OpenReport;
 
 use super::{Invariant, Ledger, View};
 
-/// The revision of the users, and whether authentication is enabled. Enabling it keeps the revision.
+/// The auth revision, and whether authentication is enabled. Enabling it does not change the
+/// revision.
 type Users = (u64, bool);
 
 #[derive(Default)]
 pub(super) struct Rights {
-    /// The newest users that each node has applied, for each of its disks.
+    /// The latest auth state that each node has applied, per incarnation.
     applied: BTreeMap<(NodeId, Incarnation), Users>,
 }
 
@@ -39,7 +40,7 @@ impl Invariant for Rights {
         let now = users_of(view);
         if now < before && !view.replica.has_unapplied_rights() {
             return Err(format!(
-                "{} would decide by the users {now:?}, but had applied {before:?}",
+                "{} would use auth state {now:?}, but had applied {before:?}",
                 view.id
             ));
         }
@@ -47,8 +48,8 @@ impl Invariant for Rights {
     }
 }
 
-/// The users of the second store. A missing store counts as one with the first revision of the
-/// users, because any write creates such a store, even without a change of the users.
+/// The second store's auth state. A missing store counts as auth revision 1, because any write
+/// creates such a store, even without an auth change.
 fn users_of(view: &View<'_>) -> Users {
     view.replica.machine().auth().map_or((1, false), |auth| (auth.revision(), auth.is_enabled()))
 }

@@ -1,6 +1,5 @@
-//! State-machine safety (§5.4.3): a committed entry stays the same on every node for ever, nodes
-//! apply only committed entries, and nodes that have applied the same number of entries have equal
-//! states.
+//! State machine safety (§5.4.3): a committed entry never changes on any node, nodes apply only
+//! committed entries, and nodes with the same applied index have the same state.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +11,7 @@ use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
 pub(super) struct StateMachineSafety {
-    /// For each applied index, the hash of the state and the digest of the state machine.
+    /// The state hash and state machine digest at each applied index.
     states: BTreeMap<Index, (u64, Option<u64>)>,
     /// The index up to which the committed entries of each process have been compared.
     compared: BTreeMap<NodeId, (Life, Index)>,
@@ -53,7 +52,7 @@ impl Invariant for StateMachineSafety {
             return Err(format!("{} applied {}, which is not committed", view.id, status.applied));
         }
         if view.replica.is_loading() {
-            return Ok(()); // The node has freed its state, and answers no read.
+            return Ok(()); // The node has freed its state, and is not serving reads.
         }
         let state = (status.state_hash, view.replica.machine().digest());
         let known = *self.states.entry(status.applied).or_insert(state);

@@ -1,5 +1,5 @@
-//! A node votes only for a candidate whose log is at least as up to date as its own: the last term
-//! is later, or it is the same term and the log is at least as long (§5.4.1).
+//! The election restriction (§5.4.1): a node votes only for a candidate whose log is at least as up
+//! to date as its own. The last term must be later, or equal with a log at least as long.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,10 +25,10 @@ impl Invariant for VoteUpToDate {
     fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
         let node = view.node();
         let end = (view.life, node.last());
-        // A node that received the vote request late may have heard the new leader in the same turn
-        // and received its entries.
+        // A node that received the RequestVote late may have received entries from the new leader
+        // in the same turn.
         let grew = self.ends.insert(view.id, end) != Some(end);
-        let Some(candidate) = node.vote().filter(|&it| it != view.id) else { return Ok(()) };
+        let Some(candidate) = node.vote().filter(|&vote| vote != view.id) else { return Ok(()) };
         if !self.examined.insert((node.term(), view.id)) {
             return Ok(());
         }

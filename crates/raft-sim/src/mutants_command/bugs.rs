@@ -1,4 +1,4 @@
-//! The list of deliberate bugs, from the files in `mutants/`.
+//! Loads the mutant definitions from `mutants/`.
 
 use std::path::Path;
 use std::{fmt, io};
@@ -7,32 +7,32 @@ use serde::Deserialize;
 
 use super::copy::source_text;
 
-/// A plausible bug.
+/// A plausible, deliberate bug.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Bug {
     pub(super) name: String,
-    /// What must find the bug.
+    /// The tests that must find the mutant.
     pub(super) found_by: Vec<Finder>,
     pub(super) places: Vec<SourceChange>,
 }
 
-/// A change of the source code.
+/// A source code edit.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SourceChange {
     /// The path of the file in the source tree.
     pub(super) file: String,
-    /// A text that the file contains exactly once. White space does not count.
+    /// Text that occurs exactly once in the file, ignoring whitespace.
     pub(super) find: String,
     pub(super) replace: String,
 }
 
-/// A test that finds bugs.
+/// A test that finds mutants.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(try_from = "String")]
 pub(super) enum Finder {
-    /// Runs of whole clusters, each from a seed.
+    /// Seeded simulations of whole clusters.
     Simulation,
     /// `raft-sim explore` with these arguments.
     Explore(String),
@@ -70,17 +70,17 @@ impl fmt::Display for Finder {
     }
 }
 
-/// The files of the list, in the order in which the command looks for the bugs.
+/// The definition files, in the order in which their mutants run.
 const FILES: [&str; 8] =
     ["elections", "replication", "clients", "reads", "members", "storage", "revisions", "users"];
 
-/// All bugs.
+/// All mutants.
 pub(super) fn all() -> io::Result<Vec<Bug>> {
     let files: Vec<Vec<Bug>> = FILES.into_iter().map(read).collect::<io::Result<_>>()?;
     Ok(files.into_iter().flatten().collect())
 }
 
-/// Code that the copy contains for several bugs.
+/// Support code shared by several mutants.
 pub(super) fn additions() -> io::Result<Vec<SourceChange>> {
     read("additions")
 }

@@ -1,20 +1,22 @@
-//! Turns deliberate bugs into choices at run time. A function with bugs gets a body for each of
-//! them. So a bug is a plain change of the text, whatever kind of code it changes.
+//! Mutant schemata: compiles in all mutants, and selects one at run time.
+//!
+//! A mutated function has one body per mutant, so a mutant is a plain text replacement, whatever
+//! code it changes.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 use super::bugs::SourceChange;
 
-/// Returns the text of a file in which each of these bugs can be switched on. `switch` is the
-/// expression for the number of the bug that is switched on.
+/// Rewrites a file so that each of these mutants can be enabled. `switch` is an expression that
+/// yields the enabled mutant's number.
 pub(super) fn with_choices(
     text: &str,
     bugs: &[(usize, &SourceChange)],
     switch: &str,
 ) -> Result<String, String> {
     let bodies = bodies(text);
-    // The changes in each body, by bug.
+    // The edits to each body, by mutant.
     let mut changed: BTreeMap<usize, BTreeMap<usize, Vec<Edit<'_>>>> = BTreeMap::new();
     for &(number, place) in bugs {
         let range = locate(text, &place.find)?;
@@ -26,7 +28,7 @@ pub(super) fn with_choices(
     }
     let mut result = text.to_owned();
     for (body, bugs) in changed.into_iter().rev() {
-        let body = bodies.get(body).cloned().expect("it was found");
+        let body = bodies.get(body).cloned().expect("the body was found above");
         let right = &text[body.clone()];
         let mut arms = Vec::new();
         for (number, changes) in bugs {
@@ -39,19 +41,19 @@ pub(super) fn with_choices(
     Ok(result)
 }
 
-/// Replaces the text of a place in a whole file.
+/// Applies a single edit to a whole file.
 pub(super) fn replace(text: &str, place: &SourceChange) -> Result<String, String> {
     change(text, 0, vec![(locate(text, &place.find)?, &place.replace)])
 }
 
-/// A part of a file, and its replacement.
+/// A range in a file, and its replacement.
 type Edit<'a> = (Range<usize>, &'a str);
 
-/// Changes a text that begins at `start` in its file.
+/// Edits text that starts at offset `start` in its file.
 fn change(text: &str, start: usize, mut changes: Vec<Edit<'_>>) -> Result<String, String> {
     changes.sort_by_key(|(range, _)| range.start);
     if changes.windows(2).any(|pair| matches!(pair, [(a, _), (b, _)] if b.start < a.end)) {
-        return Err("two places of the same bug overlap".to_owned());
+        return Err("two edits in the same mutant overlap".to_owned());
     }
     let mut result = text.to_owned();
     for (range, new) in changes.into_iter().rev() {
@@ -60,15 +62,14 @@ fn change(text: &str, start: usize, mut changes: Vec<Edit<'_>>) -> Result<String
     Ok(result)
 }
 
-/// Finds the only occurrence of `wanted`. White space does not count, so the format of the code
-/// does not matter.
+/// Finds the only occurrence of `wanted`. Whitespace is ignored, so formatting does not matter.
 fn locate(text: &str, wanted: &str) -> Result<Range<usize>, String> {
-    // The text without white space, and where each of its bytes is in the text.
+    // The text without whitespace, and the original offset of each byte.
     let mut dense = String::new();
     let mut positions = Vec::new();
-    for (at, it) in text.char_indices().filter(|(_, it)| !it.is_whitespace()) {
-        dense.push(it);
-        positions.extend(at..at + it.len_utf8());
+    for (at, character) in text.char_indices().filter(|(_, character)| !character.is_whitespace()) {
+        dense.push(character);
+        positions.extend(at..at + character.len_utf8());
     }
     let wanted_dense: String = wanted.split_whitespace().collect();
     let mut found = dense.match_indices(&wanted_dense).map(|(at, _)| at);
@@ -83,8 +84,8 @@ fn locate(text: &str, wanted: &str) -> Result<Range<usize>, String> {
     }
 }
 
-/// The bodies of all functions with several lines, except functions within functions. The text has
-/// rustfmt's format: the end of a body is indented like the line with `fn`.
+/// The bodies of all multi-line functions, except nested ones. Assumes rustfmt formatting: the
+/// closing brace is indented like the `fn` line.
 fn bodies(text: &str) -> Vec<Range<usize>> {
     enum Inside {
         Nothing,
@@ -121,7 +122,7 @@ fn bodies(text: &str) -> Vec<Range<usize>> {
     bodies
 }
 
-/// Whether a function begins in this line.
+/// Whether a function starts on this line.
 fn is_function(code: &str) -> bool {
     !code.starts_with("//") && code.split_whitespace().any(|word| word == "fn")
 }

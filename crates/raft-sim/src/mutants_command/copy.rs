@@ -1,5 +1,5 @@
-//! The copy of the source tree that contains the deliberate bugs. It is in the target directory,
-//! and keeps its builds for the next time.
+//! The mutated copy of the source tree. It lives in the target directory, and caches its builds
+//! between runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
@@ -10,8 +10,8 @@ use std::{fs, io};
 use super::bugs::{Bug, Finder, additions};
 use super::choices::{replace, with_choices};
 
-/// The crates that get the module `deliberate_bug`, which says which bug is switched on. All other
-/// crates with bugs use the module in raft-core.
+/// The crates that receive the `deliberate_bug` module, which selects the mutant. All other mutated
+/// crates use the one in raft-core.
 const SWITCHES: [&str; 2] = ["crates/raft-core/src/", "crates/raft-kv/src/"];
 
 /// A copy of the source tree.
@@ -28,7 +28,7 @@ impl Copy {
         let target = std::env::var_os("CARGO_TARGET_DIR");
         let target = std::path::absolute(target.map_or(source.join("target"), PathBuf::from))?;
         let root = target.join("mutants-source");
-        // With a common target directory, cargo would take the copy's crates for the originals.
+        // With a shared target directory, cargo would mistake the copy's crates for the originals.
         let copy = Self { target: root.join("target"), root };
         let changed = changed_files(bugs)?;
         let mut names = BTreeSet::new();
@@ -50,7 +50,7 @@ impl Copy {
         Ok(copy)
     }
 
-    /// Writes a file if its content is new, so that cargo builds nothing in vain.
+    /// Writes a file only if it has changed, to avoid needless rebuilds.
     fn put(&self, name: &Path, content: &[u8]) -> io::Result<()> {
         let path = self.root.join(name);
         if fs::read(&path).is_ok_and(|old| old == content) {
@@ -60,7 +60,7 @@ impl Copy {
         fs::write(path, content)
     }
 
-    /// Builds the simulator, and all tests that find bugs.
+    /// Builds the simulator, and all tests that must find mutants.
     pub(super) fn build(&self, finders: &BTreeSet<Finder>) -> io::Result<()> {
         self.cargo("build", &["--package", "raft-sim"])?;
         let targets: BTreeSet<_> =
@@ -90,14 +90,14 @@ impl Copy {
         command
     }
 
-    /// The simulator of the copy, with this bug.
+    /// The copy's simulator, with this mutant enabled.
     pub(super) fn simulator(&self, bug: Option<&str>) -> Command {
         let mut command = Command::new(self.target.join("mutants/raft-sim"));
         command.env("RAFT_MUTANT", bug.unwrap_or_default());
         command
     }
 
-    /// The test that a finder names, with this bug.
+    /// The test that a finder specifies, with this mutant enabled.
     pub(super) fn test(&self, finder: &Finder, bug: Option<&str>) -> Option<Command> {
         let (target, name) = test_of(finder)?;
         let mut command = self.cargo_command("test");
@@ -107,7 +107,7 @@ impl Copy {
     }
 }
 
-/// The arguments of cargo for the program that contains a test, and the name of the test.
+/// The cargo arguments that select a test's binary, and the test name.
 fn test_of(finder: &Finder) -> Option<(Vec<&str>, String)> {
     match finder {
         Finder::Simulation | Finder::Explore(_) => None,
@@ -123,7 +123,7 @@ fn source() -> io::Result<PathBuf> {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize()
 }
 
-/// The text of a file in the source tree. An error message contains the name of the file.
+/// Reads a file in the source tree. Errors include the file name.
 pub(super) fn source_text(name: &Path) -> io::Result<String> {
     let named = |error| io::Error::other(format!("{}: {error}", name.display()));
     fs::read_to_string(source()?.join(name)).map_err(named)
@@ -161,7 +161,7 @@ pub(super) fn changed_files(bugs: &[Bug]) -> io::Result<BTreeMap<PathBuf, String
     Ok(files)
 }
 
-/// Collects the paths of all files in `dir`, except hidden files and builds.
+/// Collects the paths of all files in `dir`, except hidden files and build output.
 fn collect(root: &Path, dir: &Path, names: &mut BTreeSet<PathBuf>) -> io::Result<()> {
     for entry in fs::read_dir(root.join(dir))? {
         let entry = entry?;

@@ -1,4 +1,4 @@
-//! The actions of a plan: faults and commands of the operator.
+//! Plan actions: faults and operator commands.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -17,7 +17,7 @@ pub enum Who {
     Node(NodeId),
 }
 
-/// The kinds of membership changes.
+/// The types of membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeKind {
     /// Adds a learner.
@@ -28,18 +28,18 @@ pub enum ChangeKind {
     Remove,
     /// Removes the leader.
     RemoveLeader,
-    /// Makes a learner a voter.
+    /// Promotes a learner to voter.
     Promote,
-    /// Makes a voter a learner.
+    /// Demotes a voter to learner.
     Demote,
-    /// Replaces a voter by a new voter.
+    /// Replaces a voter with a new one.
     Replace,
     /// Changes to an arbitrary membership.
     Anything,
 }
 
 impl ChangeKind {
-    /// All kinds.
+    /// All variants.
     pub const ALL: &[Self] = &[
         Self::AddLearner,
         Self::AddVoter,
@@ -54,7 +54,7 @@ impl ChangeKind {
 
 macro_rules! acts {
     ($($(#[doc = $doc:expr])+ $name:ident = $word:literal { $($field:ident: $type:ty,)+ },)+) => {
-        /// An action of a plan.
+        /// An action in a plan.
         #[derive(Clone, Debug, PartialEq, Eq)]
         #[expect(missing_docs, reason = "the fields are explained with the variant")]
         pub enum Act {
@@ -90,7 +90,7 @@ macro_rules! acts {
                         }
                     })+
                     Some(other) => Err(format!("unknown action `{other}`")),
-                    None => Err("the action is missing".to_owned()),
+                    None => Err("missing action".to_owned()),
                 }
             }
         }
@@ -98,56 +98,57 @@ macro_rules! acts {
 }
 
 acts! {
-    /// The power of a machine fails, for this time.
+    /// A machine loses power for this long.
     Power = "power" { who: Who, down: Span, },
-    /// A process is killed, and starts again after this time.
+    /// A process is killed, and restarts after this downtime.
     Kill = "kill" { who: Who, down: Span, },
-    /// All processes end at once, each in a different way and for a different time.
+    /// All processes crash simultaneously, each with a random failure mode and downtime.
     AllDown = "all-down" { salt: Salt, },
-    /// After this many more changes of its disk, the power of a machine fails or its process ends.
+    /// After this many more disk changes, a machine loses power or its process crashes.
     Fuse = "fuse" { who: Who, changes: u64, },
-    /// The next sync of a file fails, and no later sync writes its data. `stays` says whether the
-    /// data can still be read until the power fails.
+    /// The next file fsync fails, and no later fsync writes its data. If `stays` is set, the data
+    /// is readable until the power fails.
     SyncError = "sync-error" { who: Who, stays: bool, },
-    /// After this many more changes of a disk, a change fails.
+    /// A disk change fails after this many more succeed.
     WriteError = "write-error" { who: Who, after: u64, },
-    /// After this many more reads of a disk, a read fails.
+    /// A disk read fails after this many more succeed.
     ReadError = "read-error" { who: Who, after: u64, },
-    /// Only this many more bytes fit on a disk, for this time.
+    /// A disk temporarily has only this many free bytes.
     Full = "full" { who: Who, room: u64, lasts: Span, },
-    /// A bit flips on the disk of a stopped node, if the other nodes can do without this disk.
+    /// A bit flips on a stopped node's disk, if the cluster can tolerate losing that disk.
     Rot = "rot" { who: Who, salt: Salt, },
-    /// A disk is lost for good, if the other nodes can do without it. The machine continues with a
+    /// A disk is permanently lost, if the cluster can tolerate that. The machine continues with a
     /// new disk.
     DiskLost = "disk-lost" { who: Who, down: Span, },
     /// A process is paused.
     Pause = "pause" { who: Who, lasts: Span, },
-    /// The network separates these nodes from all other nodes.
+    /// These nodes are partitioned from all others.
     Partition = "partition" { side: BTreeSet<NodeId>, lasts: Span, },
-    /// A node is cut off from all other nodes, in both directions.
+    /// A node is isolated from all others, in both directions.
     CutOff = "cut-off" { who: Who, lasts: Span, },
     /// All messages from one node to the other are lost.
     Cut = "cut" { from: Who, to: Who, lasts: Span, },
-    /// All messages from and to a node wait.
+    /// All messages to and from a node are held back.
     Clog = "clog" { who: Who, lasts: Span, },
-    /// A disk takes this many times as long as usual.
+    /// A disk slows down by this factor.
     Slow = "slow" { who: Who, times: u64, lasts: Span, },
-    /// A disk completes no operation.
+    /// A disk stalls.
     Stall = "stall" { who: Who, lasts: Span, },
-    /// A second process runs on a copy of a node's disk at another address, for the time `lasts`.
-    /// The original process is stopped for the time `down`, or continues if that is 0.
+    /// A second process runs on a copy of a node's disk at another address, for `lasts`. The
+    /// original process is stopped for `down`, or keeps running if that is 0.
     Copy = "copy" { who: Who, down: Span, lasts: Span, },
-    /// A majority is lost for good, and the operator founds a new cluster from this node's data.
+    /// The quorum is permanently lost, and the operator bootstraps a new cluster from this node's
+    /// data.
     FoundAnew = "found-anew" { who: Who, salt: Salt, },
-    /// A node is told that a process is gone, although it is not.
+    /// A node is falsely notified that a peer is down.
     FalseHint = "false-hint" { told: Who, of: Who, },
-    /// The operator asks for a membership change. The details depend on the current membership.
+    /// The operator requests a membership change. The details depend on the current membership.
     Wish = "wish" { kind: ChangeKind, salt: Salt, },
-    /// The operator asks for another leader.
+    /// The operator requests a leadership transfer.
     Lead = "lead" { salt: Salt, },
-    /// The operator asks for the newest rules of the state machine.
+    /// The operator requests an upgrade to the latest state machine version.
     Upgrade = "upgrade" { salt: Salt, },
-    /// The operator switches off a machine that is not a member.
+    /// The operator powers off a machine that is not a member.
     PutAway = "put-away" { salt: Salt, },
 }
 

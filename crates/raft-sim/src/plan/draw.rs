@@ -1,4 +1,4 @@
-//! Draws the plan of a seed.
+//! Generates a plan from a seed.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use crate::rng::Rng;
 use crate::scenario::{Fault, Scenario};
 use crate::word::{Salt, Span};
 
-/// The operator's requests. Frequent requests are in the list several times.
+/// The operator's requests, weighted by repetition.
 const CHANGE_KINDS: &[ChangeKind] = &[
     ChangeKind::AddLearner,
     ChangeKind::AddVoter,
@@ -25,12 +25,12 @@ const CHANGE_KINDS: &[ChangeKind] = &[
 ];
 
 impl Plan {
-    /// Draws the plan for `seed`.
+    /// Generates the plan for `seed`.
     pub fn draw(seed: u64) -> Self {
         Self::of(Scenario::draw(seed))
     }
 
-    /// Draws the plan for a scenario, from the scenario's seed.
+    /// Generates the plan for a scenario, from the scenario's seed.
     pub fn of(scenario: Scenario) -> Self {
         let mut nemesis = Rng::stream(scenario.seed, "nemesis");
         let mut acts = Vec::new();
@@ -67,7 +67,7 @@ fn draw_faults(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
         .faults
         .iter()
         .copied()
-        .filter(|it| !it.is_constant() && !it.is_singular())
+        .filter(|fault| !fault.is_constant() && !fault.is_singular())
         .collect();
     if classes.is_empty() {
         return;
@@ -138,7 +138,7 @@ fn draw_fault(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) 
     })
 }
 
-/// Draws the faults that concern a disk or a cluster as a whole.
+/// Generates the faults that affect an entire disk or cluster.
 fn draw_singular_faults(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "singular acts");
     let ids = scenario.ids();
@@ -155,14 +155,14 @@ fn draw_singular_faults(scenario: &Scenario, acts: &mut Vec<Planned>) {
         let who = Who::Node(rng.pick(&ids));
         let salt = Salt(rng.draw());
         acts.push(Planned { at, act: Act::FoundAnew { who, salt } });
-        // The survivor may have missed the last entries of the other nodes.
+        // The survivor may have missed the latest entries.
         let lasts = Span(rng.between(0, 1_000_000));
         let since = Span(at.0.saturating_sub(lasts.0));
         acts.push(Planned { at: since, act: Act::CutOff { who, lasts } });
     }
 }
 
-/// Clogs some nodes in turn, and releases them in any order.
+/// Swizzle-clogging: clogs some nodes one by one, and unclogs them in random order.
 fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
     let some: BTreeSet<NodeId> = ids.iter().copied().filter(|_| rng.chance(600)).collect();
     let mut at_us = at_us;
@@ -175,7 +175,7 @@ fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
     }
 }
 
-/// Draws the upgrades of the level and of the state machine.
+/// Generates the format and state machine version upgrades.
 fn draw_upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "upgrades");
     let is_needed = scenario.level < raft_replica::LEVEL_MAX || scenario.workload.has_revisions;

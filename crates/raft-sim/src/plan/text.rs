@@ -1,5 +1,5 @@
-//! The text form of plans: a line with the version, a line for each setting of the scenario, and a
-//! line for each action. A `#` begins a comment.
+//! The plan file format: a version line, then one line per scenario setting and one per action. A
+//! `#` starts a comment.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,7 +8,7 @@ use super::{Plan, Planned, Recovery};
 use crate::scenario::Scenario;
 use crate::word::{Salt, Span, Word};
 
-/// The first line. A plan with another version has another meaning.
+/// The first line. Other versions have different semantics.
 const VERSION: &str = "raft-sim plan 1";
 
 impl fmt::Display for Plan {
@@ -49,7 +49,7 @@ impl FromStr for Plan {
             match name {
                 "at" => acts.push(planned(rest).map_err(on_line)?),
                 "recover" if recovery.is_some() => {
-                    return Err(on_line("`recover` is repeated".to_owned()));
+                    return Err(on_line("duplicate `recover`".to_owned()));
                 }
                 "recover" => recovery = Some(read_recovery(rest).map_err(on_line)?),
                 name => settings.push((number, name, rest)),
@@ -57,7 +57,7 @@ impl FromStr for Plan {
         }
         let scenario = Scenario::with_settings(settings)?;
         if !acts.is_sorted_by_key(|planned| planned.at) {
-            return Err("the actions are not in the order of their times".to_owned());
+            return Err("the actions are not sorted by time".to_owned());
         }
         let recovery = recovery.ok_or("`recover` is missing")?;
         Ok(Self { scenario, acts, recovery })

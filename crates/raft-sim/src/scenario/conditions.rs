@@ -1,4 +1,4 @@
-//! Harmless conditions that begin after the faults, and last until the end of a run.
+//! Benign conditions that start after the fault phase, and persist until the end of a run.
 
 use raft_core::Config;
 
@@ -6,23 +6,23 @@ use super::Scenario;
 use crate::network::NEAR_US;
 use crate::rng::Rng;
 
-/// The duration of a write to a disk that is not slow, and the time until a replica hears of it.
+/// The write latency of a fast disk, and the delay before the replica is notified.
 const FAST_US: u64 = 100;
 
 /// The number of entries between two snapshots while the conditions last.
 pub(crate) const SNAPSHOT_ENTRIES: u64 = 30;
 
-/// Distance and slow disks. By default, a run has neither.
+/// WAN latency and slow disks. By default, a run has neither.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Conditions {
-    /// The time that every message between two nodes takes in addition.
+    /// The latency added to every peer message.
     pub(crate) distance_us: u64,
-    /// The time that every write to a disk takes in addition.
+    /// The latency added to every disk write.
     pub(crate) slowness_us: u64,
 }
 
 impl Conditions {
-    /// Whether the run has a condition.
+    /// Whether any condition is enabled.
     pub(crate) fn exist(self) -> bool {
         self != Self::default()
     }
@@ -32,14 +32,14 @@ impl Conditions {
         2 * (self.distance_us + NEAR_US)
     }
 
-    /// The longest time until a replica hears that a write is done, if the disk was idle.
+    /// The maximum time until a write to an idle disk is reported as complete.
     pub(crate) fn sync_us(self) -> u64 {
         self.slowness_us + 2 * FAST_US
     }
 }
 
 impl Scenario {
-    /// Draws the conditions. The election timeout is at least three round trips. A sync may take
+    /// Picks the conditions. The election timeout is at least three round trips. An fsync may take
     /// much longer than an election timeout.
     pub(super) fn draw_conditions(&mut self) {
         let mut rng = Rng::stream(self.seed, "conditions");
@@ -58,8 +58,8 @@ impl Scenario {
         ]);
     }
 
-    /// Changes the settings so that only the conditions delay a request. Nodes that start from now on
-    /// have the default limits of a server, and send snapshots in chunks of this size.
+    /// Changes the settings so that only the conditions delay a request. Nodes that start from now
+    /// on have the default limits of a server, and send snapshots in chunks of this size.
     pub(crate) fn begin_conditions(&mut self, snapshot_chunk_bytes: usize) {
         let slowness_us = self.conditions.slowness_us;
         self.write_us = (slowness_us / 10 * 9, slowness_us + FAST_US);

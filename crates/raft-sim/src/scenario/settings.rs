@@ -1,4 +1,4 @@
-//! The settings of a scenario by name. Plans contain them, and the shrinker resets them one by one.
+//! Access to scenario settings by name. Plans list them, and the shrinker resets them one by one.
 
 use std::collections::BTreeSet;
 
@@ -114,7 +114,7 @@ impl Scenario {
         copy.table().into_iter().map(|(name, setting)| (name, setting.show())).collect()
     }
 
-    /// The plain scenario with these settings. Each setting has a line number, a name and a value.
+    /// The baseline scenario with these overrides. Each has a line number, a name and a value.
     pub(crate) fn with_settings<'a>(
         settings: impl IntoIterator<Item = (usize, &'a str, &'a str)>,
     ) -> Result<Self, String> {
@@ -122,7 +122,7 @@ impl Scenario {
         let mut seen = BTreeSet::new();
         for (line, name, value) in settings {
             if !seen.insert(name) {
-                return Err(format!("line {line}: {name} is repeated"));
+                return Err(format!("line {line}: duplicate setting {name}"));
             }
             scenario.set(name, value).map_err(|fault| format!("line {line}: {name}: {fault}"))?;
         }
@@ -159,7 +159,7 @@ impl Scenario {
             return Err("clients, keys and think_us must not be 0".to_owned());
         }
         if self.has_empty_founders && self.conditions.exist() {
-            return Err("a run ends with empty founders or with lasting conditions".to_owned());
+            return Err("empty_founders cannot be combined with lasting conditions".to_owned());
         }
         let Workload { writers, watchers, holders, .. } = self.workload;
         if APPLICATIONS_MAX < writers.max(watchers).max(holders) {

@@ -1,20 +1,22 @@
-//! The settings of runs in which the store has revisions.
+//! Workload settings for runs in which the store has MVCC revisions.
 
 use raft_replica::{KvStore, StateMachine as _};
 
 use super::Scenario;
 use crate::rng::Rng;
 
-/// The maximum number of applications of one kind.
+/// The maximum number of applications of each type.
 pub(super) const APPLICATIONS_MAX: u64 = 16;
 
-/// The applications of a run. By default there are none, and the store keeps version 1 of its rules.
+/// The applications in a run. By default there are none, and the store stays at state machine
+/// version 1.
 #[derive(Clone, Copy, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "the settings are independent")]
 pub(crate) struct Workload {
-    /// Whether the store gets version 2 of its rules. Otherwise the other settings have no effect.
+    /// Whether the store moves to state machine version 2. Otherwise the other settings have no
+    /// effect.
     pub(crate) has_revisions: bool,
-    /// Whether the program of the first leader knows this version, so that no upgrade is necessary.
+    /// Whether the first leader's binary supports this version, so that no upgrade is needed.
     pub(crate) begins_with_revisions: bool,
     /// Whether the history grows beyond the window that all nodes share.
     pub(crate) has_long_history: bool,
@@ -24,13 +26,13 @@ pub(crate) struct Workload {
     pub(crate) watchers: u64,
     /// The number of applications that hold leases and locks.
     pub(crate) holders: u64,
-    /// Whether an application changes the rights of users.
+    /// Whether an application changes user permissions.
     pub(crate) has_users: bool,
 }
 
 impl Scenario {
-    /// Draws the applications. Snapshots contain the history, so these seeds get limits at which
-    /// snapshots stay cheap. The other seeds keep the smallest chunks and the largest values.
+    /// Picks the applications. Snapshots contain the history, so these seeds use limits that keep
+    /// snapshots cheap. The other seeds keep the smallest chunks and the largest values.
     pub(super) fn draw_workload(&mut self) {
         let mut rng = Rng::stream(self.seed, "workload");
         if !rng.chance(400) {
@@ -46,7 +48,7 @@ impl Scenario {
             has_users: Rng::stream(self.seed, "users").chance(400),
         };
         let padding = self.padding.min(100);
-        // A quota leaves room for some keys and leases of the applications, of about 300 bytes each.
+        // The quota allows for some application keys and leases, at about 300 bytes each.
         if self.has_quota() {
             let overhead = KvStore::default().item_overhead();
             self.quota = self.keys * (overhead + 8 + padding as u64) + rng.between(500, 5_000);

@@ -1,49 +1,49 @@
-//! The events that must happen in some of the runs with revisions.
+//! Coverage marks for runs with revisions.
 
 sometimes! {
-    /// An event of transactions, watches or leases. The public [`super::Mark`] cannot get variants.
+    /// A transaction, watch or lease event. The public [`super::Mark`] cannot gain variants.
     pub(crate) enum StoreMark;
 
-    /// A store that had keys got version 2 of its rules.
-    UpgradedWithKeys = "stores with keys that got revisions",
-    /// A node dropped changes that were not compacted.
+    /// A non-empty store was upgraded to state machine version 2.
+    UpgradedWithKeys = "non-empty stores upgraded to revisions",
+    /// A node dropped uncompacted history.
     HistoryDropped = "turns in which a node dropped history",
-    /// A snapshot lacked changes that were not compacted.
-    HistoryCut = "loaded snapshots with a part of the history",
-    /// A command was refused because it read a revision before the shared window.
+    /// A snapshot omitted uncompacted history.
+    HistoryCut = "snapshots loaded with partial history",
+    /// A command was rejected because it read a revision older than the shared window.
     BeyondWindow = "commands that read beyond the shared window",
     /// A new cluster continued with higher revisions than its former cluster.
     RevisionsSkipped = "new clusters that skipped revisions",
-    /// The comparisons of a transaction did not hold.
-    ComparisonFalse = "transactions with a false comparison",
+    /// A transaction's comparisons failed.
+    ComparisonFalse = "transactions with a failed comparison",
     /// A transaction read keys at an old revision.
     ReadOld = "reads at old revisions",
     /// A transaction failed after it had deleted keys.
-    TxnRolledBack = "undone transactions",
+    TxnRolledBack = "rolled-back transactions",
     /// A client compacted the history.
     Compacted = "compactions",
-    /// A watch continued at another process, and received events there.
+    /// A watch resumed on another process, and received events there.
     WatchResumed = "resumed watches",
-    /// A node cancelled a watch because it lacked the history.
+    /// A node cancelled a watch because it no longer had the history.
     WatchCompacted = "watches cancelled as compacted",
     /// A watch received events after its node had loaded a snapshot.
     WatchAcrossSnapshot = "watches that continued across a received snapshot",
     /// A response contained several revisions.
-    WatchCaughtUp = "responses to watchers that were behind",
-    /// A response came in several fragments.
-    WatchFragmented = "fragments of responses",
-    /// A watcher was told of its progress.
+    WatchCaughtUp = "responses to lagging watchers",
+    /// A response was fragmented.
+    WatchFragmented = "response fragments",
+    /// A watcher received a progress notification.
     WatchProgress = "progress notifications",
     /// A client renewed its lease.
     LeaseRenewed = "renewed leases",
-    /// A leader ended a lease.
+    /// A leader expired a lease.
     LeaseExpired = "expired leases",
-    /// The store refused an expiry because the lease had a newer serial number.
-    ExpiryRefused = "expiries refused after a renewal",
-    /// A client got a lock after it had waited.
+    /// The store rejected an expiry because the lease had a newer serial number.
+    ExpiryRefused = "expiries rejected after a renewal",
+    /// A client acquired a lock after waiting.
     LockPassed = "locks that passed to a waiting client",
-    /// A client got a lock that its holder had abandoned.
-    LockPassedAfterExpiry = "locks that passed on after an expiry",
-    /// The store denied the write of a user after a revocation.
+    /// A client acquired an abandoned lock.
+    LockPassedAfterExpiry = "locks handed over after lease expiry",
+    /// The store denied a user's write after a revocation.
     WriteDenied = "writes denied after a revocation",
 }

@@ -1,4 +1,4 @@
-//! Counts events that an arriving input reveals.
+//! Counts the coverage marks hit by arriving inputs.
 
 use raft_core::{Body, Message, Node, RoleName};
 
@@ -6,7 +6,7 @@ use crate::agenda::Arrival;
 use crate::client::Ask;
 use crate::sometimes::{Mark, Sometimes};
 
-/// Counts the marks that this input reaches at a node.
+/// Counts the marks that this input hits on a node.
 pub(super) fn count(node: &Node, arrival: &Arrival, marks: &mut Sometimes) {
     match arrival {
         Arrival::Message(message) => count_message(node, message, marks),

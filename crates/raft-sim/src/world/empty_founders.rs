@@ -1,8 +1,8 @@
-//! A majority of the initial members lose their disks and start as before, while another initial
-//! member runs with the data. They must not elect a leader.
+//! A split-brain check. A majority of the initial members restart with empty disks, while another
+//! initial member keeps running with the data. They must not elect a leader.
 //!
-//! The cluster may have no majority afterwards, so this fault comes after all other checks of a
-//! run. The membership is then whatever the operator's changes have made of it.
+//! The cluster may be left without a quorum, so this fault comes after all other checks. By then,
+//! the operator may have changed the membership arbitrarily.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +24,7 @@ const START_MAX_US: u64 = 1_000_000;
 /// member, but by its own clock, which may be fast.
 const SILENCE_MAX_US: u64 = 3_500_000;
 
-/// How long the simulator watches the empty nodes. It is longer than they wait for a silent member.
+/// How long the simulator observes the empty nodes. This exceeds their wait for a silent member.
 const WATCH_US: u64 = 9_000_000;
 
 impl World {
@@ -55,7 +55,7 @@ impl World {
         let leader = |world: &Self| {
             let leads = |id: &&NodeId| {
                 let replica = world.hosts.get(*id).and_then(Host::replica);
-                replica.is_some_and(|it| it.node().role() == RoleName::Leader)
+                replica.is_some_and(|replica| replica.node().role() == RoleName::Leader)
             };
             lost.iter().find(leads).copied()
         };
@@ -71,8 +71,8 @@ impl World {
         let members = self.env.witness.ledger.membership();
         let staying: Vec<NodeId> =
             founders.members().intersection(&members.members()).copied().collect();
-        // A single initial voter leads at once, without asking another node: a real cluster file
-        // has no learners.
+        // A sole initial voter becomes leader without consulting anyone: a real cluster file has no
+        // learners.
         if staying.is_empty() || founders.voters.len() < 2 {
             return None;
         }
@@ -80,7 +80,8 @@ impl World {
         let mut lost = founders.voters.clone();
         lost.remove(&survivor);
         for id in lost.clone() {
-            if rng.chance(500) && has_quorum(founders, |it| it != id && lost.contains(&it)) {
+            if rng.chance(500) && has_quorum(founders, |voter| voter != id && lost.contains(&voter))
+            {
                 lost.remove(&id);
             }
         }
@@ -89,7 +90,7 @@ impl World {
         is_fit.then_some((survivor, lost))
     }
 
-    /// Delays the answers of the survivor in one of several ways.
+    /// Delays the survivor's responses in one of several ways.
     fn delay_survivor(
         &mut self,
         survivor: NodeId,
@@ -102,7 +103,7 @@ impl World {
             self.demand(survivor, Host::start)?;
         }
         let silence_us = rng.between(0, SILENCE_MAX_US);
-        // A survivor that accepts connections may be silent for any time.
+        // A survivor that accepts connections may stay silent indefinitely.
         let answerless_us = if self.knows_connections() { WATCH_US } else { silence_us };
         let now_us = self.env.now_us;
         match rng.between(0, 4) {
@@ -135,7 +136,7 @@ impl World {
         self.on_host(at, |host, _| host.note_reachability(&peers));
     }
 
-    /// Whether the drivers of this scenario tell their replicas about connections.
+    /// Whether drivers report connection state to their replicas in this scenario.
     fn knows_connections(&self) -> bool {
         self.env.scenario.hints_permille > 0
     }

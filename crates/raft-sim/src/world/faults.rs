@@ -1,4 +1,4 @@
-//! Executes the actions of the plan.
+//! Fault injection: executes the plan's actions.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +15,7 @@ use crate::sometimes::Mark;
 use crate::word::{Salt, Span};
 
 impl World {
-    /// Executes an action, as far as it is possible now.
+    /// Executes an action, to the extent currently possible.
     pub(super) fn act(&mut self, act: Act) -> Result<(), Violation> {
         self.env.witness.trace.note(self.env.now_us, format_args!("act: {act}"));
         match act {
@@ -78,7 +78,7 @@ impl World {
         Ok(())
     }
 
-    /// Executes an action that concerns a single node.
+    /// Executes an action that targets a single node.
     fn act_on_node(&mut self, id: NodeId, act: &Act) -> Result<(), Violation> {
         let now_us = self.env.now_us;
         let Some(host) = self.hosts.get_mut(&id) else { return Ok(()) };
@@ -121,7 +121,7 @@ impl World {
         Ok(())
     }
 
-    /// The target of an action, if this machine is switched on.
+    /// The target of an action, if that machine is powered on.
     fn find(&self, who: Who) -> Option<NodeId> {
         let id = match who {
             Who::Leader => self.leader()?,
@@ -138,9 +138,10 @@ impl World {
         }
     }
 
-    /// Destroys a member's disk for good. Its machine continues with an empty disk. This happens
-    /// only if the other members can do without the disk, and if all of them have recorded its
-    /// incarnation. A node that never knew the old disk could not tell the new disk from it.
+    /// Permanently destroys a member's disk. Its machine continues with an empty one.
+    ///
+    /// This happens only if the other members can tolerate the loss, and have all recorded the
+    /// disk's incarnation. A node that never saw the old disk could not tell the two apart.
     fn lose_disk(&mut self, id: NodeId, down: Span) {
         if !self.can_be_lost(id) {
             return;
@@ -152,7 +153,7 @@ impl World {
         self.env.after(down.0, Event::Start(id));
     }
 
-    /// Flips a bit on a member's disk while its power is off. If the node notices the flipped bit,
+    /// Flips a bit on a member's disk while it is powered off. If the node detects the corruption,
     /// the disk counts as lost.
     fn rot(&mut self, id: NodeId, salt: u64) -> Result<(), Violation> {
         if !self.can_be_lost(id) {
@@ -171,7 +172,8 @@ impl World {
         self.is_disk_known(id) && self.can_do_without(&BTreeSet::from([id]))
     }
 
-    /// Whether a member runs on its own disk, and all other members have recorded this disk.
+    /// Whether a member is running on its original disk, and all other members have recorded its
+    /// incarnation.
     pub(super) fn is_disk_known(&self, id: NodeId) -> bool {
         let ledger = &self.env.witness.ledger;
         let Some(host) = self.hosts.get(&id) else { return false };
@@ -196,7 +198,7 @@ impl World {
         });
     }
 
-    /// Cuts these nodes off from all other nodes.
+    /// Partitions these nodes from all others.
     pub(super) fn cut_off(&mut self, side: &BTreeSet<NodeId>, lasts: Span) {
         self.env.witness.sometimes.hit(Mark::Partitioned);
         let links = self.env.network.crossing(side);
@@ -208,7 +210,7 @@ impl World {
         self.env.after(lasts.0, Event::Mend(self.healings, links));
     }
 
-    /// The leader of the latest term in which a node considers itself leader.
+    /// The node that claims leadership in the highest term.
     pub(super) fn leader(&self) -> Option<NodeId> {
         let led = |host: &Host| {
             let node = host.replica()?.node();
@@ -218,7 +220,7 @@ impl World {
         in_cluster.filter_map(led).max().map(|(_, id)| id)
     }
 
-    /// The machines that are switched on.
+    /// The machines that are powered on.
     fn running(&self) -> Vec<NodeId> {
         self.hosts.values().filter(|host| host.is_on()).map(|host| host.at).collect()
     }

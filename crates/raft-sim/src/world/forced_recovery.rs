@@ -1,6 +1,5 @@
-//! Events that concern a disk or a cluster as a whole. A disk is copied, and the copy gets a
-//! process of its own; or a majority is lost for good, and the operator founds a new cluster from a
-//! survivor.
+//! Cloned disks and disaster recovery. Either a second process runs on a copy of a disk, or the
+//! quorum is permanently lost and the operator bootstraps a new cluster from a survivor.
 
 use std::collections::BTreeSet;
 
@@ -17,12 +16,12 @@ use crate::rng::Rng;
 use crate::sometimes::Mark;
 use crate::word::{Salt, Span};
 
-/// The address of a copied disk is this number plus the node's id.
+/// The address of a copied disk is this number plus the node ID.
 const COPIES: u64 = 100;
 
 impl World {
     /// Runs a second process on a copy of a node's disk for a while. The original process stops for
-    /// the time `down`, or continues if that is 0.
+    /// `down`, or keeps running if that is 0.
     pub(super) fn copy_disk(&mut self, id: NodeId, down: Span, lasts: Span) {
         let at = NodeId(COPIES + id.0);
         let Some(host) = self.hosts.get(&id) else { return };
@@ -39,7 +38,7 @@ impl World {
         }
     }
 
-    /// Ends the process on a copied disk, and deletes the copy.
+    /// Kills the process on a copied disk, and deletes the copy.
     pub(super) fn end_copy(&mut self, at: NodeId) {
         self.on_host(at, |host, env| {
             if host.replica().is_some() {
@@ -57,9 +56,8 @@ impl World {
         }
     }
 
-    /// Destroys so many disks that no majority is left, and lets the operator found a new cluster
-    /// from this node's disk. The other survivors of the old cluster may keep running, and the
-    /// clients continue.
+    /// Destroys enough disks to lose the quorum, and bootstraps a new cluster from this node's
+    /// disk. The old cluster's other survivors may keep running, and the clients continue.
     pub(super) fn found_anew(&mut self, id: NodeId, Salt(salt): Salt) -> Result<(), Violation> {
         let ledger = &self.env.witness.ledger;
         let is_member =
@@ -96,26 +94,26 @@ impl World {
 
         let ledger = &self.env.witness.ledger;
         let same = |entry: &&Entry| {
-            ledger.committed(entry.id.index).is_some_and(|it| it.entry.id == entry.id)
+            ledger.committed(entry.id.index).is_some_and(|known| known.entry.id == entry.id)
         };
         let last_surviving_index = recovered_state.entries.iter().take_while(same).count() as u64;
         self.doubt_after(last_surviving_index);
         self.env.succeed(Witness::heir(&self.env.scenario, recovered_state));
         self.forget_changes();
-        // Requests to the old cluster get no reply any more.
+        // Requests to the old cluster no longer get a response.
         self.tokens.clear();
         self.env.after(1_000, Event::Start(id));
         self.replace_applications(id)
     }
 
-    /// Chooses the nodes of the old cluster that keep their disks. They have no majority, whatever
-    /// the outcome of the changes under way.
+    /// Chooses the old cluster's nodes that keep their disks. They cannot form a quorum, whatever
+    /// the outcome of pending changes.
     fn draw_survivors(&mut self, founder: NodeId, rng: &mut Rng) -> BTreeSet<NodeId> {
         let mut left = BTreeSet::new();
         for id in self.env.scenario.ids() {
             let more: BTreeSet<NodeId> = left.iter().copied().chain([id]).collect();
             let ledger = &self.env.witness.ledger;
-            let decides = |it: &Membership| has_quorum(it, |id| more.contains(&id));
+            let decides = |membership: &Membership| has_quorum(membership, |id| more.contains(&id));
             let harmless = !ledger.possible().chain(self.requested_memberships()).any(decides);
             let is_on = self.hosts.get(&id).is_some_and(Host::is_on);
             if id != founder && is_on && harmless && rng.chance(700) {
@@ -125,12 +123,12 @@ impl World {
         left
     }
 
-    /// Marks the replies of the old cluster after this index as doubtful, because their data may be
+    /// Marks the old cluster's responses after this index as in doubt, because their data may be
     /// lost.
     fn doubt_after(&mut self, index: u64) {
         for (position, operation) in self.history.operations().iter().enumerate() {
             let is_acknowledged = matches!(operation.outcome, Ending::Ok(_));
-            if is_acknowledged && operation.index.is_none_or(|it| index < it) {
+            if is_acknowledged && operation.index.is_none_or(|placed| index < placed) {
                 self.doubted.insert(OpId(position));
             }
         }
@@ -138,8 +136,7 @@ impl World {
         self.env.witness.sometimes.add(Mark::LostWithMajority, lost);
     }
 
-    /// The history without the doubtful replies of the old cluster. Their operations count as
-    /// operations with an unknown outcome.
+    /// The history, with the old cluster's in-doubt operations marked as unknown.
     pub(crate) fn history_without_doubted(&self) -> History {
         let mut history = History::new();
         for (position, operation) in self.history.operations().iter().enumerate() {
@@ -149,22 +146,23 @@ impl World {
                 operation.returned_ns = None;
                 operation.index = None;
             }
-            history.push(operation).expect("it was recorded before");
+            history.push(operation).expect("the operation was already recorded once");
         }
         history
     }
 
-    /// Checks that an acknowledged write is in the log at the index that the reply names.
+    /// Checks that an acknowledged write is in the log at the reported index.
     pub(super) fn check_reply(&mut self, token: Token, outcome: &Outcome) -> Result<(), Violation> {
         let Some(command) = self.commands_asked.remove(&token) else { return Ok(()) };
         let Outcome::Applied { id, duplicate, .. } = outcome else { return Ok(()) };
         let there = self.env.witness.ledger.committed(id.index);
         let holds = |entry: &Entry| matches!(&entry.payload, Payload::Data(data) if data.ends_with(&command));
-        if there.is_some_and(|it| it.entry.id == *id && holds(&it.entry)) {
+        if there.is_some_and(|known| known.entry.id == *id && holds(&known.entry)) {
             return Ok(());
         }
         let write = if *duplicate { "an earlier attempt of the write" } else { "the write" };
-        let what = format!("{write} was acknowledged at {id}, but the log has another entry there");
+        let what =
+            format!("{write} was acknowledged at {id}, but the log has a different entry there");
         Err(Violation::named("acknowledged writes are in the log")(what))
     }
 

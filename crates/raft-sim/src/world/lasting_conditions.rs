@@ -1,9 +1,9 @@
-//! The cluster must serve while distance or slow disks last. Such a condition may cost a request
-//! round trips and syncs, but nothing else.
+//! Liveness under sustained WAN latency or slow disks. These conditions may cost a request round
+//! trips and fsyncs, but nothing else.
 //!
-//! All nodes restart under the conditions, and must elect a leader. The cluster must then answer
-//! each request at its first attempt. Finally it must replace its leader, and send a snapshot to the
-//! former leader. This comes after all other checks of a run.
+//! All nodes restart under the conditions, and must elect a leader. The cluster must then serve
+//! each request on the first attempt. Finally, it must fail over, and send a snapshot to the former
+//! leader. This comes after all other checks.
 
 use std::collections::BTreeSet;
 
@@ -23,16 +23,16 @@ use crate::scenario::conditions::SNAPSHOT_ENTRIES;
 /// The number of writes that independent clients send within a round trip.
 const WRITES: u64 = 3 * SNAPSHOT_ENTRIES;
 
-/// The clients at each node read once for this number of writes.
+/// The number of writes per read on each node.
 const WRITES_PER_READ: u64 = 15;
 
 const VALUE_BYTES: u64 = 100;
 
-/// The number of chunks of a snapshot, if the disks are fast and if they are slow.
+/// The number of chunks per snapshot, with fast and with slow disks.
 const CHUNKS: u64 = 100;
 const SLOW_CHUNKS: u64 = 2;
 
-/// The time in which a node must answer.
+/// The time within which a node must respond.
 #[derive(Clone, Copy, Debug, Default)]
 struct Bound {
     round_trips: u64,
@@ -43,19 +43,20 @@ struct Bound {
 
 const AT_ONCE: Bound = Bound { round_trips: 0, syncs: 0, heartbeats: 0, election_timeouts: 0 };
 
-/// A write waits for the sync under way, and for its own sync.
+/// A write waits for the fsync in flight, and then for its own.
 const WRITE: Bound = Bound { round_trips: 1, syncs: 2, ..AT_ONCE };
 
 const READ_AT_LEADER: Bound = Bound { round_trips: 1, ..AT_ONCE };
 
-/// A follower asks the leader, and must then learn that its own copy of the last write is committed.
+/// A follower sends ReadIndex to the leader, and must then learn that its copy of the last write is
+/// committed.
 const READ_AT_FOLLOWER: Bound = Bound { round_trips: 2, syncs: 2, heartbeats: 1, ..AT_ONCE };
 
-/// Elections are random, and several may end without a winner.
+/// Elections are randomised, and several may end without a winner.
 const ELECTION: Bound = Bound { round_trips: 40, syncs: 60, election_timeouts: 60, ..AT_ONCE };
 
-/// The leader finds out what the follower lacks, doubles the number of chunks in each round trip, and
-/// finds the follower's last entry. Each chunk adds its disk operations.
+/// The leader determines what the follower is missing, doubles the number of chunks each round trip
+/// (slow start), and finds the follower's last entry. Each chunk adds its disk operations.
 const CATCH_UP: Bound = Bound { round_trips: 20, syncs: 12, heartbeats: 4, ..AT_ONCE };
 
 /// A request that must succeed in time.
@@ -73,7 +74,7 @@ impl World {
         if !self.env.scenario.conditions.exist() {
             return Ok(());
         }
-        // A late request of the operator would change the members during the checks.
+        // A delayed operator request would change the membership during the checks.
         self.run_until(self.env.now_us + self.duration_us(ELECTION), |world| {
             !world.has_open_change()
         })?;
@@ -91,14 +92,15 @@ impl World {
         self.demand_first_attempts(successor, &members)?;
 
         self.demand(leader, Host::start)?;
-        let snapshot = self.hosts[&successor].replica().and_then(|it| it.node().snapshot());
+        let snapshot =
+            self.hosts[&successor].replica().and_then(|replica| replica.node().snapshot());
         let chunks = snapshot.map_or(0, |meta| meta.size.div_ceil(chunk_bytes));
         let bound = Bound { syncs: CATCH_UP.syncs + 2 * chunks, ..CATCH_UP };
         self.demand_read(leader, self.env.now_us, bound)
     }
 
-    /// Restarts all nodes under the conditions, also those of a former cluster, because the checks compare
-    /// every node with the new settings. Returns the size of their chunks of snapshots.
+    /// Restarts all nodes under the conditions, even those of a former cluster, because every node
+    /// is checked against the new settings. Returns the snapshot chunk size.
     fn begin_conditions(&mut self) -> Result<u64, Violation> {
         let conditions = self.env.scenario.conditions;
         self.env.witness.trace.note(self.env.now_us, format_args!("{conditions:?} begin"));
@@ -117,7 +119,7 @@ impl World {
         Ok(chunk_bytes)
     }
 
-    /// Checks that these members find a leader, and that each of them then answers a read. Returns the
+    /// Checks that these members elect a leader, and that each then serves a read. Returns the
     /// leader.
     fn demand_election(&mut self, members: &BTreeSet<NodeId>) -> Result<NodeId, Violation> {
         let since_us = self.env.now_us;
@@ -126,7 +128,8 @@ impl World {
             for &id in members {
                 self.demand_read(id, since_us, ELECTION)?;
             }
-            // A new leader transfers its leadership once if it does not know yet that all disks are slow.
+            // A new leader transfers its leadership once if it does not know yet that all disks are
+            // slow.
             self.run_until(self.env.now_us + self.duration_us(WRITE), |_| false)?;
             if let Some((leader, _)) = leadership
                 && leadership == self.leadership()
@@ -145,7 +148,7 @@ impl World {
         node.successor().is_none().then(|| (node.id(), node.term()))
     }
 
-    /// Checks that a node answers a read in time. The client repeats a read that the node refuses.
+    /// Checks that a node serves a read in time. Rejected reads are retried.
     fn demand_read(&mut self, at: NodeId, since_us: u64, bound: Bound) -> Result<(), Violation> {
         let deadline_us = since_us + self.duration_us(bound);
         while self.env.now_us < deadline_us {
@@ -156,7 +159,7 @@ impl World {
             }
             self.run_until(self.env.now_us + self.env.scenario.heartbeat_us(), |_| false)?;
         }
-        Err(self.too_slow(&format!("{at} has answered no read"), bound))
+        Err(self.too_slow(&format!("{at} did not serve a read"), bound))
     }
 
     /// Sends writes to the leader and reads to all members, and checks that each succeeds in time.
@@ -188,11 +191,11 @@ impl World {
             match self.probe_answers.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
                 Some((_, Outcome::Applied { .. } | Outcome::Read { .. })) => (),
                 Some((_, outcome)) => {
-                    let what = format!("{at} has answered a {what} with {outcome:?}");
+                    let what = format!("{at} responded to a {what} with {outcome:?}");
                     return Err(self.too_slow(&what, bound));
                 }
                 None => {
-                    return Err(self.too_slow(&format!("{at} has not answered a {what}"), bound));
+                    return Err(self.too_slow(&format!("{at} did not respond to a {what}"), bound));
                 }
             }
         }
@@ -209,8 +212,8 @@ impl World {
         token
     }
 
-    /// The time that a bound allows. It includes a tenth of a heartbeat, in which a node may gather
-    /// several requests.
+    /// The time that a bound allows, including a tenth of a heartbeat interval for request
+    /// batching.
     fn duration_us(&self, bound: Bound) -> u64 {
         let scenario = &self.env.scenario;
         bound.round_trips * scenario.conditions.round_trip_us()
@@ -227,7 +230,8 @@ impl World {
     }
 }
 
-/// The approximate size of a replica's next snapshot. Its last snapshot may be much older than its state.
+/// The approximate size of a replica's next snapshot. Its last snapshot may be much older than its
+/// state.
 fn expected_snapshot_bytes(replica: &Replica<SimStore>) -> u64 {
     let memory = replica.memory_use();
     let last = replica.node().snapshot().map_or(0, |meta| meta.size);

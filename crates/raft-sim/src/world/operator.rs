@@ -1,6 +1,8 @@
-//! The operator asks for membership changes and leadership transfers, one after the other, without
-//! waiting for their outcomes. It prepares machines before it adds them, and switches them off
-//! after it has removed them. It never wipes a disk that may still count for a decision.
+//! A simulated operator, which requests membership changes and leadership transfers without waiting
+//! for their outcomes.
+//!
+//! It prepares machines before adding them, and powers them off after removing them. It never wipes
+//! a disk that may still count towards a quorum.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,20 +21,20 @@ use crate::scenario::Fault;
 use crate::sometimes::Mark;
 use crate::word::{Salt, Span};
 
-/// The time during which a machine with a new, empty disk sends nothing before it is added.
-/// Otherwise, an old message of its former disk could pass for the first message of the new disk.
+/// The quiet period before a machine with a new, empty disk is added. Without it, a delayed message
+/// from the old incarnation could be mistaken for the first from the new one.
 const SILENCE_US: (u64, u64) = (150_000, 300_000);
 
 /// The operator.
 pub(super) struct Operator {
     rng: Rng,
-    /// The requests for membership changes without an outcome.
+    /// The pending membership change requests.
     open_changes: BTreeMap<Token, ChangeRequest>,
 }
 
 struct ChangeRequest {
     target: Membership,
-    /// Whether the request is still on its way to its node.
+    /// Whether the request is still in flight to its node.
     is_in_flight: bool,
     /// The number of committed memberships at the time of the request.
     known: usize,
@@ -44,7 +46,7 @@ impl Operator {
         Self { rng: Rng::stream(seed, "operator"), open_changes: BTreeMap::new() }
     }
 
-    /// Notes that a request has arrived.
+    /// Records that a request has arrived.
     pub(super) fn arrived(&mut self, token: Token) {
         if let Some(change) = self.open_changes.get_mut(&token) {
             change.is_in_flight = false;
@@ -53,12 +55,12 @@ impl Operator {
 }
 
 impl World {
-    /// Restarts the random numbers of the operator with this salt.
+    /// Reseeds the operator with this salt.
     pub(super) fn reseed_operator(&mut self, Salt(salt): Salt) {
         self.operator.rng = Rng::stream(salt, "operator");
     }
 
-    /// Removes members whose disks are lost, if the operator makes no other changes at this time.
+    /// Removes members whose disks are lost, unless the operator is making other changes.
     pub(super) fn on_operator_timer(&mut self) {
         let habits = self.env.scenario.habits;
         self.env.after(habits.gap_us, Event::Operator);
@@ -67,8 +69,7 @@ impl World {
         }
     }
 
-    /// Whether a majority remains without these nodes, whatever the outcome of the changes under
-    /// way.
+    /// Whether a quorum remains without these nodes, whatever the outcome of pending changes.
     pub(super) fn can_do_without(&mut self, these: &BTreeSet<NodeId>) -> bool {
         self.forget_ended_changes();
         let ledger = &self.env.witness.ledger;
@@ -77,7 +78,7 @@ impl World {
         })
     }
 
-    /// Whether a request is on its way to its node, or waits for its outcome.
+    /// Whether a request is in flight or awaiting its outcome.
     pub(super) fn has_open_change(&self) -> bool {
         let pending = &self.env.witness.pending;
         self.operator
@@ -91,13 +92,13 @@ impl World {
         self.operator.open_changes.values().map(|change| &change.target)
     }
 
-    /// Forgets all requests, because a new cluster does not know them.
+    /// Drops all requests, because they do not carry over to a new cluster.
     pub(super) fn forget_changes(&mut self) {
         self.operator.open_changes.clear();
     }
 
-    /// Whether a node's disk can be wiped without harm: the node is not a member, and no request
-    /// would make it a member.
+    /// Whether a node's disk can be wiped safely: it is not a member, and no request would make it
+    /// one.
     fn is_free(&mut self, id: NodeId) -> bool {
         self.forget_ended_changes();
         let mut possible = self.env.witness.ledger.possible().chain(self.requested_memberships());
@@ -109,7 +110,7 @@ impl World {
         ledger.possible().any(|membership| ledger.is_lost(membership, id))
     }
 
-    /// Forgets requests that have an outcome or whose process has ended.
+    /// Drops requests that have completed, or whose process has exited.
     fn forget_ended_changes(&mut self) {
         let pending = &self.env.witness.pending;
         self.operator
@@ -126,7 +127,8 @@ impl World {
         self.ask(Asker::Operator, leader, Ask::Transfer(to));
     }
 
-    /// Asks the leader to use newer formats and rules. In this simulation, every program knows them.
+    /// Requests a format and state machine version upgrade from the leader. Every simulated binary
+    /// supports it.
     pub(super) fn request_upgrade(&mut self) {
         let ids = self.env.scenario.ids();
         let leader = self.leader();
@@ -134,7 +136,7 @@ impl World {
         self.ask(Asker::Upgrader, leader, Ask::Upgrade);
     }
 
-    /// Notes whether a request for new rules has changed them.
+    /// Records whether an upgrade request raised a version.
     pub(super) fn on_upgrade(&mut self, outcome: &Outcome) {
         let is_raised = matches!(outcome, Outcome::Applied { .. });
         self.env.witness.sometimes.add(Mark::Upgraded, u64::from(is_raised));
@@ -145,7 +147,7 @@ impl World {
         let base = self.base();
         let Some(target) = self.draw_target(&base, kind) else { return };
         self.request_change(&base, target, FORCE_PERMILLE);
-        // Sometimes the leader is cut off, so that the other nodes may never receive its new entry.
+        // Sometimes isolate the leader, so that the other nodes may never receive its new entry.
         if self.env.scenario.has(Fault::Cut) && self.operator.rng.chance(100) {
             let side = self.leader().into_iter().collect();
             let lasts = Span(self.operator.rng.between(50_000, 2_000_000));
@@ -153,7 +155,7 @@ impl World {
         }
     }
 
-    /// Asks for the removal of members whose disks are lost. They never return under their current
+    /// Requests the removal of members whose disks are lost. They never return under their current
     /// membership entry.
     fn remove_lost_members(&mut self) {
         let base = self.base();
@@ -169,7 +171,8 @@ impl World {
     /// The leader's membership, or the last committed membership if there is no leader.
     fn base(&self) -> Membership {
         let leader = self.leader().and_then(|id| self.hosts.get(&id));
-        let shown = leader.and_then(|host| host.replica()).map(|it| it.node().membership());
+        let shown =
+            leader.and_then(|host| host.replica()).map(|replica| replica.node().membership());
         shown.unwrap_or_else(|| self.env.witness.ledger.membership()).clone()
     }
 
@@ -221,8 +224,8 @@ impl World {
         Some(target)
     }
 
-    /// Prepares new members, and asks for a membership. The request is sent only if the membership
-    /// has a majority without the lost disks.
+    /// Prepares new members, and requests a membership change, provided that the target has a
+    /// quorum without the lost disks.
     fn request_change(&mut self, base: &Membership, mut target: Membership, force_permille: u64) {
         let ledger = &self.env.witness.ledger;
         let lasts = |id| {
@@ -266,11 +269,11 @@ impl World {
         self.env.after(delay, Event::Arrive(to, Arrival::Ask(token, ask)));
     }
 
-    /// Switches on a machine that will be added, with an empty disk or with its old disk. Returns
-    /// whether the disk is new.
+    /// Powers on a machine that will be added, with an empty disk or its old one. Returns whether
+    /// the disk is new.
     fn make_ready(&mut self, id: NodeId) -> bool {
         let is_former = self.hosts.get(&id).is_some_and(|host| host.party == Party::Former);
-        // The disk of another cluster is useless.
+        // A disk from another cluster is unusable.
         let wiped = self.is_free(id) && (self.operator.rng.chance(500) || is_former);
         let stays_off = self.operator.rng.chance(250);
         if wiped {
@@ -285,7 +288,7 @@ impl World {
         wiped
     }
 
-    /// Switches off a machine that is not a member.
+    /// Powers off a machine that is not a member.
     pub(super) fn switch_off_non_member(&mut self) {
         let ids = self.env.scenario.ids();
         let id = self.operator.rng.pick(&ids);
@@ -316,7 +319,7 @@ impl World {
         match (outcome, change) {
             (Outcome::Done, Some(ChangeRequest { target, known, .. })) => {
                 let since = ledger.memberships().iter().skip(known.saturating_sub(1));
-                if !since.map(|(_, it)| it).any(|it| it.has_roles_of(&target)) {
+                if !since.map(|(_, members)| members).any(|members| members.has_roles_of(&target)) {
                     let what = format!(
                         "the change to {target} was reported as done, but no node committed it"
                     );
@@ -337,7 +340,7 @@ impl World {
             }),
             (Outcome::Refused(Refused::Transfer(_)), _) => marks.hit(Mark::TransferRefused),
             (Outcome::Refused(_), _) => (),
-            (outcome, _) => panic!("invalid answer to the operator: {outcome:?}"),
+            (outcome, _) => panic!("invalid response to the operator: {outcome:?}"),
         }
         Ok(())
     }
@@ -345,9 +348,10 @@ impl World {
     /// Whether the leader's membership is committed and not joint, and the leader is a voter in it.
     pub(super) fn is_settled(&self) -> bool {
         let membership = self.env.witness.ledger.membership();
-        let leader = self.leader().and_then(|id| self.hosts.get(&id)).and_then(|it| it.replica());
-        let leads = |it: &Node| it.membership() == membership && membership.is_voter(it.id());
-        !membership.is_joint() && leader.is_some_and(|it| leads(it.node()))
+        let leader =
+            self.leader().and_then(|id| self.hosts.get(&id)).and_then(|host| host.replica());
+        let leads = |node: &Node| node.membership() == membership && membership.is_voter(node.id());
+        !membership.is_joint() && leader.is_some_and(|replica| leads(replica.node()))
     }
 }
 

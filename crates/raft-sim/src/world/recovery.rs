@@ -1,4 +1,4 @@
-//! The recovery after the faults. The restored nodes must make progress in bounded time.
+//! Liveness checks after the fault phase. The restored nodes must make progress in bounded time.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use crate::word::Salt;
 const RECOVERY_US: u64 = 30_000_000;
 
 impl World {
-    /// Ends the faults: first for a majority only, if the plan says so, and then for all nodes.
+    /// Heals the faults: first for a quorum only, if the plan says so, and then for all nodes.
     pub(super) fn recover(&mut self) -> Result<(), Violation> {
         self.env.faulty = false;
         self.end_copies();
@@ -33,8 +33,7 @@ impl World {
         self.finish_applications()
     }
 
-    /// Ends all faults, but keeps some nodes stopped or cut off. The other nodes can do without
-    /// them.
+    /// Heals all faults, but keeps some nodes stopped or partitioned. The rest form a quorum.
     fn heal_a_majority(&mut self, Salt(salt): Salt, down: bool) -> Result<(), Violation> {
         let mut rng = Rng::stream(salt, "recovery");
         let mut away = BTreeSet::new();
@@ -69,7 +68,7 @@ impl World {
         Ok(())
     }
 
-    /// Ends all faults and starts all nodes.
+    /// Heals all faults and starts all nodes.
     fn heal(&mut self) -> Result<(), Violation> {
         self.env.witness.trace.note(self.env.now_us, format_args!("all faults end"));
         self.heal_network();
@@ -86,17 +85,16 @@ impl World {
 
     fn heal_network(&mut self) {
         self.env.network.heal();
-        self.healings += 1; // The scheduled repairs of links are obsolete.
+        self.healings += 1; // Invalidates the scheduled link repairs.
     }
 
-    /// Checks that a write that began after the recovery is done in time, and that no membership
-    /// change stays unfinished.
+    /// Checks that a write started after recovery completes in time, and that no membership change
+    /// is left unfinished.
     fn demand_progress(&mut self) -> Result<(), Violation> {
         let done = |world: &Self| world.env.witness.sometimes.count(Mark::WriteDone);
         let before = done(self);
         let deadline_us = self.env.now_us + RECOVERY_US;
-        // Each client may have begun a write before the recovery, so the first writes prove
-        // nothing.
+        // Each client may have started a write before recovery, so the first writes prove nothing.
         let enough = before + self.clients.len() as u64 + 1;
         if !self.run_until(deadline_us, |world| enough <= done(world))? {
             let seconds = RECOVERY_US / 1_000_000;
@@ -106,14 +104,13 @@ impl World {
         if !self.run_until(deadline_us, Self::is_settled)? {
             let seconds = RECOVERY_US / 1_000_000;
             let what =
-                format!("a membership change did not end within {seconds} s; {}", self.show());
+                format!("a membership change did not complete within {seconds} s; {}", self.show());
             return Err(Violation::named("joint configurations end")(what));
         }
         Ok(())
     }
 
-    /// Checks that without new client operations, all members reach the same state in time, and
-    /// every request gets an outcome.
+    /// Checks that once clients stop, all members converge in time, and every request completes.
     pub(super) fn demand_agreement(&mut self) -> Result<(), Violation> {
         self.open = false;
         if let Some(applications) = &mut self.applications {
@@ -121,15 +118,14 @@ impl World {
         }
         let deadline_us = self.env.now_us + CONVERGENCE_US;
         let at_rest = |world: &Self| world.clients_done() && world.agrees();
-        // A membership change without an outcome may still change the set of members that must
-        // agree.
+        // A pending membership change may still alter the set of members that must agree.
         let asked = |world: &Self| world.env.witness.pending.waiting().next().is_some();
         if self.run_until(deadline_us, |world| at_rest(world) && !asked(world))? {
             return Ok(());
         }
         if at_rest(self) {
             let waiting: Vec<_> = self.env.witness.pending.waiting().take(5).collect();
-            let what = format!("{waiting:?} got no answer; {}", self.show());
+            let what = format!("{waiting:?} got no response; {}", self.show());
             return Err(Violation::named("every request has one outcome")(what));
         }
         let seconds = CONVERGENCE_US / 1_000_000;
@@ -142,7 +138,7 @@ impl World {
             && self.applications.iter().all(Applications::is_idle)
     }
 
-    /// Whether all members run, and have applied their complete logs with the same result.
+    /// Whether all members are running, and have applied their entire logs with the same result.
     fn agrees(&self) -> bool {
         let ledger = &self.env.witness.ledger;
         let membership = ledger.membership();
@@ -161,7 +157,7 @@ impl World {
         ends.len() == 1 && self.is_settled()
     }
 
-    /// The state of every node in words.
+    /// A human-readable summary of every node's state.
     pub(super) fn show(&self) -> String {
         let show = |(id, host): (&NodeId, &Host)| {
             let Some(replica) = host.replica() else { return format!("{id} is down") };

@@ -1,6 +1,7 @@
-//! Decides to which process each machine listens. Nodes dial each other at the addresses that the
-//! log names. The rules of [`ProcessFence`] protect them from processes on copied disks, as in a
-//! server.
+//! Fencing: decides which processes each machine accepts messages from.
+//!
+//! Nodes dial each other at the addresses recorded in the log. As in a server, [`ProcessFence`]
+//! protects them from processes on copied disks.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use super::World;
 use crate::agenda::{Life, Sender};
 use crate::sometimes::Mark;
 
-/// The streams that arrive at a machine.
+/// A machine's inbound streams.
 #[derive(Default)]
 pub(super) struct Streams {
     /// The process that receives the streams.
@@ -20,7 +21,7 @@ pub(super) struct Streams {
 }
 
 impl World {
-    /// Whether a machine listens to the process that sent this message.
+    /// Whether a machine accepts messages from the sending process.
     pub(super) fn listens(&mut self, at: NodeId, by: Sender, message: &Message) -> bool {
         let Some(host) = self.hosts.get(&at) else { return false };
         let streams = self.streams.entry(at).or_default();
@@ -30,7 +31,7 @@ impl World {
         let Streams { fence, open, .. } = streams;
         let hosts = &self.hosts;
         let lives = |by: &Sender| {
-            hosts.get(&by.at).is_some_and(|it| it.replica().is_some() && it.sender() == *by)
+            hosts.get(&by.at).is_some_and(|host| host.replica().is_some() && host.sender() == *by)
         };
         open.retain(|by, peer| {
             let lives = lives(by);
@@ -46,10 +47,10 @@ impl World {
         if open.contains_key(&by) {
             return fence.may_speak(peer);
         }
-        // The machine with the member's own id is the address that the log names for this member.
+        // A member's address in the log is the machine with the same ID.
         let place = if by.at == node { Place::Expected } else { Place::Elsewhere };
         let answering_process = || {
-            let there = hosts.get(&node).filter(|it| it.incarnation() == Some(incarnation))?;
+            let there = hosts.get(&node).filter(|host| host.incarnation() == Some(incarnation))?;
             let reached = !self.env.network.is_cut(at, node) && !self.env.network.is_cut(node, at);
             reached.then(|| process(there.sender()))
         };
@@ -66,7 +67,7 @@ impl World {
     }
 }
 
-/// The id of a process.
+/// The ID of a process.
 fn process(Sender { at, life }: Sender) -> ProcessId {
     ProcessId(at.0 << 32 | life)
 }

@@ -10,7 +10,7 @@ use crate::invariants::Violation;
 use crate::scenario::CONVERGENCE_US;
 
 impl World {
-    /// Executes the next event of the applications, and sends their requests.
+    /// Executes the next application event, and sends the resulting requests.
     pub(super) fn let_applications_act(&mut self) {
         let Some(applications) = &mut self.applications else { return };
         for Dispatch { origin, to, ask, delay_us } in
@@ -23,7 +23,7 @@ impl World {
         }
     }
 
-    /// Shows the applications a machine after its turn.
+    /// Notifies the applications that a machine has completed a turn.
     pub(super) fn show_turn(&mut self, at: NodeId) -> Result<(), Violation> {
         match (&mut self.applications, self.hosts.get(&at)) {
             (Some(applications), Some(host)) => applications.on_turn(&mut self.env, host),
@@ -31,7 +31,7 @@ impl World {
         }
     }
 
-    /// Replaces the applications after this node has founded a new cluster.
+    /// Replaces the applications after this node has bootstrapped a new cluster.
     pub(super) fn replace_applications(&mut self, founder: NodeId) -> Result<(), Violation> {
         if let Some(applications) = self.applications.take() {
             self.applications = applications.succeed(&mut self.env, founder)?;
@@ -39,8 +39,8 @@ impl World {
         Ok(())
     }
 
-    /// Checks that the closed applications lose their leases and hear of all changes, and audits
-    /// their calls.
+    /// Checks that the closed applications lose their leases and see all changes, and audits their
+    /// calls.
     pub(super) fn finish_applications(&mut self) -> Result<(), Violation> {
         if self.applications.is_none() {
             return Ok(());
@@ -52,7 +52,7 @@ impl World {
         if let Some(what) = late(self) {
             return Err(Violation::named("watchers catch up after the faults")(what));
         }
-        // A delayed request of the operator may have added a member meanwhile.
+        // A delayed operator request may have added a member in the meantime.
         self.demand_agreement()?;
         self.record_keys();
         let Some(applications) = self.applications.take() else { return Ok(()) };
@@ -84,7 +84,7 @@ impl World {
         Err(Violation::named("abandoned leases end")(what))
     }
 
-    /// Records a read of all keys of the applications at the leader.
+    /// Records a read of all application keys on the leader.
     fn record_keys(&mut self) {
         let Some(id) = self.leader() else { return };
         if let Some(applications) = &mut self.applications

@@ -1,8 +1,8 @@
-//! A cluster serves while distance or slow disks last.
+//! A cluster stays available under sustained WAN latency or slow disks.
 
 use raft_sim::{Plan, run};
 
-/// Runs a quiet cluster with a server's default timeouts, and with these further settings.
+/// Runs a fault-free cluster with the server's default timeouts and these additional settings.
 fn serves(settings: &str) {
     for seed in 1..=3 {
         let text = format!(
@@ -27,7 +27,7 @@ fn five_distant_nodes_serve() {
     serves("nodes 5\nlasting_distance_us 49000");
 }
 
-/// Each sync takes 10 s, which is 33 election timeouts.
+/// Each fsync takes 10 s, or 33 election timeouts.
 #[test]
 fn nodes_with_very_slow_disks_serve() {
     serves("lasting_slowness_us 10000000");

@@ -101,8 +101,8 @@ fn operations_fail_after_the_last_allowed_change() {
     assert_eq!(read(&disk)[0], b'c');
 }
 
-/// The disk reports a failed sync once. The unwritten data may still be readable, but no later sync
-/// makes it durable.
+/// The disk reports a failed fsync once. The unwritten data may still be readable, but no later
+/// fsync makes it durable.
 #[test]
 fn a_failed_sync_writes_nothing_and_neither_does_the_next_one() {
     for stays in [true, false] {
@@ -130,7 +130,7 @@ fn a_full_disk_takes_what_needs_no_more_space() {
     assert!(disk.create_new(Path::new("/d/other")).is_err());
     file.write_at(0, &[b'b'; 1636]).unwrap();
     disk.lose_power(&mut Rng::stream(1, "power"));
-    assert!(disk.create_new(Path::new("/d/other")).is_err(), "power makes no space");
+    assert!(disk.create_new(Path::new("/d/other")).is_err(), "a power loss frees no space");
     disk.remove(Path::new(FILE)).unwrap();
     disk.create_new(Path::new("/d/other")).unwrap();
 }
@@ -149,7 +149,7 @@ fn writes_and_reads_fail_once() {
     assert_eq!(read(&disk)[0], b'b');
 }
 
-/// A flipped bit hits old data, and can be repaired.
+/// A bit flip affects old data, and can be repaired.
 #[test]
 fn bits_flip_where_something_old_stands() {
     let mut flipped = 0;

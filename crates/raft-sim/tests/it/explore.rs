@@ -1,5 +1,5 @@
-//! The explorer finds no violation in any order of events, within bounds small enough for a debug
-//! build. Its reductions do not change the result, and it finds deliberate errors.
+//! The explorer finds no violation in any interleaving, within bounds small enough for a debug
+//! build. Its reductions do not change the result, and it finds injected bugs.
 
 use raft_sim::explore::{Bounds, BrokenRule, Exploration, Reduction, audit, explore};
 
@@ -87,8 +87,7 @@ fn reductions_lose_no_reachable_state() {
     }
 }
 
-/// Leaving out messages and orders of events does not change the combinations of node states that
-/// the explorer finds.
+/// Pruning messages and interleavings does not change the combinations of node states found.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn messages_that_are_left_out_do_not_matter() {
@@ -107,7 +106,7 @@ fn messages_that_are_left_out_do_not_matter() {
     }
 }
 
-/// The assumptions about omitted messages hold in all states of nodes that the explorer reaches.
+/// The assumptions about pruned messages hold in every node state reached.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn assumptions_about_omitted_messages_hold() {
@@ -136,7 +135,7 @@ fn an_exploration_that_is_cut_short_says_so() {
     assert!(report.violation.is_none());
 }
 
-/// The explorer finds each deliberate error, with a short path to it.
+/// The explorer finds each injected bug, with a short counterexample.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn broken_rules_are_found_out() {
@@ -165,7 +164,7 @@ fn broken_rules_are_found_out() {
         assert_eq!(violation.property, property, "{broken_rule:?}: {violation}");
         assert!(story.len() <= length, "{broken_rule:?}: {}", story.join("\n"));
     }
-    // Without the errors, the same bounds have no violation.
+    // Without the bugs, the same bounds yield no violation.
     for bounds in [crash, two_terms, slow] {
         explore_all(bounds);
     }

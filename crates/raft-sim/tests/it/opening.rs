@@ -1,5 +1,5 @@
-//! The creation of a data directory survives an interruption at any point. Once a node has opened
-//! its directory, no power loss destroys it.
+//! Creating a data directory is crash-safe at every point. Once a node has opened its directory, no
+//! power loss destroys it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -17,8 +17,8 @@ fn open_once(disk: &SimDisk, fresh: u64) -> Result<OpenReport, OpenError> {
     open(&disk, dir, options, KvStore::default, Instant(0)).map(|opened| opened.report)
 }
 
-/// The process is killed after any number of changes of the disk, and the operating system keeps
-/// the data that it had written. The next process opens the directory, and then the power fails.
+/// The process is killed after any number of disk changes, and the page cache survives. The next
+/// process opens the directory, and then the power fails.
 #[test]
 fn an_opened_directory_survives_whatever_came_before() {
     let mut interrupted = 0;

@@ -1,5 +1,4 @@
-//! Plans are text. A plan that is printed and parsed again is the same plan, and its run is the
-//! same.
+//! Plans round-trip through text, and produce the same run afterwards.
 
 use raft_sim::shrink::{kind_of, shrink};
 use raft_sim::{Fault, Plan, Sabotage, Scenario, run};
@@ -17,8 +16,7 @@ fn a_plan_survives_being_written_down() {
     assert_eq!(run(plan, None).hash, run(parsed, None).hash);
 }
 
-/// Settings that a plan does not name have the values of a quiet world, so old plans keep their
-/// meaning.
+/// Omitted settings take their baseline values, so old plans keep their meaning.
 #[test]
 fn missing_settings_have_quiet_defaults() {
     let plan: Plan = "raft-sim plan 1 # the shortest\n\nrecover all".parse().unwrap();
@@ -35,7 +33,7 @@ fn a_plan_that_makes_no_sense_is_refused_with_its_line() {
         ("raft-sim plan 1\nrecover soon", "line 2: expected `recover all`"),
         ("raft-sim plan 1\nnods 3\nrecover all", "line 2: nods: unknown setting"),
         ("raft-sim plan 1\nnodes x\nrecover all", "line 2: nodes: invalid number `x`"),
-        ("raft-sim plan 1\nnodes 3\nnodes 3\nrecover all", "line 3: nodes is repeated"),
+        ("raft-sim plan 1\nnodes 3\nnodes 3\nrecover all", "line 3: duplicate setting nodes"),
         ("raft-sim plan 1\nwriters 17\nrecover all", "holders must be at most 16"),
         ("raft-sim plan 1\nnodes 8\nrecover all", "a cluster needs 1 to 7 machines"),
         (
@@ -45,10 +43,7 @@ fn a_plan_that_makes_no_sense_is_refused_with_its_line() {
         ("raft-sim plan 1\nrecover all\nat 1 power who=n1", "line 3: `down=` is missing"),
         ("raft-sim plan 1\nrecover all\nat 1.x power who=n1 down=1", "invalid time `1.x`"),
         ("raft-sim plan 1\nrecover all\nat 1 powr", "unknown action `powr`"),
-        (
-            "raft-sim plan 1\nrecover all\nat 2 lead salt=1\nat 1 lead salt=1",
-            "not in the order of their times",
-        ),
+        ("raft-sim plan 1\nrecover all\nat 2 lead salt=1\nat 1 lead salt=1", "not sorted by time"),
     ];
     for (text, expected) in cases {
         let error = text.parse::<Plan>().unwrap_err();
@@ -67,7 +62,7 @@ fn a_failing_plan_shrinks() {
         let violation = run(plan.clone(), None).violation;
         violation.map(|violation| kind_of(&violation.to_string()).to_owned())
     };
-    let kind = violation(&plan).expect("it fails");
+    let kind = violation(&plan).expect("the sabotaged plan fails");
     let acts = plan.acts.len();
     let mut trials = 0;
     let shrunk = shrink(plan, 300, |plan| {

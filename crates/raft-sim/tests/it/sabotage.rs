@@ -1,4 +1,4 @@
-//! The invariants notice deliberate errors of the simulated world within a few seeds.
+//! The invariants catch defects injected into the environment within a few seeds.
 
 use raft_sim::{Fault, Plan, Sabotage, Scenario, run};
 
@@ -14,16 +14,16 @@ fn is_found_out(seeds: u64, sabotage: Sabotage, faults: &[Fault], properties: &[
     })
 }
 
-/// A disk reports syncs as done and keeps nothing. After a power failure, the node has broken its
-/// promises.
+/// A disk acknowledges fsyncs without persisting anything. After a power loss, the node has broken
+/// its promises.
 #[test]
 fn lying_disks_are_found_out() {
     let properties = ["durable data survives a restart", "terms and indexes never decrease"];
     assert!(is_found_out(10, Sabotage::LyingDisks, &[Fault::Power], &properties));
 }
 
-/// The network turns refused votes into granted votes. So a term has two leaders, or a leader lacks
-/// committed entries.
+/// The network turns rejected votes into granted votes, so a term has two leaders, or a leader is
+/// missing committed entries.
 #[test]
 fn forged_votes_are_found_out() {
     let faults = [Fault::Partition, Fault::Power];
@@ -31,8 +31,7 @@ fn forged_votes_are_found_out() {
     assert!(is_found_out(60, Sabotage::ForgedVotes, &faults, &properties));
 }
 
-/// The network changes entries. So two logs differ at an index where both have an entry of the same
-/// term.
+/// The network alters entries, so two logs differ at the same index and term.
 #[test]
 fn forged_entries_are_found_out() {
     assert!(is_found_out(10, Sabotage::ForgedEntries, &[], &["log matching"]));

@@ -1,5 +1,5 @@
-//! Fixed seeds break no invariant, and together they reach every mark. The same seed gives the same
-//! run.
+//! Fixed seeds violate no invariant, and together they hit every mark. The same seed produces the
+//! same run.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -49,22 +49,22 @@ fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
     assert!(missing.is_empty(), "never happened: {missing:?}\n{sometimes}");
 }
 
-/// These seeds draw snapshots of 20 KB, the smallest chunks and the slowest disks. In chunks of 60 bytes, a
-/// transfer would take 20 to 33 s.
+/// These seeds draw snapshots of 20 KB, the smallest chunks and the slowest disks. In chunks of 60
+/// bytes, a transfer would take 20 to 33 s.
 #[test]
 fn a_drawn_snapshot_can_arrive_in_time() {
     let seeds = [8_817, 19_223];
     for seed in seeds {
         assert!(
             Plan::draw(seed).to_string().contains("revisions false"),
-            "{seed} has other limits"
+            "{seed} has different limits"
         );
     }
     batch(&seeds);
 }
 
-/// This seed draws slow disks, messages with a single entry, and many applications. Their timeouts must not
-/// keep the cluster overloaded after the faults.
+/// This seed draws slow disks, messages with a single entry, and many applications. Their timeouts
+/// must not keep the cluster overloaded after the faults.
 #[test]
 fn applications_let_a_slow_cluster_recover() {
     batch(&[2_541]);
