@@ -179,12 +179,16 @@ impl Applications {
 
     /// Audits the calls to the former cluster, and starts over with the cluster bootstrapped from
     /// this node.
-    pub(crate) fn succeed(self, env: &mut Env, founder: NodeId) -> Result<Option<Self>, Violation> {
+    pub(crate) fn succeed(
+        self,
+        env: &mut Env,
+        initial_member: NodeId,
+    ) -> Result<Option<Self>, Violation> {
         let former = self.revisions.newest();
         self.audit(env)?;
         let mut new = Self::new(env);
         if let Some(new) = &mut new {
-            new.revisions.expect_above(founder, former);
+            new.revisions.expect_above(initial_member, former);
         }
         Ok(new)
     }
@@ -248,7 +252,7 @@ impl Applications {
             }
             (Origin::Expiry, Outcome::Applied { result, .. }) => match Response::decode(&result) {
                 Some(Ok(_)) => env.note_store(StoreMark::LeaseExpired),
-                Some(Err(StoreError::LeaseRenewed)) => env.note_store(StoreMark::ExpiryRefused),
+                Some(Err(StoreError::LeaseRenewed)) => env.note_store(StoreMark::ExpiryRejected),
                 _ => (),
             },
             _ => (),

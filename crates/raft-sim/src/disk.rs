@@ -45,7 +45,7 @@ pub struct Loss {
 enum Keep {
     Nothing,
     All,
-    Beginning,
+    Prefix,
     Subset,
 }
 
@@ -133,16 +133,16 @@ impl SimDisk {
 
 impl Keep {
     fn draw(rng: &mut Rng) -> Self {
-        rng.pick(&[Self::Nothing, Self::All, Self::Beginning, Self::Subset, Self::Subset])
+        rng.pick(&[Self::Nothing, Self::All, Self::Prefix, Self::Subset, Self::Subset])
     }
 
     /// Decides for each of `count` changes whether the disk keeps it.
     fn choose(self, rng: &mut Rng, count: usize) -> Vec<bool> {
-        let beginning = rng.below(count + 1);
+        let prefix_len = rng.below(count + 1);
         let mut keep = |position| match self {
             Self::Nothing => false,
             Self::All => true,
-            Self::Beginning => position < beginning,
+            Self::Prefix => position < prefix_len,
             Self::Subset => rng.chance(500),
         };
         (0..count).map(&mut keep).collect()

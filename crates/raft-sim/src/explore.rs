@@ -78,7 +78,7 @@
 //! history, a superset of its messages, and at least as much budget left.
 //!
 //! **Partial-order reduction.** Independent events on different nodes commute, so the explorer
-//! follows only one order. `Search::comes_in_turn` explains which, and why the state is still
+//! follows only one order. `Search::is_canonical_order` explains which, and why the state is still
 //! found.
 //!
 //! Tests check these arguments. [`Reduction::Nothing`] ignores only node IDs, and must find the
@@ -244,7 +244,7 @@ pub fn way(bounds: Bounds, number: u32) -> Vec<String> {
     if search.states() <= wanted {
         return Vec::new();
     }
-    let way = search.way_to(number);
+    let way = search.path_to(number);
     trace::describe(&mut search, &way)
 }
 
@@ -275,7 +275,7 @@ pub fn explore(bounds: Bounds, mut progress: impl FnMut(Progress)) -> Exploratio
                 break 'search;
             }
             if let Err((action, found)) = search.expand(&waiting) {
-                let mut way = search.way_to(waiting.number);
+                let mut way = search.path_to(waiting.number);
                 way.push(action);
                 violation = Some((found, trace::describe(&mut search, &way)));
                 complete = false;

@@ -93,7 +93,7 @@ impl Explore {
             }
             return Ok(0);
         }
-        name_state_on_panic();
+        report_state_on_panic();
         if self.audit {
             return match audit(self.bounds()) {
                 Ok(tested) => writeln!(out, "{tested} assumptions tested, all hold").map(|()| 0),
@@ -151,9 +151,9 @@ impl Explore {
             report.runs,
             report.chance_missed()
         )?;
-        if let Some((violation, story)) = &report.violation {
+        if let Some((violation, counterexample)) = &report.violation {
             writeln!(out, "\nviolated: {violation}")?;
-            for line in story {
+            for line in counterexample {
                 writeln!(out, "{line}")?;
             }
             writeln!(out, "reproduce: raft-sim {}", arguments())?;
@@ -170,7 +170,7 @@ impl Explore {
 
 /// Reports how to reach the current state if an assertion fails, because a release build aborts on
 /// panic.
-fn name_state_on_panic() {
+fn report_state_on_panic() {
     std::panic::set_hook(Box::new(|panic| {
         let number = LOOKING_AT.load(Ordering::Relaxed);
         let mut err = io::stderr();

@@ -287,8 +287,8 @@ impl Host {
         self.wake_at = None;
         self.following = None;
         self.end_before_truncation = None;
-        self.plan_preparation(env);
-        self.plan_wake(env, env.now_us);
+        self.schedule_preallocation(env);
+        self.schedule_wake(env, env.now_us);
         Ok(())
     }
 
@@ -296,8 +296,8 @@ impl Host {
     pub fn end(&mut self, env: &mut Env, how: End) {
         let ended = self.process.take();
         let receives = |process: &Process| process.snapshots.arriving().is_some();
-        let broken_off = ended.as_ref().is_some_and(receives);
-        env.witness.sometimes.add(Mark::SnapshotBrokenOff, u64::from(broken_off));
+        let interrupted = ended.as_ref().is_some_and(receives);
+        env.witness.sometimes.add(Mark::SnapshotBrokenOff, u64::from(interrupted));
         let waits =
             |process: &Process| process.writes.iter().any(|write| write.hard_state.is_some());
         if how == End::Power && ended.as_ref().is_some_and(waits) {
@@ -423,10 +423,10 @@ impl Host {
         process.inbox.push_back(arrival);
         // Inputs that arrive close together are batched into one turn.
         let moment = self.timing.within((0, 60));
-        self.plan_wake(env, env.now_us + moment);
+        self.schedule_wake(env, env.now_us + moment);
     }
 
-    fn plan_wake(&mut self, env: &mut Env, at_us: u64) {
+    fn schedule_wake(&mut self, env: &mut Env, at_us: u64) {
         let at_us = at_us.max(self.paused_until).max(env.now_us);
         if self.wake_at.is_none_or(|planned| at_us < planned) {
             self.wake_at = Some(at_us);
@@ -441,7 +441,7 @@ impl Host {
         }
         self.wake_at = None;
         if env.now_us < self.paused_until {
-            self.plan_wake(env, self.paused_until);
+            self.schedule_wake(env, self.paused_until);
             return Ok(());
         }
 
@@ -456,7 +456,7 @@ impl Host {
         process.replica.set_memory_budget(env.scenario.quota.saturating_mul(BUDGET_IN_QUOTAS));
 
         let before = process.before();
-        process.take_in(now, wall_ms, &env.scenario);
+        process.drain_inbox(now, wall_ms, &env.scenario);
         let checked = process.replica.checked();
         let Turn { send, persist, answers, snapshots, events } = process.replica.take();
 
@@ -489,18 +489,18 @@ impl Host {
         env.send(self.sender(), send)?;
         self.announce_commit(env)?;
         self.queue_work(env, persist, snapshots);
-        self.send_answers(env, answers)?;
+        self.send_responses(env, answers)?;
         let has_deadline = deadline != Instant(u64::MAX);
         if has_deadline {
-            self.plan_wake(env, self.clock.global(deadline));
+            self.schedule_wake(env, self.clock.global(deadline));
         }
         Ok(())
     }
 
-    fn send_answers(&mut self, env: &mut Env, answers: Vec<Answer>) -> Result<(), Violation> {
+    fn send_responses(&mut self, env: &mut Env, answers: Vec<Answer>) -> Result<(), Violation> {
         for answer in names::without_intruder(answers)? {
             env.witness.on_answer(self.id, &answer)?;
-            self.note_answer(env, answer.token, &answer.outcome);
+            self.note_response(env, answer.token, &answer.outcome);
             let delay = self.timing.within(env.scenario.delay_us);
             env.after(delay, Event::Answer(self.party, answer.token, answer.outcome));
         }

@@ -136,11 +136,11 @@ impl Witness {
             Box::<vote_up_to_date::VoteUpToDate>::default(),
             Box::<durable_match::DurableMatch>::default(),
             Box::<one_step::OneStep>::default(),
-            Box::<monotony::Monotony>::default(),
+            Box::<monotony::Monotonicity>::default(),
             Box::<durability::Durability>::default(),
             Box::<acknowledged::AcknowledgedWrites>::default(),
             Box::<read_floor::ReadFloor>::default(),
-            Box::<rights::Rights>::default(),
+            Box::<rights::Permissions>::default(),
         ];
         // Forged votes would trip this invariant immediately. The test must show that other
         // invariants catch the consequences.
@@ -275,7 +275,7 @@ impl Violation {
     }
 
     /// Describes a failed assertion.
-    pub(crate) fn of_panic(panic: &(dyn Any + Send)) -> Self {
+    pub(crate) fn from_panic(panic: &(dyn Any + Send)) -> Self {
         let text = panic.downcast_ref::<String>().cloned();
         let text = text.or_else(|| panic.downcast_ref::<&str>().map(|text| (*text).to_owned()));
         let what = text.unwrap_or_else(|| "a panic without a message".to_owned());

@@ -37,7 +37,7 @@ struct VersionTrail {
 }
 
 /// The number of commands after which [`SimStore`] supports one more version.
-const COMMANDS_OF_A_VERSION: u32 = 20;
+const COMMANDS_PER_VERSION: u32 = 20;
 
 /// The first byte of a command for the second store.
 const GUARDED: u8 = 0xff;
@@ -53,7 +53,7 @@ impl SimStore {
         match workload {
             Workload { has_revisions: false, .. } => Self::default,
             Workload { begins_with_revisions: false, .. } => || Self::with_revisions(0),
-            Workload { .. } => || Self::with_revisions(COMMANDS_OF_A_VERSION),
+            Workload { .. } => || Self::with_revisions(COMMANDS_PER_VERSION),
         }
     }
 
@@ -111,7 +111,7 @@ impl StateMachine for SimStore {
     /// A real binary supports a fixed version. A replica that applies an upgrade has applied all
     /// earlier commands, so it supports the new version.
     fn version(&self) -> u32 {
-        self.applied.commands / COMMANDS_OF_A_VERSION + 1
+        self.applied.commands / COMMANDS_PER_VERSION + 1
     }
 
     fn use_version(&mut self, version: u32) {

@@ -13,7 +13,7 @@ use std::time::Instant;
 use raft_sim::{Plan, run};
 
 use crate::trial::VIOLATED;
-use bugs::{Bug, Finder};
+use bugs::{Finder, Mutant};
 use copy::Copy;
 
 const EXIT_CODES: &str = "\
@@ -73,9 +73,9 @@ impl Mutants {
             writeln!(out, "{}", copy.root.display())?;
             return Ok(0);
         }
-        let bugs: Vec<&Bug> = bugs.iter().filter(|bug| self.wants(bug)).collect();
+        let bugs: Vec<&Mutant> = bugs.iter().filter(|mutant| self.wants(mutant)).collect();
         let finders: BTreeSet<Finder> =
-            bugs.iter().flat_map(|bug| bug.found_by.iter().cloned()).collect();
+            bugs.iter().flat_map(|mutant| mutant.found_by.iter().cloned()).collect();
         writeln!(io::stderr(), "building the copy in {}", copy.root.display())?;
         copy.build(&finders)?;
 
@@ -83,7 +83,7 @@ impl Mutants {
         writeln!(out, "| mutant | found by | seeds |\n|---|---|---|")?;
         let mut longest = 1;
         let mut survivors = 0_u64;
-        for Bug { name, found_by, .. } in bugs {
+        for Mutant { name, found_by, .. } in bugs {
             let mut row = None;
             for finder in found_by {
                 let found = self.find(&copy, name, finder)?;
@@ -101,7 +101,7 @@ impl Mutants {
         }
         writeln!(out, "\n{} s", started.elapsed().as_secs())?;
 
-        if self.finds_without_any(&copy, &finders, longest)? {
+        if self.fails_without_mutant(&copy, &finders, longest)? {
             return Ok(VIOLATED);
         }
         writeln!(out, "without a mutant, the same {longest} seeds pass")?;
@@ -111,12 +111,12 @@ impl Mutants {
         Ok(u8::from(survivors > 0))
     }
 
-    fn find(&self, copy: &Copy, bug: &str, finder: &Finder) -> io::Result<Option<Discovery>> {
+    fn find(&self, copy: &Copy, mutant: &str, finder: &Finder) -> io::Result<Option<Discovery>> {
         if *finder != Finder::Simulation {
-            let found = finds(copy, finder, Some(bug))?;
+            let found = finds(copy, finder, Some(mutant))?;
             return Ok(found.then(|| Discovery { seeds: 0, row: format!("{finder} | – |") }));
         }
-        let kill = self.simulate(copy, Some(bug), self.seeds)?;
+        let kill = self.simulate(copy, Some(mutant), self.seeds)?;
         Ok(kill.map(|Kill { property, seed, what }| {
             let seeds = seed - self.from + 1;
             let what = if self.verbose { format!("\nseed {seed}: {what}") } else { String::new() };
@@ -125,7 +125,7 @@ impl Mutants {
     }
 
     /// Whether any test fails in the copy with no mutant enabled.
-    fn finds_without_any(
+    fn fails_without_mutant(
         &self,
         copy: &Copy,
         finders: &BTreeSet<Finder>,
@@ -146,13 +146,13 @@ impl Mutants {
         Ok(failed)
     }
 
-    fn wants(&self, bug: &Bug) -> bool {
-        self.only.is_empty() || self.only.iter().any(|text| bug.name.contains(text))
+    fn wants(&self, mutant: &Mutant) -> bool {
+        self.only.is_empty() || self.only.iter().any(|text| mutant.name.contains(text))
     }
 
     /// Runs seeds until one violates a property.
-    fn simulate(&self, copy: &Copy, bug: Option<&str>, seeds: u64) -> io::Result<Option<Kill>> {
-        let mut command = copy.simulator(bug);
+    fn simulate(&self, copy: &Copy, mutant: Option<&str>, seeds: u64) -> io::Result<Option<Kill>> {
+        let mut command = copy.simulator(mutant);
         command.args(["--first", "--from", &self.from.to_string(), "--count", &seeds.to_string()]);
         let (_, printed) = output(&mut command, &[0, VIOLATED])?;
         Ok(printed.split_once('\n').and_then(|(first, what)| {
@@ -164,14 +164,14 @@ impl Mutants {
 }
 
 /// Whether a test fails, or an exploration finds a violation.
-fn finds(copy: &Copy, finder: &Finder, bug: Option<&str>) -> io::Result<bool> {
+fn finds(copy: &Copy, finder: &Finder, mutant: Option<&str>) -> io::Result<bool> {
     const FAILED_TEST: u8 = 101;
-    if let Some(mut test) = copy.test(finder, bug) {
+    if let Some(mut test) = copy.test(finder, mutant) {
         let (code, _) = output(&mut test, &[0, FAILED_TEST])?;
         return Ok(code != 0);
     }
     let Finder::Explore(arguments) = finder else { return Ok(false) };
-    let mut explore = copy.simulator(bug);
+    let mut explore = copy.simulator(mutant);
     explore.arg("explore").args(arguments.split_whitespace());
     let (code, _) = output(&mut explore, &[0, VIOLATED])?;
     Ok(code != 0)
@@ -202,14 +202,14 @@ pub(crate) fn first_violation(from: u64, count: u64) -> io::Result<u8> {
 }
 
 /// Reruns this command without `--mutant`, from a copy with this mutant enabled.
-pub(crate) fn run_with(bug: &str) -> io::Result<u8> {
+pub(crate) fn run_with(mutant: &str) -> io::Result<u8> {
     let bugs = bugs::all()?;
-    if !bugs.iter().any(|known| known.name == bug) {
-        return Err(io::Error::other(format!("unknown mutant `{bug}`")));
+    if !bugs.iter().any(|known| known.name == mutant) {
+        return Err(io::Error::other(format!("unknown mutant `{mutant}`")));
     }
     let copy = Copy::write(&bugs)?;
     copy.build(&BTreeSet::new())?;
-    let mut command = copy.simulator(Some(bug));
+    let mut command = copy.simulator(Some(mutant));
     let mut arguments = std::env::args_os().skip(1);
     while let Some(argument) = arguments.next() {
         if argument == "--mutant" {
@@ -231,12 +231,12 @@ mod tests {
     /// A source change may remove or duplicate text that a mutant replaces. If so, update the
     /// mutant in `mutants/`.
     #[test]
-    fn every_bug_has_its_places() {
+    fn every_mutant_matches_the_source() {
         let bugs = bugs::all().unwrap();
-        let names: BTreeSet<&str> = bugs.iter().map(|bug| bug.name.as_str()).collect();
+        let names: BTreeSet<&str> = bugs.iter().map(|mutant| mutant.name.as_str()).collect();
         assert_eq!(names.len(), bugs.len(), "duplicate mutant name");
-        for bug in &bugs {
-            assert!(!bug.places.is_empty() && !bug.found_by.is_empty(), "{}", bug.name);
+        for mutant in &bugs {
+            assert!(!mutant.places.is_empty() && !mutant.found_by.is_empty(), "{}", mutant.name);
         }
         if let Err(error) = copy::changed_files(&bugs) {
             panic!("{error}");

@@ -46,11 +46,11 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
         world.run()?;
         judge_history(&mut world)?;
         world.serve_under_conditions()?;
-        world.empty_the_founders()
+        world.wipe_initial_members()
     }));
     let violation = match ran {
         Ok(result) => result.err(),
-        Err(panic) => Some(Violation::of_panic(&*panic)),
+        Err(panic) => Some(Violation::from_panic(&*panic)),
     };
     Report {
         seed,
@@ -65,7 +65,7 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
 
 /// Checks that the client history is linearizable.
 fn judge_history(world: &mut World) -> Result<(), Violation> {
-    world.history = world.history_without_doubted();
+    world.history = world.history_with_unknowns();
     add_final_reads(world);
     place_unknown_writes(world);
     let Judgement { verdict, refusal, .. } = judge(&world.history, Budget::default());

@@ -35,7 +35,7 @@ pub(crate) struct SeedSearch<'a> {
 }
 
 #[derive(Default)]
-struct Sum {
+struct Totals {
     sometimes: Sometimes,
     simulated_us: u64,
     events: u64,
@@ -48,7 +48,7 @@ impl SeedSearch<'_> {
         trial::report_on_panic(self.dir.to_owned());
         let next = AtomicU64::new(0);
         let (sender, receiver) = sync_channel(WAITING_REPORTS_MAX);
-        let sum = std::thread::scope(|scope| {
+        let totals = std::thread::scope(|scope| {
             for _ in 0..self.jobs {
                 let sender = sender.clone();
                 let next = &next;
@@ -57,7 +57,7 @@ impl SeedSearch<'_> {
             drop(sender);
             self.collect(&receiver)
         })?;
-        self.conclude(&sum)
+        self.conclude(&totals)
     }
 
     /// The worker loop: runs seeds until none are left, or the collector has stopped.
@@ -75,34 +75,34 @@ impl SeedSearch<'_> {
         }
     }
 
-    fn collect(&self, reports: &Receiver<Report>) -> io::Result<Sum> {
+    fn collect(&self, reports: &Receiver<Report>) -> io::Result<Totals> {
         let mut out = io::stdout();
         let started = Instant::now();
         let mut shown = started;
-        let mut sum = Sum::default();
+        let mut totals = Totals::default();
         for report in reports {
-            sum.done += 1;
-            sum.sometimes.merge(&report.sometimes);
-            sum.simulated_us += report.simulated_us;
-            sum.events += report.events;
+            totals.done += 1;
+            totals.sometimes.merge(&report.sometimes);
+            totals.simulated_us += report.simulated_us;
+            totals.events += report.events;
             if let Some(violation) = &report.violation {
-                sum.failed += 1;
+                totals.failed += 1;
                 explain(&mut out, &report)?;
-                if sum.failed <= SHRUNK_FAILURES_MAX {
+                if totals.failed <= SHRUNK_FAILURES_MAX {
                     trial::reduce(report.seed, &violation.to_string(), self.dir)?;
                 }
             }
-            if shown.elapsed() >= PROGRESS || sum.done == self.count {
+            if shown.elapsed() >= PROGRESS || totals.done == self.count {
                 shown = Instant::now();
-                self.progress(&mut out, &sum, started)?;
+                self.progress(&mut out, &totals, started)?;
             }
         }
-        Ok(sum)
+        Ok(totals)
     }
 
-    fn progress(&self, out: &mut impl Write, sum: &Sum, started: Instant) -> io::Result<()> {
+    fn progress(&self, out: &mut impl Write, totals: &Totals, started: Instant) -> io::Result<()> {
         let elapsed_us = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX).max(1);
-        let Sum { done, failed, events, simulated_us, .. } = sum;
+        let Totals { done, failed, events, simulated_us, .. } = totals;
         writeln!(
             out,
             "{done}/{} seeds, {failed} failed, {events} events, {} simulated seconds, {} times \
@@ -114,13 +114,13 @@ impl SeedSearch<'_> {
         )
     }
 
-    fn conclude(&self, sum: &Sum) -> io::Result<u8> {
+    fn conclude(&self, totals: &Totals) -> io::Result<u8> {
         let mut out = io::stdout();
-        writeln!(out, "\n{}", sum.sometimes)?;
-        if sum.failed != 0 {
+        writeln!(out, "\n{}", totals.sometimes)?;
+        if totals.failed != 0 {
             return Ok(VIOLATED);
         }
-        let missing = sum.sometimes.missing_texts();
+        let missing = totals.sometimes.missing_texts();
         if missing.is_empty() {
             return Ok(0);
         }

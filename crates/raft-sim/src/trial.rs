@@ -32,8 +32,8 @@ fn violation(plan: &Plan) -> io::Result<Option<String>> {
     }
     let path = std::env::temp_dir().join(format!("raft-sim-trial-{}.plan", std::process::id()));
     plan_file::write(&path, &plan.to_string())?;
-    let program = std::env::current_exe()?;
-    let output = Command::new(program).arg("--quiet").arg("--plan").arg(&path).output()?;
+    let binary = std::env::current_exe()?;
+    let output = Command::new(binary).arg("--quiet").arg("--plan").arg(&path).output()?;
     plan_file::remove(&path)?;
     let text = String::from_utf8_lossy(&output.stdout);
     Ok(text.lines().find_map(|line| line.strip_prefix(VERDICT)).map(str::to_owned))

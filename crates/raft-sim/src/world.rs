@@ -32,7 +32,7 @@ use streams::Streams;
 
 /// The sender of a request.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Asker {
+enum Requester {
     /// A client in one of its steps.
     Client(usize, u64),
     Operator,
@@ -53,19 +53,19 @@ pub struct World {
     pub(crate) commands: BTreeMap<Bytes, OpId>,
     /// Operations acknowledged by a cluster that then lost its quorum. They may have been lost with
     /// it.
-    doubted: BTreeSet<OpId>,
+    in_doubt: BTreeSet<OpId>,
     clients: Vec<Client>,
     applications: Option<Applications>,
     operator: Operator,
     /// Each machine's inbound streams.
     streams: BTreeMap<NodeId, Streams>,
     /// The command in each pending request.
-    commands_asked: BTreeMap<Token, Bytes>,
+    pending_commands: BTreeMap<Token, Bytes>,
     /// The sender of each pending request.
-    tokens: BTreeMap<Token, Asker>,
-    tokens_given: u64,
+    tokens: BTreeMap<Token, Requester>,
+    tokens_issued: u64,
     /// The probe responses, with their arrival times.
-    probe_answers: BTreeMap<Token, (u64, Outcome)>,
+    probe_responses: BTreeMap<Token, (u64, Outcome)>,
     acts: Vec<Planned>,
     recovery: Recovery,
     /// Randomness for request latency and loss, for each client and for the operator (`None`).
@@ -116,14 +116,14 @@ impl World {
             hosts,
             history: History::new(),
             commands: BTreeMap::new(),
-            doubted: BTreeSet::new(),
+            in_doubt: BTreeSet::new(),
             streams: BTreeMap::new(),
-            commands_asked: BTreeMap::new(),
+            pending_commands: BTreeMap::new(),
             clients,
             operator: Operator::new(scenario.seed),
             tokens: BTreeMap::new(),
-            tokens_given: 0,
-            probe_answers: BTreeMap::new(),
+            tokens_issued: 0,
+            probe_responses: BTreeMap::new(),
             acts,
             recovery,
             request_rngs,
@@ -157,7 +157,7 @@ impl World {
                 if due_us.is_none() {
                     return Ok(false);
                 }
-                self.let_applications_act();
+                self.step_applications();
             }
             self.event_count += 1;
             if self.event_count > EVENTS_MAX {
@@ -174,20 +174,20 @@ impl World {
                 self.arrive(to, arrival);
                 Ok(())
             }
-            Event::Complete(id, life, arrival) => self.of_life(id, life, |host, env| {
+            Event::Complete(id, life, arrival) => self.on_process(id, life, |host, env| {
                 host.arrive(env, arrival);
                 Ok(())
             }),
             Event::Wake(id, life) => {
                 self.report_reachability(id);
-                self.of_life(id, life, Host::wake)?;
-                self.show_turn(id)
+                self.on_process(id, life, Host::wake)?;
+                self.notify_applications(id)
             }
-            Event::Write(id, life) => self.of_life(id, life, Host::write),
-            Event::Snapshot(id, life) => self.of_life(id, life, Host::snapshot),
-            Event::Prepare(id, life) => self.of_life(id, life, Host::prepare),
+            Event::Write(id, life) => self.on_process(id, life, Host::write),
+            Event::Snapshot(id, life) => self.on_process(id, life, Host::snapshot),
+            Event::Prepare(id, life) => self.on_process(id, life, Host::prepare),
             Event::LookForSpace(id, life, since) => {
-                self.of_life(id, life, |host, env| host.look_for_space(env, since))
+                self.on_process(id, life, |host, env| host.look_for_space(env, since))
             }
             Event::Deliver(to, by, message) => {
                 if self.listens(to, by, &message) {
@@ -195,12 +195,12 @@ impl World {
                 }
                 Ok(())
             }
-            Event::Start(at) => self.demand(at, Host::start),
+            Event::Start(at) => self.try_on_host(at, Host::start),
             Event::EndCopy(at) => {
                 self.end_copy(at);
                 Ok(())
             }
-            Event::Answer(party, token, outcome) => self.pass_on(party, token, outcome),
+            Event::Answer(party, token, outcome) => self.route_response(party, token, outcome),
             Event::Client(client, step) => {
                 if self.clients[client].step == step {
                     let (clients, mut around) = self.surroundings();
@@ -239,27 +239,34 @@ impl World {
     }
 
     /// Routes a response to the requester.
-    fn pass_on(&mut self, party: Party, token: Token, outcome: Outcome) -> Result<(), Violation> {
+    fn route_response(
+        &mut self,
+        party: Party,
+        token: Token,
+        outcome: Outcome,
+    ) -> Result<(), Violation> {
         match self.tokens.remove(&token) {
             None => Ok(()),
-            Some(Asker::Operator) if party == Party::Former => Ok(()),
-            Some(Asker::Operator) => self.on_outcome(token, &outcome),
-            Some(Asker::Upgrader) => {
+            Some(Requester::Operator) if party == Party::Former => Ok(()),
+            Some(Requester::Operator) => self.on_outcome(token, &outcome),
+            Some(Requester::Upgrader) => {
                 self.on_upgrade(&outcome);
                 Ok(())
             }
-            Some(Asker::Application(origin)) => {
+            Some(Requester::Application(origin)) => {
                 self.check_reply(token, &outcome)?;
                 if let Some(applications) = &mut self.applications {
                     applications.on_answer(&mut self.env, origin, outcome);
                 }
                 Ok(())
             }
-            Some(Asker::Probe) => {
-                self.probe_answers.insert(token, (self.env.now_us, outcome));
+            Some(Requester::Probe) => {
+                self.probe_responses.insert(token, (self.env.now_us, outcome));
                 Ok(())
             }
-            Some(Asker::Client(client, step)) => self.reply(client, step, party, token, outcome),
+            Some(Requester::Client(client, step)) => {
+                self.reply(client, step, party, token, outcome)
+            }
         }
     }
 
@@ -296,18 +303,21 @@ impl World {
     }
 
     /// Runs `happen` for a process, unless it has exited.
-    fn of_life(
+    fn on_process(
         &mut self,
         id: NodeId,
         life: u64,
         happen: impl FnOnce(&mut Host, &mut Env) -> Result<(), Violation>,
     ) -> Result<(), Violation> {
-        self.demand(id, |host, env| if host.life() == life { happen(host, env) } else { Ok(()) })
+        self.try_on_host(
+            id,
+            |host, env| if host.life() == life { happen(host, env) } else { Ok(()) },
+        )
     }
 
     /// Runs `happen` for a machine. If the machine runs on a copied disk, its violations do not
     /// count.
-    fn demand(
+    fn try_on_host(
         &mut self,
         at: NodeId,
         happen: impl FnOnce(&mut Host, &mut Env) -> Result<(), Violation>,
@@ -334,7 +344,7 @@ impl World {
         if self.clients[client].step == step {
             // Data that the former cluster committed may be lost.
             if party == Party::Former {
-                self.doubted.extend(self.clients[client].operation());
+                self.in_doubt.extend(self.clients[client].operation());
             }
             let now_us = self.env.now_us;
             let trace = &mut self.env.witness.trace;
@@ -368,17 +378,20 @@ impl World {
             .witness
             .trace
             .note(self.env.now_us, format_args!("client {client} sends to {to}: {ask:?}"));
-        self.ask(Asker::Client(client, step), to, ask);
+        self.ask(Requester::Client(client, step), to, ask);
     }
 
     /// Sends a request to a node.
-    fn ask(&mut self, asker: Asker, to: NodeId, ask: Ask) {
+    fn ask(&mut self, requester: Requester, to: NodeId, ask: Ask) {
         let token = self.next_token();
-        self.tokens.insert(token, asker);
-        self.note_asked(token, &ask);
-        let client = match asker {
-            Asker::Client(client, _) => Some(client),
-            Asker::Operator | Asker::Upgrader | Asker::Application(_) | Asker::Probe => None,
+        self.tokens.insert(token, requester);
+        self.record_request(token, &ask);
+        let client = match requester {
+            Requester::Client(client, _) => Some(client),
+            Requester::Operator
+            | Requester::Upgrader
+            | Requester::Application(_)
+            | Requester::Probe => None,
         };
         let rng = self.request_rngs.get_mut(&client).expect("every requester has an RNG");
         let delay = rng.within(self.env.scenario.delay_us);
@@ -389,7 +402,7 @@ impl World {
     }
 
     fn next_token(&mut self) -> Token {
-        self.tokens_given += 1;
-        Token(self.tokens_given)
+        self.tokens_issued += 1;
+        Token(self.tokens_issued)
     }
 }

@@ -43,7 +43,7 @@ pub(super) enum Intent {
 }
 
 /// The outcome of a call.
-pub(super) type Ending = Reply<Result<Response, StoreError>>;
+pub(super) type CallOutcome = Reply<Result<Response, StoreError>>;
 
 /// The behaviour of an application.
 pub(super) trait Role {
@@ -51,8 +51,13 @@ pub(super) trait Role {
     fn next(&mut self, env: &Env, common: &mut Common) -> Intent;
 
     /// Handles the outcome of that call, and returns the pause before the next call.
-    fn on_end(&mut self, env: &mut Env, common: &mut Common, call: &Intent, ending: &Ending)
-    -> u64;
+    fn on_complete(
+        &mut self,
+        env: &mut Env,
+        common: &mut Common,
+        call: &Intent,
+        ending: &CallOutcome,
+    ) -> u64;
 
     /// Records unfinished work that spans several calls.
     fn stop(&mut self, _env: &mut Env, _common: &mut Common) {}
@@ -173,7 +178,7 @@ impl Caller {
         self.role.stop(env, common);
     }
 
-    fn end(&mut self, env: &mut Env, common: &mut Common, ending: &Ending) -> u64 {
+    fn end(&mut self, env: &mut Env, common: &mut Common, ending: &CallOutcome) -> u64 {
         let Some(Call { intent, since_us, node, .. }) = self.call.take() else { return 0 };
         let header = match ending {
             Reply::Done(Ok(Response::Txn(response))) => response.header,
@@ -184,7 +189,7 @@ impl Caller {
         if let Some(action) = intent.action(ending) {
             common.record(env, self.number, node, since_us, action);
         }
-        let pause_us = self.role.on_end(env, common, &intent, ending);
+        let pause_us = self.role.on_complete(env, common, &intent, ending);
         let has_failed =
             matches!(ending, Reply::Failed | Reply::Done(Err(StoreError::NotUpgraded)));
         match ending {
@@ -221,25 +226,25 @@ impl Intent {
     }
 
     /// The record of the call, if it has one.
-    fn action(&self, ending: &Ending) -> Option<Action> {
+    fn action(&self, ending: &CallOutcome) -> Option<Action> {
         let ttl_ms = |ttl: i64| ttl.cast_unsigned() * 1_000;
         Some(match *self {
             Self::Txn(ref txn) => {
-                let reply = reply(ending, |answer| match answer {
+                let reply = reply(ending, |returned| match returned {
                     Ok(Response::Txn(response)) => Some(messages::result(response)),
                     _ => None,
                 });
                 Action::Txn { txn: txn.clone(), reply }
             }
             Self::Grant(lease, _) => {
-                let reply = reply(ending, |answer| match answer {
+                let reply = reply(ending, |returned| match returned {
                     Ok(Response::Grant(response)) => Some(ttl_ms(response.ttl)),
                     _ => None,
                 });
                 Action::Grant { lease, reply }
             }
             Self::Renew(lease) => {
-                let reply = reply(ending, |answer| match answer {
+                let reply = reply(ending, |returned| match returned {
                     Ok(Response::Renew(response)) => Some(Some(ttl_ms(response.ttl))),
                     Err(StoreError::LeaseNotFound) => Some(None),
                     _ => None,
@@ -247,8 +252,8 @@ impl Intent {
                 Action::Renew { lease, reply }
             }
             Self::Revoke(lease) => {
-                let reply = reply(ending, |answer| match answer {
-                    Ok(_) | Err(StoreError::LeaseNotFound) => Some(answer.is_ok()),
+                let reply = reply(ending, |returned| match returned {
+                    Ok(_) | Err(StoreError::LeaseNotFound) => Some(returned.is_ok()),
                     Err(_) => None,
                 });
                 Action::Revoke { lease, reply }
@@ -261,11 +266,11 @@ impl Intent {
 /// Converts an outcome for a record. `convert` returns `None` for an error that counts as a
 /// failure.
 fn reply<T>(
-    ending: &Ending,
+    ending: &CallOutcome,
     convert: impl FnOnce(&Result<Response, StoreError>) -> Option<T>,
 ) -> Reply<T> {
     match ending {
-        Reply::Done(answer) => convert(answer).map_or(Reply::Failed, Reply::Done),
+        Reply::Done(returned) => convert(returned).map_or(Reply::Failed, Reply::Done),
         Reply::Failed => Reply::Failed,
         Reply::Unknown => Reply::Unknown,
     }

@@ -9,7 +9,7 @@ use raft_kv::locks::{self, Claim, LockState};
 use raft_kv::messages::TxnResponse;
 use raft_kv::request::{Request, Response, StoreError};
 
-use super::caller::{Ending, Intent, Role};
+use super::caller::{CallOutcome, Intent, Role};
 use super::{Common, NO_NODE};
 use crate::agenda::Env;
 use crate::rng::Rng;
@@ -73,7 +73,7 @@ impl Holder {
     }
 
     /// Schedules the next renewal. Some renewals race with lease expiry.
-    fn plan_renewal(&mut self, env: &Env) {
+    fn schedule_renewal(&mut self, env: &Env) {
         let permille = if self.rng.chance(350) { self.rng.between(800, 1_300) } else { 330 };
         self.renew_us = env.now_us + self.ttl * 1_000 * permille;
     }
@@ -141,11 +141,11 @@ impl Holder {
         }
     }
 
-    fn on_renewal(&mut self, env: &mut Env, common: &mut Common, ending: &Ending) {
+    fn on_renewal(&mut self, env: &mut Env, common: &mut Common, ending: &CallOutcome) {
         match ending {
             Reply::Done(Ok(_)) => {
                 env.note_store(StoreMark::LeaseRenewed);
-                self.plan_renewal(env);
+                self.schedule_renewal(env);
             }
             Reply::Done(Err(StoreError::LeaseNotFound)) => {
                 self.end_contention(env, common, Reply::Unknown);
@@ -156,14 +156,14 @@ impl Holder {
     }
 
     /// Advances the phase once its call has completed.
-    fn advance(&mut self, env: &mut Env, common: &mut Common, ending: &Ending) {
+    fn advance(&mut self, env: &mut Env, common: &mut Common, ending: &CallOutcome) {
         let response = match ending {
             Reply::Done(Ok(Response::Txn(response))) => Some(response),
             _ => None,
         };
         self.phase = match (std::mem::replace(&mut self.phase, Phase::Grant), response) {
             (Phase::Grant, _) if matches!(ending, Reply::Done(Ok(_))) => {
-                self.plan_renewal(env);
+                self.schedule_renewal(env);
                 Phase::Attach
             }
             (Phase::Grant | Phase::Revoke, _) => Phase::Grant,
@@ -217,12 +217,12 @@ impl Role for Holder {
         Intent::Txn(Txn::of(vec![step]))
     }
 
-    fn on_end(
+    fn on_complete(
         &mut self,
         env: &mut Env,
         common: &mut Common,
         call: &Intent,
-        ending: &Ending,
+        ending: &CallOutcome,
     ) -> u64 {
         match call {
             Intent::Renew(_) => self.on_renewal(env, common, ending),

@@ -30,7 +30,7 @@ pub(super) struct Revisions {
     watches: Vec<(u64, Watch)>,
     /// The node that bootstrapped this cluster, and the former cluster's last revision. Cleared on
     /// that node's first turn.
-    founder: Option<(NodeId, i64)>,
+    initial_member: Option<(NodeId, i64)>,
 }
 
 /// A store as of the last check.
@@ -51,7 +51,7 @@ impl Revisions {
             newest: 0,
             checked: BTreeMap::new(),
             watches: Vec::new(),
-            founder: None,
+            initial_member: None,
         }
     }
 
@@ -62,8 +62,8 @@ impl Revisions {
 
     /// Requires the bootstrapping node's store to start above this revision, unless it missed the
     /// upgrade.
-    pub(super) fn expect_above(&mut self, founder: NodeId, revision: i64) {
-        self.founder = Some((founder, revision));
+    pub(super) fn expect_above(&mut self, initial_member: NodeId, revision: i64) {
+        self.initial_member = Some((initial_member, revision));
     }
 
     /// Checks the changes that a node has applied or loaded since its last turn.
@@ -78,7 +78,7 @@ impl Revisions {
         let revision = if store.rules() > 1 { store.revision() } else { 0 };
         let now = CheckedStore { origin: (life, loads), revision, oldest: store.oldest_revision() };
         let before = self.checked.insert(id, now).filter(|before| before.origin == now.origin);
-        let former = self.founder.take_if(|(founder, _)| *founder == id);
+        let former = self.initial_member.take_if(|(initial_member, _)| *initial_member == id);
         if revision == 0 {
             return Ok(());
         }

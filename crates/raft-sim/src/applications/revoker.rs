@@ -13,7 +13,7 @@ use raft_kv::messages::{DeleteRangeRequest, Permission, PutRequest};
 use raft_kv::request::Request;
 
 use super::Common;
-use super::caller::{Ending, Intent, Role};
+use super::caller::{CallOutcome, Intent, Role};
 use crate::agenda::Env;
 use crate::invariants::Violation;
 use crate::machine::for_guarded_store;
@@ -139,7 +139,13 @@ impl Role for Revoker {
         Intent::Command(for_guarded_store(&command))
     }
 
-    fn on_end(&mut self, env: &mut Env, common: &mut Common, _: &Intent, ending: &Ending) -> u64 {
+    fn on_complete(
+        &mut self,
+        env: &mut Env,
+        common: &mut Common,
+        _: &Intent,
+        ending: &CallOutcome,
+    ) -> u64 {
         let step = self.steps.pop().expect("a call has a step");
         let name = &self.name;
         let (rule, what) = match (step, ending) {

@@ -90,7 +90,7 @@ impl Services {
         let Some(replica) = host.replica() else { return Vec::new() };
         let Some(store) = host.store() else { return Vec::new() };
         let node = replica.node();
-        let room = if node.role() == RoleName::Leader { EXPIRIES_MAX } else { 0 };
-        self.leases.tick(now, store, node.leader().map(|_| node.term().0), room)
+        let expiries_max = if node.role() == RoleName::Leader { EXPIRIES_MAX } else { 0 };
+        self.leases.tick(now, store, node.leader().map(|_| node.term().0), expiries_max)
     }
 }

@@ -6,7 +6,7 @@ use raft_kv::messages::{CompactionRequest, PutRequest, TxnRequest};
 use raft_kv::request::{Request, Response};
 
 use super::Common;
-use super::caller::{Ending, Intent, Role};
+use super::caller::{CallOutcome, Intent, Role};
 use crate::agenda::Env;
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
@@ -46,7 +46,13 @@ impl Role for Compactor {
         Intent::Write(Request::Compact(CompactionRequest { revision, physical: false }))
     }
 
-    fn on_end(&mut self, env: &mut Env, common: &mut Common, _: &Intent, ending: &Ending) -> u64 {
+    fn on_complete(
+        &mut self,
+        env: &mut Env,
+        common: &mut Common,
+        _: &Intent,
+        ending: &CallOutcome,
+    ) -> u64 {
         if let Reply::Done(Ok(Response::Compact(_))) = ending {
             let line = format_args!("application: revision {} is compacted", common.compacted);
             env.witness.trace.note(env.now_us, line);
@@ -73,7 +79,13 @@ impl Role for Filler {
         }))
     }
 
-    fn on_end(&mut self, _: &mut Env, _: &mut Common, _: &Intent, ending: &Ending) -> u64 {
+    fn on_complete(
+        &mut self,
+        _: &mut Env,
+        _: &mut Common,
+        _: &Intent,
+        ending: &CallOutcome,
+    ) -> u64 {
         self.has_key |= matches!(ending, Reply::Done(Ok(_)));
         self.rng.between(1, 40_000)
     }

@@ -9,7 +9,7 @@ use raft_kv::messages::request_op::Request as Op;
 use raft_kv::messages::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
 use raft_kv::request::{Request, Response, StoreError};
 
-use super::caller::{Ending, Intent, Role};
+use super::caller::{CallOutcome, Intent, Role};
 use super::{Common, messages};
 use crate::agenda::Env;
 use crate::rng::Rng;
@@ -117,12 +117,12 @@ impl Role for Writer {
         Intent::Txn(Txn { compare, success, failure })
     }
 
-    fn on_end(
+    fn on_complete(
         &mut self,
         env: &mut Env,
         common: &mut Common,
         call: &Intent,
-        ending: &Ending,
+        ending: &CallOutcome,
     ) -> u64 {
         match (call, ending) {
             (Intent::Txn(txn), Reply::Done(Ok(Response::Txn(response)))) => {

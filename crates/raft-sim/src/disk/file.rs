@@ -134,7 +134,7 @@ impl File {
     /// Keeps either a prefix or an arbitrary subset of a write's sectors.
     fn tear(&mut self, rng: &mut Rng, offset: usize, data: &[u8]) {
         let sectors = (offset % SECTOR + data.len()).div_ceil(SECTOR);
-        let keep = rng.pick(&[Keep::Beginning, Keep::Subset]).choose(rng, sectors);
+        let keep = rng.pick(&[Keep::Prefix, Keep::Subset]).choose(rng, sectors);
         let mut at = 0;
         for keep in keep {
             let end = (at + SECTOR - (offset + at) % SECTOR).min(data.len());
@@ -183,7 +183,7 @@ impl DiskFile for OpenFile {
         disk.io_faults.change()?;
         if let Some(stays) = disk.io_faults.sync() {
             guard(&self.inode).fail(stays);
-            return Err(io_faults::input_output());
+            return Err(io_faults::eio());
         }
         if !disk.io_faults.lies {
             guard(&self.inode).sync();

@@ -18,7 +18,7 @@ pub(super) struct IoFaults {
     /// The number of reads until a single read fails.
     read: Option<u64>,
     /// The free space in bytes.
-    room: Option<u64>,
+    free_bytes: Option<u64>,
     /// The first operation that failed for a reason other than a full disk.
     first_failure: Option<IoFault>,
     /// Whether an operation has failed because the disk was full.
@@ -47,7 +47,7 @@ pub struct Flip {
 impl IoFaults {
     /// Cancels all pending faults, except the space limit.
     pub(super) fn calm(&mut self) {
-        *self = Self { lies: self.lies, room: self.room, ..Self::default() };
+        *self = Self { lies: self.lies, free_bytes: self.free_bytes, ..Self::default() };
     }
 
     /// Counts a change, and fails it if it is due to fail.
@@ -73,7 +73,7 @@ impl IoFaults {
             Some(0) => {
                 *left = None;
                 first_failure.get_or_insert(IoFault::Other);
-                Err(input_output())
+                Err(eio())
             }
             Some(left) => {
                 *left -= 1;
@@ -85,13 +85,13 @@ impl IoFaults {
 
     /// Allocates this many bytes for a growing file.
     pub(super) fn grow(&mut self, bytes: usize) -> io::Result<()> {
-        match &mut self.room {
-            Some(room) if *room < bytes as u64 => {
+        match &mut self.free_bytes {
+            Some(free_bytes) if *free_bytes < bytes as u64 => {
                 self.ran_full = true;
                 Err(io::ErrorKind::StorageFull.into())
             }
-            Some(room) => {
-                *room -= bytes as u64;
+            Some(free_bytes) => {
+                *free_bytes -= bytes as u64;
                 Ok(())
             }
             None => Ok(()),
@@ -100,8 +100,8 @@ impl IoFaults {
 
     /// Frees this many bytes.
     pub(super) fn shrink(&mut self, bytes: usize) {
-        if let Some(room) = &mut self.room {
-            *room += bytes as u64;
+        if let Some(free_bytes) = &mut self.free_bytes {
+            *free_bytes += bytes as u64;
         }
     }
 
@@ -116,7 +116,7 @@ impl IoFaults {
 }
 
 /// An `EIO` error.
-pub(super) fn input_output() -> io::Error {
+pub(super) fn eio() -> io::Error {
     io::Error::other("input/output error")
 }
 
@@ -151,8 +151,8 @@ impl SimDisk {
     }
 
     /// Limits the free space to this many bytes, or removes the limit.
-    pub fn limit(&self, room: Option<u64>) {
-        self.state().io_faults.room = room;
+    pub fn limit(&self, free_bytes: Option<u64>) {
+        self.state().io_faults.free_bytes = free_bytes;
     }
 
     /// Whether the changes allowed by [`Self::light_fuse`] are used up.

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_can_be_read_back() {
+    fn codes_round_trip() {
         for kind in KINDS {
             for (at, about) in [(0, 0), (4, 1), (7, (1 << ABOUT_BITS) - 1)] {
                 for loses in [false, true] {

@@ -17,33 +17,33 @@ pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
     let tables = &mut search.tables;
     let machines = 0..Number::try_from(tables.machine_count()).expect("the state count fits");
     let mut tried = 0;
-    let mut answers = BTreeMap::new();
+    let mut responses = BTreeMap::new();
     for machine in machines {
-        tried += try_dead(tables, machine, &mut answers)?;
-        tried += try_doomed(tables, machine)?;
+        tried += audit_dead(tables, machine, &mut responses)?;
+        tried += audit_doomed(tables, machine)?;
     }
     for (before, action, outcome) in tables.tested_events() {
-        tried += try_step(tables, before, action, outcome)?;
+        tried += audit_step(tables, before, action, outcome)?;
     }
     Ok(tried)
 }
 
 /// Tests that a dead message changes nothing, and that its response is the same in all states.
-fn try_dead(
+fn audit_dead(
     tables: &mut Tables,
     machine: Number,
-    answers: &mut BTreeMap<Number, Vec<Number>>,
+    responses: &mut BTreeMap<Number, Vec<Number>>,
 ) -> Result<u64, Violation> {
-    let mut claims = tables.dead_once_answered(machine, Campaigns::AreOver);
-    claims.extend(&tables.dead_once_answered(machine, Campaigns::MayBegin));
+    let mut claims = tables.dead_after_response(machine, Campaigns::Exhausted);
+    claims.extend(&tables.dead_after_response(machine, Campaigns::Remaining));
     let mut tried = 0;
     for message in claims.iter() {
         let (after, sent) = deliver(tables, machine, message)?;
-        let can_answer = !tables.view(machine).is_doomed;
+        let can_respond = !tables.view(machine).is_doomed;
         if after != machine {
             return Err(wrong(tables, "a dead message changes a node", machine, message));
         }
-        if can_answer && *answers.entry(message).or_insert_with(|| sent.clone()) != sent {
+        if can_respond && *responses.entry(message).or_insert_with(|| sent.clone()) != sent {
             return Err(wrong(tables, "a dead message has a new answer", machine, message));
         }
         tried += 1;
@@ -53,7 +53,7 @@ fn try_dead(
 
 /// Tests that a doomed node sends nothing, unless it leads, starts an election, or responds to a
 /// PreVote.
-fn try_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
+fn audit_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
     let is_mute = |tables: &Tables, machine| {
         let view = tables.view(machine);
         view.is_doomed && matches!(view.role, RoleName::Follower | RoleName::Candidate)
@@ -81,7 +81,7 @@ fn try_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
 }
 
 /// Tests that a dead message stays dead after every event.
-fn try_step(
+fn audit_step(
     tables: &mut Tables,
     before: Number,
     action: Action,
@@ -91,12 +91,12 @@ fn try_step(
     let after = outcome.machine;
     let sent = outcome.sent.clone();
     let mut tried = 0;
-    for campaigns in [Campaigns::MayBegin, Campaigns::AreOver] {
-        if campaigns == Campaigns::AreOver && action.kind == ActionKind::Timeout {
+    for campaigns in [Campaigns::Remaining, Campaigns::Exhausted] {
+        if campaigns == Campaigns::Exhausted && action.kind == ActionKind::Timeout {
             continue;
         }
-        let claims = tables.dead_once_answered(before, campaigns);
-        let still = tables.dead_once_answered(after, campaigns);
+        let claims = tables.dead_after_response(before, campaigns);
+        let still = tables.dead_after_response(after, campaigns);
         for message in claims.iter() {
             if !still.has(message) {
                 return Err(wrong(tables, "a dead message has an effect later", after, message));
@@ -108,8 +108,11 @@ fn try_step(
     if action.kind != ActionKind::Crash && !tables.view(after).is_doomed {
         for message in tables.dead_until_crash(before).clone().iter() {
             let (_, known) = deliver(tables, before, message)?;
-            let (_, answers) = deliver(tables, after, message)?;
-            if answers.iter().any(|answer| !known.contains(answer) && !sent.contains(answer)) {
+            let (_, responses) = deliver(tables, after, message)?;
+            if responses
+                .iter()
+                .any(|response| !known.contains(response) && !sent.contains(response))
+            {
                 return Err(wrong(
                     tables,
                     "a message that is dead until a crash has a new answer",
@@ -132,8 +135,8 @@ fn try_step(
 }
 
 fn messages_to(tables: &Tables, machine: Number) -> Bits {
-    let place = super::dead_messages::place(tables.view(machine).id);
-    tables.to(place).clone()
+    let node_index = super::dead_messages::node_index(tables.view(machine).id);
+    tables.to(node_index).clone()
 }
 
 fn deliver(
@@ -141,9 +144,9 @@ fn deliver(
     machine: Number,
     message: Number,
 ) -> Result<(Number, Vec<Number>), Violation> {
-    let place = super::dead_messages::place(tables.view(machine).id);
-    let at = u8::try_from(place).expect("the node index fits in u8");
-    let outcome = tables.try_out(machine, Action::new(ActionKind::Deliver, at, message))?;
+    let node_index = super::dead_messages::node_index(tables.view(machine).id);
+    let at = u8::try_from(node_index).expect("the node index fits in u8");
+    let outcome = tables.evaluate(machine, Action::new(ActionKind::Deliver, at, message))?;
     let outcome = tables.outcome(outcome);
     Ok((outcome.machine, outcome.sent.clone()))
 }

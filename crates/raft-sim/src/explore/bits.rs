@@ -31,7 +31,7 @@ impl Bits {
     }
 
     /// Overwrites the set with these words.
-    pub(super) fn become_set(&mut self, words: &[u64]) {
+    pub(super) fn assign_words(&mut self, words: &[u64]) {
         self.0.clear();
         self.0.extend_from_slice(words);
     }

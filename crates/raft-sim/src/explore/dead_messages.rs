@@ -15,8 +15,8 @@ use super::rules::NodeView;
 /// Whether a node that is not a candidate yet may still start an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Campaigns {
-    MayBegin,
-    AreOver,
+    Remaining,
+    Exhausted,
 }
 
 impl Campaigns {
@@ -25,7 +25,7 @@ impl Campaigns {
 
     /// The variant for this many remaining timeouts.
     pub(super) fn with(timeouts: u8) -> Self {
-        if timeouts == 0 { Self::AreOver } else { Self::MayBegin }
+        if timeouts == 0 { Self::Exhausted } else { Self::Remaining }
     }
 }
 
@@ -41,11 +41,11 @@ pub(super) fn is_dead(
         Body::PreVote(_) | Body::Vote(_) | Body::Append(_) | Body::Heartbeat(_)
     );
     // If a doomed node has not responded to a request yet, it can do so only after its crash.
-    !(is_request && view.is_doomed) && is_dead_once_answered(message, view, campaigns, terms)
+    !(is_request && view.is_doomed) && is_dead_after_response(message, view, campaigns, terms)
 }
 
 /// Like [`is_dead`], but assumes that the recipient has already sent any required response.
-pub(super) fn is_dead_once_answered(
+pub(super) fn is_dead_after_response(
     message: &Message,
     view: &NodeView,
     campaigns: Campaigns,
@@ -60,7 +60,7 @@ pub(super) fn is_dead_once_answered(
         Body::PreVoteReply(reply) => {
             let is_over = reply.asked.max(message.term) <= durable;
             // A node that is not a pre-candidate now will never become a pre-candidate.
-            let is_idle = campaigns == Campaigns::AreOver && view.role != RoleName::PreCandidate;
+            let is_idle = campaigns == Campaigns::Exhausted && view.role != RoleName::PreCandidate;
             is_over || (is_idle && is_past)
         }
         Body::VoteReply(_) => is_past && !(is_of_own_term && view.role == RoleName::Candidate),
@@ -116,6 +116,6 @@ fn is_settled(message: &Message, view: &NodeView) -> bool {
 }
 
 /// A node's zero-based index.
-pub(super) fn place(id: NodeId) -> usize {
+pub(super) fn node_index(id: NodeId) -> usize {
     usize::try_from(id.0 - 1).expect("the node index fits in usize")
 }

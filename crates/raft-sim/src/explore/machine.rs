@@ -175,7 +175,7 @@ impl Machine {
                 }
             }
             NodeEvent::Sync => self.sync(&mut done),
-            NodeEvent::Persisted => self.hear_of_write(bounds, &mut done),
+            NodeEvent::Persisted => self.notify_persisted(bounds, &mut done),
             NodeEvent::Crash => {
                 self.disk.writing.clear();
                 self.disk.synced.clear();
@@ -232,8 +232,8 @@ impl Machine {
         done.applied.extend(effects.apply.into_iter().flat_map(entries));
         done.reads.extend(effects.reads.into_iter().map(|ready| (ready.token, ready.index)));
         done.refused.extend(effects.refused.into_iter().map(|(token, _)| token));
-        if self.hears_at_once(bounds) && !self.disk.synced.is_empty() {
-            self.hear_of_write(bounds, done);
+        if self.is_notified_eagerly(bounds) && !self.disk.synced.is_empty() {
+            self.notify_persisted(bounds, done);
         }
     }
 
@@ -277,14 +277,14 @@ impl Machine {
         }
     }
 
-    fn hear_of_write(&mut self, bounds: &Bounds, done: &mut Consequences) {
+    fn notify_persisted(&mut self, bounds: &Bounds, done: &mut Consequences) {
         if let Some(Synced { seq }) = self.disk.synced.pop_front() {
             self.step(Input::Persisted { seq }, bounds, done);
         }
     }
 
     /// Whether the timing of durability notifications is irrelevant: see [`super`].
-    fn hears_at_once(&self, bounds: &Bounds) -> bool {
+    fn is_notified_eagerly(&self, bounds: &Bounds) -> bool {
         let has_heartbeats = bounds.heartbeats > 0 || bounds.reads > 0;
         bounds.reduction != Reduction::Nothing
             && !has_heartbeats

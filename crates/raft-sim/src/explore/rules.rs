@@ -94,7 +94,7 @@ impl NodeView {
 }
 
 /// Checks the single-node invariants.
-pub(super) fn check_alone(
+pub(super) fn check_single_node(
     before: &Machine,
     after: &Machine,
     done: &Consequences,

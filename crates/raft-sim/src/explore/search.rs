@@ -48,7 +48,7 @@ struct StepsLeft {
     reads: u8,
 }
 
-/// The last step before a state: see [`Search::comes_in_turn`].
+/// The last step before a state: see [`Search::is_canonical_order`].
 #[derive(Clone, Copy, Debug)]
 struct LastStep {
     kind: ActionKind,
@@ -177,12 +177,12 @@ impl Search {
         let mut done = Vec::new();
         for action in self.actions(state) {
             let before = state.machines[usize::from(action.at)];
-            let outcome = self.tables.try_out(before, action).map_err(|found| (action, found))?;
+            let outcome = self.tables.evaluate(before, action).map_err(|found| (action, found))?;
             self.step(waiting, action, outcome, &mut done)?;
             let may_lose = state.left.crashes > 0 && self.bounds.reduction != Reduction::Nothing;
             if may_lose && self.tables.outcome(outcome).wrote && !self.view(before).is_doomed {
                 let action = Action { loses: true, ..action };
-                let outcome = self.tables.try_out(before, action);
+                let outcome = self.tables.evaluate(before, action);
                 let outcome = outcome.map_err(|found| (action, found))?;
                 self.step(waiting, action, outcome, &mut done)?;
             }
@@ -199,7 +199,8 @@ impl Search {
     ) -> Result<(), (Action, Violation)> {
         let FrontierState { number, state, last, .. } = waiting;
         let rank = self.tables.outcome(outcome).rank;
-        if !self.changes(state, action, outcome) || !self.comes_in_turn(last.as_ref(), action, rank)
+        if !self.changes(state, action, outcome)
+            || !self.is_canonical_order(last.as_ref(), action, rank)
         {
             return Ok(());
         }
@@ -222,7 +223,7 @@ impl Search {
     /// from there to the same state as here. If the last action is pruned there too, that state was
     /// found through an action of higher rank, and the same argument applies. This terminates,
     /// because ranks cannot grow forever. Ranks do not depend on node IDs.
-    fn comes_in_turn(&self, last: Option<&LastStep>, action: Action, rank: u32) -> bool {
+    fn is_canonical_order(&self, last: Option<&LastStep>, action: Action, rank: u32) -> bool {
         if !self.is_reduced() {
             return true;
         }
@@ -257,15 +258,15 @@ impl Search {
     }
 
     /// The actions from the initial state to this state.
-    pub(super) fn way_to(&self, mut number: u32) -> Vec<Action> {
-        let mut way = Vec::new();
+    pub(super) fn path_to(&self, mut number: u32) -> Vec<Action> {
+        let mut path = Vec::new();
         while number != 0 {
             let edge = self.edges[usize::try_from(number).expect("an index fits in usize")];
-            way.push(Action::from_code(edge.action_code));
+            path.push(Action::from_code(edge.action_code));
             number = edge.from;
         }
-        way.reverse();
-        way
+        path.reverse();
+        path
     }
 
     /// All actions enabled in this state, except deliveries that would change nothing.
@@ -295,7 +296,7 @@ impl Search {
             may(leads && reads > 0, ActionKind::Read, u32::from(self.bounds.entries) + reads);
         }
         let mut network = Bits::default();
-        network.become_set(self.sets.words(state.network));
+        network.assign_words(self.sets.words(state.network));
         if self.is_reduced() {
             for &machine in &state.machines[..self.nodes()] {
                 network.remove_all(self.tables.without_change(machine));
@@ -306,7 +307,7 @@ impl Search {
     }
 
     fn delivery(&self, about: Number) -> Action {
-        let at = dead_messages::place(self.tables.message(about).value.to);
+        let at = dead_messages::node_index(self.tables.message(about).value.to);
         Action::new(ActionKind::Deliver, u8::try_from(at).expect("there are few nodes"), about)
     }
 
@@ -339,18 +340,18 @@ impl Search {
     ) -> Result<(ClusterState, u8), (Action, Violation)> {
         let mut next = *state;
         let (mut network, mut fresh) = mem::take(&mut self.scratch);
-        network.become_set(self.sets.words(state.network));
+        network.assign_words(self.sets.words(state.network));
         let mut touched = 0;
         let mut following = Some(action);
         while let Some(action) = following {
-            fresh.become_set(&[]);
+            fresh.assign_words(&[]);
             self.act(&mut next, action, &mut network, &mut fresh)
                 .map_err(|violation| (action, violation))?;
             done.push(action);
             following = self.immediate_crash(&next);
             // A doomed node still responds to PreVote requests before it crashes.
             if self.is_reduced() || following.is_some() {
-                touched |= self.let_answer(&next, &mut fresh, &mut network, done)?;
+                touched |= self.deliver_eagerly(&next, &mut fresh, &mut network, done)?;
             }
             if let Some(crash) = following {
                 touched |= 1 << crash.at;
@@ -369,7 +370,7 @@ impl Search {
     ///
     /// All messages stay in flight, so every enabled event stays enabled, and the new messages only
     /// add behaviours. Returns the nodes that sent something.
-    fn let_answer(
+    fn deliver_eagerly(
         &mut self,
         state: &ClusterState,
         fresh: &mut Bits,
@@ -383,7 +384,7 @@ impl Search {
         while let Some(message) = fresh.pop() {
             let action = self.delivery(message);
             let machine = state.machines[usize::from(action.at)];
-            let outcome = self.tables.try_out(machine, action).map_err(|found| (action, found))?;
+            let outcome = self.tables.evaluate(machine, action).map_err(|found| (action, found))?;
             let outcome = self.tables.outcome(outcome);
             let is_new = |sent: &Number| !network.has(*sent);
             if outcome.machine != machine || !outcome.sent.iter().any(is_new) {
@@ -430,7 +431,7 @@ impl Search {
             }
             let view = self.tables.view(machine);
             // Every response to these requests is dead.
-            if campaigns == Campaigns::AreOver
+            if campaigns == Campaigns::Exhausted
                 && view.role != RoleName::PreCandidate
                 && view.durable_term.0 == self.bounds.terms
             {
@@ -450,7 +451,7 @@ impl Search {
     ) -> Result<(), Violation> {
         let at = usize::from(action.at);
         let before = state.machines[at];
-        let number = self.tables.try_out(before, action)?;
+        let number = self.tables.evaluate(before, action)?;
         let outcome = self.tables.outcome(number);
         for &sent in &outcome.sent {
             if !network.has(sent) {

@@ -36,7 +36,7 @@ pub(super) struct MachineInfo {
     silent: Bits,
     /// The dead messages, and the number of messages examined so far.
     dead: [Bits; Campaigns::COUNT],
-    looked_at: [Number; Campaigns::COUNT],
+    scanned: [Number; Campaigns::COUNT],
     /// The tested messages that are dead unless the node crashes.
     dead_until_crash: Bits,
 }
@@ -82,8 +82,8 @@ pub(super) struct Tables {
     outcomes: Vec<StepOutcome>,
     /// The outcome number for each node state and message, or 0 if untested. Outcomes are numbered
     /// from 1.
-    of_messages: Vec<Vec<Number>>,
-    of_others: HashMap<u64, Number, BuildMixHasher>,
+    message_outcomes: Vec<Vec<Number>>,
+    other_outcomes: HashMap<u64, Number, BuildMixHasher>,
 }
 
 impl Tables {
@@ -102,8 +102,8 @@ impl Tables {
             names_by_print: HashMap::default(),
             histories: Table::default(),
             outcomes: Vec::new(),
-            of_messages: Vec::new(),
-            of_others: HashMap::default(),
+            message_outcomes: Vec::new(),
+            other_outcomes: HashMap::default(),
         }
     }
 
@@ -182,8 +182,8 @@ impl Tables {
             *self.names_by_print.entry(*print).or_insert(next)
         };
         let names = lanes.iter().map(&mut name).collect();
-        let from = dead_messages::place(message.from);
-        let to = dead_messages::place(message.to);
+        let from = dead_messages::node_index(message.from);
+        let to = dead_messages::node_index(message.to);
         let is_pre_vote = matches!(message.body, Body::PreVote(_));
         let number = self.messages.add(message, lanes);
         if position(number) == self.names.len() {
@@ -200,17 +200,17 @@ impl Tables {
     pub(super) fn dead(&mut self, machine: Number, campaigns: Campaigns) -> &Bits {
         let info = &mut self.machines.values[position(machine)].value;
         let known = Number::try_from(self.messages.values.len()).expect("the message count fits");
-        let at = usize::from(campaigns == Campaigns::AreOver);
+        let at = usize::from(campaigns == Campaigns::Exhausted);
         let dead = &mut info.dead[at];
-        let looked_at = &mut info.looked_at[at];
-        while *looked_at < known {
-            let message = &self.messages.get(*looked_at).value;
+        let scanned = &mut info.scanned[at];
+        while *scanned < known {
+            let message = &self.messages.get(*scanned).value;
             if message.to == info.view.id
                 && dead_messages::is_dead(message, &info.view, campaigns, self.bounds.terms)
             {
-                dead.add(*looked_at);
+                dead.add(*scanned);
             }
-            *looked_at += 1;
+            *scanned += 1;
         }
         dead
     }
@@ -232,7 +232,7 @@ impl Tables {
 
     /// Looks up the outcome of an action on a node in this state. On a cache miss, runs the core
     /// and checks the single-node invariants.
-    pub(super) fn try_out(&mut self, before: Number, action: Action) -> Result<Number, Violation> {
+    pub(super) fn evaluate(&mut self, before: Number, action: Action) -> Result<Number, Violation> {
         if let Some(number) = self.find(before, action) {
             return Ok(number);
         }
@@ -242,10 +242,10 @@ impl Tables {
             Number::try_from(self.outcomes.len()).expect("memory runs out before numbers do");
         if is_plain_delivery(action) {
             let at = position(before);
-            if self.of_messages.len() <= at {
-                self.of_messages.resize(at + 1, Vec::new());
+            if self.message_outcomes.len() <= at {
+                self.message_outcomes.resize(at + 1, Vec::new());
             }
-            let row = &mut self.of_messages[at];
+            let row = &mut self.message_outcomes[at];
             let message = position(action.about);
             if row.len() <= message {
                 row.resize(message + 1, 0);
@@ -253,7 +253,7 @@ impl Tables {
             row[message] = number;
             self.note(before, action.about);
         } else {
-            self.of_others.insert(key(before, action), number);
+            self.other_outcomes.insert(key(before, action), number);
         }
         Ok(number)
     }
@@ -285,10 +285,10 @@ impl Tables {
 
     fn find(&self, before: Number, action: Action) -> Option<Number> {
         if is_plain_delivery(action) {
-            let row = self.of_messages.get(position(before))?;
+            let row = self.message_outcomes.get(position(before))?;
             row.get(position(action.about)).copied().filter(|&number| number != 0)
         } else {
-            self.of_others.get(&key(before, action)).copied()
+            self.other_outcomes.get(&key(before, action)).copied()
         }
     }
 
@@ -300,8 +300,8 @@ impl Tables {
         let ran = catch_unwind(AssertUnwindSafe(|| {
             machine.happen(node_event.clone(), action.loses, bounds)
         }));
-        let done = ran.map_err(|panic| Violation::of_panic(&*panic))?;
-        rules::check_alone(old, &machine, &done)?;
+        let done = ran.map_err(|panic| Violation::from_panic(&*panic))?;
+        rules::check_single_node(old, &machine, &done)?;
         rules::check_failover(old, &machine, &node_event, &done)?;
 
         let claims = machine.claims;
@@ -339,11 +339,11 @@ impl Tables {
 /// Functions for the audit.
 impl Tables {
     /// The messages that are dead for a node in this state, provided that it has responded to them.
-    pub(super) fn dead_once_answered(&self, machine: Number, campaigns: Campaigns) -> Bits {
+    pub(super) fn dead_after_response(&self, machine: Number, campaigns: Campaigns) -> Bits {
         let view = self.view(machine);
         let mut dead = Bits::default();
-        for message in self.to[dead_messages::place(view.id)].iter() {
-            if dead_messages::is_dead_once_answered(
+        for message in self.to[dead_messages::node_index(view.id)].iter() {
+            if dead_messages::is_dead_after_response(
                 &self.message(message).value,
                 view,
                 campaigns,
@@ -357,7 +357,7 @@ impl Tables {
 
     /// Every tested event: the state before it, the action, and the number of its outcome.
     pub(super) fn tested_events(&self) -> Vec<(Number, Action, Number)> {
-        let deliveries = self.of_messages.iter().enumerate().flat_map(|(before, row)| {
+        let deliveries = self.message_outcomes.iter().enumerate().flat_map(|(before, row)| {
             let before = Number::try_from(before).expect("a table index fits");
             let outcomes = row.iter().enumerate().filter(|(_, outcome)| **outcome != 0);
             outcomes.map(move |(about, &outcome)| {
@@ -366,7 +366,7 @@ impl Tables {
             })
         });
         let mut others: Vec<_> =
-            self.of_others.iter().map(|(&key, &outcome)| (key, outcome)).collect();
+            self.other_outcomes.iter().map(|(&key, &outcome)| (key, outcome)).collect();
         others.sort_unstable();
         let others = others.into_iter().map(|(key, outcome)| {
             let before = Number::try_from(key >> 32).expect("the value has 32 bits");
@@ -397,7 +397,7 @@ impl MachineInfo {
             without_change: Bits::default(),
             silent: Bits::default(),
             dead: Default::default(),
-            looked_at: Default::default(),
+            scanned: Default::default(),
             dead_until_crash: Bits::default(),
         }
     }

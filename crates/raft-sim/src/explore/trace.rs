@@ -21,10 +21,10 @@ struct PathEvent {
 }
 
 /// Describes the steps of a path from the initial state.
-pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
+pub(super) fn describe(search: &mut Search, path: &[Action]) -> Vec<String> {
     let mut state = search.first();
-    let mut story = Vec::new();
-    for &action in way {
+    let mut events = Vec::new();
+    for &action in path {
         let mut machines = state.machines;
         let mut done = Vec::new();
         let next = search.successor(&state, action, &mut done);
@@ -32,8 +32,8 @@ pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
         done.extend(next.as_ref().err().map(|(action, _)| *action));
         for action in done {
             let at = usize::from(action.at);
-            let outcome = search.tables.try_out(machines[at], action).ok();
-            story.push(PathEvent { action, before: machines[at], outcome });
+            let outcome = search.tables.evaluate(machines[at], action).ok();
+            events.push(PathEvent { action, before: machines[at], outcome });
             if let Some(outcome) = outcome {
                 machines[at] = search.tables.outcome(outcome).machine;
             }
@@ -43,16 +43,16 @@ pub(super) fn describe(search: &mut Search, way: &[Action]) -> Vec<String> {
             Err(_) => break,
         }
     }
-    let steps = what_matters(search, story).into_iter().enumerate();
+    let steps = relevant_events(search, events).into_iter().enumerate();
     steps.map(|(at, event)| format!("{:>3}  {}", at + 1, step(search, event))).collect()
 }
 
 /// Removes events that changed no node and whose replies had no effect. The explorer delivers many
 /// messages eagerly, and most of them are irrelevant.
-fn what_matters(search: &Search, story: Vec<PathEvent>) -> Vec<PathEvent> {
+fn relevant_events(search: &Search, events: Vec<PathEvent>) -> Vec<PathEvent> {
     let mut wanted = BTreeSet::new();
     let mut steps = Vec::new();
-    for event in story.into_iter().rev() {
+    for event in events.into_iter().rev() {
         let PathEvent { action, before, outcome } = event;
         let matters = outcome.is_none_or(|number| {
             let outcome = search.tables.outcome(number);

@@ -71,8 +71,8 @@ impl Host {
             segment_bytes: env.scenario.options(self.id, 0).segment_bytes,
         };
         let empty = SimStore::empty(env.scenario.workload);
-        let founded = match force_new_cluster((&old, dir), (&new, dir), settings, empty) {
-            Ok(founded) => founded,
+        let bootstrapped = match force_new_cluster((&old, dir), (&new, dir), settings, empty) {
+            Ok(bootstrapped) => bootstrapped,
             Err(ForceNewClusterError::Nothing { .. }) => return Ok(None),
             Err(error) => return Err(impossible(&error)),
         };
@@ -82,10 +82,10 @@ impl Host {
         let after = read(&new)?;
         let entries = whole_log(&env.witness.ledger, &before.log);
         let last = entries.last().map(|entry| entry.id);
-        if last != Some(founded.last) {
+        if last != Some(bootstrapped.last) {
             return Err(impossible(&format!(
                 "the new cluster starts at {:?}, not {last:?}",
-                founded.last
+                bootstrapped.last
             )));
         }
 
@@ -100,7 +100,7 @@ impl Host {
         self.cluster = cluster;
         self.party = Party::Cluster;
         self.bootstrap = Membership::default();
-        Ok(Some((founded.membership, RecoveredState { node: self.id, entries, disk })))
+        Ok(Some((bootstrapped.membership, RecoveredState { node: self.id, entries, disk })))
     }
 }
 

@@ -7,7 +7,7 @@ use raft_replica::{Answer, Outcome, Owner, Request, RequestKind, SessionHeader};
 use crate::invariants::Violation;
 
 /// The first format version in which sessions have owners.
-const LEVEL_OF_OWNERS: u32 = 4;
+const SESSION_OWNER_LEVEL: u32 = 4;
 
 const CLIENTS: Owner = Owner::named(Bytes::from_static(b"clients"));
 const INTRUDER: Owner = Owner::named(Bytes::from_static(b"intruder"));
@@ -21,7 +21,7 @@ pub(super) fn with_names(requests: Vec<Request>, level: u32) -> Vec<(Owner, Requ
     let mut named = Vec::new();
     for request in requests {
         let number = request.token.0;
-        let is_attacked = level >= LEVEL_OF_OWNERS && number % 12 == 1;
+        let is_attacked = level >= SESSION_OWNER_LEVEL && number % 12 == 1;
         let forged = if is_attacked { forge(&request) } else { None };
         let owner = if number.is_multiple_of(3) { Owner::ANONYMOUS } else { CLIENTS };
         named.push((owner, request));

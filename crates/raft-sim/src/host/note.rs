@@ -127,7 +127,7 @@ impl Host {
     }
 
     /// Counts the marks hit by a client response.
-    pub(super) fn note_answer(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
+    pub(super) fn note_response(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
         let Some(process) = &mut self.process else { return };
         let led = process.reads.remove(&token);
         let node = process.replica.node();

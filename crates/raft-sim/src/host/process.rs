@@ -35,7 +35,7 @@ pub(super) struct Process {
     known_space: Space,
     pub(super) snapshot_jobs: VecDeque<SnapshotJob<SimStore>>,
     /// Snapshot jobs back off until this time, because the disk was full.
-    pub(super) snapshots_rest_until: u64,
+    pub(super) snapshot_backoff_until: u64,
     pub(super) preparation: Option<PrepareJob>,
     /// The reads that arrived while this node was leader, and its term.
     pub(super) reads: BTreeMap<Token, Term>,
@@ -70,7 +70,7 @@ impl Process {
             space: Space::default(),
             known_space: Space::default(),
             snapshot_jobs: VecDeque::new(),
-            snapshots_rest_until: 0,
+            snapshot_backoff_until: 0,
             preparation: None,
             reads: BTreeMap::new(),
             transfers_for_space: false,
@@ -94,7 +94,7 @@ impl Process {
     }
 
     /// Passes all pending inputs to the replica.
-    pub(super) fn take_in(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) {
+    pub(super) fn drain_inbox(&mut self, now: Instant, wall_ms: u64, scenario: &Scenario) {
         let mut requests = Vec::new();
         for arrival in std::mem::take(&mut self.inbox) {
             match arrival {

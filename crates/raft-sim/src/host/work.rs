@@ -12,7 +12,7 @@ use crate::scenario::Fault;
 use crate::sometimes::Mark;
 
 /// How often the writer probes a full disk for space.
-const LOOK_AGAIN_US: u64 = 250_000;
+const SPACE_PROBE_US: u64 = 250_000;
 
 /// The free space available to the WAL.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -46,11 +46,11 @@ impl Host {
         let idle = process.snapshot_jobs.is_empty();
         process.snapshot_jobs.extend(snapshots);
         if idle && !process.snapshot_jobs.is_empty() {
-            self.plan_snapshot(env);
+            self.schedule_snapshot(env);
         }
     }
 
-    fn plan_snapshot(&mut self, env: &mut Env) {
+    fn schedule_snapshot(&mut self, env: &mut Env) {
         let delay = self.timing.within(env.scenario.write_us) * self.slowness;
         env.after(delay, Event::Snapshot(self.at, self.life));
     }
@@ -103,25 +103,25 @@ impl Host {
         env.witness.trace.note(env.now_us, format_args!("{} waits: {error}", self.id));
         env.witness.sometimes.hit(Mark::DiskFull);
         self.report_space(env, Space::Out);
-        self.look_again(env);
+        self.schedule_space_probe(env);
         Ok(())
     }
 
     /// Called when the writer goes idle.
     fn on_writer_idle(&mut self, env: &mut Env) {
-        self.plan_preparation(env);
+        self.schedule_preallocation(env);
         let Some(process) = &self.process else { return };
         let short = process.wal.is_short_of_space();
         if process.wal.is_full() {
-            self.look_again(env);
+            self.schedule_space_probe(env);
         }
         self.report_space(env, if short { Space::Short } else { Space::Enough });
     }
 
-    fn look_again(&mut self, env: &mut Env) {
+    fn schedule_space_probe(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
         process.idle_periods += 1;
-        env.after(LOOK_AGAIN_US, Event::LookForSpace(self.at, self.life, process.idle_periods));
+        env.after(SPACE_PROBE_US, Event::LookForSpace(self.at, self.life, process.idle_periods));
     }
 
     /// Probes for space after the writer has been idle on a full disk for a while. `since`
@@ -157,7 +157,7 @@ impl Host {
     }
 
     /// Starts preallocating a segment, if the WAL needs one.
-    pub(super) fn plan_preparation(&mut self, env: &mut Env) {
+    pub(super) fn schedule_preallocation(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
         if process.preparation.is_none() {
             process.preparation = process.wal.prepare();
@@ -171,7 +171,8 @@ impl Host {
     /// Runs the next snapshot job.
     pub fn snapshot(&mut self, env: &mut Env) -> Result<(), Violation> {
         let Some(process) = &mut self.process else { return Ok(()) };
-        let until_us = self.paused_until.max(self.stalled_until).max(process.snapshots_rest_until);
+        let until_us =
+            self.paused_until.max(self.stalled_until).max(process.snapshot_backoff_until);
         if env.now_us < until_us {
             env.at(until_us, Event::Snapshot(self.at, self.life));
             return Ok(());
@@ -196,12 +197,12 @@ impl Host {
             env.witness.sometimes.hit(Mark::NoSpaceForSnapshot);
             // A peer retries as soon as it learns that the disk is full, so the next job must back
             // off.
-            process.snapshots_rest_until = env.now_us + LOOK_AGAIN_US;
-            delay += LOOK_AGAIN_US;
+            process.snapshot_backoff_until = env.now_us + SPACE_PROBE_US;
+            delay += SPACE_PROBE_US;
         }
         env.after(delay, Event::Complete(self.at, self.life, Arrival::Snapshot(done)));
         if more {
-            self.plan_snapshot(env);
+            self.schedule_snapshot(env);
         }
         Ok(())
     }

@@ -9,14 +9,14 @@ use raft_replica::OpenReport;
 use super::{Invariant, Ledger, Life, View};
 
 #[derive(Default)]
-pub(super) struct Monotony {
+pub(super) struct Monotonicity {
     /// The term, commit index and applied index of each process after its last turn.
     last: BTreeMap<NodeId, (Life, [u64; 3])>,
     /// The latest term in which each node has made a promise, per incarnation.
     promised: BTreeMap<(NodeId, Incarnation), Term>,
 }
 
-impl Invariant for Monotony {
+impl Invariant for Monotonicity {
     fn name(&self) -> &'static str {
         "terms and indexes never decrease"
     }

@@ -10,34 +10,34 @@ use super::{Invariant, Ledger, View};
 
 /// The auth revision, and whether authentication is enabled. Enabling it does not change the
 /// revision.
-type Users = (u64, bool);
+type AuthState = (u64, bool);
 
 #[derive(Default)]
-pub(super) struct Rights {
+pub(super) struct Permissions {
     /// The latest auth state that each node has applied, per incarnation.
-    applied: BTreeMap<(NodeId, Incarnation), Users>,
+    applied: BTreeMap<(NodeId, Incarnation), AuthState>,
 }
 
-impl Rights {
-    fn applied(&mut self, view: &View<'_>) -> &mut Users {
+impl Permissions {
+    fn applied(&mut self, view: &View<'_>) -> &mut AuthState {
         self.applied.entry((view.id, view.node().incarnation())).or_default()
     }
 }
 
-impl Invariant for Rights {
+impl Invariant for Permissions {
     fn name(&self) -> &'static str {
         "rights never go back"
     }
 
     fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
         let applied = self.applied(view);
-        *applied = users_of(view).max(*applied);
+        *applied = auth_state(view).max(*applied);
         Ok(())
     }
 
     fn on_start(&mut self, _: &mut Ledger, view: &View<'_>, _: &OpenReport) -> Result<(), String> {
         let before = *self.applied(view);
-        let now = users_of(view);
+        let now = auth_state(view);
         if now < before && !view.replica.has_unapplied_rights() {
             return Err(format!(
                 "{} would use auth state {now:?}, but had applied {before:?}",
@@ -50,6 +50,6 @@ impl Invariant for Rights {
 
 /// The second store's auth state. A missing store counts as auth revision 1, because any write
 /// creates such a store, even without an auth change.
-fn users_of(view: &View<'_>) -> Users {
+fn auth_state(view: &View<'_>) -> AuthState {
     view.replica.machine().auth().map_or((1, false), |auth| (auth.revision(), auth.is_enabled()))
 }

@@ -10,7 +10,7 @@ use super::copy::source_text;
 /// A plausible, deliberate bug.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Bug {
+pub(super) struct Mutant {
     pub(super) name: String,
     /// The tests that must find the mutant.
     pub(super) found_by: Vec<Finder>,
@@ -75,8 +75,8 @@ const FILES: [&str; 8] =
     ["elections", "replication", "clients", "reads", "members", "storage", "revisions", "users"];
 
 /// All mutants.
-pub(super) fn all() -> io::Result<Vec<Bug>> {
-    let files: Vec<Vec<Bug>> = FILES.into_iter().map(read).collect::<io::Result<_>>()?;
+pub(super) fn all() -> io::Result<Vec<Mutant>> {
+    let files: Vec<Vec<Mutant>> = FILES.into_iter().map(read).collect::<io::Result<_>>()?;
     Ok(files.into_iter().flatten().collect())
 }
 

@@ -18,32 +18,31 @@ pub(super) fn with_choices(
     let bodies = bodies(text);
     // The edits to each body, by mutant.
     let mut changed: BTreeMap<usize, BTreeMap<usize, Vec<Edit<'_>>>> = BTreeMap::new();
-    for &(number, place) in bugs {
-        let range = locate(text, &place.find)?;
+    for &(number, edit) in bugs {
+        let range = locate(text, &edit.find)?;
         let is_around = |body: &Range<usize>| body.start < range.start && range.end < body.end;
         let body = bodies.iter().position(is_around);
-        let body =
-            body.ok_or_else(|| format!("this text is not in a function:\n{}", place.find))?;
-        changed.entry(body).or_default().entry(number).or_default().push((range, &place.replace));
+        let body = body.ok_or_else(|| format!("this text is not in a function:\n{}", edit.find))?;
+        changed.entry(body).or_default().entry(number).or_default().push((range, &edit.replace));
     }
     let mut result = text.to_owned();
     for (body, bugs) in changed.into_iter().rev() {
         let body = bodies.get(body).cloned().expect("the body was found above");
-        let right = &text[body.clone()];
+        let original = &text[body.clone()];
         let mut arms = Vec::new();
         for (number, changes) in bugs {
-            let wrong = change(right, body.start, changes)?;
-            arms.push(format!("{number} => {wrong}\n"));
+            let mutated = change(original, body.start, changes)?;
+            arms.push(format!("{number} => {mutated}\n"));
         }
-        let choice = format!("{{ match {switch} {{\n{}_ => {right}\n}} }}", arms.concat());
+        let choice = format!("{{ match {switch} {{\n{}_ => {original}\n}} }}", arms.concat());
         result.replace_range(body, &choice);
     }
     Ok(result)
 }
 
 /// Applies a single edit to a whole file.
-pub(super) fn replace(text: &str, place: &SourceChange) -> Result<String, String> {
-    change(text, 0, vec![(locate(text, &place.find)?, &place.replace)])
+pub(super) fn replace(text: &str, edit: &SourceChange) -> Result<String, String> {
+    change(text, 0, vec![(locate(text, &edit.find)?, &edit.replace)])
 }
 
 /// A range in a file, and its replacement.
@@ -151,14 +150,14 @@ impl G {
 }
 ";
 
-    fn place(find: &str, replace: &str) -> SourceChange {
+    fn edit(find: &str, replace: &str) -> SourceChange {
         SourceChange { file: String::new(), find: find.to_owned(), replace: replace.to_owned() }
     }
 
     #[test]
-    fn a_function_gets_a_body_for_each_bug() {
-        let two = place("é+1", "é + 2");
-        let none = place("+ 1", "");
+    fn a_function_has_one_body_per_mutant() {
+        let two = edit("é+1", "é + 2");
+        let none = edit("+ 1", "");
         let text = with_choices(CODE, &[(0, &two), (7, &none)], "on()").unwrap();
         let dense: String = text.split_whitespace().collect();
         let body = |end: &str| format!("{{ifé==0{{return7;}}{end}}}");
@@ -170,14 +169,14 @@ impl G {
     }
 
     #[test]
-    fn a_text_must_be_there_once_and_in_a_function() {
+    fn pattern_must_match_once_inside_a_function() {
         for (find, error) in [
             ("é + 3", "the file does not contain this text"),
             ("fn", "the file contains this text more than once"),
             ("fn g()", "this text is not in a function"),
             ("", "the file contains this text more than once"),
         ] {
-            let message = with_choices(CODE, &[(0, &place(find, ""))], "on()").unwrap_err();
+            let message = with_choices(CODE, &[(0, &edit(find, ""))], "on()").unwrap_err();
             assert!(message.starts_with(error), "{find}: {message}");
         }
     }

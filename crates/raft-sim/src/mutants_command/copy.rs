@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fs, io};
 
-use super::bugs::{Bug, Finder, additions};
+use super::bugs::{Finder, Mutant, additions};
 use super::choices::{replace, with_choices};
 
 /// The crates that receive the `deliberate_bug` module, which selects the mutant. All other mutated
@@ -23,7 +23,7 @@ pub(crate) struct Copy {
 
 impl Copy {
     /// Writes the copy, or brings it up to date.
-    pub(super) fn write(bugs: &[Bug]) -> io::Result<Self> {
+    pub(super) fn write(bugs: &[Mutant]) -> io::Result<Self> {
         let source = source()?;
         let target = std::env::var_os("CARGO_TARGET_DIR");
         let target = std::path::absolute(target.map_or(source.join("target"), PathBuf::from))?;
@@ -91,18 +91,18 @@ impl Copy {
     }
 
     /// The copy's simulator, with this mutant enabled.
-    pub(super) fn simulator(&self, bug: Option<&str>) -> Command {
+    pub(super) fn simulator(&self, mutant: Option<&str>) -> Command {
         let mut command = Command::new(self.target.join("mutants/raft-sim"));
-        command.env("RAFT_MUTANT", bug.unwrap_or_default());
+        command.env("RAFT_MUTANT", mutant.unwrap_or_default());
         command
     }
 
     /// The test that a finder specifies, with this mutant enabled.
-    pub(super) fn test(&self, finder: &Finder, bug: Option<&str>) -> Option<Command> {
+    pub(super) fn test(&self, finder: &Finder, mutant: Option<&str>) -> Option<Command> {
         let (target, name) = test_of(finder)?;
         let mut command = self.cargo_command("test");
         command.args(target).args(["--", "--exact", &name]);
-        command.env("RAFT_MUTANT", bug.unwrap_or_default());
+        command.env("RAFT_MUTANT", mutant.unwrap_or_default());
         Some(command)
     }
 }
@@ -130,19 +130,19 @@ pub(super) fn source_text(name: &Path) -> io::Result<String> {
 }
 
 /// The files that differ in the copy, with their content.
-pub(super) fn changed_files(bugs: &[Bug]) -> io::Result<BTreeMap<PathBuf, String>> {
+pub(super) fn changed_files(bugs: &[Mutant]) -> io::Result<BTreeMap<PathBuf, String>> {
     let named = |file: &str, what: String| io::Error::other(format!("{file}: {what}"));
     let mut files = BTreeMap::new();
-    for place in additions()? {
-        let path = PathBuf::from(&place.file);
+    for edit in additions()? {
+        let path = PathBuf::from(&edit.file);
         let text = files.remove(&path).map_or_else(|| source_text(&path), Ok)?;
-        files.insert(path, replace(&text, &place).map_err(|what| named(&place.file, what))?);
+        files.insert(path, replace(&text, &edit).map_err(|what| named(&edit.file, what))?);
     }
 
     let mut places: BTreeMap<&str, Vec<_>> = BTreeMap::new();
-    for (number, bug) in bugs.iter().enumerate() {
-        for place in &bug.places {
-            places.entry(&place.file).or_default().push((number, place));
+    for (number, mutant) in bugs.iter().enumerate() {
+        for edit in &mutant.places {
+            places.entry(&edit.file).or_default().push((number, edit));
         }
     }
     for (file, places) in places {
@@ -154,7 +154,7 @@ pub(super) fn changed_files(bugs: &[Bug]) -> io::Result<BTreeMap<PathBuf, String
         files.insert(path, text.map_err(|what| named(file, what))?);
     }
 
-    let list: Vec<&str> = bugs.iter().map(|bug| bug.name.as_str()).collect();
+    let list: Vec<&str> = bugs.iter().map(|mutant| mutant.name.as_str()).collect();
     let switch = source_text(Path::new("crates/raft-sim/mutants/deliberate_bug.rs"))?
         .replace("= &[];", &format!("= &{list:?};"));
     files.extend(SWITCHES.map(|dir| (Path::new(dir).join("deliberate_bug.rs"), switch.clone())));

@@ -39,7 +39,7 @@ sometimes! {
     /// A leader expired a lease.
     LeaseExpired = "expired leases",
     /// The store rejected an expiry because the lease had a newer serial number.
-    ExpiryRefused = "expiries rejected after a renewal",
+    ExpiryRejected = "expiries rejected after a renewal",
     /// A client acquired a lock after waiting.
     LockPassed = "locks that passed to a waiting client",
     /// A client acquired an abandoned lock.

@@ -29,12 +29,12 @@ const WATCH_US: u64 = 9_000_000;
 
 impl World {
     /// Replaces the disks of a majority of the initial members, if the scenario has this fault.
-    pub(crate) fn empty_the_founders(&mut self) -> Result<(), Violation> {
+    pub(crate) fn wipe_initial_members(&mut self) -> Result<(), Violation> {
         if !self.env.scenario.has_empty_founders {
             return Ok(());
         }
         let mut rng = Rng::stream(self.env.scenario.seed, "empty founders");
-        let Some((survivor, lost)) = self.draw_lost_founders(&mut rng) else { return Ok(()) };
+        let Some((survivor, lost)) = self.draw_wiped_members(&mut rng) else { return Ok(()) };
         self.env.witness.sometimes.add(Mark::DiskLost, lost.len() as u64);
         self.env.witness.trace.note(
             self.env.now_us,
@@ -66,27 +66,29 @@ impl World {
     }
 
     /// Chooses a member that keeps its disk, and a majority of the initial members without it.
-    fn draw_lost_founders(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
-        let founders = self.env.scenario.bootstrap();
+    fn draw_wiped_members(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
+        let initial_members = self.env.scenario.bootstrap();
         let members = self.env.witness.ledger.membership();
         let staying: Vec<NodeId> =
-            founders.members().intersection(&members.members()).copied().collect();
+            initial_members.members().intersection(&members.members()).copied().collect();
         // A sole initial voter becomes leader without consulting anyone: a real cluster file has no
         // learners.
-        if staying.is_empty() || founders.voters.len() < 2 {
+        if staying.is_empty() || initial_members.voters.len() < 2 {
             return None;
         }
         let survivor = rng.pick(&staying);
-        let mut lost = founders.voters.clone();
+        let mut lost = initial_members.voters.clone();
         lost.remove(&survivor);
         for id in lost.clone() {
-            if rng.chance(500) && has_quorum(founders, |voter| voter != id && lost.contains(&voter))
+            if rng.chance(500)
+                && has_quorum(initial_members, |voter| voter != id && lost.contains(&voter))
             {
                 lost.remove(&id);
             }
         }
         let is_known = |&id: &NodeId| !members.contains(id) || self.is_disk_known(id);
-        let is_fit = has_quorum(founders, |id| lost.contains(&id)) && lost.iter().all(is_known);
+        let is_fit =
+            has_quorum(initial_members, |id| lost.contains(&id)) && lost.iter().all(is_known);
         is_fit.then_some((survivor, lost))
     }
 
@@ -100,18 +102,18 @@ impl World {
         if rng.chance(300) {
             // After a restart, the survivor does not know that its configuration is committed.
             self.on_host(survivor, |host, env| host.end(env, End::Kill));
-            self.demand(survivor, Host::start)?;
+            self.try_on_host(survivor, Host::start)?;
         }
         let silence_us = rng.between(0, SILENCE_MAX_US);
         // A survivor that accepts connections may stay silent indefinitely.
-        let answerless_us = if self.knows_connections() { WATCH_US } else { silence_us };
+        let unresponsive_us = if self.knows_connections() { WATCH_US } else { silence_us };
         let now_us = self.env.now_us;
         match rng.between(0, 4) {
             0 => self.env.network.clog(survivor, now_us + silence_us),
-            1 => drop(self.on_host(survivor, |host, env| host.pause(env, answerless_us))),
+            1 => drop(self.on_host(survivor, |host, env| host.pause(env, unresponsive_us))),
             2 => self.cut_off(&BTreeSet::from([survivor]), Span(silence_us)),
-            3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(answerless_us)),
-            _ => drop(self.on_host(survivor, |host, _| host.stall(now_us + answerless_us))),
+            3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(unresponsive_us)),
+            _ => drop(self.on_host(survivor, |host, _| host.stall(now_us + unresponsive_us))),
         }
         Ok(())
     }

@@ -33,7 +33,7 @@ impl World {
             }
             Act::PutAway { salt } => {
                 self.reseed_operator(salt);
-                self.switch_off_non_member();
+                self.power_off_non_member();
             }
             Act::AllDown { salt: Salt(salt) } => self.end_all(&mut Rng::stream(salt, "end")),
             Act::Partition { side, lasts } => self.cut_off(&side, lasts),
@@ -169,7 +169,7 @@ impl World {
     }
 
     fn can_be_lost(&mut self, id: NodeId) -> bool {
-        self.is_disk_known(id) && self.can_do_without(&BTreeSet::from([id]))
+        self.is_disk_known(id) && self.has_quorum_without(&BTreeSet::from([id]))
     }
 
     /// Whether a member is running on its original disk, and all other members have recorded its

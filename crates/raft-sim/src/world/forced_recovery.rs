@@ -70,8 +70,9 @@ impl World {
         let left = self.draw_survivors(id, &mut rng);
         let cluster = ClusterId(rng.draw());
         let incarnation = Incarnation(rng.draw());
-        let founded = self.on_host(id, |host, env| host.found_anew(env, (cluster, incarnation)));
-        let Some((members, recovered_state)) = founded.transpose()?.flatten() else {
+        let bootstrapped =
+            self.on_host(id, |host, env| host.found_anew(env, (cluster, incarnation)));
+        let Some((members, recovered_state)) = bootstrapped.transpose()?.flatten() else {
             self.env.after(1_000, Event::Start(id));
             return Ok(());
         };
@@ -97,7 +98,7 @@ impl World {
             ledger.committed(entry.id.index).is_some_and(|known| known.entry.id == entry.id)
         };
         let last_surviving_index = recovered_state.entries.iter().take_while(same).count() as u64;
-        self.doubt_after(last_surviving_index);
+        self.mark_in_doubt_after(last_surviving_index);
         self.env.succeed(Witness::heir(&self.env.scenario, recovered_state));
         self.forget_changes();
         // Requests to the old cluster no longer get a response.
@@ -108,7 +109,7 @@ impl World {
 
     /// Chooses the old cluster's nodes that keep their disks. They cannot form a quorum, whatever
     /// the outcome of pending changes.
-    fn draw_survivors(&mut self, founder: NodeId, rng: &mut Rng) -> BTreeSet<NodeId> {
+    fn draw_survivors(&mut self, initial_member: NodeId, rng: &mut Rng) -> BTreeSet<NodeId> {
         let mut left = BTreeSet::new();
         for id in self.env.scenario.ids() {
             let more: BTreeSet<NodeId> = left.iter().copied().chain([id]).collect();
@@ -116,7 +117,7 @@ impl World {
             let decides = |membership: &Membership| has_quorum(membership, |id| more.contains(&id));
             let harmless = !ledger.possible().chain(self.requested_memberships()).any(decides);
             let is_on = self.hosts.get(&id).is_some_and(Host::is_on);
-            if id != founder && is_on && harmless && rng.chance(700) {
+            if id != initial_member && is_on && harmless && rng.chance(700) {
                 left = more;
             }
         }
@@ -125,23 +126,23 @@ impl World {
 
     /// Marks the old cluster's responses after this index as in doubt, because their data may be
     /// lost.
-    fn doubt_after(&mut self, index: u64) {
+    fn mark_in_doubt_after(&mut self, index: u64) {
         for (position, operation) in self.history.operations().iter().enumerate() {
             let is_acknowledged = matches!(operation.outcome, Ending::Ok(_));
             if is_acknowledged && operation.index.is_none_or(|placed| index < placed) {
-                self.doubted.insert(OpId(position));
+                self.in_doubt.insert(OpId(position));
             }
         }
-        let lost = self.doubted.len() as u64;
+        let lost = self.in_doubt.len() as u64;
         self.env.witness.sometimes.add(Mark::LostWithMajority, lost);
     }
 
     /// The history, with the old cluster's in-doubt operations marked as unknown.
-    pub(crate) fn history_without_doubted(&self) -> History {
+    pub(crate) fn history_with_unknowns(&self) -> History {
         let mut history = History::new();
         for (position, operation) in self.history.operations().iter().enumerate() {
             let mut operation = operation.clone();
-            if self.doubted.contains(&OpId(position)) {
+            if self.in_doubt.contains(&OpId(position)) {
                 operation.outcome = Ending::Unknown;
                 operation.returned_ns = None;
                 operation.index = None;
@@ -153,7 +154,7 @@ impl World {
 
     /// Checks that an acknowledged write is in the log at the reported index.
     pub(super) fn check_reply(&mut self, token: Token, outcome: &Outcome) -> Result<(), Violation> {
-        let Some(command) = self.commands_asked.remove(&token) else { return Ok(()) };
+        let Some(command) = self.pending_commands.remove(&token) else { return Ok(()) };
         let Outcome::Applied { id, duplicate, .. } = outcome else { return Ok(()) };
         let there = self.env.witness.ledger.committed(id.index);
         let holds = |entry: &Entry| matches!(&entry.payload, Payload::Data(data) if data.ends_with(&command));
@@ -167,9 +168,9 @@ impl World {
     }
 
     /// Remembers the command of a request.
-    pub(super) fn note_asked(&mut self, token: Token, ask: &Ask) {
+    pub(super) fn record_request(&mut self, token: Token, ask: &Ask) {
         if let Ask::Write(RequestKind::Command { command, .. }) = ask {
-            self.commands_asked.insert(token, command.clone());
+            self.pending_commands.insert(token, command.clone());
         }
     }
 }

@@ -12,7 +12,7 @@ use raft_core::{NodeId, Token};
 use raft_kv::{Command, Query};
 use raft_replica::{Outcome, Replica, RequestKind};
 
-use super::{Asker, World};
+use super::{Requester, World};
 use crate::agenda::{Arrival, Event};
 use crate::client::Ask;
 use crate::host::{End, Host};
@@ -41,23 +41,23 @@ struct Bound {
     election_timeouts: u64,
 }
 
-const AT_ONCE: Bound = Bound { round_trips: 0, syncs: 0, heartbeats: 0, election_timeouts: 0 };
+const IMMEDIATE: Bound = Bound { round_trips: 0, syncs: 0, heartbeats: 0, election_timeouts: 0 };
 
 /// A write waits for the fsync in flight, and then for its own.
-const WRITE: Bound = Bound { round_trips: 1, syncs: 2, ..AT_ONCE };
+const WRITE: Bound = Bound { round_trips: 1, syncs: 2, ..IMMEDIATE };
 
-const READ_AT_LEADER: Bound = Bound { round_trips: 1, ..AT_ONCE };
+const READ_AT_LEADER: Bound = Bound { round_trips: 1, ..IMMEDIATE };
 
 /// A follower sends ReadIndex to the leader, and must then learn that its copy of the last write is
 /// committed.
-const READ_AT_FOLLOWER: Bound = Bound { round_trips: 2, syncs: 2, heartbeats: 1, ..AT_ONCE };
+const READ_AT_FOLLOWER: Bound = Bound { round_trips: 2, syncs: 2, heartbeats: 1, ..IMMEDIATE };
 
 /// Elections are randomised, and several may end without a winner.
-const ELECTION: Bound = Bound { round_trips: 40, syncs: 60, election_timeouts: 60, ..AT_ONCE };
+const ELECTION: Bound = Bound { round_trips: 40, syncs: 60, election_timeouts: 60, ..IMMEDIATE };
 
 /// The leader determines what the follower is missing, doubles the number of chunks each round trip
 /// (slow start), and finds the follower's last entry. Each chunk adds its disk operations.
-const CATCH_UP: Bound = Bound { round_trips: 20, syncs: 12, heartbeats: 4, ..AT_ONCE };
+const CATCH_UP: Bound = Bound { round_trips: 20, syncs: 12, heartbeats: 4, ..IMMEDIATE };
 
 /// A request that must succeed in time.
 struct Probe {
@@ -80,23 +80,23 @@ impl World {
         })?;
         let chunk_bytes = self.begin_conditions()?;
         let mut members = self.env.witness.ledger.membership().members();
-        let leader = self.demand_election(&members)?;
-        self.demand_first_attempts(leader, &members)?;
+        let leader = self.check_election(&members)?;
+        self.check_first_attempts(leader, &members)?;
 
-        if !self.can_do_without(&BTreeSet::from([leader])) {
+        if !self.has_quorum_without(&BTreeSet::from([leader])) {
             return Ok(());
         }
         self.on_host(leader, |host, env| host.end(env, End::Kill));
         members.remove(&leader);
-        let successor = self.demand_election(&members)?;
-        self.demand_first_attempts(successor, &members)?;
+        let successor = self.check_election(&members)?;
+        self.check_first_attempts(successor, &members)?;
 
-        self.demand(leader, Host::start)?;
+        self.try_on_host(leader, Host::start)?;
         let snapshot =
             self.hosts[&successor].replica().and_then(|replica| replica.node().snapshot());
         let chunks = snapshot.map_or(0, |meta| meta.size.div_ceil(chunk_bytes));
         let bound = Bound { syncs: CATCH_UP.syncs + 2 * chunks, ..CATCH_UP };
-        self.demand_read(leader, self.env.now_us, bound)
+        self.check_read(leader, self.env.now_us, bound)
     }
 
     /// Restarts all nodes under the conditions, even those of a former cluster, because every node
@@ -114,19 +114,19 @@ impl World {
         let running: Vec<NodeId> = self.hosts.values().filter(runs).map(|host| host.at).collect();
         for id in running {
             self.on_host(id, |host, env| host.end(env, End::Kill));
-            self.demand(id, Host::start)?;
+            self.try_on_host(id, Host::start)?;
         }
         Ok(chunk_bytes)
     }
 
     /// Checks that these members elect a leader, and that each then serves a read. Returns the
     /// leader.
-    fn demand_election(&mut self, members: &BTreeSet<NodeId>) -> Result<NodeId, Violation> {
+    fn check_election(&mut self, members: &BTreeSet<NodeId>) -> Result<NodeId, Violation> {
         let since_us = self.env.now_us;
         loop {
             let leadership = self.leadership();
             for &id in members {
-                self.demand_read(id, since_us, ELECTION)?;
+                self.check_read(id, since_us, ELECTION)?;
             }
             // A new leader transfers its leadership once if it does not know yet that all disks are
             // slow.
@@ -149,12 +149,12 @@ impl World {
     }
 
     /// Checks that a node serves a read in time. Rejected reads are retried.
-    fn demand_read(&mut self, at: NodeId, since_us: u64, bound: Bound) -> Result<(), Violation> {
+    fn check_read(&mut self, at: NodeId, since_us: u64, bound: Bound) -> Result<(), Violation> {
         let deadline_us = since_us + self.duration_us(bound);
         while self.env.now_us < deadline_us {
             let token = self.probe(at, read(), 0);
-            self.run_until(deadline_us, |world| world.probe_answers.contains_key(&token))?;
-            if let Some((_, Outcome::Read { .. })) = self.probe_answers.remove(&token) {
+            self.run_until(deadline_us, |world| world.probe_responses.contains_key(&token))?;
+            if let Some((_, Outcome::Read { .. })) = self.probe_responses.remove(&token) {
                 return Ok(());
             }
             self.run_until(self.env.now_us + self.env.scenario.heartbeat_us(), |_| false)?;
@@ -163,7 +163,7 @@ impl World {
     }
 
     /// Sends writes to the leader and reads to all members, and checks that each succeeds in time.
-    fn demand_first_attempts(
+    fn check_first_attempts(
         &mut self,
         leader: NodeId,
         members: &BTreeSet<NodeId>,
@@ -187,8 +187,8 @@ impl World {
 
         for Probe { token, at, what, sent_us, bound } in probes {
             let deadline_us = sent_us + self.duration_us(bound);
-            self.run_until(deadline_us, |world| world.probe_answers.contains_key(&token))?;
-            match self.probe_answers.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
+            self.run_until(deadline_us, |world| world.probe_responses.contains_key(&token))?;
+            match self.probe_responses.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
                 Some((_, Outcome::Applied { .. } | Outcome::Read { .. })) => (),
                 Some((_, outcome)) => {
                     let what = format!("{at} responded to a {what} with {outcome:?}");
@@ -207,7 +207,7 @@ impl World {
     /// Sends a request that reaches a node after `delay_us`.
     fn probe(&mut self, at: NodeId, ask: Ask, delay_us: u64) -> Token {
         let token = self.next_token();
-        self.tokens.insert(token, Asker::Probe);
+        self.tokens.insert(token, Requester::Probe);
         self.env.after(delay_us, Event::Arrive(at, Arrival::Ask(token, ask)));
         token
     }

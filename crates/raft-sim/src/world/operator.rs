@@ -10,7 +10,7 @@ use bytes::Bytes;
 use raft_core::{Member, Membership, MembershipRefusal, Node, NodeId, Token};
 use raft_replica::{Outcome, Refused};
 
-use super::{Asker, World};
+use super::{Requester, World};
 use crate::agenda::{Arrival, Event, Party};
 use crate::client::Ask;
 use crate::host::{End, Host};
@@ -70,8 +70,8 @@ impl World {
     }
 
     /// Whether a quorum remains without these nodes, whatever the outcome of pending changes.
-    pub(super) fn can_do_without(&mut self, these: &BTreeSet<NodeId>) -> bool {
-        self.forget_ended_changes();
+    pub(super) fn has_quorum_without(&mut self, these: &BTreeSet<NodeId>) -> bool {
+        self.drop_completed_changes();
         let ledger = &self.env.witness.ledger;
         ledger.possible().chain(self.requested_memberships()).all(|membership| {
             has_quorum(membership, |id| !these.contains(&id) && !self.is_lost(id))
@@ -100,7 +100,7 @@ impl World {
     /// Whether a node's disk can be wiped safely: it is not a member, and no request would make it
     /// one.
     fn is_free(&mut self, id: NodeId) -> bool {
-        self.forget_ended_changes();
+        self.drop_completed_changes();
         let mut possible = self.env.witness.ledger.possible().chain(self.requested_memberships());
         !possible.any(|membership| membership.contains(id))
     }
@@ -111,7 +111,7 @@ impl World {
     }
 
     /// Drops requests that have completed, or whose process has exited.
-    fn forget_ended_changes(&mut self) {
+    fn drop_completed_changes(&mut self) {
         let pending = &self.env.witness.pending;
         self.operator
             .open_changes
@@ -124,7 +124,7 @@ impl World {
         let to = rng.chance(600).then(|| rng.pick(&ids));
         let leader = self.leader();
         let leader = leader.unwrap_or_else(|| self.operator.rng.pick(&ids));
-        self.ask(Asker::Operator, leader, Ask::Transfer(to));
+        self.ask(Requester::Operator, leader, Ask::Transfer(to));
     }
 
     /// Requests a format and state machine version upgrade from the leader. Every simulated binary
@@ -133,7 +133,7 @@ impl World {
         let ids = self.env.scenario.ids();
         let leader = self.leader();
         let leader = leader.unwrap_or_else(|| self.operator.rng.pick(&ids));
-        self.ask(Asker::Upgrader, leader, Ask::Upgrade);
+        self.ask(Requester::Upgrader, leader, Ask::Upgrade);
     }
 
     /// Records whether an upgrade request raised a version.
@@ -229,8 +229,8 @@ impl World {
     fn request_change(&mut self, base: &Membership, mut target: Membership, force_permille: u64) {
         let ledger = &self.env.witness.ledger;
         let lasts = |id| {
-            let keeps_seat = base.contains(id) && self.is_lost(id);
-            !keeps_seat && !ledger.is_lost(ledger.membership(), id)
+            let keeps_member_id = base.contains(id) && self.is_lost(id);
+            !keeps_member_id && !ledger.is_lost(ledger.membership(), id)
         };
         if target.voters.is_empty() || !has_quorum(&target, lasts) {
             return;
@@ -260,7 +260,7 @@ impl World {
         self.operator
             .open_changes
             .insert(token, ChangeRequest { target: target.clone(), is_in_flight: true, known });
-        self.tokens.insert(token, Asker::Operator);
+        self.tokens.insert(token, Requester::Operator);
         let ask = Ask::Change(target, from, force);
         self.env
             .witness
@@ -289,7 +289,7 @@ impl World {
     }
 
     /// Powers off a machine that is not a member.
-    pub(super) fn switch_off_non_member(&mut self) {
+    pub(super) fn power_off_non_member(&mut self) {
         let ids = self.env.scenario.ids();
         let id = self.operator.rng.pick(&ids);
         if !self.is_free(id) {

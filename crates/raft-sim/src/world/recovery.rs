@@ -24,22 +24,22 @@ impl World {
         self.env.faulty = false;
         self.end_copies();
         if let Recovery::Majority { salt, down } = self.recovery {
-            self.heal_a_majority(salt, down)?;
-            self.demand_progress()?;
+            self.heal_quorum(salt, down)?;
+            self.check_progress()?;
         }
         self.heal()?;
-        self.demand_progress()?;
-        self.demand_agreement()?;
+        self.check_progress()?;
+        self.check_convergence()?;
         self.finish_applications()
     }
 
     /// Heals all faults, but keeps some nodes stopped or partitioned. The rest form a quorum.
-    fn heal_a_majority(&mut self, Salt(salt): Salt, down: bool) -> Result<(), Violation> {
+    fn heal_quorum(&mut self, Salt(salt): Salt, down: bool) -> Result<(), Violation> {
         let mut rng = Rng::stream(salt, "recovery");
         let mut away = BTreeSet::new();
         for id in self.env.scenario.ids() {
             let more: BTreeSet<NodeId> = away.iter().copied().chain([id]).collect();
-            if rng.chance(500) && self.can_do_without(&more) {
+            if rng.chance(500) && self.has_quorum_without(&more) {
                 away = more;
             }
         }
@@ -90,7 +90,7 @@ impl World {
 
     /// Checks that a write started after recovery completes in time, and that no membership change
     /// is left unfinished.
-    fn demand_progress(&mut self) -> Result<(), Violation> {
+    fn check_progress(&mut self) -> Result<(), Violation> {
         let done = |world: &Self| world.env.witness.sometimes.count(Mark::WriteDone);
         let before = done(self);
         let deadline_us = self.env.now_us + RECOVERY_US;
@@ -111,7 +111,7 @@ impl World {
     }
 
     /// Checks that once clients stop, all members converge in time, and every request completes.
-    pub(super) fn demand_agreement(&mut self) -> Result<(), Violation> {
+    pub(super) fn check_convergence(&mut self) -> Result<(), Violation> {
         self.open = false;
         if let Some(applications) = &mut self.applications {
             applications.close();

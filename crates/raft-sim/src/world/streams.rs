@@ -49,14 +49,14 @@ impl World {
         }
         // A member's address in the log is the machine with the same ID.
         let place = if by.at == node { Place::Expected } else { Place::Elsewhere };
-        let answering_process = || {
+        let responding_process = || {
             let there = hosts.get(&node).filter(|host| host.incarnation() == Some(incarnation))?;
             let reached = !self.env.network.is_cut(at, node) && !self.env.network.is_cut(node, at);
             reached.then(|| process(there.sender()))
         };
         let is_accepted = match fence.begin(peer, place) {
             Opening::Heard => true,
-            Opening::Ask => fence.settle(peer, place, answering_process()) == Verdict::Heard,
+            Opening::Ask => fence.settle(peer, place, responding_process()) == Verdict::Heard,
         };
         if is_accepted {
             open.insert(by, peer);

@@ -2,7 +2,7 @@
 
 use raft_core::NodeId;
 
-use super::{Asker, World};
+use super::{Requester, World};
 use crate::agenda::{Arrival, Event};
 use crate::applications::{Applications, Dispatch, EXPIRY_US};
 use crate::host::Host;
@@ -11,20 +11,20 @@ use crate::scenario::CONVERGENCE_US;
 
 impl World {
     /// Executes the next application event, and sends the resulting requests.
-    pub(super) fn let_applications_act(&mut self) {
+    pub(super) fn step_applications(&mut self) {
         let Some(applications) = &mut self.applications else { return };
         for Dispatch { origin, to, ask, delay_us } in
             applications.happen(&mut self.env, &self.hosts)
         {
             let token = self.next_token();
-            self.tokens.insert(token, Asker::Application(origin));
-            self.note_asked(token, &ask);
+            self.tokens.insert(token, Requester::Application(origin));
+            self.record_request(token, &ask);
             self.env.after(delay_us, Event::Arrive(to, Arrival::Ask(token, ask)));
         }
     }
 
     /// Notifies the applications that a machine has completed a turn.
-    pub(super) fn show_turn(&mut self, at: NodeId) -> Result<(), Violation> {
+    pub(super) fn notify_applications(&mut self, at: NodeId) -> Result<(), Violation> {
         match (&mut self.applications, self.hosts.get(&at)) {
             (Some(applications), Some(host)) => applications.on_turn(&mut self.env, host),
             _ => Ok(()),
@@ -32,9 +32,9 @@ impl World {
     }
 
     /// Replaces the applications after this node has bootstrapped a new cluster.
-    pub(super) fn replace_applications(&mut self, founder: NodeId) -> Result<(), Violation> {
+    pub(super) fn replace_applications(&mut self, initial_member: NodeId) -> Result<(), Violation> {
         if let Some(applications) = self.applications.take() {
-            self.applications = applications.succeed(&mut self.env, founder)?;
+            self.applications = applications.succeed(&mut self.env, initial_member)?;
         }
         Ok(())
     }
@@ -45,21 +45,21 @@ impl World {
         if self.applications.is_none() {
             return Ok(());
         }
-        self.demand_expiries()?;
-        self.demand_agreement()?;
+        self.check_expiries()?;
+        self.check_convergence()?;
         let late = |world: &Self| world.applications.as_ref().and_then(Applications::late_watcher);
         self.run_until(self.env.now_us + CONVERGENCE_US, |world| late(world).is_none())?;
         if let Some(what) = late(self) {
             return Err(Violation::named("watchers catch up after the faults")(what));
         }
         // A delayed operator request may have added a member in the meantime.
-        self.demand_agreement()?;
+        self.check_convergence()?;
         self.record_keys();
         let Some(applications) = self.applications.take() else { return Ok(()) };
         applications.audit(&mut self.env)
     }
 
-    fn demand_expiries(&mut self) -> Result<(), Violation> {
+    fn check_expiries(&mut self) -> Result<(), Violation> {
         let leases = |world: &Self| {
             let store = world.hosts.get(&world.leader()?)?.store()?;
             Some(store.lease_count())

@@ -23,12 +23,12 @@ fn distant_nodes_serve() {
 }
 
 #[test]
-fn five_distant_nodes_serve() {
+fn five_cross_region_nodes_stay_available() {
     serves("nodes 5\nlasting_distance_us 49000");
 }
 
 /// Each fsync takes 10 s, or 33 election timeouts.
 #[test]
-fn nodes_with_very_slow_disks_serve() {
+fn nodes_with_very_slow_disks_stay_available() {
     serves("lasting_slowness_us 10000000");
 }

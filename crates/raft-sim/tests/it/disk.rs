@@ -41,7 +41,7 @@ fn synced_data_survives_a_power_loss() {
 /// An unsynced write of three sectors can leave any subset of them, and every sector is either old
 /// or new.
 #[test]
-fn an_unsynced_write_survives_in_any_whole_sectors() {
+fn an_unsynced_write_tears_at_sector_boundaries() {
     let mut seen = BTreeSet::new();
     for seed in 0..500 {
         let disk = disk();
@@ -61,7 +61,7 @@ fn an_unsynced_write_survives_in_any_whole_sectors() {
 
 /// After a power loss, an unsynced rename has either happened completely or not at all.
 #[test]
-fn an_unsynced_rename_happened_or_did_not() {
+fn an_unsynced_rename_is_atomic() {
     let mut seen = BTreeSet::new();
     for seed in 0..100 {
         let disk = disk();
@@ -120,7 +120,7 @@ fn a_failed_sync_writes_nothing_and_neither_does_the_next_one() {
 }
 
 #[test]
-fn a_full_disk_takes_what_needs_no_more_space() {
+fn a_full_disk_allows_overwrites() {
     let disk = disk();
     disk.limit(Some(100));
     let mut file = disk.open(Path::new(FILE)).unwrap();
@@ -151,7 +151,7 @@ fn writes_and_reads_fail_once() {
 
 /// A bit flip affects old data, and can be repaired.
 #[test]
-fn bits_flip_where_something_old_stands() {
+fn bit_flips_affect_only_old_data() {
     let mut flipped = 0;
     for seed in 0..50 {
         let disk = disk();

@@ -22,8 +22,8 @@ const SMALL: Bounds = Bounds {
 /// Explores everything within the bounds, and expects no violation.
 fn explore_all(bounds: Bounds) -> Exploration {
     let report = explore(bounds, |_| ());
-    if let Some((violation, story)) = &report.violation {
-        panic!("{bounds:?} violates {violation}\n{}", story.join("\n"));
+    if let Some((violation, counterexample)) = &report.violation {
+        panic!("{bounds:?} violates {violation}\n{}", counterexample.join("\n"));
     }
     assert!(report.complete, "{bounds:?} has more than {} states", report.states);
     report
@@ -37,13 +37,13 @@ fn an_election_two_entries_and_a_crash() {
 }
 
 #[test]
-fn two_elections_at_once_or_one_after_the_other() {
+fn concurrent_and_consecutive_elections() {
     explore_all(Bounds { terms: 2, timeouts: 2, crashes: 1, ..SMALL });
     explore_all(Bounds { timeouts: 2, entries: 1, ..SMALL });
 }
 
 #[test]
-fn a_leader_that_is_gone_or_only_said_to_be() {
+fn true_and_false_leader_down_hints() {
     let report = explore_all(Bounds { terms: 2, timeouts: 2, hints: 1, ..SMALL });
     let without = explore_all(Bounds { terms: 2, timeouts: 2, ..SMALL });
     assert!(without.states < report.states, "{report:?}");
@@ -90,7 +90,7 @@ fn reductions_lose_no_reachable_state() {
 /// Pruning messages and interleavings does not change the combinations of node states found.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn messages_that_are_left_out_do_not_matter() {
+fn pruned_messages_do_not_matter() {
     let bounds = [
         Bounds { crashes: 1, ..SMALL },
         Bounds { timeouts: 2, ..SMALL },
@@ -121,7 +121,7 @@ fn assumptions_about_omitted_messages_hold() {
 
 /// The same bounds give the same exploration.
 #[test]
-fn an_exploration_can_be_repeated() {
+fn exploration_is_deterministic() {
     let bounds = Bounds { terms: 2, timeouts: 2, ..SMALL };
     let numbers = |report: &Exploration| (report.states, report.steps, report.views, report.runs);
     assert_eq!(numbers(&explore_all(bounds)), numbers(&explore_all(bounds)));
@@ -129,7 +129,7 @@ fn an_exploration_can_be_repeated() {
 
 /// An exploration whose bounds are too wide ends without a verdict.
 #[test]
-fn an_exploration_that_is_cut_short_says_so() {
+fn a_truncated_exploration_is_incomplete() {
     let report = explore(Bounds { states: 100, entries: 1, ..SMALL }, |_| ());
     assert!(!report.complete);
     assert!(report.violation.is_none());
@@ -138,7 +138,7 @@ fn an_exploration_that_is_cut_short_says_so() {
 /// The explorer finds each injected bug, with a short counterexample.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn broken_rules_are_found_out() {
+fn broken_rules_are_detected() {
     let crash = Bounds { timeouts: 2, crashes: 1, ..SMALL };
     let two_terms = Bounds { terms: 2, timeouts: 2, ..SMALL };
     let slow = Bounds { terms: 2, timeouts: 3, append_entries: 1, ..SMALL };
@@ -158,11 +158,11 @@ fn broken_rules_are_found_out() {
     ];
     for (broken_rule, bounds, property, length) in cases {
         let report = explore(Bounds { broken_rule: Some(broken_rule), ..bounds }, |_| ());
-        let Some((violation, story)) = report.violation else {
+        let Some((violation, counterexample)) = report.violation else {
             panic!("{broken_rule:?}: {report:?}")
         };
         assert_eq!(violation.property, property, "{broken_rule:?}: {violation}");
-        assert!(story.len() <= length, "{broken_rule:?}: {}", story.join("\n"));
+        assert!(counterexample.len() <= length, "{broken_rule:?}: {}", counterexample.join("\n"));
     }
     // Without the bugs, the same bounds yield no violation.
     for bounds in [crash, two_terms, slow] {

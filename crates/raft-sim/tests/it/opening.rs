@@ -45,7 +45,7 @@ fn an_opened_directory_survives_whatever_came_before() {
 /// A process creates the directory, and the power fails after any number of changes. The next
 /// process can open or create it, whatever is left.
 #[test]
-fn a_creation_that_lost_its_power_can_be_repeated() {
+fn creation_can_be_retried_after_a_power_loss() {
     for changes in 0..60 {
         for seed in 0..4 {
             let mut rng = Rng::stream(seed, "power");

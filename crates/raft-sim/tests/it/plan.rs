@@ -4,7 +4,7 @@ use raft_sim::shrink::{kind_of, shrink};
 use raft_sim::{Fault, Plan, Sabotage, Scenario, run};
 
 #[test]
-fn a_plan_survives_being_written_down() {
+fn a_plan_round_trips_through_text() {
     for seed in 0..300 {
         let plan = Plan::draw(seed);
         let text = plan.to_string();
@@ -18,14 +18,14 @@ fn a_plan_survives_being_written_down() {
 
 /// Omitted settings take their baseline values, so old plans keep their meaning.
 #[test]
-fn missing_settings_have_quiet_defaults() {
+fn missing_settings_use_the_baseline() {
     let plan: Plan = "raft-sim plan 1 # the shortest\n\nrecover all".parse().unwrap();
     assert_eq!(plan.scenario.settings(), Scenario::plain().settings());
     assert!(run(plan, None).violation.is_none());
 }
 
 #[test]
-fn a_plan_that_makes_no_sense_is_refused_with_its_line() {
+fn an_invalid_plan_is_rejected_with_its_line_number() {
     let cases = [
         ("", "the first line of a plan must be `raft-sim plan 1`"),
         ("raft-sim plan 2", "the first line of a plan must be `raft-sim plan 1`"),

@@ -42,7 +42,7 @@ fn a_few_seeds_hold_all_invariants() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn fixed_seeds_hold_all_invariants_and_meet_all_there_is_to_meet() {
+fn fixed_seeds_hold_all_invariants_and_hit_all_marks() {
     let seeds: Vec<u64> = (1..=200).collect();
     let sometimes = batch(&seeds);
     let missing = sometimes.missing_texts();
