@@ -11,13 +11,13 @@ mod leader_completeness;
 mod ledger;
 mod log_matching;
 mod milestones;
-mod monotony;
+mod monotonicity;
 mod one_outcome;
 mod one_step;
 mod one_vote;
 mod own_term;
+mod permissions;
 mod read_floor;
-mod rights;
 mod state_machine_safety;
 mod vote_up_to_date;
 
@@ -136,11 +136,11 @@ impl Witness {
             Box::<vote_up_to_date::VoteUpToDate>::default(),
             Box::<durable_match::DurableMatch>::default(),
             Box::<one_step::OneStep>::default(),
-            Box::<monotony::Monotonicity>::default(),
+            Box::<monotonicity::Monotonicity>::default(),
             Box::<durability::Durability>::default(),
             Box::<acknowledged::AcknowledgedWrites>::default(),
             Box::<read_floor::ReadFloor>::default(),
-            Box::<rights::Permissions>::default(),
+            Box::<permissions::Permissions>::default(),
         ];
         // Forged votes would trip this invariant immediately. The test must show that other
         // invariants catch the consequences.
