@@ -1,9 +1,8 @@
-//! The commands that a user gives to a running cluster from another terminal, and the answers of
-//! the supervisor.
+//! The control protocol: commands that a user sends to a running cluster from another terminal, and
+//! the supervisor's responses.
 //!
-//! The supervisor listens on a socket in the run directory of its cluster. A command is one line of
-//! JSON, and its answer is another line. A connection may carry several commands, one after the
-//! other.
+//! The supervisor listens on a socket in the cluster's run directory. Commands and responses are
+//! newline-delimited JSON. A connection may carry several commands in sequence.
 
 pub(crate) mod private_socket;
 mod socket;
@@ -22,17 +21,17 @@ pub(crate) use socket::{CommandSocket, PendingCommand, ask};
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "order", rename_all = "kebab-case", deny_unknown_fields)]
 pub(crate) enum ControlCommand {
-    /// Ends nodes with a signal. Without `restart_after` they stay down.
+    /// Terminates nodes with a signal. Without `restart_after` they stay down.
     Kill { target: Target, signal: KillSignal, restart_after: Option<HumanDuration> },
-    /// Ends nodes with SIGTERM. They stay down.
+    /// Stops nodes with SIGTERM. They stay down.
     Stop { target: Target },
     /// Starts nodes that are down.
     Start { target: Target },
-    /// Ends nodes with SIGTERM, and starts them again at once.
+    /// Stops nodes with SIGTERM, and restarts them immediately.
     Restart { target: Target },
-    /// Suspends nodes.
+    /// Pauses nodes.
     Pause { target: Target, lasts: Option<HumanDuration> },
-    /// Resumes suspended nodes.
+    /// Resumes paused nodes.
     Resume { target: Target },
     /// Partitions the cluster.
     Partition {
@@ -41,9 +40,9 @@ pub(crate) enum ControlCommand {
         refuse: bool,
         lasts: Option<HumanDuration>,
     },
-    /// Makes links slow, lossy, narrow or dead.
+    /// Delays, throttles or cuts links, or makes them lossy.
     Link { links: String, effect: LinkEffect, lasts: Option<HumanDuration> },
-    /// Ends faults.
+    /// Heals faults.
     Heal { what: Scope },
     /// Kills nodes, which lose their unsynced data.
     PowerLoss { target: Target, restart_after: Option<HumanDuration> },
@@ -51,7 +50,7 @@ pub(crate) enum ControlCommand {
     Disk { target: Target, trouble: DiskEffect, lasts: Option<HumanDuration> },
 }
 
-/// Signals that end a process.
+/// Signals that terminate a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "UPPERCASE")]
 #[value(rename_all = "UPPER")]
@@ -74,19 +73,19 @@ pub(crate) enum Direction {
     Out,
 }
 
-/// The faults that end.
+/// Which faults to heal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum Scope {
     /// All faults; stopped nodes are started.
     All,
-    /// Pauses and faults of links and disks; stopped nodes stay down.
+    /// Pauses, link faults and disk faults; stopped nodes stay down.
     Faults,
-    /// Faults of links.
+    /// Link faults.
     Links,
 }
 
-/// The faults of a link.
+/// The faults to apply to a link.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct LinkEffect {
@@ -100,15 +99,15 @@ pub(crate) struct LinkEffect {
     pub(crate) reset: Option<Percent>,
 }
 
-/// The fault of a disk.
+/// A disk fault.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum DiskEffect {
-    /// Each sync takes longer by a random time in this range.
+    /// Each fsync is delayed by a random duration in this range.
     SlowFsync(DurationRange),
     /// Writes fail because the disk is full.
     Full,
-    /// The next sync fails.
+    /// The next fsync fails.
     IoError,
 }
 
@@ -126,7 +125,7 @@ impl KillSignal {
     }
 }
 
-/// Formats the command as a user types it.
+/// Formats the command as a user would type it.
 impl fmt::Display for ControlCommand {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let option = |f: &mut fmt::Formatter<'_>, name: &str, value: Option<String>| match value {
@@ -162,10 +161,10 @@ impl fmt::Display for ControlCommand {
                 write!(f, "link {links}")?;
                 option(f, "delay", time(&effect.delay))?;
                 option(f, "jitter", time(&effect.jitter))?;
-                option(f, "loss", effect.loss.map(|it| it.to_string()))?;
-                option(f, "rate", effect.rate.map(|it| it.to_string()))?;
+                option(f, "loss", effect.loss.map(|loss| loss.to_string()))?;
+                option(f, "rate", effect.rate.map(|rate| rate.to_string()))?;
                 f.write_str(if effect.hang { " --hang" } else { "" })?;
-                option(f, "reset", effect.reset.map(|it| it.to_string()))?;
+                option(f, "reset", effect.reset.map(|reset| reset.to_string()))?;
                 option(f, "for", time(lasts))
             }
             Self::Heal { what } => {
@@ -192,13 +191,13 @@ impl fmt::Display for ControlCommand {
     }
 }
 
-/// The answer to a command.
+/// The response to a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]
 pub(crate) enum Answer {
     /// The command was executed. The lines describe its effect, with evidence.
     Done { lines: Vec<String> },
-    /// The command was refused, and had no effect.
+    /// The command was rejected, and had no effect.
     Refused { why: String, hint: Option<String> },
 }
 
@@ -210,7 +209,7 @@ impl Answer {
         }
     }
 
-    /// The lines of the answer. An error if the command was refused.
+    /// Returns the response lines, or an error if the command was rejected.
     pub(crate) fn lines(self) -> Result<Vec<String>, Failure> {
         match self {
             Self::Done { lines } => Ok(lines),
@@ -229,7 +228,7 @@ mod tests {
     #[test]
     fn the_documented_lines_are_read() {
         let page = include_str!("../../../docs/dev/chaos-supervisor.md");
-        let line = |begin: &str| page.lines().map(str::trim).find(|it| it.starts_with(begin));
+        let line = |prefix: &str| page.lines().map(str::trim).find(|line| line.starts_with(prefix));
         let order: ControlCommand = serde_json::from_str(line("{\"order\"").unwrap()).unwrap();
         assert_eq!(order.to_string(), "pause leader --for 5s");
         let answer: Answer = serde_json::from_str(line("{\"outcome\"").unwrap()).unwrap();

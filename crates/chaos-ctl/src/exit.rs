@@ -1,11 +1,11 @@
-//! How the program ends: with a verdict and its exit code, or with an error and a hint.
+//! How the process exits: with a verdict and its exit code, or with an error and a hint.
 
 use anstyle::{AnsiColor, Style};
 
 pub(crate) use raft_console::exit::{Failure, ProgramExit};
 
-/// The verdict for people, in colour. `results.json` has the same word for all failures. Here, a
-/// violated guarantee differs from a slow cluster.
+/// The human-readable verdict, in colour. Unlike `results.json`, which uses one word for all
+/// failures, it distinguishes a safety violation from a slow cluster.
 pub(crate) fn headline(verdict: ProgramExit) -> String {
     let (word, color) = match verdict {
         ProgramExit::Unsafe => ("UNSAFE", AnsiColor::Red),

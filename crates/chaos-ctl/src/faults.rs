@@ -1,12 +1,14 @@
-//! Injects faults into a running cluster, ends them, and collects the evidence that they took effect.
+//! Fault injection: injects faults into a running cluster, heals them, and collects evidence that
+//! they took effect.
 //!
-//! Scenarios, the random faults of `chaos-ctl up` and the commands of users all use this module.
-//! A fault of a scenario takes these steps:
+//! Scenarios, the random faults of `chaos-ctl up` and manual commands all use this module. A
+//! scenario fault goes through these steps:
 //!
-//! 1. `guards.rs` selects the nodes, and decides whether the cluster can take the fault now.
-//! 2. `inject` in `active.rs` calls the file of the fault's family, such as `links.rs` or
-//!    `disks.rs`, and gets an [`Undo`].
-//! 3. [`FaultInjector::drive`] runs the cluster until the fault is over.
+//! 1. `guards.rs` selects the nodes, and decides whether the cluster can currently tolerate the
+//!    fault.
+//! 2. `inject` in `active.rs` dispatches to the module for that fault family, such as `links.rs` or
+//!    `disks.rs`, which returns an [`Undo`].
+//! 3. [`FaultInjector::drive`] runs the cluster until the fault expires.
 //! 4. `end` in `active.rs` undoes the fault, and decides from the evidence in its [`FaultRecord`]
 //!    whether the fault took effect.
 
@@ -53,21 +55,22 @@ use crate::supervisor::{EndReason, FaultTimer, Recovery, Supervisor, Turn};
 /// How long the cluster may take to become healthy after the last fault.
 const RECOVERY_MAX: Duration = Duration::from_secs(30);
 
-/// A running cluster, and the faults in it.
+/// A running cluster and its faults.
 #[derive(Debug)]
 pub(crate) struct FaultInjector {
     pub(crate) supervisor: Supervisor,
     pub(crate) capabilities: Capabilities,
     list: FaultList,
-    /// Nodes that were removed from the cluster and still run.
+    /// Nodes that were removed from the cluster but are still running.
     removed: Vec<RemovedNode>,
-    /// The lowest id that no node has had yet.
+    /// The next unused node ID.
     next_id: u64,
-    /// Whether a power loss of the scenario has destroyed unsynced data, or found all new data durable.
+    /// Whether a power loss in this scenario has dropped unsynced data, or found all new data
+    /// durable.
     has_dropped_data: bool,
-    /// Whether a fault lasts until the other nodes have gone on without its nodes.
+    /// Whether faults are extended until the unaffected nodes have made progress.
     pub(crate) awaits_effects: bool,
-    /// Whether a sequence of faults has begun, and its last step has not.
+    /// Whether a fault sequence has started, but not yet reached its last step.
     pub(crate) is_in_sequence: bool,
     manual: ManualState,
 }
@@ -88,8 +91,8 @@ impl FaultInjector {
         }
     }
 
-    /// Runs the cluster until `done` is ready or the run must end. Meanwhile, this ends the faults
-    /// whose time is over, and executes the commands of users.
+    /// Runs the cluster until `done` completes or the run must stop. Meanwhile, heals expired
+    /// faults and executes manual commands.
     pub(crate) async fn drive(
         &mut self,
         done: impl Future<Output = ()>,
@@ -99,13 +102,13 @@ impl FaultInjector {
             self.end_what_is_over().await?;
             self.supervisor.note_other_fault(self.list.has_other_fault());
             self.report_costs(false).await;
-            // Random faults wait while another fault is active.
+            // Random faults are deferred while another fault is active.
             self.supervisor.fault_timer.is_blocked = !self.list.active().is_empty();
             if let Some(draw) = self.supervisor.fault_timer.take_due() {
                 self.inject_at_random(draw).await?;
                 continue;
             }
-            // A fault may last beyond its planned end, for example until a node is back.
+            // A fault may outlast its planned end, for example until a node has restarted.
             let now = Instant::now();
             let ends = self.list.active().iter().filter_map(|active| active.ends);
             let due = ends.filter(|ends| now < *ends).chain(self.next_cost_poll()).min();
@@ -146,7 +149,7 @@ impl FaultInjector {
         self.supervisor.fault_timer.is_blocked = true;
         let before = self.observe_writes().await?;
         let view = self.supervisor.observe().await;
-        // A node that runs but does not answer may be as good as down.
+        // A running but unresponsive node may be as good as down.
         let all_answer = view.answers().count() == self.supervisor.members().len();
         let leader = view.leader().map(|(leader, _)| leader);
         let nodes = self.victims(&draw, leader);
@@ -166,19 +169,20 @@ impl FaultInjector {
         }
         self.supervisor.count_random_fault()?;
         match injected {
-            // The supervisor starts the node again.
+            // The supervisor restarts the node.
             Ok(Some(Undo::Kill) | None) => Ok(()),
             Ok(Some(undo)) => {
                 self.list.add_active(ActiveFault::new(&draw, record, undo));
                 Ok(())
             }
-            // The node exited by itself at the same moment. The supervisor has recorded the crash.
+            // The node exited unexpectedly at the same moment. The supervisor has recorded the
+            // crash.
             Err(failure) if failure.code == ProgramExit::Crashed => Ok(()),
             Err(failure) => Err(failure),
         }
     }
 
-    /// Runs the cluster until it is healthy or the time is over. Returns whether it is healthy.
+    /// Runs the cluster until it is healthy or the timeout expires. Returns whether it is healthy.
     pub(crate) async fn drive_until_healthy(
         &mut self,
         within: Duration,
@@ -197,12 +201,12 @@ impl FaultInjector {
         }
     }
 
-    /// Ends all faults, starts all nodes that are down, and waits until the cluster is healthy.
+    /// Heals all faults, starts all nodes that are down, and waits until the cluster is healthy.
     pub(crate) async fn recover(&mut self) -> Result<Recovery, Failure> {
         self.recover_within(RECOVERY_MAX).await
     }
 
-    /// Like [`Self::recover`], with another time limit.
+    /// Like [`Self::recover`], with a custom timeout.
     pub(crate) async fn recover_within(&mut self, within: Duration) -> Result<Recovery, Failure> {
         self.end_all_faults().await?;
         self.start_stopped_nodes().await?;
@@ -218,8 +222,8 @@ impl FaultInjector {
         })
     }
 
-    /// Answers the last commands, stops the proxies, and removes the copies of the disks. The nodes
-    /// must have exited.
+    /// Responds to pending commands, stops the proxies, and removes the disk copies. The nodes must
+    /// have exited.
     pub(crate) async fn stop_proxies(&mut self) {
         self.report_costs(true).await;
         for net in &self.capabilities.nets {
@@ -228,7 +232,7 @@ impl FaultInjector {
         self.capabilities.disks.iter().for_each(SimulatedDisks::remove_copies);
     }
 
-    /// Records the start of a fault that has no event of its own.
+    /// Records the start of a fault that has no dedicated event.
     fn announce(&mut self, record: &FaultRecord) {
         let Some(number) = record.number else { return };
         let event = Event::Fault {

@@ -1,7 +1,7 @@
-//! Runs a cluster of real processes, injects faults, and ends with a verdict.
+//! Chaos testing: runs a cluster of real processes, injects faults, and reports a verdict.
 //!
-//! The crate uses only what an operator can use: programs, files, signals and the management
-//! service of the nodes. It ends every process that it started, even if it is killed itself.
+//! The crate uses only what is available to an operator: binaries, files, signals and the nodes'
+//! management service. Every process that it starts is terminated, even if it is itself killed.
 
 pub mod cli;
 mod control;

@@ -1,4 +1,4 @@
-//! The program `chaos-ctl`. The library describes what it does.
+//! The `chaos-ctl` binary. See the library for documentation.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! Asks the nodes for their status, and concludes from their answers who leads and who keeps up.
+//! Polls node status to determine the leader, and which nodes are keeping up.
 
 mod requests;
 
@@ -22,7 +22,7 @@ use crate::system::System;
 use crate::system::adapter::{Change, Observer};
 use crate::system::status::NodeReport;
 
-/// Asks nodes for their status.
+/// Polls nodes for their status.
 #[derive(Clone, Debug)]
 pub(crate) struct StatusPoller {
     nodes: BTreeSet<NodeId>,
@@ -31,8 +31,7 @@ pub(crate) struct StatusPoller {
 }
 
 impl StatusPoller {
-    /// Prepares to ask the nodes of a cluster. A connection is made when it is needed, and again
-    /// after it was lost.
+    /// Creates a poller for a cluster. It connects and reconnects lazily.
     pub(crate) fn new(config: &ClusterSpec, system: &System) -> Result<Self, Failure> {
         let nodes = config.nodes.iter().map(|node| node.id).collect();
         let observer = system.file.adapter().observer(system, config)?;
@@ -51,16 +50,16 @@ impl StatusPoller {
         self.nodes.remove(&id);
     }
 
-    /// Records that a node has exited, has started or has been paused. Its earlier responses no longer
-    /// count, and polls wait only briefly for it until it responds again.
+    /// Records that a node has exited, has started or has been paused. Its earlier responses no
+    /// longer count, and polls wait only briefly for it until it responds again.
     pub(crate) fn expect_silence(&self, id: NodeId) {
         self.observer.notify(Change::AnswersOutdated(id, Instant::now()));
         self.requests.expect_silence(id);
     }
 
-    /// Asks some nodes repeatedly, for this long. Each view contains a single answer. Under load,
-    /// nodes rarely have the same applied index at the same moment. But during the burst they often
-    /// pass the same index, so that their state hashes can be compared.
+    /// Polls the selected nodes in a burst. Each view contains a single response. Under load, nodes
+    /// rarely have the same applied index at the same moment, but they often pass the same index
+    /// during the burst, so their state hashes can be compared.
     pub(crate) async fn poll_repeatedly(
         &self,
         who: impl Fn(NodeId) -> bool,
@@ -80,7 +79,7 @@ impl StatusPoller {
         join_all(series).await.into_iter().flatten().collect()
     }
 
-    /// Asks all nodes again and again for their commit index, until the future is dropped.
+    /// Polls every node's commit index until the future is dropped.
     pub(crate) async fn follow_commits(&self, note: impl Fn(u64)) {
         const INTERVAL_MIN: Duration = Duration::from_millis(2);
         const INTERVAL_MAX: Duration = Duration::from_millis(100);
@@ -95,7 +94,7 @@ impl StatusPoller {
                     index = latest;
                     grew_at = Instant::now();
                 }
-                // A long outage is measured to a hundredth of its length.
+                // Back off: a long outage is measured to within 1 % of its length.
                 tokio::time::sleep((grew_at.elapsed() / 100).clamp(INTERVAL_MIN, INTERVAL_MAX))
                     .await;
             }
@@ -103,12 +102,13 @@ impl StatusPoller {
         .await;
     }
 
-    /// Asks all nodes at once.
+    /// Polls all nodes concurrently.
     pub(crate) async fn poll(&self) -> View {
         self.poll_nodes(|_all| true, REQUEST_TIMEOUT).await
     }
 
-    /// Asks the nodes that have answered a poll for their traces. With `all`, they record every message.
+    /// Fetches traces from the nodes that responded to a poll. With `all`, they record every
+    /// message.
     pub(crate) async fn traces(
         &self,
         view: &View,
@@ -121,7 +121,7 @@ impl StatusPoller {
         join_all(answers).await.into_iter().flatten().collect()
     }
 
-    /// Asks some of the nodes at once, and waits at most `wait_max` for them.
+    /// Polls the selected nodes concurrently, and waits at most `wait_max` for them.
     pub(crate) async fn poll_nodes(
         &self,
         who: impl Fn(NodeId) -> bool,
@@ -139,17 +139,17 @@ impl StatusPoller {
     }
 }
 
-/// The answers of several nodes at about the same time.
+/// Status responses from several nodes at about the same time.
 #[derive(Clone, Debug)]
 pub(crate) struct View {
-    /// When the last answer arrived.
+    /// When the last response arrived.
     pub(crate) at: Instant,
     /// The status of each node, or the reason why there is none.
     pub(crate) nodes: BTreeMap<NodeId, Result<NodeReport, String>>,
 }
 
 impl View {
-    /// The status of a node. `None` if the node did not answer.
+    /// The status of a node. `None` if the node did not respond.
     pub(crate) fn of(&self, id: NodeId) -> Option<&NodeReport> {
         self.nodes.get(&id)?.as_ref().ok()
     }
@@ -166,30 +166,30 @@ impl View {
         }
     }
 
-    /// The nodes that answered, with their status.
+    /// The nodes that responded, with their status.
     pub(crate) fn answers(&self) -> impl Iterator<Item = (NodeId, &NodeReport)> {
         self.nodes.iter().filter_map(|(id, answer)| Some((*id, answer.as_ref().ok()?)))
     }
 
-    /// The whole answers of the nodes that are a `raft-server`.
+    /// The full status responses of `raft-server` nodes.
     pub(crate) fn details(&self) -> impl Iterator<Item = (NodeId, &StatusResponse)> {
         self.answers().filter_map(|(id, status)| Some((id, status.details.as_ref()?)))
     }
 
-    /// The leader. If several nodes call themselves leader, it is the node with the highest term.
-    /// The others have been replaced and do not know it yet.
+    /// The leader. If several nodes claim leadership, the highest term wins; the others are stale
+    /// leaders.
     pub(crate) fn leader(&self) -> Option<(NodeId, &NodeReport)> {
         let claims = self.answers().filter(|(_, status)| status.role == Role::Leader);
         claims.max_by_key(|(_, status)| status.term)
     }
 
-    /// Whether a node says that it was removed from the cluster. Such a node need not follow the
+    /// Whether a node reports that it was removed from the cluster. Such a node need not follow the
     /// leader.
     pub(crate) fn is_removed(&self, id: NodeId) -> bool {
         self.of(id).is_some_and(NodeReport::is_removed)
     }
 
-    /// Whether more than half of the nodes follow a leader that has committed an entry.
+    /// Whether a quorum follows a leader that has committed an entry.
     pub(crate) fn serves(&self) -> bool {
         let Some((leader, claim)) = self.leader() else { return false };
         let follows =
@@ -199,8 +199,8 @@ impl View {
         claim.commit_index > 0 && nodes < 2 * following
     }
 
-    /// Whether all nodes answered and agree on the leader. Removed nodes must answer, but need not
-    /// agree.
+    /// Whether all nodes responded and agree on the leader. Removed nodes must respond, but need
+    /// not agree.
     pub(crate) fn is_agreed(&self) -> bool {
         let Some((leader, claim)) = self.leader() else {
             return false;
@@ -219,16 +219,15 @@ impl View {
                 Some(status_warnings::full_disk(status).unwrap_or_else(|| behind.to_string()))
             }
             Ok(NodeReport { applied_index, .. }) => (*applied_index < index)
-                .then(|| format!("{id} answers, but is at index {applied_index} of {index}")),
-            Err(reason) => Some(format!("{id} does not answer: {reason}")),
+                .then(|| format!("{id} is responding, but is at index {applied_index} of {index}")),
+            Err(reason) => Some(format!("{id} is not responding: {reason}")),
         });
         short.collect()
     }
 }
 
-/// Determines which nodes keep up. A node keeps up if it has recently applied all entries that the
-/// leader had committed in an earlier view. So a busy node keeps up, and a node that makes no
-/// progress does not.
+/// Tracks which nodes are keeping up, that is, have recently applied all entries that the leader
+/// had committed in an earlier view. A busy node therefore qualifies, but a stalled one does not.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct CatchUp {
     nodes: BTreeMap<NodeId, CatchUpProgress>,
@@ -241,13 +240,12 @@ struct CatchUpProgress {
 }
 
 impl CatchUp {
-    /// A node that has not reached its goal for longer than this does not keep up. Views are a
-    /// second apart.
+    /// A node that has not reached its goal for this long is lagging. Views are a second apart.
     const REACHED_MAX: Duration = Duration::from_secs(3);
 
-    /// Takes in the answers of a view.
+    /// Updates the progress from a view.
     pub(crate) fn note(&mut self, view: &View) {
-        let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|it| *it > 0);
+        let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|index| *index > 0);
         for (id, status) in view.answers() {
             let node = self.nodes.entry(id).or_default();
             let goal = node.goal.or(commit);
@@ -259,7 +257,7 @@ impl CatchUp {
         }
     }
 
-    /// Whether a node keeps up.
+    /// Whether a node is keeping up.
     pub(crate) fn keeps_up(&self, id: NodeId, now: Instant) -> bool {
         let reached = self.nodes.get(&id).and_then(|node| node.reached);
         reached.is_some_and(|reached| now.duration_since(reached) <= Self::REACHED_MAX)
@@ -270,7 +268,7 @@ impl CatchUp {
         self.nodes.remove(&id);
     }
 
-    /// Forgets all nodes. Each node must reach a new goal before it keeps up again.
+    /// Forgets all nodes. Each must reach a new goal before it counts as keeping up again.
     pub(crate) fn restart(&mut self) {
         self.nodes.clear();
     }
@@ -287,7 +285,8 @@ mod tests {
     }
 
     fn view(nodes: impl IntoIterator<Item = StatusResponse>) -> View {
-        let nodes = (1..).map(NodeId).zip(nodes.into_iter().map(|it| Ok(it.into()))).collect();
+        let nodes =
+            (1..).map(NodeId).zip(nodes.into_iter().map(|status| Ok(status.into()))).collect();
         View { at: Instant::now(), nodes }
     }
 
@@ -297,7 +296,7 @@ mod tests {
         let fresh = status(Role::Leader, 5, 2);
         let seen = view([stale, fresh, status(Role::Follower, 5, 2)]);
         assert_eq!(seen.leader().map(|(id, _)| id), Some(NodeId(2)));
-        assert!(!seen.is_agreed(), "n1 does not know yet");
+        assert!(!seen.is_agreed(), "n1 is a stale leader");
     }
 
     #[test]
@@ -310,7 +309,7 @@ mod tests {
         assert!(!view([status(Role::Follower, 5, 2), status(Role::Follower, 5, 2)]).is_agreed());
     }
 
-    /// A node with a full disk needs no advice about its data directory.
+    /// A full disk must not trigger advice about the data directory.
     #[test]
     fn a_full_disk_explains_why_a_node_is_behind() {
         let disk_space = raft_api::pb::DiskSpace::Out.into();
@@ -359,10 +358,10 @@ mod tests {
         pace.note(&pair(20, 12));
         pace.note(&pair(30, 21));
         let now = Instant::now();
-        assert!(pace.keeps_up(n2, now), "what was committed a look ago is applied");
-        assert!(!pace.keeps_up(n2, now + 2 * CatchUp::REACHED_MAX), "that was long ago");
+        assert!(pace.keeps_up(n2, now), "the previous poll's commit index is applied");
+        assert!(!pace.keeps_up(n2, now + 2 * CatchUp::REACHED_MAX), "the progress is stale");
         pace.restart();
-        for _look in 0..3 {
+        for _poll in 0..3 {
             pace.note(&pair(30, 0));
         }
         assert!(!pace.keeps_up(n2, Instant::now()));

@@ -1,4 +1,4 @@
-//! The standard output of the program. It may be a terminal, a file or a pipe.
+//! Standard output, which may be a terminal, a file or a pipe.
 
 #[cfg(test)]
 mod golden;
@@ -17,32 +17,32 @@ use crate::exit::{Failure, ProgramExit};
 pub(crate) use golden::expect_view;
 pub(crate) use raft_console::width::TextWidth;
 
-/// Writes lines until the reader closes the output, as `head` does. This is no error: later lines
-/// are dropped, and the nodes keep running.
+/// Writes lines until the reader closes the pipe, as `head` does. A broken pipe is not an error:
+/// later lines are dropped, and the nodes keep running.
 #[derive(Debug)]
 pub(crate) struct Output {
     to: To,
     state: Arc<OutputState>,
 }
 
-/// What a writer of the output has found out.
+/// Errors that the writer has observed.
 #[derive(Debug, Default)]
 struct OutputState {
-    /// No program reads the output any more.
+    /// The reader has closed the output.
     closed: AtomicBool,
-    /// Some output is missing, because its disk was full.
+    /// Some output was lost because the disk was full.
     full: AtomicBool,
 }
 
 #[derive(Debug)]
 enum To {
-    /// The writer of a line waits until the line is read.
+    /// Blocking writes.
     Direct(Stream<AutoStream<io::Stdout>>),
     Live(QueuedWriter),
 }
 
-/// Writes to the output, and records its state. After a write to a full disk, it tries the next line
-/// again, because the disk may have space then.
+/// Writes to the output, and records errors. After a disk-full error, it still attempts the next
+/// line, because space may have been freed.
 #[derive(Debug)]
 struct Stream<W> {
     sink: W,
@@ -57,14 +57,14 @@ impl<W> Stream<W> {
     }
 }
 
-/// How long the end of the program waits for a reader of the last lines.
+/// How long to wait at exit for queued lines to be flushed.
 const LAST_LINES_MAX: Duration = Duration::from_secs(10);
 
-/// The reason why output is missing, if some is.
+/// Why output was lost, if any was.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
 
-/// The error if output is missing, because the disk is full or the reader hung. A script must not
-/// take missing output for success.
+/// Returns an error if output was lost to a full disk or a stalled reader. A script must not
+/// mistake missing output for success.
 pub(crate) fn unwritten() -> Option<Failure> {
     let why = UNWRITTEN.get()?;
     Some(Failure::new(ProgramExit::Internal, format!("could not write to standard output: {why}")))
@@ -74,20 +74,20 @@ fn note_unwritten(why: &str) {
     UNWRITTEN.get_or_init(|| why.to_owned());
 }
 
-/// This program as the user has started it: by a path, or by its name if it was found in `PATH`.
+/// This binary as the user invoked it: by path, or by name if it was found in `PATH`.
 pub(crate) fn own_name() -> String {
     let started = std::env::args_os().next().unwrap_or_default();
     let started = started.to_string_lossy();
     if started.contains('/') { started.into_owned() } else { "chaos-ctl".to_owned() }
 }
 
-/// Replaces the name in commands such as `chaos-ctl status` by [`own_name()`], so that the user can
-/// type the commands of a message.
+/// Substitutes [`own_name()`] into commands such as `chaos-ctl status`, so that the user can run
+/// them as printed.
 pub(crate) fn with_own_name(message: &str) -> String {
     message.replace("`chaos-ctl ", &format!("`{} ", own_name()))
 }
 
-/// Writes a message to standard error. If no process reads it, the program can still end.
+/// Writes a message to standard error. A stalled reader cannot prevent the process from exiting.
 pub(crate) fn complain(message: &str) {
     let width = TextWidth::of_stderr();
     let message = with_own_name(message);
@@ -101,11 +101,11 @@ pub(crate) fn complain(message: &str) {
     }
 }
 
-/// Writes a line to standard error, and does not wait for its reader.
+/// Writes a line to standard error without blocking.
 pub(crate) fn warn(message: &str) {
     let line = format!("warning: {message}\n");
     let thread = std::thread::Builder::new();
-    // Without a thread, the line is lost.
+    // If the thread cannot be spawned, the line is lost.
     drop(thread.spawn(move || drop(io::stderr().write_all(line.as_bytes()))));
 }
 
@@ -117,15 +117,14 @@ impl Output {
         Self { to: To::Direct(Stream::new(sink, &state)), state }
     }
 
-    /// Standard output for a program that must not wait for its reader, because it runs nodes and
-    /// times faults. If the reader hangs, as a terminal does after Ctrl-S, lines are queued. When
-    /// the queue is full, the oldest lines are dropped, and their number is printed to standard
-    /// error.
+    /// Non-blocking standard output, for commands that supervise nodes and time faults. If the
+    /// reader stalls, as a terminal does after Ctrl-S, lines are queued. When the queue is full,
+    /// the oldest lines are dropped, and their number is printed to standard error.
     pub(crate) fn live() -> Self {
         let state = Arc::default();
         let sink = Stream::new(AutoStream::auto(io::stdout()), &state);
         let queue = QueuedWriter::start(sink, |dropped| {
-            note_unwritten("no program read it in time");
+            note_unwritten("it was not read in time");
             let what = "some output was dropped here, because it was not read in time";
             drop(writeln!(io::stderr(), "{dropped} {what}"));
         });
@@ -145,7 +144,7 @@ impl Output {
         }
     }
 
-    /// Whether output is missing: its reader has closed it, or its disk was full.
+    /// Whether output was lost to a closed pipe or a full disk.
     pub(crate) fn is_broken(&self) -> bool {
         self.is_closed() || self.is_full()
     }
@@ -155,7 +154,7 @@ impl Output {
         self.state.closed.load(Ordering::Relaxed)
     }
 
-    /// Whether output is missing because its disk was full.
+    /// Whether output was lost to a full disk.
     pub(crate) fn is_full(&self) -> bool {
         self.state.full.load(Ordering::Acquire)
     }
@@ -166,7 +165,7 @@ impl Drop for Output {
         if let To::Live(queue) = &self.to
             && !queue.flush(LAST_LINES_MAX)
         {
-            note_unwritten("no program read the last lines");
+            note_unwritten("the last lines were not read");
         }
     }
 }
@@ -195,7 +194,7 @@ impl<W: Write> Write for Stream<W> {
                 // reason.
                 note_unwritten(&error.to_string());
                 self.state.full.store(true, Ordering::Release);
-                // The writer goes on with the next line.
+                // Let the writer continue with the next line.
                 Ok(())
             }
             Err(_) => {

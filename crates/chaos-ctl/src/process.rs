@@ -1,5 +1,5 @@
-//! Processes and their files: starts processes that end with this program, reads `/proc`, and keeps
-//! the run directory of a cluster.
+//! Process management: spawns children that die with this process, reads `/proc`, and maintains a
+//! cluster's run directory.
 
 pub(crate) mod bench;
 pub(crate) mod exit_report;

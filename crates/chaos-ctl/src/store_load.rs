@@ -1,8 +1,10 @@
-//! A light load of transactions, watches, compactions, leases and locks, through etcd's API at all members.
+//! A light workload of transactions, watches, compactions, leases and locks, sent to all members
+//! through the etcd API.
 //!
-//! It runs beside the two bench processes, on its own keys, and writes `store.jsonl`. Its last record
-//! is a stable period in which all leases ended. A history without this record is unfinished. If the
-//! scenario expects an answer to every request, the [`DeadlineClients`] run on the same thread.
+//! It runs alongside the two benchmark processes, on separate keys, and writes `store.jsonl`. The
+//! last record is a stable period in which all leases ended; a history without it is incomplete. If
+//! the scenario expects a response to every request, the [`DeadlineClients`] run on the same
+//! thread.
 
 mod calls;
 mod clients;
@@ -24,52 +26,52 @@ use tokio::time::{sleep, timeout};
 use self::calls::{Caller, LoadPhase, LoadState};
 use self::deadline_clients::{DeadlineClients, RequestLog};
 
-/// The name of the history in the directory of a run.
+/// The name of the history file in the run directory.
 pub(crate) const FILE_NAME: &str = "store.jsonl";
 
 /// All processes share one monotonic clock, which faults do not change. A new leader may extend a
 /// lease by ten seconds.
 pub(crate) const TOLERANCE: Tolerance = Tolerance { drift_percent: 1, expiry_delay_ms: 15_000 };
 
-/// With fewer checked transactions or events than this, their check cannot pass.
+/// The minimum number of transactions or events for their check to pass.
 pub(crate) const OPERATIONS_MIN: u64 = 20;
 
-/// How long the load may take to finish. It needs more than a few seconds only if a lease does not
-/// end, or the cluster does not answer.
+/// How long the workload may take to finish. It needs more than a few seconds only if a lease fails
+/// to expire, or the cluster is unresponsive.
 const ENDING_MAX: Duration = Duration::from_mins(1);
-/// The interval of the last reads and writes.
+/// The interval between the final reads and writes.
 const POLL: Duration = Duration::from_millis(100);
-/// In etcd's API, the lease of a key that has none.
+/// The lease ID that means "no lease" in the etcd API.
 const NO_LEASE: i64 = 0;
-/// In etcd's API, the revision with which a request asks for the current state.
+/// The revision that requests the current state in the etcd API.
 const CURRENT_REVISION: i64 = 0;
 
-/// What became of the history of a run.
+/// Whether a run's history was saved.
 #[derive(Clone, Debug, Default)]
 pub(crate) enum StoreHistory {
-    /// The cluster lacks etcd's API.
+    /// The cluster does not serve the etcd API.
     #[default]
     NotOffered,
-    /// The directory of the run has the history.
+    /// The history is in the run directory.
     Saved,
     /// The history could not be written, for this reason.
     Lost(String),
 }
 
-/// The running load.
+/// The running workload.
 #[derive(Debug)]
 pub(crate) struct StoreLoad {
     state: Arc<LoadState>,
     deadline_clients: Option<Arc<DeadlineClients>>,
-    /// At most one task. It returns whether the cluster offers the API.
+    /// At most one task. It returns whether the cluster serves the API.
     task: JoinSet<bool>,
     is_offered: bool,
     path: PathBuf,
 }
 
 impl StoreLoad {
-    /// Starts the load, which waits for [`StoreLoad::begin`]. `dir` is the directory of the run.
-    /// With `answers_within`, the load includes the [`DeadlineClients`].
+    /// Spawns the workload, which waits for [`StoreLoad::begin`]. `dir` is the run directory. With
+    /// `answers_within`, the workload includes the [`DeadlineClients`].
     pub(crate) fn start(
         promises: crate::system::adapter::StorePromises,
         config: &ClusterSpec,
@@ -82,7 +84,7 @@ impl StoreLoad {
         state.set_members(members);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| {
-            let what = format!("could not start the load for etcd's API: {error}");
+            let what = format!("could not start the etcd API workload: {error}");
             Failure::new(ProgramExit::Internal, what)
         })?;
         let deadline_clients =
@@ -90,7 +92,7 @@ impl StoreLoad {
         let shared_state = Arc::clone(&state);
         let shared_deadline_clients = deadline_clients.clone();
         let mut task = JoinSet::new();
-        // On its own thread, the load does not delay the faults and the proxies.
+        // A dedicated thread keeps the workload from delaying the faults and the proxies.
         task.spawn_blocking(move || {
             runtime.block_on(run_until_aborted(&shared_state, shared_deadline_clients.as_deref()))
         });
@@ -102,23 +104,23 @@ impl StoreLoad {
         self.state.set_members(members);
     }
 
-    /// Lets the clients begin their calls. Their times count from `zero_us` on the monotonic clock.
+    /// Releases the clients. Their timestamps are relative to `zero_us` on the monotonic clock.
     pub(crate) fn begin(&self, zero_us: u64) {
         self.state.zero_ns.get_or_init(|| zero_us * 1000);
         self.state.enter(LoadPhase::Running);
     }
 
-    /// Asks the load to finish. All faults must be over.
+    /// Stops the workload gracefully. All faults must have been healed.
     pub(crate) fn finish(&self) {
         self.state.enter(LoadPhase::Finishing);
     }
 
-    /// Ends the load at once. Its calls in flight keep an unknown outcome.
+    /// Stops the workload immediately. The outcome of in-flight calls remains unknown.
     pub(crate) fn abort(&self) {
         self.state.enter(LoadPhase::Aborted);
     }
 
-    /// Waits until the load has ended.
+    /// Waits until the workload has stopped.
     pub(crate) async fn ended(&mut self) {
         match self.task.join_next().await {
             Some(Ok(is_offered)) => self.is_offered = is_offered,
@@ -127,7 +129,8 @@ impl StoreLoad {
         }
     }
 
-    /// The requests of the [`DeadlineClients`]. `None` without them, or if the cluster lacks the API.
+    /// The request log of the [`DeadlineClients`]. `None` without them, or if the cluster does not
+    /// serve the API.
     pub(crate) fn requests(&self) -> Option<RequestLog> {
         if !self.is_offered {
             return None;
@@ -135,7 +138,7 @@ impl StoreLoad {
         self.deadline_clients.as_ref().map(|clients| clients.log())
     }
 
-    /// Writes the history. The load must have ended.
+    /// Writes the history. The workload must have stopped.
     pub(crate) fn save(&self) -> StoreHistory {
         if !self.is_offered {
             return StoreHistory::NotOffered;
@@ -153,10 +156,10 @@ impl Drop for StoreLoad {
     }
 }
 
-/// Returns whether the cluster may offer the API.
+/// Returns false only if the cluster is known not to serve the API.
 async fn run_until_aborted(state: &LoadState, deadline_clients: Option<&DeadlineClients>) -> bool {
     let all_clients =
-        join(run(state), OptionFuture::from(deadline_clients.map(|it| it.run(state))));
+        join(run(state), OptionFuture::from(deadline_clients.map(|clients| clients.run(state))));
     let time_is_over = async {
         state.reached(LoadPhase::Finishing).await;
         sleep(ENDING_MAX).await;
@@ -168,7 +171,7 @@ async fn run_until_aborted(state: &LoadState, deadline_clients: Option<&Deadline
     }
 }
 
-/// Runs all clients. Returns false at once if the cluster does not offer the API.
+/// Runs all clients. Returns false immediately if the cluster does not serve the API.
 async fn run(state: &LoadState) -> bool {
     state.reached(LoadPhase::Running).await;
     let mut main = Caller::new(state, 0);
@@ -178,7 +181,7 @@ async fn run(state: &LoadState) -> bool {
         let keys = Keys::Prefix(state.key(prefix));
         clients::watch(caller(number), keys, revision + 1, prev_kv, has_progress)
     });
-    // Each member gets a reader and a watcher, with the client numbers from 10 on.
+    // One reader and one watcher per member, with client numbers starting at 10.
     let members = || (0..state.member_count()).zip((10..).step_by(2));
     let writing = async {
         tokio::join!(
@@ -199,7 +202,7 @@ async fn run(state: &LoadState) -> bool {
     let mut writing = Box::pin(writing);
     let (from_ns, to_ns) = tokio::select! {
         stable = &mut writing => stable,
-        _ = &mut watching => unreachable!("the watchers end after the writers"),
+        _ = &mut watching => unreachable!("the watchers outlive the writers"),
     };
     drop(writing);
     // A watcher shows that it has missed nothing by receiving a later write.
@@ -216,8 +219,8 @@ async fn run(state: &LoadState) -> bool {
     true
 }
 
-/// Reads all keys until none has a lease, or a lease is overdue. Returns the period at the end in
-/// which all reads succeeded in one term.
+/// Reads all keys until none has a lease, or a lease is overdue. Returns the final period in which
+/// all reads succeeded in one term.
 async fn await_expiries(main: &mut Caller<'_>) -> (u64, u64) {
     let all = Txn::of(vec![Step::Range {
         keys: Keys::Prefix(main.state.key("")),

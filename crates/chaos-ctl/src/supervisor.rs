@@ -1,8 +1,8 @@
-//! Starts the nodes of a cluster, watches them, starts them again, and ends them.
+//! Process supervision: starts, monitors, restarts and stops a cluster's nodes.
 //!
-//! A single task owns the whole state. It sleeps until an action is due, a process exits or a
-//! signal arrives. It asks the nodes for their status: many times a second during an election or
-//! while a node catches up, and otherwise once a second.
+//! A single task owns all state. It sleeps until an action is due, a process exits or a signal
+//! arrives. It polls the nodes many times a second during an election or while a node is catching
+//! up, and otherwise once a second.
 
 pub(crate) mod certificates;
 pub(crate) mod cluster;
@@ -42,7 +42,7 @@ pub(crate) use fault_timer::FaultTimer;
 pub(crate) use nodes::{EndedNode, ExitCause, Shutdown};
 pub(crate) use shutdown::{COMPARE_MAX, HashComparison, Recovery, left_over};
 
-/// The nodes of a cluster, and what is known of them.
+/// A cluster's nodes and their last known state.
 #[derive(Debug)]
 pub(crate) struct Supervisor {
     cluster: Cluster,
@@ -55,7 +55,7 @@ pub(crate) struct Supervisor {
     election: Option<Election>,
     /// Since when the polls have found no leader.
     leaderless_since: Option<Instant>,
-    /// Decides when random faults begin, if there are any.
+    /// Schedules random faults, if there are any.
     pub(crate) fault_timer: FaultTimer,
     hashes: StateHashes,
     catch_up: CatchUp,
@@ -63,14 +63,14 @@ pub(crate) struct Supervisor {
     compared: shutdown::ComparisonResult,
     /// The file to which the states of all nodes are written.
     states: Option<states::States>,
-    /// Receives the events and the states, for example to show them.
+    /// Receives events and states, for example for display.
     sink: Option<Arc<dyn EventSink>>,
     polled_at: Instant,
-    /// Whether a node has crashed so often that the supervisor no longer starts it.
+    /// Whether the supervisor has stopped restarting a crash-looping node.
     gave_up: bool,
-    /// Whether a second signal has arrived. Then the supervisor does not wait any longer.
+    /// Whether a second signal has arrived, which skips any remaining waits.
     skip_grace: bool,
-    /// Whether a node has reported a debug build during the start.
+    /// Whether a node reported a debug build at startup.
     pub(crate) has_debug_build: bool,
 }
 
@@ -79,15 +79,15 @@ pub(crate) struct Supervisor {
 struct Node {
     membership: MemberStatus,
     phase: Phase,
-    /// The applied index of the node when it last answered.
+    /// The node's last reported applied index.
     applied: u64,
     /// The times of the crashes in the last minute.
     crashes: VecDeque<Instant>,
-    /// Since when the node has been suspended with SIGSTOP.
+    /// When the node was paused with SIGSTOP.
     paused_since: Option<Instant>,
     /// The injected fault that may make the node exit, if there is one.
     expected_exit: Option<ExpectedExit>,
-    /// Since when faults of links keep the node from a majority.
+    /// When link faults cut the node off from a quorum.
     cut_off_since: Option<Instant>,
     steps: states::RecordedSteps,
 }
@@ -107,11 +107,11 @@ impl Node {
     }
 }
 
-/// The relation of a node to the cluster. Only members are expected to keep up.
+/// A node's membership status. Only members are expected to keep up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum MemberStatus {
     Member,
-    /// The node runs and waits until it is added.
+    /// The node is running and waiting to be added.
     Newcomer,
     /// The node was removed.
     Former,
@@ -119,18 +119,18 @@ enum MemberStatus {
 
 #[derive(Debug)]
 enum Phase {
-    /// The node runs and has caught up.
+    /// The node is running and has caught up.
     Up,
-    /// The node is down. It is started again only if `restart` has a time.
+    /// The node is down. It is restarted only if `restart` is set.
     Down { since: Instant, restart: Option<Instant> },
-    /// The node was started again. It must apply the entries that were committed when it started.
+    /// The node has restarted. It must apply the entries that were committed when it started.
     Joining {
         since: Instant,
         /// The index that the node must apply. `None` until a leader has reported its commit index.
         goal: Option<u64>,
         /// The applied index of the node before it went down.
         missed_from: u64,
-        /// Whether the event log already says that the node is late.
+        /// Whether the node has already been logged as lagging.
         complained: bool,
     },
 }
@@ -144,30 +144,30 @@ struct Election {
     cause: LeaderLoss,
 }
 
-/// The condition for the end of a cluster's start.
+/// The readiness condition for cluster startup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ReadyNodes {
     /// All nodes must be ready.
     All,
-    /// No node may exit. After the ready timeout, it is enough if a majority is ready. Nodes that are
-    /// not ready are reported.
+    /// No node may exit. After the ready timeout, a quorum is enough. Nodes that are not ready are
+    /// reported.
     AllRunning,
-    /// After the ready timeout, a majority is enough. Nodes that are not ready are reported.
+    /// After the ready timeout, a quorum is enough. Nodes that are not ready are reported.
     Majority,
 }
 
-/// Why the cluster does not run any longer.
+/// Why the supervisor stopped driving the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum EndReason {
     /// The awaited event has happened.
     Done,
     /// A signal arrived, or the output can no longer be written.
     Stopped(&'static str),
-    /// A node crashes again and again.
+    /// A node is crash-looping.
     GaveUp,
 }
 
-/// What ended a turn of [`Supervisor::turn`].
+/// Why [`Supervisor::turn`] returned.
 #[derive(Debug)]
 pub(crate) enum Turn<T> {
     /// The awaited event has happened.
@@ -221,7 +221,7 @@ impl Supervisor {
         &self.cluster
     }
 
-    /// Counts a random fault that took place, and announces if it was the last one.
+    /// Counts an injected random fault, and reports if it was the last one.
     pub(crate) fn count_random_fault(&mut self) -> Result<(), Failure> {
         self.fault_timer.note_fault();
         if self.fault_timer.is_over() {
@@ -236,19 +236,20 @@ impl Supervisor {
         &mut self.journal
     }
 
-    /// The error for a run that was stopped before its end. If the output cannot be written, this is
-    /// the cause. Otherwise the user has interrupted the run.
+    /// The error for a run that was stopped early: the output's write error if there is one, and
+    /// otherwise an interrupt by the user.
     pub(crate) fn stopped_early(&self, interrupted: &str) -> Failure {
         let unwritten = self.journal.write_error();
         unwritten.unwrap_or_else(|| Failure::new(ProgramExit::Interrupted, interrupted))
     }
 
-    /// Whether the terms come from the nodes. Otherwise they only number the claims to lead.
+    /// Whether the nodes report terms. Otherwise terms are synthetic, and only number the
+    /// leadership claims.
     pub(crate) fn has_terms(&self) -> bool {
         self.poller.observer.has_terms()
     }
 
-    /// A term as the files of the run record it: 0 if the nodes report none.
+    /// A term as recorded in the run's files: 0 if the nodes do not report terms.
     pub(crate) fn shown_term(&self, term: u64) -> u64 {
         if self.has_terms() { term } else { 0 }
     }
@@ -258,7 +259,8 @@ impl Supervisor {
         self.leader
     }
 
-    /// Does what is due, and waits until `event` is ready, something else happens, or it is `due`.
+    /// Runs one event loop iteration: performs due actions, and waits until `event` completes,
+    /// something else happens, or `due` is reached.
     pub(crate) async fn turn<T>(
         &mut self,
         due: Option<Instant>,
@@ -284,8 +286,8 @@ impl Supervisor {
         }
     }
 
-    /// Runs the cluster until this condition holds or the time is over. Meanwhile, no fault begins
-    /// or ends. Returns early after a signal, which [`Supervisor::turn`] then reports.
+    /// Runs the cluster until the condition holds or the timeout expires. Meanwhile, no fault is
+    /// injected or healed. Returns early on a signal, which [`Supervisor::turn`] then reports.
     pub(crate) async fn wait_until(
         &mut self,
         within: Duration,
@@ -303,12 +305,12 @@ impl Supervisor {
         Ok(())
     }
 
-    /// Whether a signal has arrived that nobody has handled yet. It counts as handled then.
+    /// Consumes a pending signal, and returns whether there was one.
     pub(crate) fn take_signal(&mut self) -> bool {
         self.signals.take().is_some()
     }
 
-    /// Restarts nodes and polls them, if that is due. The poll waits at most `wait_max`.
+    /// Performs any due restarts and polls. A poll waits at most `wait_max`.
     async fn do_what_is_due(&mut self, wait_max: Duration) -> Result<(), Failure> {
         let now = Instant::now();
         self.poller.observer.check_clients()?;
@@ -323,7 +325,7 @@ impl Supervisor {
         Ok(())
     }
 
-    /// When the nodes must be asked again.
+    /// When the next poll is due.
     fn poll_due(&self) -> Instant {
         let joining = self.nodes.values().any(|node| matches!(node.phase, Phase::Joining { .. }));
         let is_catching_up = joining || self.health.current() == Health::CatchingUp;
@@ -344,7 +346,8 @@ impl Supervisor {
         restarts.chain(self.fault_timer.due()).fold(self.poll_due(), Instant::min)
     }
 
-    /// Whether the cluster is healthy: all members run and have caught up, and there is a leader.
+    /// Whether the cluster is healthy: all members are running and have caught up, and there is a
+    /// leader.
     pub(crate) fn is_healthy(&self) -> bool {
         let now = Instant::now();
         let mut members =
@@ -363,7 +366,7 @@ impl Supervisor {
         self.poller.observer.serves(id, now, self.catch_up.keeps_up(id, now))
     }
 
-    /// A number that grows with each write that the nodes acknowledge, apart from the absent ones.
+    /// A counter that increases with each write acknowledged by a node outside `absent`.
     pub(crate) fn writes_without(&self, absent: &BTreeSet<NodeId>, view: &View) -> u64 {
         let others = self.members().into_iter().filter(|id| !absent.contains(id));
         let others: Vec<_> = others.collect();

@@ -1,5 +1,6 @@
-//! The system under test: its file, the places of its nodes, and what it can do. The other modules
-//! ask this one what a system can do, and never which system it is. `adapter.rs` has the questions.
+//! The system under test: its file, its nodes' directories and ports, and its capabilities. Other
+//! modules query capabilities, and never check which system it is. `adapter.rs` defines the
+//! interface.
 
 pub(crate) mod adapter;
 pub(crate) mod benches;
@@ -35,13 +36,13 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
 
-/// The setting that names the server program.
+/// The setting that specifies the server binary.
 pub(crate) const PROGRAM: &str = "PROGRAM";
 
-/// The beginning of the keys and values with which the supervisor tries the operations of a client.
+/// The prefix of the keys and values used to smoke-test a client.
 pub(crate) const TRIAL_PREFIX: &str = "probe-try-";
 
-/// The number of bytes of a file that are searched for these values.
+/// How many bytes of each file are searched for these values.
 const SEARCHED_MAX: u64 = 16 << 20;
 
 /// The port that built-in clients use.
@@ -53,12 +54,12 @@ pub(crate) struct System {
     pub(crate) file: SystemFile,
     /// The directories and ports of the nodes. Empty if the cluster file alone describes them.
     places: BTreeMap<u64, Place>,
-    /// The number of entries between two snapshots that the scenario asks for.
+    /// The scenario's snapshot threshold, in entries.
     pub(crate) snapshot_entries: u64,
 }
 
 impl SystemFile {
-    /// The kind of the system, which follows from its client.
+    /// The system's adapter, which is determined by its client.
     pub(crate) fn adapter(&self) -> &'static dyn Adapter {
         match self.client {
             ClientKind::Builtin(Builtin::Raft) => &raft::Raft,
@@ -67,12 +68,12 @@ impl SystemFile {
         }
     }
 
-    /// Whether the nodes tell which of them leads.
+    /// Whether the nodes report which of them is the leader.
     pub(crate) fn reports_leader(&self) -> bool {
         self.operations.contains(&Operation::Status)
     }
 
-    /// Whether this is the system of a run without `--system`.
+    /// Whether this is the system used without `--system`.
     pub(crate) fn is_default(&self) -> bool {
         self.adapter().kind(self) == SystemKind::Raft && self.path.is_none()
     }
@@ -87,15 +88,15 @@ impl SystemFile {
         self.adapter().server_program(self)
     }
 
-    /// Whether the nodes of a scenario run below the filter that intercepts their syncs.
+    /// Whether a scenario's nodes run under the filter that intercepts their fsyncs.
     pub(crate) fn filters_disks(&self, scenario: &Scenario) -> bool {
         self.adapter().injection() == Injection::Launcher && scenario.requires(Requirement::Disk)
     }
 }
 
 impl System {
-    /// Places the nodes of a system at the directories and ports of a cluster file. `bin` replaces
-    /// the server program.
+    /// Assigns the system's nodes the directories and ports from a cluster file. `bin` overrides
+    /// the server binary.
     pub(crate) fn new(
         mut file: SystemFile,
         config: &ClusterSpec,
@@ -109,17 +110,18 @@ impl System {
         self.file.adapter()
     }
 
-    /// Whether the client offers this operation.
+    /// Whether the client supports this operation.
     pub(crate) fn offers(&self, operation: Operation) -> bool {
         self.file.operations.contains(&operation)
     }
 
-    /// The system as the results record it.
+    /// The system type, as recorded in the results.
     pub(crate) fn kind(&self) -> SystemKind {
         self.adapter().kind(&self.file)
     }
 
-    /// The server program that launchers run, or else the system file. `None` without launchers.
+    /// The server binary that launchers run, falling back to the system file. `None` without
+    /// launchers.
     pub(crate) fn program(&self) -> Option<PathBuf> {
         if self.places.is_empty() {
             return None;
@@ -128,19 +130,19 @@ impl System {
         program.or_else(|| self.file.path.clone())
     }
 
-    /// The address of each node for the port at this position of the file.
+    /// Each node's address for the port at this index in the system file.
     pub(crate) fn addresses(&self, port: usize) -> BTreeMap<u64, SocketAddr> {
         let address = |place: &Place| SocketAddr::new(self.file.host, place.ports[port]);
         self.places.iter().map(|(id, place)| (*id, address(place))).collect()
     }
 
-    /// The address of each node for a client that is no script of the user.
+    /// Each node's address for a built-in or template client.
     fn client_addresses(&self) -> BTreeMap<u64, SocketAddr> {
         let port = self.file.ports.names.iter().position(|name| name == CLIENT_PORT);
         self.addresses(port.expect("a file with such a client has this port"))
     }
 
-    /// Describes a file that a node has written since this time, in its own directory but outside its
+    /// Describes a file that a node wrote after `since`, in its working directory but outside its
     /// data directory. If that file holds the node's data, a power loss proves nothing.
     pub(crate) fn write_outside_data(&self, since: SystemTime) -> Option<String> {
         self.places.iter().find_map(|(id, place)| {
@@ -151,31 +153,31 @@ impl System {
         })
     }
 
-    /// Refuses a node that has stored the first values only outside its data directory. A power loss
-    /// would drop other files, such as a log, and the run would pass.
+    /// Rejects a node that stored the first values only outside its data directory. A power loss
+    /// would drop only other files, such as a log, and the run would wrongly pass.
     pub(crate) fn check_data_is_reached(&self) -> Result<(), Failure> {
         let has_values = |file: &PathBuf| {
             let mut bytes = Vec::new();
             let read =
-                File::open(file).and_then(|it| it.take(SEARCHED_MAX).read_to_end(&mut bytes));
+                File::open(file).and_then(|file| file.take(SEARCHED_MAX).read_to_end(&mut bytes));
             read.is_ok() && String::from_utf8_lossy(&bytes).contains(TRIAL_PREFIX)
         };
         for (id, place) in &self.places {
             let files = written_files(&place.dir, SystemTime::UNIX_EPOCH).into_iter();
             let (inside, outside): (Vec<_>, Vec<_>) =
-                files.partition(|it| it.starts_with(&place.data));
+                files.partition(|file| file.starts_with(&place.data));
             if let Some(file) = outside.iter().find(|file| has_values(file))
                 && !inside.iter().any(has_values)
             {
-                let what = format!("n{id} stores values in {}, and not in $DATA", file.display());
+                let what = format!("n{id} stores values in {} instead of $DATA", file.display());
                 return Err(Failure::usage(what).hint("a power loss affects only $DATA"));
             }
         }
         Ok(())
     }
 
-    /// Removes the log files that the launchers and clients of an earlier run have left, because the run
-    /// reads these files at the end.
+    /// Removes launcher and client logs left by an earlier run, because this run reads them at the
+    /// end.
     pub(crate) fn clear_logs(&self, config: &ClusterSpec) -> Result<(), Failure> {
         if self.places.is_empty() {
             return Ok(());
@@ -192,8 +194,8 @@ impl System {
     }
 }
 
-/// The configuration of a node. A node that is not in the cluster file has the addresses and the
-/// data directory that the file would give it.
+/// A node's configuration. A node that is not in the cluster file uses the addresses and data
+/// directory that the file would assign.
 pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, ConfigError> {
     match config.node(id) {
         Some(node) => Ok(node.clone()),
@@ -201,17 +203,17 @@ pub(crate) fn node_of(config: &ClusterSpec, id: NodeId) -> Result<NodeConfig, Co
     }
 }
 
-/// The log files of a node, whether they exist or not. A long log is renamed when the node starts.
+/// A node's log files, whether or not they exist. A large log is rotated when the node starts.
 fn logs_of(config: &ClusterSpec, id: NodeId) -> [PathBuf; 2] {
     ["log.1", "log"].map(|extension| config.runner.logs_dir.join(format!("{id}.{extension}")))
 }
 
-/// The file to which the clients of a system write their standard error.
+/// The file that receives the clients' standard error.
 fn client_log(config: &ClusterSpec) -> PathBuf {
     config.runner.logs_dir.join("client.log")
 }
 
-/// The files below a directory that were written since this time.
+/// The files under `dir` that were modified at or after `since`.
 pub(crate) fn written_files(dir: &Path, since: SystemTime) -> Vec<PathBuf> {
     let mut files = Vec::new();
     for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {

@@ -9,20 +9,20 @@ use chaos_files::socket::{SocketAddresses, accepts_client, check_supervisor};
 use futures_util::future::select_all;
 use tokio::net::{UnixListener, UnixStream};
 
-/// Listens on those addresses of a socket that work.
+/// Listens on whichever of a socket's addresses can be bound.
 #[derive(Debug)]
 pub(crate) struct PrivateListener {
     /// Never empty.
     listeners: Vec<UnixListener>,
 }
 
-/// Removes the file of a socket when it is dropped. It is separate from the listener, whose task
-/// may outlive the lock of the directory.
+/// Removes the socket file on drop. It is separate from the listener, whose task may outlive the
+/// directory lock.
 #[derive(Debug)]
 pub(crate) struct SocketGuard(SocketAddresses);
 
 impl PrivateListener {
-    /// Replaces a socket that no process uses any more. Any other file at the path is an error.
+    /// Replaces a stale socket. Any other file at the path is an error.
     pub(crate) fn bind(path: &Path) -> io::Result<(Self, SocketGuard)> {
         let addresses = SocketAddresses::of(path)?;
         check_unused(&addresses.file).map_err(|what| {
@@ -38,7 +38,7 @@ impl PrivateListener {
         Ok((Self { listeners: bound.into_iter().flatten().collect() }, SocketGuard(addresses)))
     }
 
-    /// Waits for a connection, and closes those of other users. This method is cancel safe.
+    /// Waits for a connection, and closes any from other users. This method is cancel safe.
     pub(crate) async fn accept(&self) -> io::Result<UnixStream> {
         loop {
             let accepts = self.listeners.iter().map(|listener| Box::pin(listener.accept()));
@@ -59,7 +59,7 @@ impl Drop for SocketGuard {
     }
 }
 
-/// Connects to the [`PrivateListener`] with this path.
+/// Connects to the [`PrivateListener`] at `path`.
 pub(crate) async fn connect(path: &Path) -> io::Result<UnixStream> {
     let addresses = SocketAddresses::of(path)?;
     let stream = match UnixStream::connect(&addresses.file).await {
@@ -85,7 +85,7 @@ fn bind_file(path: &Path) -> io::Result<UnixListener> {
         fs::remove_file(path)?;
     }
     let listener = UnixListener::bind(path)?;
-    // Not every file system has modes for sockets. `accept` keeps other users out in any case.
+    // Not every file system supports socket permissions. `accept` keeps other users out regardless.
     fs::set_permissions(path, Permissions::from_mode(0o600)).ok();
     Ok(listener)
 }
@@ -141,11 +141,11 @@ mod tests {
             };
             let error = match thread::scope(|scope| scope.spawn(as_other_user).join().unwrap()) {
                 Ok(connected) => connected.unwrap_err(),
-                Err(error) => return skip(format!("setuid fails: {error}")),
+                Err(error) => return skip(format!("setuid failed: {error}")),
             };
             assert!(error.to_string().starts_with("it belongs to user"), "{error}");
 
-            // The connection of the other user is still first in the queue.
+            // The other user's connection is still first in the backlog.
             if mode == 0o600 {
                 fs::remove_file(&path).unwrap();
             }

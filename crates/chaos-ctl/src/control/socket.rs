@@ -1,4 +1,4 @@
-//! The socket on which the supervisor accepts commands.
+//! The supervisor's control socket.
 
 use std::io;
 use std::time::Duration;
@@ -20,15 +20,15 @@ use crate::process::run_dir::RunDir;
 
 /// The maximum length of a command.
 const LINE_BYTES_MAX: u64 = 64 << 10;
-/// How long a client may take to send a command, and to read the answer.
+/// The timeout for a client to send a command or read the response.
 const CLIENT_IO_MAX: Duration = Duration::from_secs(10);
-/// The maximum number of connections. More connections have to wait.
+/// The maximum number of connections. Any others have to wait.
 const CONNECTIONS_MAX: usize = 16;
-/// How long a client waits for the answer. The command may have to wait until nodes have exited or
-/// the cluster is ready.
+/// How long a client waits for the response. The command may block until nodes have exited or the
+/// cluster is ready.
 const ANSWER_MAX: Duration = Duration::from_mins(5);
 
-/// How long a client waits while the process of the supervisor is stopped.
+/// How long a client waits while the supervisor process is stopped.
 const STOPPED_MAX: Duration = Duration::from_secs(3);
 
 /// Accepts commands on the socket.
@@ -41,7 +41,7 @@ pub(crate) struct CommandSocket {
 
 type Connection = BufReader<UnixStream>;
 
-/// A command, with the connection that waits for the answer.
+/// A command, and the connection to respond on.
 #[derive(Debug)]
 pub(crate) struct PendingCommand {
     /// The command, or the reason why it is invalid.
@@ -50,8 +50,8 @@ pub(crate) struct PendingCommand {
 }
 
 impl PendingCommand {
-    /// Whether the client has closed the connection. A client that has closed only its sending half
-    /// still waits for its answer.
+    /// Whether the client has closed the connection. After a half-close, it is still waiting for
+    /// the response.
     pub(crate) fn is_given_up(&self) -> bool {
         let ready = self.connection.get_ref().ready(Interest::WRITABLE).now_or_never();
         ready.is_some_and(|ready| ready.is_ok_and(Ready::is_write_closed))
@@ -59,14 +59,14 @@ impl PendingCommand {
 }
 
 impl CommandSocket {
-    /// Listens in the run directory of a cluster. The caller must hold the lock of the directory. A
-    /// socket that an earlier supervisor left is removed.
+    /// Listens in a cluster's run directory, replacing any stale socket. The caller must hold the
+    /// directory lock.
     pub(crate) fn listen(run_dir: &RunDir) -> io::Result<Self> {
         let (listener, guard) = PrivateListener::bind(&run_dir.socket())?;
         Ok(Self { listener, _guard: guard, reading: FuturesUnordered::new() })
     }
 
-    /// Waits for the next command. The future may be dropped and called again.
+    /// Waits for the next command. This method is cancel safe.
     pub(crate) async fn next(&mut self) -> PendingCommand {
         loop {
             let room = self.reading.len() < CONNECTIONS_MAX;
@@ -74,7 +74,7 @@ impl CommandSocket {
                 accepted = self.listener.accept(), if room => match accepted {
                     Ok(stream) => self.read_from(BufReader::new(stream)),
                     Err(error) => {
-                        tracing::warn!(%error, "could not take a connection");
+                        tracing::warn!(%error, "could not accept a connection");
                         sleep(Duration::from_millis(100)).await;
                     }
                 },
@@ -98,22 +98,21 @@ impl CommandSocket {
         }));
     }
 
-    /// Sends the answer, and then waits for the next command on the connection.
+    /// Sends the response, and then waits for the next command on the connection.
     pub(crate) async fn answer(&self, asked: PendingCommand, answer: &Answer) {
-        let mut line = serde_json::to_string(answer).expect("plain data becomes JSON");
+        let mut line = serde_json::to_string(answer).expect("plain data serializes to JSON");
         line.push('\n');
         let mut connection = asked.connection;
         let sent = connection.get_mut().write_all(line.as_bytes());
-        // A client that does not read its answer is disconnected.
+        // A client that does not read its response is disconnected.
         if let Ok(Ok(())) = timeout(CLIENT_IO_MAX, sent).await {
             self.read_from(connection);
         }
     }
 }
 
-/// Sends a command to the supervisor of a cluster, and waits for the answer. If the process of the
-/// supervisor is stopped, the command is given up: the connection closes, and the supervisor does not
-/// execute the command later.
+/// Sends a command to a cluster's supervisor, and waits for the response. If the supervisor process
+/// is stopped, the command is cancelled by closing the connection, so it is not executed later.
 pub(crate) async fn ask(
     run_dir: &RunDir,
     cluster: &str,
@@ -135,21 +134,22 @@ pub(crate) async fn ask(
         answered = timeout(ANSWER_MAX, exchange) => answered,
         pid = wait_until_stopped(supervisor) => {
             let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
-            let hint = format!("continue it with `kill -CONT {pid}`, and repeat the command");
+            let hint = format!("resume it with `kill -CONT {pid}`, and retry the command");
             return Err(Failure::new(ProgramExit::NotReady, what).hint(hint));
         }
     };
     match answered {
         Ok(Ok(answer)) if answer.ends_with('\n') => {
             let read = serde_json::from_str(&answer);
-            read.map_err(|_other| gone("sent an invalid answer: it may have another version"))
+            read.map_err(|_other| gone("sent an invalid response: it may be a different version"))
         }
-        Ok(_) => Err(gone("exited before it answered")),
-        Err(_elapsed) => Err(gone("does not answer")),
+        Ok(_) => Err(gone("exited before responding")),
+        Err(_elapsed) => Err(gone("is not responding")),
     }
 }
 
-/// Waits until a process has been stopped for some time, by a signal or a debugger. Returns its pid.
+/// Waits until a process has been stopped for some time, by a signal or a debugger. Returns its
+/// PID.
 async fn wait_until_stopped(pid: Option<i32>) -> i32 {
     let Some(pid) = pid else { return std::future::pending().await };
     let mut last_running = Instant::now();
@@ -165,19 +165,22 @@ async fn wait_until_stopped(pid: Option<i32>) -> i32 {
 fn not_listening(run_dir: &RunDir, cluster: &str, error: &io::Error) -> Failure {
     match run_dir.supervisor() {
         Some(supervisor) => {
-            let what =
-                format!("process {} runs cluster {cluster}, but takes no commands", supervisor.pid);
+            let what = format!(
+                "process {} is running cluster {cluster}, but does not accept commands",
+                supervisor.pid
+            );
             let hint = if error.kind() == io::ErrorKind::NotFound {
-                "a scenario takes commands only with --dashboard".to_owned()
+                "a scenario accepts commands only with --dashboard".to_owned()
             } else {
                 format!("could not connect to {}: {error}", run_dir.socket().display())
             };
             Failure::new(ProgramExit::NotReady, what).hint(hint)
         }
-        None => {
-            Failure::new(ProgramExit::NotReady, format!("chaos-ctl does not run cluster {cluster}"))
-                .hint("start it with `chaos-ctl up`, or choose another cluster with -f FILE")
-        }
+        None => Failure::new(
+            ProgramExit::NotReady,
+            format!("chaos-ctl is not running cluster {cluster}"),
+        )
+        .hint("start it with `chaos-ctl up`, or choose another cluster with -f FILE"),
     }
 }
 
@@ -197,7 +200,7 @@ mod tests {
         tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(test)
     }
 
-    /// Sends a command and an answer through a socket in this directory.
+    /// Exchanges a command and a response over a socket in `dir`.
     async fn exchange(dir: &Path) {
         let run_dir = RunDir::at(dir);
         let mut socket = CommandSocket::listen(&run_dir).unwrap();
@@ -234,7 +237,7 @@ mod tests {
             for (hangs_up, given_up) in [(true, true), (false, false)] {
                 let mut client = UnixStream::connect(run_dir.socket()).await.unwrap();
                 client.write_all(heal.as_bytes()).await.unwrap();
-                // The client sends nothing more, and can still read the answer.
+                // After a half-close, the client can still read the response.
                 client.shutdown().await.unwrap();
                 let client = (!hangs_up).then_some(client);
                 let asked = socket.next().await;
@@ -249,13 +252,13 @@ mod tests {
     fn a_stale_socket_is_removed_and_nothing_else_is() {
         let dir = tempfile::tempdir().unwrap();
         let run_dir = RunDir::at(dir.path());
-        // A listener would live on for a moment in a process that another test is spawning.
+        // A listener could briefly be inherited by a process that another test is spawning.
         drop(UnixDatagram::bind(run_dir.socket()).unwrap());
-        assert!(run_dir.socket().exists(), "a closed socket leaves its name behind");
+        assert!(run_dir.socket().exists(), "a closed socket leaves its file behind");
         in_runtime(async {
             let failure = ask(&run_dir, "test", &HEAL).await.unwrap_err();
             assert_eq!(failure.code, ProgramExit::NotReady);
-            assert_eq!(failure.error, "chaos-ctl does not run cluster test");
+            assert_eq!(failure.error, "chaos-ctl is not running cluster test");
             drop(CommandSocket::listen(&run_dir).unwrap());
 
             let other = Blocking::bind(run_dir.socket()).unwrap();

@@ -1,4 +1,4 @@
-//! Begins and ends faults.
+//! The fault lifecycle, from injection to healing.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -20,48 +20,47 @@ use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{Condition, Draw, Fault, Requirement, Shape};
 
-/// The planned end of a membership change. A change normally ends earlier, because it has a time
-/// limit of its own.
+/// The planned duration of a membership change. The change's own timeout normally expires first.
 const CHANGE_MAX: Duration = Duration::from_mins(5);
 
-/// A fault that has begun and not ended.
+/// A fault that has been injected and not yet healed.
 #[derive(Debug)]
 pub(super) struct ActiveFault {
     pub(super) record: FaultRecord,
-    /// The planned end. The fault may end earlier. `None` if only a command ends it.
+    /// The planned end. The fault may be healed earlier. `None` if only a command heals it.
     pub(super) ends: Option<Instant>,
     until: Option<Condition>,
-    /// The fault lasts beyond its planned end until it has had this effect.
+    /// The fault is extended until it has had this effect.
     pub(super) effect: Option<AwaitedEffect>,
-    /// Members that cannot take part while the fault is active.
+    /// Members that are unavailable while the fault is active.
     pub(super) missing_members: BTreeSet<NodeId>,
     pub(super) undo: Undo,
-    /// Whether the fault belongs to a scenario, which waits for its end and keeps its record.
+    /// Whether the fault belongs to a scenario, which waits for it to end and keeps its record.
     pub(super) of_scenario: bool,
 }
 
-/// What the end of a fault has to undo.
+/// What must be undone to heal a fault.
 #[derive(Debug)]
 pub(super) enum Undo {
-    /// Nodes are down. The supervisor starts them again.
+    /// Nodes are down. The supervisor restarts them.
     Kill,
-    /// Nodes are suspended.
+    /// Nodes are paused.
     Pause,
     Links(LinkFaults),
     Disks(DiskFaults),
-    /// Wall clocks are wrong. The task updates the clocks that run at another rate.
+    /// Wall clocks are skewed. The task updates the drifting ones.
     Clocks(JoinSet<()>),
-    /// Nodes have a limit of open files. The map has their previous soft and hard limits.
+    /// Nodes have a lowered open file limit. The map holds their previous soft and hard limits.
     OpenFiles(BTreeMap<NodeId, (u64, u64)>),
-    /// The logs of nodes are not read.
+    /// The nodes' log pipes are not being drained.
     BlockedLogs,
     Transfer(ClusterRequest),
-    /// The cluster changes to these members.
+    /// A membership change to this set of members is in flight.
     Membership(ClusterRequest, BTreeSet<NodeId>),
 }
 
 impl ActiveFault {
-    /// A fault that lasts as long as it was drawn.
+    /// A fault that lasts for its drawn duration.
     pub(super) fn new(draw: &Draw, record: FaultRecord, undo: Undo) -> Self {
         let lasts = match &undo {
             Undo::Membership(..) => CHANGE_MAX,
@@ -82,7 +81,7 @@ impl ActiveFault {
         }
     }
 
-    /// A fault that a user injected. Without a time, it lasts until a command ends it.
+    /// A manual fault. Without a duration, it lasts until a command heals it.
     pub(super) fn manual(record: FaultRecord, lasts: Option<Duration>, undo: Undo) -> Self {
         let ends = lasts.and_then(|lasts| Instant::now().checked_add(lasts));
         Self {
@@ -96,7 +95,7 @@ impl ActiveFault {
         }
     }
 
-    /// Puts the real length of a fault that ends now into its description.
+    /// Updates the description with the actual duration. Called as the fault ends.
     pub(super) fn note_length(&mut self) {
         if !self.record.length.is_empty() {
             let real_us = monotonic_us().saturating_sub(self.record.at_us);
@@ -121,8 +120,9 @@ impl ActiveFault {
                 other.takes_down() && !self.missing_members.is_disjoint(victims)
             }
         };
-        // Several nodes may be isolated at once. The guards limit the number of missing nodes.
-        if same_kind && matches!(other, Fault::Partition(it) if it.shape == [Shape::Isolate]) {
+        // Several nodes may be isolated concurrently. The guards limit the number of unavailable
+        // nodes.
+        if same_kind && matches!(other, Fault::Partition(cut) if cut.shape == [Shape::Isolate]) {
             return false;
         }
         let are_both_partitions = is_partition(self.record.kind) && is_partition(other.kind());
@@ -134,7 +134,7 @@ impl ActiveFault {
 }
 
 impl FaultInjector {
-    /// Begins a fault of a scenario. The record contains its nodes.
+    /// Injects a scenario fault into the nodes listed in `record`.
     pub(crate) async fn begin(
         &mut self,
         draw: &Draw,
@@ -160,8 +160,8 @@ impl FaultInjector {
         }
     }
 
-    /// Injects a fault, and describes it in its record. `None` if there is nothing to undo: the
-    /// fault has ended already, or was skipped.
+    /// Injects a fault, and describes it in its record. Returns `None` if there is nothing to undo,
+    /// because the fault has already ended or was skipped.
     pub(super) async fn inject(
         &mut self,
         draw: &Draw,
@@ -179,7 +179,8 @@ impl FaultInjector {
         let time = lasts(&draw.fault);
         let undo = match &draw.fault {
             Fault::Kill(_) => {
-                // `lacks_effect` ends the longer downtime once the kill has had its effect.
+                // `is_awaiting_effect` cuts the extended downtime short once the kill has had its
+                // effect.
                 let downtime = match self.effect_of(draw, &record.nodes) {
                     Some(_) => time.saturating_add(EXTENSION_MAX),
                     None => time,
@@ -218,7 +219,7 @@ impl FaultInjector {
         match fault.needs() {
             Requirement::Net => self.capabilities.nets.is_empty().then(|| "no proxies".to_owned()),
             Requirement::Disk if self.capabilities.disks.is_some() => None,
-            Requirement::Disk => Some("no laboratory disks".to_owned()),
+            Requirement::Disk => Some("no simulated disks".to_owned()),
             Requirement::Clock | Requirement::Log | Requirement::None => None,
         }
     }
@@ -231,13 +232,13 @@ impl FaultInjector {
         self.report_end(record);
     }
 
-    /// Records a fault of a scenario that could not begin in time.
+    /// Records a scenario fault that could not start in time.
     pub(crate) fn skip_step(&mut self, mut record: FaultRecord, why: String) {
         self.skip(&mut record, why);
         self.list.add_finished(record);
     }
 
-    /// Ends the faults whose time is over, or whose end condition is met.
+    /// Heals the faults that have expired, or whose end condition is met.
     pub(super) async fn end_what_is_over(&mut self) -> Result<(), Failure> {
         let now = Instant::now();
         self.take_steps(now).await?;
@@ -256,13 +257,14 @@ impl FaultInjector {
     /// The earliest planned end among the faults that should last until a later step of their
     /// sequence.
     pub(crate) fn sequence_deadline(&self) -> Option<Instant> {
-        let latest = self.list.active().last().filter(|it| it.until == Some(Condition::NextStep));
+        let latest =
+            self.list.active().last().filter(|fault| fault.until == Some(Condition::NextStep));
         let until_last =
-            self.list.active().iter().filter(|it| it.until == Some(Condition::LastStep));
-        until_last.chain(latest).filter_map(|it| it.ends).min()
+            self.list.active().iter().filter(|fault| fault.until == Some(Condition::LastStep));
+        until_last.chain(latest).filter_map(|fault| fault.ends).min()
     }
 
-    /// Ends all active faults.
+    /// Heals all active faults.
     pub(crate) async fn end_all_faults(&mut self) -> Result<(), Failure> {
         while let Some(active) = self.list.pop() {
             self.end(active).await?;
@@ -290,7 +292,7 @@ impl FaultInjector {
         let ActiveFault { record, ends, undo, .. } = &mut self.list.active_mut()[place];
         let due = ends.is_some_and(|ends| ends <= now);
         match undo {
-            // The nodes are back when the supervisor has started them again.
+            // The fault lasts until the supervisor has restarted the nodes.
             Undo::Kill => due && record.nodes.is_disjoint(&self.supervisor.absent()),
             Undo::Disks(disks) if disks.ends_with_exit() => {
                 let runs = |id: &NodeId| self.supervisor.cluster().process(*id).is_running();
@@ -323,12 +325,12 @@ impl FaultInjector {
                 let applied = nodes.iter().map(|id| self.supervisor.applied(*id)).min();
                 let applied = applied.unwrap_or(0);
                 let mut others = view.details().filter(|(id, _)| !nodes.contains(id)).peekable();
-                others.peek().is_some() && others.all(|(_, it)| applied + 1 < it.first_index)
+                others.peek().is_some() && others.all(|(_, node)| applied + 1 < node.first_index)
             }
         }
     }
 
-    /// Ends a fault, and decides from the evidence whether it took effect. Returns a description
+    /// Heals a fault, and decides from the evidence whether it took effect. Returns a description
     /// for the user.
     pub(super) async fn end(&mut self, active: ActiveFault) -> Result<Vec<String>, Failure> {
         let ActiveFault { mut record, undo, of_scenario, .. } = active;
@@ -337,7 +339,7 @@ impl FaultInjector {
             record.until_us.get_or_insert(monotonic_us());
             record.conclude("its counters stayed at 0");
             self.report_end(&record);
-            // The nodes of the fault must prove again that they keep up.
+            // The affected nodes must prove again that they are keeping up.
             for &id in &record.nodes {
                 self.supervisor.forget_progress(id);
             }
@@ -371,23 +373,23 @@ impl FaultInjector {
         Ok(Vec::new())
     }
 
-    /// Whether no fault of a scenario is active.
+    /// Whether no scenario fault is active.
     pub(crate) fn is_idle(&self) -> bool {
         self.list.active_of_scenario().next().is_none()
     }
 
-    /// The records of the scenario's faults that have ended, in the order in which they began.
+    /// The records of finished scenario faults, in injection order.
     pub(crate) fn take_records(&mut self) -> Vec<FaultRecord> {
         self.list.take_finished()
     }
 
-    /// The records of the scenario's faults that have ended, and those of its active faults.
+    /// The records of the finished and the active scenario faults.
     pub(crate) fn ended_and_active(&self) -> (&[FaultRecord], Vec<&FaultRecord>) {
         let active = self.list.active_of_scenario();
         (self.list.finished(), active.map(|active| &active.record).collect())
     }
 
-    /// The records of the scenario's faults, those of active faults last.
+    /// The records of all scenario faults, active ones last.
     pub(crate) fn records(&mut self) -> impl Iterator<Item = &mut FaultRecord> {
         self.list.records_mut()
     }

@@ -1,6 +1,6 @@
-//! Receives the progress of every `raft-client bench` that loads the cluster. Each bench connects to
-//! a socket in the run directory, and sends a line of JSON for each tenth of a second. In return,
-//! it receives the health of the cluster.
+//! Receives progress reports from every `raft-client bench` running against the cluster. Each
+//! benchmark connects to a socket in the run directory, and sends a line of JSON every 100 ms. In
+//! return, it receives the cluster's health.
 
 use std::convert::Infallible;
 use std::io;
@@ -20,7 +20,8 @@ use crate::control::private_socket::{PrivateListener, SocketGuard};
 use crate::events::EventSink;
 use crate::events::cost::{CostTracker, PauseSource, SourceKind};
 
-/// The maximum number of connections. More load generators have to wait, and are not measured.
+/// The maximum number of connections. Additional load generators have to wait, and are not
+/// measured.
 const BENCHES_MAX: usize = 16;
 
 /// The socket. Dropping it removes its file.
@@ -31,7 +32,7 @@ pub(super) struct BenchListener {
 }
 
 impl BenchListener {
-    /// Begins to pass the progress on to `costs`, and to the live page if there is one.
+    /// Starts forwarding progress reports to `costs`, and to the dashboard if there is one.
     pub(super) fn start(
         path: &Path,
         costs: CostTracker,
@@ -62,7 +63,7 @@ async fn serve(
                     benches.spawn(follow_bench(stream, source, health.clone(), sink.clone()));
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "could not take a connection");
+                    tracing::warn!(%error, "could not accept a connection");
                     sleep(Duration::from_millis(100)).await;
                 }
             },
@@ -83,7 +84,7 @@ async fn follow_bench(
         never = send_health(writer, health) => match never {},
     };
     if let Err(error) = received {
-        tracing::debug!(%error, "a bench was disconnected");
+        tracing::debug!(%error, "a benchmark was disconnected");
     }
     let bench = source.id;
     drop(source);
@@ -92,25 +93,24 @@ async fn follow_bench(
     }
 }
 
-/// Sends the current health and its changes. An older bench never reads them, which blocks only
-/// this future.
+/// Streams health updates. An older benchmark never reads them, which blocks only this future.
 async fn send_health(
     mut writer: WriteHalf<'_>,
     mut health: watch::Receiver<HealthUpdate>,
 ) -> Infallible {
     loop {
         let update = *health.borrow_and_update();
-        let line = serde_json::to_string(&update).expect("plain data becomes JSON") + "\n";
+        let line = serde_json::to_string(&update).expect("plain data serializes to JSON") + "\n";
         if writer.write_all(line.as_bytes()).await.is_err()
             || matches!(timeout(HEARTBEAT, health.changed()).await, Ok(Err(_)))
         {
-            // The last lines of the bench may still be unread.
+            // The benchmark's last lines may still be unread.
             return std::future::pending().await;
         }
     }
 }
 
-/// Reads lines until the bench closes the connection or sends an invalid line.
+/// Reads lines until the benchmark closes the connection or sends an invalid line.
 async fn receive(
     stream: ReadHalf<'_>,
     source: &PauseSource,
@@ -136,7 +136,7 @@ async fn receive(
 mod tests {
     use super::*;
 
-    /// A valid line that lacks the newest fields, and has an unknown one.
+    /// A valid line that omits the newest fields, and includes an unknown one.
     const LINE: &str = "{\"mono_us\":900000,\"length_us\":100000,\"writes\":30,\"reads\":0,\"failed\":0,\
         \"unknown\":0,\"gap_us\":900,\"gap_end_us\":850000,\"waiting_us\":80,\"more\":1}\n";
 

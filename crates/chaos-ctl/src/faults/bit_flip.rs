@@ -1,4 +1,4 @@
-//! Flips a bit in the log of a stopped node.
+//! Simulates bit rot by flipping a bit in a stopped node's WAL.
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -20,12 +20,12 @@ use crate::process::node_process::Exit;
 use crate::supervisor::{ExitCause, ExpectedExit, Shutdown, Supervisor};
 use crate::system::node_of;
 
-/// How long a node may take to detect the damage, or to become healthy without detecting it.
+/// How long a node may take to detect the corruption, or to become healthy without detecting it.
 const DETECTION_MAX: Duration = Duration::from_secs(20);
 
 impl FaultInjector {
-    /// Kills a node, flips a bit in its log, and starts it again. The node must detect the damage
-    /// and exit. Then a new member replaces it.
+    /// Kills a node, flips a bit in its WAL, and restarts it. The node must detect the corruption
+    /// and exit. A new member then replaces it.
     pub(super) async fn flip_bit(
         &mut self,
         record: &mut FaultRecord,
@@ -33,22 +33,22 @@ impl FaultInjector {
         view: &View,
     ) -> Result<Option<Undo>, Failure> {
         let Some(&id) = record.nodes.first() else { return Ok(None) };
-        record.what = format!("a bit of the log of {} flipped", with_roles(&record.nodes, view));
+        record.what = format!("bit flipped in the WAL of {}", with_roles(&record.nodes, view));
         self.announce(record);
         let killed = self.supervisor.end_nodes(&record.nodes, Shutdown::kill(None), view).await?;
         if killed.first().is_none_or(|node| node.cause == ExitCause::Crash) {
-            return Err(Failure::new(ProgramExit::Crashed, format!("{id} had exited by itself")));
+            return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));
         }
         let dir = node_of(self.supervisor.cluster().config(), id)?.data_dir;
         match flip_in(&dir, random_bits) {
-            Ok(Some(place)) => {
-                record.what = format!("{} ({place})", record.what);
+            Ok(Some(location)) => {
+                record.what = format!("{} ({location})", record.what);
                 record.count("bits flipped", 1);
             }
             Ok(None) => {
                 self.supervisor.start_now(id).await?;
                 record.is_blocked = true;
-                self.skip(record, "the node had no files to damage".to_owned());
+                self.skip(record, "the node had no files to corrupt".to_owned());
                 return Ok(None);
             }
             Err(error) => {
@@ -61,8 +61,8 @@ impl FaultInjector {
         let endless_downtime = Duration::MAX;
         self.supervisor.expect_exit(id, ExpectedExit::new(endless_downtime, reports_damage));
         self.supervisor.start_now(id).await?;
-        let exited = |it: &Supervisor| !it.cluster().process(id).is_running();
-        let either = |it: &Supervisor| exited(it) || it.is_healthy();
+        let exited = |supervisor: &Supervisor| !supervisor.cluster().process(id).is_running();
+        let either = |supervisor: &Supervisor| exited(supervisor) || supervisor.is_healthy();
         self.supervisor.wait_until(DETECTION_MAX, either).await?;
         self.supervisor.withdraw_expected_exit(id);
         if self.supervisor.take_signal() {
@@ -71,7 +71,7 @@ impl FaultInjector {
         if !exited(&self.supervisor) {
             record.evidence.clear();
             record.outcome = FaultOutcome::Indeterminate;
-            "the node started without detecting the damage".clone_into(&mut record.reason);
+            "the node started without detecting the corruption".clone_into(&mut record.reason);
             self.report_end(record);
             return Ok(None);
         }
@@ -80,8 +80,8 @@ impl FaultInjector {
     }
 }
 
-/// Flips a bit in the first half of the data in the oldest log file, and describes the place.
-/// `None` if there is no suitable file.
+/// Flips a bit in the first half of the oldest WAL segment's data, and describes its position.
+/// Returns `None` if there is no suitable file.
 fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     let mut files = Vec::new();
     collect(&dir.join("wal"), &mut files)?;
@@ -90,14 +90,14 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     let Some(file) = files.first() else { return Ok(None) };
     let bytes = fs::read(file)?;
     let used = bytes.iter().rposition(|byte| *byte != 0).unwrap_or(0);
-    // A crash can tear the end of the last batch, and recovery truncates it. Damage before the end
-    // always counts as corruption.
+    // Recovery treats an invalid tail as a torn write, and truncates it. Invalid data before the
+    // tail always counts as corruption.
     let end = u64::try_from(used / 2).unwrap_or(0);
     let Some(span) = end.checked_sub(HEADER_BYTES).filter(|span| *span > 0) else {
         return Ok(None);
     };
     let chosen = usize::try_from(HEADER_BYTES + random_bits % span).unwrap_or_default();
-    // Zeros between frames only fill sectors. A flipped bit there would have no effect.
+    // Zeros between frames are only sector padding, where a flipped bit would have no effect.
     let place =
         bytes.iter().skip(chosen).position(|byte| *byte != 0).map_or(chosen, |n| chosen + n);
     let offset = u64::try_from(place).unwrap_or_default();
@@ -110,7 +110,7 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     Ok(Some(format!("{name}, byte {offset}, bit {bit}")))
 }
 
-/// The size of the file header. The flipped bit is behind it.
+/// The size of the file header, which is left intact.
 const HEADER_BYTES: u64 = 128;
 
 fn collect(dir: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {

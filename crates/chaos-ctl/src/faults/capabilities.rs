@@ -1,5 +1,5 @@
-//! Prepares a cluster for faults before its nodes start: proxies on the links, simulated disks, and
-//! wall clocks that can be changed.
+//! Prepares a cluster for fault injection before its nodes start: link proxies, simulated disks,
+//! and adjustable wall clocks.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -21,23 +21,23 @@ use crate::system::adapter::Injection;
 use crate::system::{System, node_of};
 
 pub(super) const NO_FAKETIME: &str =
-    "libfaketime is not installed here (Debian: apt-get install libfaketime)";
+    "libfaketime is not installed (Debian: apt-get install libfaketime)";
 
-/// The prepared means of injecting faults.
+/// The fault injection mechanisms available in a run.
 #[derive(Debug, Default)]
 pub(crate) struct Capabilities {
-    /// The proxies of the links, for each port at which the nodes reach each other.
+    /// The link proxies, one set per peer port.
     pub(crate) nets: Vec<Net>,
-    /// Whether launchers intercept the connections and syncs. A node may then send over any connection,
-    /// and need not use each link.
+    /// Whether launchers intercept the connections and syncs. A node may then send over any
+    /// connection, and need not use each link.
     pub(super) is_intercepted: bool,
-    /// The delay of every link, with or without a fault.
+    /// The base delay on every link, even without a fault.
     pub(crate) delay: Duration,
     /// The simulated disks, if the nodes have them.
     pub(crate) disks: Option<SimulatedDisks>,
-    /// The directory of the files that set the clocks of the nodes, if the clocks can be changed.
+    /// The directory that holds the clock offset files, if the clocks are adjustable.
     pub(crate) clocks: Option<PathBuf>,
-    /// Why some kinds of faults are not possible.
+    /// Why certain fault types are unavailable.
     pub(crate) missing: BTreeMap<&'static str, String>,
     /// The faults that this machine cannot inject.
     pub(super) machine: MachineLimits,
@@ -48,8 +48,7 @@ pub(crate) struct Capabilities {
 }
 
 impl Capabilities {
-    /// Prepares the faults of a scenario, for nodes with ids from 1 to `ids`. The files go to a
-    /// directory.
+    /// Prepares a scenario's faults for node IDs 1 to `ids`. Files are written to `dir`.
     pub(crate) async fn prepare(
         scenario: &Scenario,
         config: &ClusterSpec,
@@ -99,7 +98,7 @@ impl Capabilities {
         Ok(capabilities)
     }
 
-    /// Records a file that the nodes have written since this time, and that no disk fault can reach.
+    /// Records a file that the nodes wrote after `since`, and that is out of reach of disk faults.
     pub(crate) fn note_writes_outside_disks(&mut self, since: SystemTime) {
         if self.disks.is_some()
             && let Some(why) = self.system.write_outside_data(since)
@@ -126,7 +125,8 @@ impl Capabilities {
         for link in chaos_net::partition::all(ids) {
             let target = targets[&link.to];
             let added = net.add(link, None, target).await;
-            let address = added.map_err(|error| Failure::usage(format!("no proxy: {error}")))?;
+            let address = added
+                .map_err(|error| Failure::usage(format!("could not start a proxy: {error}")))?;
             let dial = format!("{}={address}", link.to);
             self.extra(link.from).args.extend([OsString::from("--dial"), dial.into()]);
         }
@@ -134,8 +134,8 @@ impl Capabilities {
         Ok(())
     }
 
-    /// Prepares the faults of links and disks for nodes that have no means for them: the launchers
-    /// redirect the connections to the proxies, and copy what the nodes sync.
+    /// Prepares link and disk faults for nodes without built-in fault injection. The launchers
+    /// redirect connections to the proxies, and copy the data that the nodes fsync.
     async fn add_interception(
         &mut self,
         scenario: &Scenario,
@@ -153,7 +153,8 @@ impl Capabilities {
             for link in chaos_net::partition::all(ids) {
                 let target = targets[&link.to];
                 let added = net.add(link, Some(SocketAddr::new(target.ip(), 0)), target).await;
-                let proxy = added.map_err(|error| Failure::usage(format!("no proxy: {error}")))?;
+                let proxy = added
+                    .map_err(|error| Failure::usage(format!("could not start a proxy: {error}")))?;
                 self.extra(link.from).launcher.redirects.insert(target.port(), proxy);
             }
             self.nets.push(net);
@@ -214,9 +215,9 @@ impl Capabilities {
 }
 
 fn parse_address(address: &str) -> Result<SocketAddr, Failure> {
-    address
-        .parse()
-        .map_err(|_no_address| Failure::usage(format!("a link to {address} needs a plain address")))
+    address.parse().map_err(|_no_address| {
+        Failure::usage(format!("a link to {address} requires a numeric address"))
+    })
 }
 
 /// The path of libfaketime, if it is installed.

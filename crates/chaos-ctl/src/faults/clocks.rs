@@ -1,9 +1,8 @@
-//! Makes wall clocks jump or run at another rate, with libfaketime.
+//! Injects clock skew (wall clock jumps and drift) with libfaketime.
 //!
-//! libfaketime reads an offset from a file and adds it to the wall clock of the process. It also
-//! supports rates. But a rate also stretches the timers of the process, and makes the clock jump
-//! first, by the age of the process. So to change the rate of a clock, this module writes a new
-//! offset many times a second.
+//! libfaketime reads an offset from a file and adds it to the process's wall clock. It supports
+//! rates too, but a rate also stretches timers, and first makes the clock jump by the age of the
+//! process. This module therefore simulates drift by rewriting the offset many times a second.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -21,7 +20,7 @@ use crate::observe::View;
 use crate::plan::Clock;
 use crate::process::procfs;
 
-/// The interval between two updates of the offset.
+/// The interval between offset updates.
 const STEP: Duration = Duration::from_millis(10);
 
 impl FaultInjector {
@@ -34,8 +33,8 @@ impl FaultInjector {
         let jump = clock.jump_s.map(|jump| format!("jumps by {jump:+} s"));
         let rate = clock.rate_percent;
         let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));
-        let words: Vec<String> = jump.into_iter().chain(faster).collect();
-        let words = words.join(" and ");
+        let effects: Vec<String> = jump.into_iter().chain(faster).collect();
+        let words = effects.join(" and ");
         record.what = format!("the wall clock of {} {words}", with_roles(&record.nodes, view));
         record.set_length(clock.lasts.max());
         self.announce(record);
@@ -56,7 +55,7 @@ impl FaultInjector {
         record: &mut FaultRecord,
         mut updates: JoinSet<()>,
     ) -> Result<(), Failure> {
-        // The task must not write an offset after the last one below.
+        // The task must not overwrite the reset below.
         updates.shutdown().await;
         for id in record.nodes.clone() {
             let pid = self.supervisor.cluster().pid(id);
@@ -70,7 +69,11 @@ impl FaultInjector {
     }
 
     fn clock_file(&self, id: NodeId) -> PathBuf {
-        let dir = self.capabilities.clocks.as_ref().expect("faults of clocks come only with them");
+        let dir = self
+            .capabilities
+            .clocks
+            .as_ref()
+            .expect("clock faults are skipped without adjustable clocks");
         dir.join(id.to_string())
     }
 
@@ -88,14 +91,14 @@ async fn run_clock(jump_s: i64, rate_percent: u32, files: Vec<PathBuf>) {
         let offset = offset_after(jump_s, rate_percent, begun.elapsed());
         for file in &files {
             if let Err(error) = write_offset(file, &offset) {
-                tracing::warn!(%error, "could not turn a clock on");
+                tracing::warn!(%error, "could not update a clock offset");
             }
         }
         tokio::time::sleep(STEP).await;
     }
 }
 
-/// The offset of a clock after this time, in seconds, in the format of libfaketime.
+/// The clock offset after `elapsed`, in seconds, formatted for libfaketime.
 fn offset_after(jump_s: i64, rate_percent: u32, elapsed: Duration) -> String {
     let percent = i128::from(rate_percent) - 100;
     let micros = elapsed.as_micros();
@@ -106,7 +109,7 @@ fn offset_after(jump_s: i64, rate_percent: u32, elapsed: Duration) -> String {
     format!("{sign}{}.{:06}", size / 1_000_000, size % 1_000_000)
 }
 
-/// Replaces the file atomically, because the node reads it whenever it asks for the time.
+/// Replaces the file atomically, because the node rereads it on every clock query.
 fn write_offset(file: &Path, offset: &str) -> io::Result<()> {
     raft_console::files::write_whole(file, format!("{offset}\n").as_bytes())
 }

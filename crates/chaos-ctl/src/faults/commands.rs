@@ -1,8 +1,8 @@
-//! Executes the commands that users give in another terminal or on the dashboard. This file has the
-//! commands for processes, `manual.rs` those for links and disks.
+//! Executes manual commands from another terminal or the dashboard. Process commands are handled
+//! here, link and disk commands in `manual.rs`.
 //!
-//! A node that the user stops is not a crash. It stays down until the user starts it, unless the
-//! command contains the time of its restart.
+//! A manual stop does not count as a crash. The node stays down until the user starts it, unless
+//! the command specifies a restart delay.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -28,10 +28,10 @@ use crate::supervisor::{EndedNode, ExitCause, Shutdown, Supervisor};
 /// How long a command waits for a leader.
 const LEADER_MAX: Duration = Duration::from_secs(3);
 
-/// The answer to a command, as lines of text.
+/// The response to a command, as lines of text.
 pub(super) type Lines = Result<Vec<String>, Failure>;
 
-/// What the commands of users need to know.
+/// State for manual commands.
 #[derive(Debug, Default)]
 pub(super) struct ManualState {
     /// Receives commands, if they are accepted.
@@ -58,27 +58,27 @@ impl ManualState {
 }
 
 impl FaultInjector {
-    /// Begins to accept commands. If this is not possible, the supervisor reports it and continues
+    /// Starts accepting commands. On failure, the supervisor reports the error and continues
     /// without them.
     pub(crate) fn accept_commands(&mut self) {
         self.listen_to_benches();
         match CommandSocket::listen(self.supervisor.cluster().run_dir()) {
             Ok(socket) => self.manual.socket = Some(socket),
             Err(error) => {
-                let text = format!("takes no commands from other terminals: {error}");
+                let text = format!("cannot accept commands from other terminals: {error}");
                 self.supervisor.journal().record(&Event::note(text));
             }
         }
     }
 
-    /// Executes a command and answers it. A command that the client has given up has no effect: the
-    /// client has reported that it failed.
+    /// Executes a command and responds. A cancelled command is skipped, because the client has
+    /// already reported it as failed.
     pub(super) async fn serve(&mut self, pending: PendingCommand) {
         match pending.command.clone() {
             Ok(command) => {
                 let what = command.to_string();
                 if pending.is_given_up() {
-                    let why = "the client has closed the connection".to_owned();
+                    let why = "the client closed the connection".to_owned();
                     self.supervisor.journal().record(&Event::Refused { what, why });
                     return;
                 }
@@ -104,12 +104,12 @@ impl FaultInjector {
 
     pub(super) async fn execute(&mut self, command: &ControlCommand) -> Lines {
         self.expect_capabilities(command)?;
-        // The delay before the next random fault begins again when the cluster is healthy.
+        // The random fault timer restarts once the cluster is healthy.
         self.supervisor.fault_timer.discard();
         match command {
             ControlCommand::Kill { target, signal, restart_after } => {
                 let (view, running) = self.select_running(target).await?;
-                let restart = restart_after.map(|it| it.0);
+                let restart = restart_after.map(|delay| delay.0);
                 self.end_by_command(&running, signal.signal(), restart, &view).await
             }
             ControlCommand::Stop { target } => self.stop_by_command(target).await,
@@ -125,29 +125,36 @@ impl FaultInjector {
                 Ok(lines)
             }
             ControlCommand::Pause { target, lasts } => {
-                self.pause_by_command(target, lasts.map(|it| it.0)).await
+                self.pause_by_command(target, lasts.map(|duration| duration.0)).await
             }
             ControlCommand::Resume { target } => self.resume_by_command(target).await,
             ControlCommand::Partition { cut, one_way, refuse, lasts } => {
-                self.partition(cut, *one_way, *refuse, lasts.map(|it| it.0)).await
+                self.partition(cut, *one_way, *refuse, lasts.map(|duration| duration.0)).await
             }
             ControlCommand::Link { links, effect, lasts } => {
-                self.break_links(links, effect, lasts.map(|it| it.0)).await
+                self.break_links(links, effect, lasts.map(|duration| duration.0)).await
             }
             ControlCommand::Heal { what } => self.heal(*what).await,
             ControlCommand::PowerLoss { target, restart_after } => {
                 let (view, running) = self.select_running(target).await?;
-                self.lose_power_by_command(&running, restart_after.map(|it| it.0), &view).await
+                self.lose_power_by_command(&running, restart_after.map(|delay| delay.0), &view)
+                    .await
             }
             ControlCommand::Disk { target, trouble, lasts } => {
                 let (view, running) = self.select_running(target).await?;
-                self.break_disks_by_command(running, trouble, lasts.map(|it| it.0), &view).await
+                self.break_disks_by_command(
+                    running,
+                    trouble,
+                    lasts.map(|duration| duration.0),
+                    &view,
+                )
+                .await
             }
         }
     }
 
-    /// Selects the nodes that a command means. A role such as `any` selects only among members that
-    /// qualify. A node that is named by its id need not qualify.
+    /// Resolves a command's target. A role such as `any` selects only among qualifying members. A
+    /// node specified by ID need not qualify.
     pub(super) async fn select(
         &mut self,
         target: &Target,
@@ -173,12 +180,12 @@ impl FaultInjector {
         let random_bits = rand::random();
         let chosen = target.resolve(&Choice { nodes: &nodes, leader, turn, random_bits });
         if chosen.is_empty() {
-            return Err(Failure::usage(format!("no node is `{target}` now")));
+            return Err(Failure::usage(format!("no node currently matches `{target}`")));
         }
         Ok((view, chosen))
     }
 
-    /// Returns a view with a leader. The error has the last answers of the nodes.
+    /// Waits for a view with a leader. The error lists each node's last status.
     async fn await_leader(&mut self) -> Result<View, Failure> {
         let deadline = Instant::now() + LEADER_MAX;
         let view = loop {
@@ -198,10 +205,10 @@ impl FaultInjector {
         });
         let answers = answers.collect::<Vec<_>>().join("; ");
         Err(Failure::usage(format!("there is no leader ({answers})"))
-            .hint("name the node, or wait until `chaos-ctl status` shows a leader"))
+            .hint("specify a node, or wait until `chaos-ctl status` shows a leader"))
     }
 
-    /// Selects running nodes. An error if no node of the target runs.
+    /// Selects the target's running nodes. Fails if there are none.
     async fn select_running(
         &mut self,
         target: &Target,
@@ -216,7 +223,7 @@ impl FaultInjector {
         Ok((view, running))
     }
 
-    /// Ends nodes with a signal. Without a time for the restart, they stay down.
+    /// Terminates nodes with a signal. Without a restart delay, they stay down.
     async fn end_by_command(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -230,7 +237,7 @@ impl FaultInjector {
         Ok(self.report_ended(&ended, shutdown))
     }
 
-    /// Describes nodes that a command has ended.
+    /// Describes the nodes that a command terminated.
     pub(super) fn report_ended(&mut self, ended: &[EndedNode], shutdown: Shutdown) -> Vec<String> {
         let mut lines = Vec::new();
         for node in ended {
@@ -244,12 +251,11 @@ impl FaultInjector {
                 };
                 self.supervisor.journal().record(&event);
             }
-            let late =
-                if *cause == ExitCause::Timeout { " without effect, then SIGKILL" } else { "" };
+            let late = if *cause == ExitCause::Timeout { " timed out, then SIGKILL" } else { "" };
             let signal = shutdown.signal;
             let took = HumanMicros(micros(*took));
             lines.push(format!(
-                "{id} {role}, pid {pid}, {signal}{late}; ended after {took}: {status_text}"
+                "{id} {role}, pid {pid}, {signal}{late}; exited after {took}: {status_text}"
             ));
             self.manual.stopped.insert(*id);
         }
@@ -257,7 +263,7 @@ impl FaultInjector {
         let nodes = self.supervisor.members().len();
         let down: Vec<String> = ended.iter().map(|node| node.id.to_string()).collect();
         let back = match shutdown.restart_after {
-            Some(after) => format!("starts again {} after the signal", HumanMicros(micros(after))),
+            Some(after) => format!("restarting {} after the signal", HumanMicros(micros(after))),
             None => format!("down until `chaos-ctl start {}`", down.join(" ")),
         };
         lines.push(format!("{responsive} of {nodes} nodes up; {back}"));
@@ -272,7 +278,7 @@ impl FaultInjector {
         for id in down {
             self.supervisor.keep_down(id);
             self.manual.stopped.insert(id);
-            lines.push(format!("{id} is already down, and stays down"));
+            lines.push(format!("{id} is already down, and will stay down"));
         }
         if !running.is_empty() {
             lines.extend(self.end_by_command(&running, Signal::SIGTERM, None, &view).await?);
@@ -281,7 +287,7 @@ impl FaultInjector {
     }
 
     async fn start_by_command(&mut self, target: &Target) -> Lines {
-        let (_, chosen) = self.select(target, |it, id| !it.is_running(id)).await?;
+        let (_, chosen) = self.select(target, |supervisor, id| !supervisor.is_running(id)).await?;
         let mut lines = Vec::new();
         for id in chosen {
             lines.push(match self.supervisor.cluster().pid(id) {
@@ -293,7 +299,8 @@ impl FaultInjector {
     }
 
     async fn pause_by_command(&mut self, target: &Target, lasts: Option<Duration>) -> Lines {
-        let can_pause = |it: &Supervisor, id| it.is_running(id) && !it.is_paused(id);
+        let can_pause =
+            |supervisor: &Supervisor, id| supervisor.is_running(id) && !supervisor.is_paused(id);
         let (view, chosen) = self.select(target, can_pause).await?;
         let paused = self.suspend(&chosen, &view).await?;
         if paused.is_empty() {
@@ -337,7 +344,7 @@ impl FaultInjector {
     }
 }
 
-/// How long a fault lasts, in words. `command` ends a fault without a time.
+/// Describes how long a fault lasts. Without a duration, it lasts until `command`.
 pub(super) fn until(lasts: Option<Duration>, command: &str) -> String {
     match lasts {
         Some(time) => format!("for {}", HumanMicros(micros(time))),

@@ -1,5 +1,5 @@
-//! Measures and reports the cost of a manual or random fault: how long the writes stopped. If no
-//! bench reports the pauses of its writes, the supervisor measures them with the commit index.
+//! Measures and reports the cost of a manual or random fault: the length of the write outage. If no
+//! benchmark is reporting write pauses, the supervisor infers them from the commit index.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -25,22 +25,22 @@ use crate::plan::down_max;
 
 /// How long the commit index is observed before the fault.
 const BEFORE: Duration = Duration::from_millis(100);
-/// How much longer the commit index is observed if it grows slowly.
+/// How much longer the commit index is observed if it is advancing slowly.
 const BEFORE_MORE: Duration = Duration::from_millis(400);
-/// With fewer new values of the commit index in this time, there is too little load to measure an
+/// If the commit index advances fewer times than this, the workload is too light to measure an
 /// outage.
 const STEPS_MIN: u32 = 5;
-/// The maximum time to wait for the end of an outage, in microseconds.
+/// How long to wait for an outage to end, in microseconds.
 const OUTAGE_MAX_US: u64 = 3_000_000;
-/// How often the supervisor looks for the end of an outage.
+/// How often the supervisor checks whether an outage has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Reports the times in which the commit index does not grow as pauses, until it is dropped.
+/// Reports commit index stalls as pauses, until it is dropped.
 #[derive(Debug)]
 struct CommitObserver {
-    /// How often the index has grown.
+    /// How many times the index has advanced.
     steps: Arc<AtomicU32>,
-    /// The task has only a weak reference, because an aborted task ends some time later.
+    /// The task holds only a weak reference, because aborting it is asynchronous.
     _source: Arc<PauseSource>,
     _task: JoinSet<()>,
 }
@@ -86,7 +86,7 @@ impl CommitObserver {
 /// The state just before a fault.
 #[derive(Debug)]
 pub(super) struct StateBefore {
-    /// `None` if a bench reports, or if there is too little load.
+    /// `None` if a benchmark is reporting, or the workload is too light.
     _observer: Option<CommitObserver>,
     absent: BTreeSet<NodeId>,
     at_us: u64,
@@ -95,12 +95,11 @@ pub(super) struct StateBefore {
 /// A fault whose cost is being measured.
 #[derive(Debug)]
 pub(super) struct MeasuredFault {
-    /// The command of a user who waits for the answer, and the lines of the answer so far. `None` if
-    /// nobody waits.
+    /// The pending command and its response so far. `None` if no user is waiting.
     command: Option<(PendingCommand, Vec<String>)>,
-    /// The fault in words.
+    /// A description of the fault.
     what: String,
-    /// The time in which the fault was injected.
+    /// The window in which the fault was injected.
     injection: Window,
     _before: StateBefore,
     /// Whether the event log already says that writes have stopped. A later note gives the length.
@@ -108,8 +107,8 @@ pub(super) struct MeasuredFault {
 }
 
 impl MeasuredFault {
-    /// Whether the outage has ended and the leader is known, or the outage lasts so long that the
-    /// answer must not wait for its end.
+    /// Whether to respond now: either the outage has ended and the leader is known, or it is too
+    /// long to wait for.
     fn is_due(&self, effect: WriteEffect, can_elect: bool, has_leader: bool) -> bool {
         let lasted_us = monotonic_us().saturating_sub(self.injection.from_us);
         let is_stuck = !can_elect && effect != WriteEffect::Pending && lasted_us >= EFFECT_MAX_US;
@@ -120,7 +119,7 @@ impl MeasuredFault {
 }
 
 impl FaultInjector {
-    /// Begins to receive the pauses that load generators measure.
+    /// Starts receiving pause reports from load generators.
     pub(crate) fn listen_to_benches(&mut self) {
         let path = self.supervisor.cluster().run_dir().load_socket();
         let health = self.supervisor.watch_health();
@@ -131,9 +130,9 @@ impl FaultInjector {
         }
     }
 
-    /// Executes a command of a user and answers it. If it is a fault, and other programs write
-    /// meanwhile, the answer follows later. Its last line then tells what the fault cost: `n2 killed;
-    /// writes stopped for 48 ms; n1 leads`.
+    /// Executes a manual command and responds. If it injects a fault while clients are writing, the
+    /// response is deferred, and its last line reports the cost:
+    /// `n2 killed; writes stopped for 48 ms; n1 leads`.
     pub(super) async fn execute_and_answer(
         &mut self,
         command: &ControlCommand,
@@ -160,14 +159,14 @@ impl FaultInjector {
         };
         let begun = self.list.active().last().filter(|active| before.at_us <= active.record.at_us);
         let what = begun.map(|active| active.record.what.clone());
-        match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` began"))) {
+        match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` started"))) {
             Some(fault) => fault.command = Some((pending, lines)),
             None => self.answer(pending, Answer::Done { lines }).await,
         }
     }
 
-    /// Prepares the measurement. Unless a bench reports, this observes the commit index for a moment,
-    /// so that an outage can be told from a usual pause.
+    /// Prepares the measurement. Unless a benchmark is reporting, briefly observes the commit index
+    /// to distinguish an outage from a normal pause.
     pub(super) async fn observe_writes(&mut self) -> Result<StateBefore, Failure> {
         let costs = self.supervisor.journal().costs.clone();
         let mut observer = None;
@@ -175,7 +174,7 @@ impl FaultInjector {
             let source = costs.add_source(SourceKind::CommitIndex);
             let started = CommitObserver::start(self.supervisor.poller(), source);
             self.supervisor.wait_until(BEFORE, |_| false).await?;
-            // An index that stands still or grows fast needs no further observation.
+            // Stop observing if the index is idle or advancing quickly.
             let is_clear = |_: &_| !(1..STEPS_MIN).contains(&started.steps());
             self.supervisor.wait_until(BEFORE_MORE, is_clear).await?;
             if started.steps() >= STEPS_MIN {
@@ -189,7 +188,7 @@ impl FaultInjector {
         })
     }
 
-    /// Begins to measure the cost of a random fault, if other programs write.
+    /// Starts measuring the cost of a random fault, if clients are writing.
     pub(super) fn measure_random(&mut self, before: StateBefore, kind: FaultKind) {
         let verb = match kind {
             FaultKind::Kill => "killed",
@@ -199,9 +198,9 @@ impl FaultInjector {
         self.measure(before, verb, format!("random fault {kind}"));
     }
 
-    /// Begins to measure the cost of a fault. `verb` says what happened to the nodes that went
-    /// down. If `verb` is empty or no node went down, `what` describes the fault instead. `None` if
-    /// no load was measured.
+    /// Starts measuring the cost of a fault. `verb` says what happened to the nodes that went down.
+    /// If `verb` is empty or no node went down, `what` describes the fault instead. Returns `None`
+    /// if no workload was observed.
     fn measure(
         &mut self,
         before: StateBefore,
@@ -224,12 +223,12 @@ impl FaultInjector {
         self.manual.measured.last_mut()
     }
 
-    /// When the faults whose cost is being measured must be looked at again.
+    /// When to poll the pending cost measurements next.
     pub(super) fn next_cost_poll(&self) -> Option<Instant> {
         (!self.manual.measured.is_empty()).then(|| Instant::now() + POLL_INTERVAL)
     }
 
-    /// Answers the commands whose cost is known. If the run is about to end, answers all.
+    /// Responds to the commands whose cost is known, or to all of them if the run is about to end.
     pub(super) async fn report_costs(&mut self, is_last_chance: bool) {
         let can_elect = self.can_elect();
         let has_leader = !self.supervisor.is_leaderless();
@@ -258,13 +257,13 @@ impl FaultInjector {
         }
     }
 
-    /// Whether a majority of the members runs and is not paused.
+    /// Whether a quorum is running and not paused.
     fn can_elect(&self) -> bool {
         let members = self.supervisor.members().len();
         members - down_max(members) <= self.supervisor.members_responsive().len()
     }
 
-    /// The effect and the state of the cluster after it, in words.
+    /// Describes the effect and the resulting cluster state.
     async fn describe(&self, effect: WriteEffect) -> String {
         if !effect.is_final() {
             let up = self.supervisor.members_responsive().len();
@@ -277,8 +276,8 @@ impl FaultInjector {
         }
     }
 
-    /// The node that leads now. The supervisor may not have noticed yet that a leader was replaced,
-    /// because a leader that is cut off still answers.
+    /// The current leader. The supervisor may not have noticed a leader change yet, because a
+    /// partitioned leader still responds.
     async fn current_leader(&self) -> Option<NodeId> {
         let view = self.supervisor.poller().poll().await;
         let now = view.leader().map(|(leader, status)| (leader, status.term));
@@ -288,7 +287,7 @@ impl FaultInjector {
     }
 }
 
-/// What a command does to its nodes. Empty if the nodes keep running, and `None` if the command is no
+/// What a command does to its nodes. Empty if they keep running, and `None` if the command is not a
 /// fault.
 fn verb(command: &ControlCommand) -> Option<&'static str> {
     match command {

@@ -1,4 +1,4 @@
-//! Faults of the simulated disks: slow syncs, failed syncs, full disks, and syncs that hang before a
+//! Simulated disk faults: slow fsyncs, failed fsyncs, full disks, and fsyncs that hang before a
 //! power loss.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,18 +17,18 @@ use crate::exit::Failure;
 use crate::observe::View;
 use crate::supervisor::Supervisor;
 
-/// How long the end of a disk fault waits until the nodes have noticed it.
+/// How long to wait for the nodes to notice that a disk fault was healed.
 const SETTLE_MAX: Duration = Duration::from_secs(10);
-/// In this time, a node reads its control file more than once.
+/// Long enough for a node to read its control file more than once.
 const BETWEEN_HANGS: Duration = Duration::from_millis(25);
-/// How long a power loss waits for a large sync.
+/// How long a power loss waits for a large fsync.
 const LARGE_SYNC_MAX: Duration = Duration::from_secs(1);
-/// In this time, a node can repeat a failed sync, and acknowledge its writes.
+/// Long enough for a node to retry a failed fsync, and acknowledge its writes.
 const AFTER_FAILED_SYNC: Duration = Duration::from_millis(500);
-/// How long a scenario waits until a node needs space on its full disk.
+/// How long a scenario waits for a node to need space on its full disk.
 const NEEDS_SPACE_MAX: Duration = Duration::from_secs(30);
 
-/// A fault of some disks.
+/// A fault on one or more disks.
 #[derive(Clone, Debug)]
 pub(super) struct DiskFaults {
     effect: DiskEffect,
@@ -40,21 +40,21 @@ pub(super) struct DiskFaults {
     unneeded: Option<UnneededSpace>,
 }
 
-/// A full disk that has refused nothing yet.
+/// A full disk that has not rejected a write yet.
 #[derive(Clone, Copy, Debug)]
 struct UnneededSpace {
-    /// How long the disk stays full after it has refused a write.
+    /// How long the disk stays full after the first rejected write.
     lasts: Duration,
-    /// When the fault ends without an effect.
+    /// When the fault expires if it has had no effect.
     deadline: Instant,
 }
 
-/// Counts how often a fault took effect on a disk. The counter of the node begins at 0 again when the
-/// node is restarted.
+/// Counts how often a fault took effect on a disk, across the counter resets caused by node
+/// restarts.
 #[derive(Clone, Copy, Debug, Default)]
 struct EffectCount {
     total: u64,
-    /// The last known counter of the node.
+    /// The last value read from the node's counter.
     counter: u64,
 }
 
@@ -87,13 +87,13 @@ impl DiskFaults {
         };
         record.count(what, self.effects.values().map(|count| count.total).sum());
         if self.effect == DiskEffect::Full && record.evidence.is_empty() {
-            let why = "no node needed more space: a log first uses the files that it has already";
+            let why = "no node needed more space: the WAL fills its existing segments first";
             why.clone_into(&mut record.reason);
         }
     }
 }
 
-/// How often a disk with this fault disturbed its node.
+/// How many operations this fault has affected.
 fn counter(effect: &DiskEffect, ledger: &Ledger) -> u64 {
     match effect {
         DiskEffect::SlowFsync(_) => ledger.syncs_slowed,
@@ -105,10 +105,10 @@ fn counter(effect: &DiskEffect, ledger: &Ledger) -> u64 {
 impl FaultInjector {
     fn disks(&mut self) -> &mut SimulatedDisks {
         let disks = self.capabilities.disks.as_mut();
-        disks.expect("without simulated disks, their faults are refused")
+        disks.expect("disk faults are rejected without simulated disks")
     }
 
-    /// The counters of these disks, as far as the nodes have written them.
+    /// The disk counters of those nodes that have published them.
     pub(crate) fn ledgers(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Ledger> {
         let disks = self.capabilities.disks.iter();
         disks
@@ -116,7 +116,7 @@ impl FaultInjector {
             .collect()
     }
 
-    /// Begins a disk fault that was drawn.
+    /// Injects a drawn disk fault.
     pub(super) fn begin_disks(
         &mut self,
         record: &mut FaultRecord,
@@ -130,7 +130,7 @@ impl FaultInjector {
             record.set_length(time);
         }
         if is_full {
-            record.length.push_str(" from the first refused write");
+            record.length.push_str(" from the first rejected write");
         }
         self.announce(record);
         let mut faults = self.break_disks(&record.nodes, effect, time)?;
@@ -139,9 +139,9 @@ impl FaultInjector {
         Ok(Undo::Disks(faults))
     }
 
-    /// Updates the end of a full disk in a scenario. A node first uses the space that its log has
-    /// reserved, so a disk that is full for a moment may have no effect. The time of the fault
-    /// therefore begins when the disk refuses something.
+    /// Updates the deadline of a scenario's disk-full fault. A node first uses its preallocated WAL
+    /// space, so a briefly full disk may have no effect. The duration therefore counts from the
+    /// first rejected write.
     pub(super) fn await_need_for_space(&mut self, place: usize) {
         let ledgers = self.ledgers(&self.list.active()[place].record.nodes);
         let ActiveFault { ends, undo, .. } = &mut self.list.active_mut()[place];
@@ -156,8 +156,7 @@ impl FaultInjector {
         }
     }
 
-    /// Begins a fault of some disks. A node that exits because of a failed sync is started again
-    /// after the downtime.
+    /// Injects a disk fault. A node that exits on a failed fsync is restarted after `downtime`.
     pub(super) fn break_disks(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -186,7 +185,7 @@ impl FaultInjector {
         Ok(DiskFaults { effect, effects, generations, unneeded: None })
     }
 
-    /// Changes the control files of some disks, and returns their new generations.
+    /// Updates the nodes' disk control files, and returns their new generations.
     fn control_disks(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -196,7 +195,7 @@ impl FaultInjector {
         nodes.iter().map(|id| Ok((*id, disks.change_control(*id, &change)?))).collect()
     }
 
-    /// The nodes whose disks have the fault.
+    /// The nodes whose disks have picked up the fault.
     pub(super) fn reached(&self, faults: &DiskFaults) -> BTreeSet<NodeId> {
         let now = self.ledgers(&faults.generations.keys().copied().collect());
         let has = |(id, generation): &(&NodeId, &u64)| {
@@ -212,20 +211,20 @@ impl FaultInjector {
         faults.count(record);
     }
 
-    /// Ends a disk fault. Waits until the nodes have noticed that their disks work again, and until
-    /// the nodes that a failed sync ends have exited. So the counters are complete, and the exits
-    /// belong to this fault.
+    /// Heals a disk fault. Waits until each node has either noticed that its disk works again or
+    /// exited on a failed fsync. This ensures that the counters are complete, and that the exits
+    /// are attributed to this fault.
     pub(super) async fn end_disks(
         &mut self,
         record: &mut FaultRecord,
         faults: &DiskFaults,
     ) -> Result<(), Failure> {
-        // Below a launcher, a power loss follows the failed sync. Otherwise a node that ignores the
-        // error would keep its data in the page cache, and a node that rightly refuses further
+        // Under a launcher, a power loss follows the failed fsync. Otherwise a node that ignores
+        // the error would keep its data in the page cache, and a node that correctly rejects later
         // writes would never serve again.
         let loses_power = faults.effect == DiskEffect::IoError && self.capabilities.is_intercepted;
-        // Faults with an even number cut the power at once. The others first let the nodes repeat
-        // their syncs.
+        // Even-numbered faults cut the power immediately. The others first let the nodes retry the
+        // fsync.
         let is_abrupt = loses_power && record.number.unwrap_or(0).is_multiple_of(2);
         if is_abrupt {
             self.cut_power_briefly(&record.nodes).await?;
@@ -237,12 +236,12 @@ impl FaultInjector {
             DiskEffect::IoError => control.sync_error = false,
         })?;
         let disks = self.capabilities.disks.as_ref();
-        let is_settled = |it: &Supervisor| {
+        let is_settled = |supervisor: &Supervisor| {
             generations.iter().all(|(&id, &generation)| {
-                let Some(pid) = it.cluster().pid(id) else { return true };
+                let Some(pid) = supervisor.cluster().pid(id) else { return true };
                 let Some(disks) = disks else { return true };
-                // A suspended node can notice nothing.
-                it.is_seen_paused(id) || disks.is_settled(id, pid, generation)
+                // A paused node cannot notice the change.
+                supervisor.is_seen_paused(id) || disks.is_settled(id, pid, generation)
             })
         };
         self.supervisor.wait_until(SETTLE_MAX, is_settled).await?;
@@ -250,12 +249,14 @@ impl FaultInjector {
 
         if loses_power {
             if !is_abrupt {
-                let are_down = |it: &Supervisor| !record.nodes.iter().any(|id| it.is_running(*id));
+                let are_down = |supervisor: &Supervisor| {
+                    !record.nodes.iter().any(|id| supervisor.is_running(*id))
+                };
                 self.supervisor.wait_until(AFTER_FAILED_SYNC, are_down).await?;
                 self.cut_power_briefly(&record.nodes).await?;
             }
-            record.doubt = record.evidence.is_empty().then(|| "no sync has failed".to_owned());
-            record.what.push_str(", and a power loss follows");
+            record.doubt = record.evidence.is_empty().then(|| "no fsync failed".to_owned());
+            record.what.push_str(", followed by a power loss");
             self.drop_unsynced(record, None)?;
         }
         if faults.effect == DiskEffect::IoError {
@@ -266,21 +267,22 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Kills nodes. They start again when the supervisor next runs.
+    /// Kills nodes. They restart on the supervisor's next turn.
     async fn cut_power_briefly(&mut self, nodes: &BTreeSet<NodeId>) -> Result<(), Failure> {
         let view = self.supervisor.observe().await;
         self.cut_power(nodes, Some(Duration::ZERO), &view).await.map(drop)
     }
 
-    /// Waits a moment for a sync with more blocks than usual, and lets it hang. Such a sync splits a page of a
-    /// tree, or has a record that crosses a block, so a torn write does the most harm there.
+    /// Waits briefly for an fsync with more blocks than usual, and makes it hang. Such an fsync
+    /// covers a tree page split or a record that spans blocks, where a torn write does the most
+    /// harm.
     pub(super) async fn hang_large_sync(
         &mut self,
         nodes: &BTreeSet<NodeId>,
     ) -> Result<(), Failure> {
-        let generations = self.control_disks(nodes, |it| {
-            it.sync_hangs = true;
-            it.only_large = true;
+        let generations = self.control_disks(nodes, |control| {
+            control.sync_hangs = true;
+            control.only_large = true;
         })?;
         let disks = self.capabilities.disks.as_ref();
         let holds = |(id, generation): (&NodeId, &u64)| {
@@ -290,12 +292,12 @@ impl FaultInjector {
         self.control_disks(nodes, |control| control.only_large = false).map(drop)
     }
 
-    /// Makes syncs hang until there is unsynced data. Without this, a power loss would often drop
-    /// nothing, because a single write is synced a moment later.
+    /// Makes fsyncs hang until there is unsynced data. Otherwise a power loss would often drop
+    /// nothing, because each write is synced almost immediately.
     ///
-    /// A sync can hang although its data has reached the disk early, and then the node writes nothing
-    /// more. If no disk has unsynced data, the syncs therefore continue for a moment and hang again,
-    /// until the `time_limit` is over. Returns whether a hanging sync holds data back.
+    /// An fsync can hang even though its data reached the disk early, and the node then stops
+    /// writing. If no disk has unsynced data, fsyncs are therefore released briefly and blocked
+    /// again, until `timeout` expires. Returns whether a hung fsync is holding data back.
     pub(super) async fn hang_syncs(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -318,18 +320,18 @@ impl FaultInjector {
         }
     }
 
-    /// Ends the hanging of syncs.
+    /// Releases hung fsyncs.
     pub(super) fn resume_syncs(&mut self, nodes: &BTreeSet<NodeId>) -> Result<(), Failure> {
         self.control_disks(nodes, |control| control.sync_hangs = false).map(drop)
     }
 }
 
-/// Describes a fault of the disks of `who`.
+/// Describes a disk fault on `who`.
 pub(super) fn describe(effect: &DiskEffect, who: &str) -> String {
     match effect {
-        DiskEffect::SlowFsync(time) => format!("each sync of {who} takes {time} longer"),
+        DiskEffect::SlowFsync(time) => format!("each fsync on {who} takes {time} longer"),
         DiskEffect::Full => format!("the disk of {who} is full"),
-        DiskEffect::IoError => format!("the next sync of {who} fails"),
+        DiskEffect::IoError => format!("the next fsync on {who} fails"),
     }
 }
 
@@ -339,8 +341,7 @@ mod tests {
 
     use super::*;
 
-    /// Another fault may kill the node while its disk is full. The counter of the new process begins
-    /// at 0.
+    /// Another fault may kill the node while its disk is full, which resets its counter.
     #[test]
     fn effects_before_a_restart_count() {
         let mut count = EffectCount { total: 0, counter: 7 };

@@ -1,7 +1,7 @@
-//! Lets a fault last until the other nodes have gone on without its nodes.
+//! Extends a fault until the unaffected nodes have made progress.
 //!
-//! The times in the scenarios suit `raft-server`. Another system may need much longer to replace a
-//! leader, and a fault that ends before that shows nothing.
+//! Scenario durations are tuned for `raft-server`. Another system may take much longer to fail
+//! over, and a fault that is healed before then proves nothing.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -20,13 +20,13 @@ const PLANNED_MIN: Duration = Duration::from_millis(500);
 /// The number of writes that the other nodes must acknowledge under their own leader.
 const WRITES_MIN: u64 = 40;
 
-/// The time between two looks at the cluster.
+/// The polling interval.
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// The effect that a fault waits for.
 #[derive(Debug)]
 pub(super) struct AwaitedEffect {
-    /// The nodes that the fault takes away.
+    /// The nodes that the fault makes unavailable.
     absent: BTreeSet<NodeId>,
     /// The number of writes when one of the other nodes was first seen as leader.
     writes_before: Option<u64>,
@@ -35,12 +35,12 @@ pub(super) struct AwaitedEffect {
 }
 
 impl FaultInjector {
-    /// The effect that a fault of these nodes must have. `None` if it lasts only as planned.
+    /// The effect that a fault on these nodes must have. `None` if the fault is never extended.
     pub(super) fn effect_of(&self, draw: &Draw, nodes: &BTreeSet<NodeId>) -> Option<AwaitedEffect> {
         let absent = match &draw.fault {
             Fault::Kill(_) | Fault::Pause(_) => nodes.clone(),
-            Fault::Partition(it) if matches!(it.shape[..], [Shape::Isolate | Shape::Halves]) => {
-                self.cut_off(it, nodes, draw.random_bits)
+            Fault::Partition(cut) if matches!(cut.shape[..], [Shape::Isolate | Shape::Halves]) => {
+                self.cut_off(cut, nodes, draw.random_bits)
             }
             Fault::PowerLoss(_)
             | Fault::Restart(_)
@@ -71,8 +71,8 @@ impl FaultInjector {
         })
     }
 
-    /// Whether an active fault must go on, because it has not had its effect. If the effect does not
-    /// come, the fault proves nothing, and its record says why.
+    /// Whether an active fault must continue because it has not had its effect yet. If it never
+    /// does, the fault proves nothing, and its record says why.
     pub(super) async fn lacks_effect(&mut self, place: usize, now: Instant) -> bool {
         let active = &mut self.list.active_mut()[place];
         let Some(effect) = &mut active.effect else { return false };

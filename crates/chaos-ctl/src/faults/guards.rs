@@ -1,4 +1,4 @@
-//! Selects the nodes of a fault, and keeps faults from taking away the majority.
+//! Selects a fault's target nodes, and guards against quorum loss.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use crate::NodeId;
 use crate::plan::{Choice, Draw, Fault, MaxDown, Target, down_max};
 
 impl FaultInjector {
-    /// The nodes that a fault hits now. Empty if no node is possible.
+    /// The nodes that a fault would hit now. Empty if no node is eligible.
     pub(crate) fn victims(&self, draw: &Draw, leader: Option<NodeId>) -> BTreeSet<NodeId> {
         // A drawn fault has only one target left, so `pick` ignores its random number.
         let Some(target) = draw.fault.target().map(|selector| selector.pick(0)) else {
@@ -36,13 +36,13 @@ impl FaultInjector {
         victims
     }
 
-    /// Members that are down, suspended or cut off.
+    /// Members that are down, paused or partitioned.
     fn missing(&self) -> BTreeSet<NodeId> {
         let cut_off = self.list.active().iter().flat_map(|active| &active.missing_members);
         self.supervisor.absent().into_iter().chain(cut_off.copied()).collect()
     }
 
-    /// Whether a fault on these nodes may begin now.
+    /// Whether a fault on these nodes may start now.
     pub(crate) fn is_allowed(
         &self,
         fault: &Fault,
@@ -60,8 +60,8 @@ impl FaultInjector {
         }
         let mut missing = self.missing();
         match fault {
-            // During a partition into halves, a ring or a bridge, there is a majority only if no
-            // other member is missing. A membership change needs a majority and time.
+            // A halves, ring or bridge partition leaves a quorum only if all members are available.
+            // A membership change needs a quorum, and takes time.
             Fault::Partition(_) | Fault::Membership(_) => return missing.is_empty(),
             _ if fault.takes_down() => missing.extend(victims),
             _ => (),

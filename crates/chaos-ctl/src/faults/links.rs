@@ -1,4 +1,4 @@
-//! Faults of the links between nodes: partitions, and links that are slow, lossy, narrow or cut.
+//! Network faults: partitions, and slow, lossy, throttled or cut links.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::num::NonZeroU64;
@@ -17,16 +17,16 @@ use crate::exit::Failure;
 use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Mode, Partition, down_max};
 
-/// The faults of links that begin and end together.
+/// Link faults that are injected and healed together.
 #[derive(Debug, Default)]
 pub(super) struct LinkFaults {
     /// The current fault of each link.
     shapes: BTreeMap<Link, Shape>,
-    /// Later changes of the faults, in the order of their times.
+    /// Scheduled changes, in chronological order.
     steps: VecDeque<(Instant, Link, Shape)>,
-    /// The links that hold back single connections.
+    /// The links that hold back individual connections.
     holds: BTreeMap<Link, Hold>,
-    /// The counters of each link before the fault, with the position of its net.
+    /// The counters before the fault, keyed by net index and link.
     before: BTreeMap<(usize, Link), Counters>,
 }
 
@@ -35,7 +35,7 @@ impl FaultInjector {
         self.supervisor.members().into_iter().map(|id| id.0).collect()
     }
 
-    /// Begins a partition that was drawn.
+    /// Injects a drawn partition.
     pub(super) async fn begin_partition(
         &mut self,
         record: &mut FaultRecord,
@@ -56,7 +56,7 @@ impl FaultInjector {
         self.shape_links(links.into_iter().map(|link| (link, cut)).collect()).await
     }
 
-    /// Begins a `link` fault that was drawn.
+    /// Injects a drawn `link` fault.
     pub(super) async fn begin_links(
         &mut self,
         record: &mut FaultRecord,
@@ -86,7 +86,7 @@ impl FaultInjector {
         self.begin_link_faults(faults).await
     }
 
-    /// Begins to cut and heal the links of one node.
+    /// Starts cutting and healing one node's links.
     pub(super) async fn begin_swizzle(
         &mut self,
         record: &mut FaultRecord,
@@ -94,13 +94,13 @@ impl FaultInjector {
         random_bits: u64,
     ) -> Result<Undo, Failure> {
         let steps = swizzle(&self.member_numbers(), random_bits, time);
-        "links cut and repaired one by one".clone_into(&mut record.what);
+        "links cut and healed one by one".clone_into(&mut record.what);
         record.set_length(time);
         self.announce(record);
         self.begin_link_faults(LinkFaults { steps, ..LinkFaults::default() }).await
     }
 
-    /// Gives links these shapes.
+    /// Applies traffic shaping to links.
     pub(super) async fn shape_links(
         &mut self,
         shapes: BTreeMap<Link, Shape>,
@@ -115,15 +115,15 @@ impl FaultInjector {
             touched.extend(touched.clone().into_iter().map(reverse));
         }
         for (place, net) in self.capabilities.nets.iter().enumerate() {
-            faults
-                .before
-                .extend(touched.iter().filter_map(|it| Some(((place, *it), net.counters(*it)?))));
+            faults.before.extend(
+                touched.iter().filter_map(|link| Some(((place, *link), net.counters(*link)?))),
+            );
         }
         self.apply_links(Some(&faults)).await?;
         Ok(Undo::Links(faults))
     }
 
-    /// Members that cannot be part of a majority during a partition.
+    /// Members that cannot be part of a quorum during a partition.
     pub(super) fn cut_off(
         &self,
         partition: &Partition,
@@ -136,8 +136,7 @@ impl FaultInjector {
                     partition::halves(&self.member_numbers(), Place::Anywhere, random_bits);
                 few.into_iter().map(NodeId).collect()
             }
-            // The members that are cut off are not known exactly. Assume that the largest tolerable
-            // minority is.
+            // The exact set is unknown, so assume that the largest tolerable minority is cut off.
             Some(plan::Shape::Ring | plan::Shape::Bridge) => {
                 let members = self.supervisor.members();
                 let count = down_max(members.len());
@@ -147,13 +146,13 @@ impl FaultInjector {
         }
     }
 
-    /// Delays all messages from now on. This is no fault, and does not end.
+    /// Permanently delays all messages. This does not count as a fault.
     pub(crate) async fn delay_links(&mut self, delay: Duration) -> Result<(), Failure> {
         self.capabilities.delay = delay;
         self.apply_links(None).await
     }
 
-    /// Sets the fault of every link. It combines all active faults and the `new` fault.
+    /// Reshapes every link by merging all active faults with `new`.
     async fn apply_links(&mut self, new: Option<&LinkFaults>) -> Result<(), Failure> {
         let active = self.list.active().iter().filter_map(|active| match &active.undo {
             Undo::Links(links) => Some(links),
@@ -165,16 +164,18 @@ impl FaultInjector {
             let merged = shapes.entry(*link).or_default();
             *merged = merge(*merged, *shape);
         }
-        let delayed = |it: Shape| Shape { delay: it.delay + self.capabilities.delay, ..it };
+        let delayed =
+            |shape: Shape| Shape { delay: shape.delay + self.capabilities.delay, ..shape };
         let wanted = |link| delayed(shapes.get(&link).copied().unwrap_or_default());
         self.supervisor.note_cuts(|from, to| wanted(Link::new(from, to)).cut != Cut::None);
 
         // A node with its own proxies sends only over the connections that it has dialled.
         let is_one_way = !self.capabilities.is_intercepted;
-        let shape =
-            |it| if is_one_way { wanted(it) } else { two_way(wanted(it), wanted(reverse(it))) };
+        let shape = |link| {
+            if is_one_way { wanted(link) } else { two_way(wanted(link), wanted(reverse(link))) }
+        };
         for net in &self.capabilities.nets {
-            net.hold(|link| faults.iter().find_map(|it| it.holds.get(&link)).copied());
+            net.hold(|link| faults.iter().find_map(|fault| fault.holds.get(&link)).copied());
             let current = |link| net.status(link).map(|status| status.shape);
             let all = net.names().into_iter().map(|link| (link, shape(link)));
             let changed: Vec<(Link, Shape)> =
@@ -184,7 +185,7 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Applies the changes of links that are due, such as the next cut of a swizzle.
+    /// Applies the link changes that are due, such as the next cut of a swizzle.
     pub(super) async fn take_steps(&mut self, now: Instant) -> Result<(), Failure> {
         let mut changed = false;
         for active in self.list.active_mut() {
@@ -197,13 +198,13 @@ impl FaultInjector {
         if changed { self.apply_links(None).await } else { Ok(()) }
     }
 
-    /// Counts the evidence that faults of links took effect.
+    /// Counts the evidence that link faults took effect.
     pub(super) fn measure_links(&self, record: &mut FaultRecord, links: &LinkFaults) {
         for ((place, link), before) in &links.before {
             let Some(now) = self.capabilities.nets[*place].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
-                // A proxy counts a refusal when it dials its own port. That is no evidence below a
-                // launcher, because the nodes may never use the link.
+                // A proxy counts a refusal when it dials its own port. Under a launcher, that is
+                // not evidence, because the nodes may never use the link.
                 let counts = *counter != "refusals_seen" || !self.capabilities.is_intercepted;
                 if counts && let Some(words) = evidence(counter) {
                     record.count(words, now.saturating_sub(*then));
@@ -212,7 +213,7 @@ impl FaultInjector {
         }
     }
 
-    /// Ends faults of links. They are no longer active.
+    /// Heals link faults, which must already have been removed from the active list.
     pub(super) async fn end_links(
         &mut self,
         record: &mut FaultRecord,
@@ -223,7 +224,7 @@ impl FaultInjector {
     }
 }
 
-/// Translates a counter of a link into words. `None` if the counter is no evidence of a fault.
+/// The evidence name for a link counter. `None` if the counter is not evidence of a fault.
 fn evidence(counter: &str) -> Option<&'static str> {
     Some(match counter {
         "bytes_held_total" => "bytes held back",
@@ -239,8 +240,8 @@ fn evidence(counter: &str) -> Option<&'static str> {
     })
 }
 
-/// The links that a partition cuts, and a description. `victim` is the node of shapes that concern a
-/// single node.
+/// The links that a partition cuts, and a description. `victim` applies to shapes that single out
+/// one node.
 pub(super) fn links_cut_by(
     shape: plan::Shape,
     nodes: &BTreeSet<u64>,
@@ -281,8 +282,8 @@ fn reverse(link: Link) -> Link {
     Link::new(link.to, link.from)
 }
 
-/// The shape of a link whose connections carry messages in both directions. `towards` is the fault of
-/// the messages from the node that dials, and `back` the fault of the messages to it.
+/// The shape of a link with bidirectional connections. `towards` applies to messages from the
+/// dialling node, and `back` to messages to it.
 fn two_way(towards: Shape, back: Shape) -> Shape {
     match (towards.cut, back.cut) {
         (Cut::Hang, Cut::None) => towards.only(Side::Towards),
@@ -335,8 +336,8 @@ pub(super) fn in_words(links: &Links) -> String {
         links.loss.map(|loss| format!("losing {loss}")),
         links.rate.map(|rate| format!("limited to {rate}/s")),
         links.reset.map(|reset| format!("reset with a probability of {reset} per second")),
-        links.stall.map(|stall| format!("stalled for {stall} at times")),
-        links.hold.map(|hold| format!("holding back single connections by {hold}")),
+        links.stall.map(|stall| format!("stalled intermittently for {stall}")),
+        links.hold.map(|hold| format!("holding back individual connections for {hold}")),
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
@@ -363,14 +364,14 @@ fn chosen_links(
     }
 }
 
-/// Cuts the links of a node in turn in the first half of the time, and heals them in another order
-/// in the second half.
+/// Cuts a node's links one by one during the first half of `time`, and heals them in a different
+/// order during the second.
 fn swizzle(
     nodes: &BTreeSet<u64>,
     random_bits: u64,
     time: Duration,
 ) -> VecDeque<(Instant, Link, Shape)> {
-    // Only one node loses links, so the others keep a majority.
+    // Only one node loses links, so the others keep a quorum.
     let count = u64::try_from(nodes.len()).unwrap_or(1).max(1);
     let place = usize::try_from(random_bits % count).unwrap_or_default();
     let Some(victim) = nodes.iter().nth(place) else { return VecDeque::new() };

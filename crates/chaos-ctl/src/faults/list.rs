@@ -1,4 +1,4 @@
-//! The active faults of a run, and the records of the scenario's faults that have ended.
+//! A run's active faults, and the records of finished scenario faults.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,14 @@ use crate::NodeId;
 
 /// The faults of a run.
 ///
-/// Invariant: each fault of a scenario has exactly one record here, first in `active` and then in
+/// Invariant: each scenario fault has exactly one record here, first in `active` and then in
 /// `finished`, because the verdict must count each fault once. Manual and random faults are only in
 /// `active`, and leave no record.
 #[derive(Debug, Default)]
 pub(super) struct FaultList {
-    /// In the order in which the faults began.
+    /// In injection order.
     active: Vec<ActiveFault>,
-    /// In the order in which the faults ended.
+    /// In completion order.
     finished: Vec<FaultRecord>,
 }
 
@@ -24,7 +24,7 @@ impl FaultList {
         &self.active
     }
 
-    /// Whether a fault is active that leaves its nodes running.
+    /// Whether any active fault leaves its nodes running.
     pub(super) fn has_other_fault(&self) -> bool {
         self.active.iter().any(|fault| !matches!(fault.undo, Undo::Kill | Undo::Pause))
     }
@@ -41,24 +41,24 @@ impl FaultList {
         self.active.push(fault);
     }
 
-    /// Keeps the record of a scenario's fault that has ended or was skipped.
+    /// Keeps the record of a finished or skipped scenario fault.
     pub(super) fn add_finished(&mut self, record: FaultRecord) {
         self.finished.push(record);
     }
 
-    /// Takes an active fault out, to end it. For a fault of a scenario, the caller must pass the
-    /// record to [`Self::add_finished`] afterwards.
+    /// Removes an active fault so that it can be healed. For a scenario fault, the caller must then
+    /// pass the record to [`Self::add_finished`].
     pub(super) fn remove(&mut self, place: usize) -> ActiveFault {
         self.active.remove(place)
     }
 
-    /// Like [`Self::remove`], for the fault that began last.
+    /// Like [`Self::remove`], for the most recent fault.
     pub(super) fn pop(&mut self) -> Option<ActiveFault> {
         self.active.pop()
     }
 
-    /// Takes resumed nodes out of the manual and random pauses, so that the planned end of such a
-    /// pause does not affect them. A pause without nodes is dropped.
+    /// Removes resumed nodes from manual and random pauses, so that they are unaffected when those
+    /// expire. A pause with no nodes left is dropped.
     pub(super) fn forget_pauses_of(&mut self, resumed: &BTreeSet<NodeId>) {
         self.active.retain_mut(|active| {
             if active.of_scenario || !matches!(active.undo, Undo::Pause) {
@@ -73,19 +73,19 @@ impl FaultList {
         self.active.iter().filter(|active| active.of_scenario)
     }
 
-    /// Whether a fault with a higher number has begun or was skipped.
+    /// Whether a higher-numbered fault was injected or skipped.
     pub(super) fn has_fault_after(&self, record: &FaultRecord) -> bool {
-        let mut all = self.finished.iter().chain(self.active.iter().map(|it| &it.record));
+        let mut all = self.finished.iter().chain(self.active.iter().map(|fault| &fault.record));
         all.any(|other| record.number < other.number)
     }
 
-    /// The records of the scenario's faults, those of active faults last.
+    /// The records of all scenario faults, active ones last.
     pub(super) fn records_mut(&mut self) -> impl Iterator<Item = &mut FaultRecord> {
         let active = self.active.iter_mut().filter(|active| active.of_scenario);
         self.finished.iter_mut().chain(active.map(|active| &mut active.record))
     }
 
-    /// Takes the records of the finished faults, in the order in which the faults began.
+    /// Takes the records of the finished faults, in injection order.
     pub(super) fn take_finished(&mut self) -> Vec<FaultRecord> {
         let mut records = std::mem::take(&mut self.finished);
         records.sort_by_key(|record| record.number);

@@ -1,4 +1,4 @@
-//! Finds out which faults this machine cannot inject, before a run or a search is planned.
+//! Detects which faults this machine cannot inject, before a run or a search is planned.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -32,7 +32,7 @@ impl MachineLimits {
         Ok(Self { clocks, ..Self::default() })
     }
 
-    /// The limits for all systems whose nodes run below a launcher.
+    /// The limits for all systems whose nodes run under a launcher.
     pub(crate) fn of_launcher(dir: &Path) -> Result<Self, Failure> {
         let program = own_program()?;
         let dir = std::path::absolute(dir).map_err(anyhow::Error::from)?;
@@ -47,7 +47,7 @@ impl MachineLimits {
         match fault.needs() {
             Requirement::Net => self.links.as_deref(),
             Requirement::Disk if matches!(fault, Fault::SlowDisk(_)) => self.syncs.as_deref(),
-            // Below a launcher, a disk error ends with a power loss.
+            // Under a launcher, a disk error is followed by a power loss.
             Requirement::Disk => self.power_losses.as_deref(),
             Requirement::Clock => self.clocks.as_deref(),
             Requirement::Log | Requirement::None => None,

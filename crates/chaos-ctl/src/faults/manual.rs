@@ -1,4 +1,4 @@
-//! Translates the commands of users into faults of links and disks.
+//! Translates manual commands into link and disk faults.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -24,33 +24,32 @@ use crate::observe::View;
 use crate::plan::{self, Links, LinksOf, Target};
 use crate::supervisor::{Shutdown, Supervisor};
 
-/// How long to wait for evidence of a new fault before the command is answered.
+/// How long to collect evidence of a new fault before responding.
 const EVIDENCE_MAX: Duration = Duration::from_millis(300);
-/// How long a node may take to read the new faults of its disk.
+/// How long a node may take to pick up new disk faults.
 const READ_MAX: Duration = Duration::from_secs(2);
-/// The time after which a node with a disk error is started again, unless the command contains
-/// another time.
+/// The default restart delay after a disk error.
 const AFTER_ERROR: Duration = Duration::from_secs(1);
 
 impl FaultInjector {
-    /// Numbers manual faults so that they differ from the faults of a scenario. The disks belong to
-    /// the scenario alone.
+    /// Numbers manual faults separately from scenario faults. The scenario keeps exclusive control
+    /// of the disks.
     pub(crate) fn share_with_scenario(&mut self) {
         self.manual.numbers = ManualNumbers::in_scenario();
         self.supervisor.journal().number_faults(ManualNumbers::shown_in_scenario);
     }
 
-    /// Refuses a command that needs proxies or simulated disks if the cluster has none.
+    /// Rejects a command that requires proxies or simulated disks if the cluster has none.
     pub(super) fn expect_capabilities(&self, command: &ControlCommand) -> Result<(), Failure> {
         let Capabilities { nets, disks, .. } = &self.capabilities;
         let missing = match command {
             ControlCommand::Partition { .. } | ControlCommand::Link { .. } if nets.is_empty() => {
-                "proxies on its links"
+                "link proxies"
             }
             ControlCommand::PowerLoss { .. } | ControlCommand::Disk { .. }
                 if disks.is_none() || self.manual.numbers.is_in_scenario() =>
             {
-                "simulated disks that take commands"
+                "simulated disks that accept commands"
             }
             _ => return Ok(()),
         };
@@ -78,7 +77,7 @@ impl FaultInjector {
         let has_groups = cut.contains('/');
         if one_way.is_some() && (has_groups || whole.is_some()) {
             let what = whole.map_or("groups", |(what, _)| what);
-            return Err(Failure::usage(format!("--one-way needs a single node, not {what}")));
+            return Err(Failure::usage(format!("--one-way requires a single node, not {what}")));
         }
         let (links, words) = if has_groups {
             let groups = partition::groups(&cut.replace('n', ""), &nodes)
@@ -107,7 +106,9 @@ impl FaultInjector {
         };
         if links.is_empty() {
             let count = nodes.len();
-            return Err(Failure::usage(format!("`{cut}` cuts no link between the {count} nodes")));
+            return Err(Failure::usage(format!(
+                "`{cut}` does not cut any link between the {count} nodes"
+            )));
         }
         let (shape, how) =
             if refuse { (Shape::refuse(), ", connections refused") } else { (Shape::hang(), "") };
@@ -157,11 +158,11 @@ impl FaultInjector {
         let shapes: BTreeMap<Link, Shape> = links.into_iter().map(|link| (link, shape)).collect();
         let undo = self.shape_links(shapes).await?;
         let reach =
-            format!("this concerns {}, each from one node to another", counted(count, "link"));
+            format!("this affects {}, counting each direction separately", counted(count, "link"));
         self.activate(record, undo, lasts, reach).await
     }
 
-    /// Begins the record of a manual fault.
+    /// Creates the record for a manual fault.
     fn begin_record(
         &mut self,
         kind: FaultKind,
@@ -177,7 +178,7 @@ impl FaultInjector {
         record
     }
 
-    /// Keeps a manual fault active. The answer contains the evidence so far that it took effect.
+    /// Marks a manual fault as active. The response contains the evidence collected so far.
     async fn activate(
         &mut self,
         record: FaultRecord,
@@ -216,7 +217,8 @@ impl FaultInjector {
         for (id, disk) in self.ledgers(nodes) {
             let bytes = grouped(disk.unsynced_bytes);
             let names = disk.unsynced_names;
-            let text = format!("{id} lost its unsynced data: {bytes} bytes, {names} names");
+            let text =
+                format!("{id} lost its unsynced data: {bytes} bytes, {names} directory entries");
             self.supervisor.journal().record(&Event::note(text.clone()));
             lines.push(text);
         }
@@ -230,7 +232,7 @@ impl FaultInjector {
         lasts: Option<Duration>,
         view: &View,
     ) -> Lines {
-        // After a disk error, the node exits and is started again. Then no further sync fails.
+        // After a disk error, the node exits and is restarted. Later fsyncs succeed.
         let downtime = lasts.unwrap_or(AFTER_ERROR);
         let (kind, lasts) = match effect {
             DiskEffect::SlowFsync(_) => (FaultKind::SlowDisk, lasts),
@@ -248,16 +250,16 @@ impl FaultInjector {
         let reached = self.reached(&faults);
         let late: BTreeSet<NodeId> = all.difference(&reached).copied().collect();
         let reach = match (reached.is_empty(), late.is_empty()) {
-            (_, true) => format!("in force on {}", names(&reached)),
-            (true, false) => format!("not yet in force on {}", names(&late)),
+            (_, true) => format!("active on {}", names(&reached)),
+            (true, false) => format!("not yet active on {}", names(&late)),
             (false, false) => {
-                format!("in force on {}, not yet on {}", names(&reached), names(&late))
+                format!("active on {}, not yet on {}", names(&reached), names(&late))
             }
         };
         self.activate(record, Undo::Disks(faults), lasts, reach).await
     }
 
-    /// Ends manual faults.
+    /// Heals manual faults.
     pub(super) async fn heal(&mut self, what: Scope) -> Lines {
         let mut lines = Vec::new();
         let ends = |active: &ActiveFault| {
@@ -275,20 +277,20 @@ impl FaultInjector {
             }
         }
         if lines.is_empty() {
-            lines.push("there are no faults to end".to_owned());
+            lines.push("there are no faults to heal".to_owned());
         }
         Ok(lines)
     }
 }
 
-/// The fault of a link, and its description.
+/// The link shape for `effect`, and its description.
 fn shape_and_words(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
     let LinkEffect { delay, jitter, loss, rate, hang, reset } = effect.clone();
     if effect == &LinkEffect::default() {
         return Err(Failure::usage("choose a fault: --delay, --loss, --rate, --hang or --reset"));
     }
     if jitter.is_some() && delay.is_none() {
-        return Err(Failure::usage("--jitter needs --delay"));
+        return Err(Failure::usage("--jitter requires --delay"));
     }
     if rate.is_some_and(|rate| rate.0 < 1024) {
         let what = "a rate below 1KiB lets nothing through; --hang cuts the link";
@@ -309,9 +311,9 @@ fn shape_and_words(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
         lasts: DurationRange::default(),
     };
     let cut = if hang { Cut::Hang } else { Cut::None };
-    let words = [if hang { "cut".to_owned() } else { String::new() }, in_words(&links)];
-    let words: Vec<String> = words.into_iter().filter(|words| !words.is_empty()).collect();
-    Ok((Shape { cut, ..shape_of(&links) }, words.join(", ")))
+    let parts = [if hang { "cut".to_owned() } else { String::new() }, in_words(&links)];
+    let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
+    Ok((Shape { cut, ..shape_of(&links) }, parts.join(", ")))
 }
 
 /// Parses links: `1>2` or `1:2` for one direction, `1-2` for both directions, `all` for all links.
@@ -367,7 +369,7 @@ mod tests {
     fn link_effect_options_are_checked() {
         let effect = LinkEffect { jitter: Some("3ms".parse().unwrap()), ..LinkEffect::default() };
         assert!(shape_and_words(&LinkEffect::default()).unwrap_err().error.contains("--delay"));
-        assert!(shape_and_words(&effect).unwrap_err().error.contains("needs --delay"));
+        assert!(shape_and_words(&effect).unwrap_err().error.contains("requires --delay"));
         let narrow = LinkEffect { rate: Some("100B".parse().unwrap()), ..LinkEffect::default() };
         assert!(shape_and_words(&narrow).unwrap_err().error.contains("below 1KiB"));
     }

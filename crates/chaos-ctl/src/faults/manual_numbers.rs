@@ -1,12 +1,12 @@
-//! Numbers the faults of links and disks that a user injects.
+//! Numbers manual link and disk faults.
 
-/// In a scenario, the numbers of manual faults are above this one.
+/// In a scenario, manual faults are numbered above this value.
 const MANUAL_FROM: u32 = 1000;
 
-/// The numbers of manual faults. Without a scenario, they begin at 1.
+/// Allocates numbers for manual faults. Outside a scenario, they start at 1.
 ///
-/// Invariant: in a scenario, `last` is at least [`MANUAL_FROM`]. So the event log can tell manual
-/// faults from the scenario's own faults, whose numbers begin at 0.
+/// Invariant: in a scenario, `last` is at least [`MANUAL_FROM`]. The event log can therefore
+/// distinguish manual faults from scenario faults, which are numbered from 0.
 #[derive(Debug, Default)]
 pub(super) struct ManualNumbers {
     last: u32,
@@ -27,8 +27,8 @@ impl ManualNumbers {
         self.last
     }
 
-    /// The number that people see for a fault during a scenario. The files count the scenario's
-    /// faults from 0, and people count from 1. A manual fault keeps its number.
+    /// A fault's display number during a scenario. Scenario faults are numbered from 0 in files,
+    /// and from 1 in output. A manual fault keeps its number.
     pub(super) fn shown_in_scenario(number: u32) -> u32 {
         if number < MANUAL_FROM { number + 1 } else { number }
     }

@@ -1,4 +1,4 @@
-//! Changes the members and the leader of the cluster, with the client library.
+//! Membership changes and leadership transfers, through the client library.
 
 use std::collections::BTreeSet;
 use std::future::Future;
@@ -18,19 +18,19 @@ use crate::observe::View;
 use crate::plan::MembershipChange;
 use crate::system::{channel, node_of};
 
-/// How long a membership change may take, including kills of nodes.
+/// How long a membership change may take, allowing for node kills.
 const CHANGE_MAX: Duration = Duration::from_mins(1);
 /// How long a leadership transfer may take.
 pub(super) const TRANSFER_MAX: Duration = Duration::from_secs(5);
-/// The delay before a retry, if the leader has refused a change for the moment.
-const PAUSE: Duration = Duration::from_millis(20);
+/// The retry delay after the leader temporarily rejects a change.
+const RETRY_DELAY: Duration = Duration::from_millis(20);
 
-/// A request to the cluster that has begun.
+/// An in-flight request to the cluster.
 #[derive(Debug)]
 pub(super) struct ClusterRequest {
     begun: Instant,
     task: JoinSet<Result<(), String>>,
-    /// The time until the request succeeded, or why it failed.
+    /// How long the request took to succeed, or why it failed.
     outcome: Option<Result<Duration, String>>,
 }
 
@@ -42,7 +42,7 @@ impl ClusterRequest {
         let mut task = JoinSet::new();
         task.spawn(async move {
             let done = timeout(within, request).await;
-            done.unwrap_or_else(|_elapsed| Err(format!("not completed after {within:?}")))
+            done.unwrap_or_else(|_elapsed| Err(format!("timed out after {within:?}")))
         });
         Self { begun: Instant::now(), task, outcome: None }
     }
@@ -59,12 +59,12 @@ impl ClusterRequest {
     }
 
     fn outcome(self) -> Result<Duration, String> {
-        self.outcome.unwrap_or_else(|| Err("it was not completed".to_owned()))
+        self.outcome.unwrap_or_else(|| Err("it did not complete".to_owned()))
     }
 }
 
 impl FaultInjector {
-    /// Begins a membership change. `Replace` replaces the first node of the record.
+    /// Starts a membership change. `Replace` replaces the first node in the record.
     pub(super) async fn begin_change(
         &mut self,
         record: &mut FaultRecord,
@@ -87,14 +87,14 @@ impl FaultInjector {
                 let new = self.add_node().await?;
                 let old = record.nodes.first().filter(|id| before.contains(id));
                 let Some(&old) = old.or_else(|| before.first()) else {
-                    return Err(Failure::new(ProgramExit::Internal, "a cluster without members"));
+                    return Err(Failure::new(ProgramExit::Internal, "the cluster has no members"));
                 };
                 members.remove(&old);
                 members.insert(new);
-                format!("replace {old} by {new}")
+                format!("replace {old} with {new}")
             }
         };
-        // After a bit flip, the record already describes the damage.
+        // After a bit flip, the record already describes the corruption.
         record.what =
             if record.what.is_empty() { what } else { format!("{}; {what}", record.what) };
         self.announce(record);
@@ -114,14 +114,14 @@ impl FaultInjector {
         Ok(Undo::Membership(ClusterRequest::begin(CHANGE_MAX, request), members))
     }
 
-    /// Asks the leader to transfer leadership to the node of the record.
+    /// Requests a leadership transfer to the node in the record.
     pub(super) fn begin_transfer(
         &mut self,
         record: &mut FaultRecord,
         view: &View,
     ) -> Result<Undo, Failure> {
         let no_leader =
-            || Failure::new(ProgramExit::Internal, "a leadership transfer without a leader");
+            || Failure::new(ProgramExit::Internal, "cannot transfer leadership without a leader");
         let to = *record.nodes.first().ok_or_else(no_leader)?;
         let (leader, _) = view.leader().ok_or_else(no_leader)?;
         record.what = format!("{leader} transfers leadership to {to}");
@@ -134,7 +134,7 @@ impl FaultInjector {
         Ok(Undo::Transfer(ClusterRequest::begin(TRANSFER_MAX, request)))
     }
 
-    /// A client that knows all members.
+    /// A client with the endpoints of all members.
     fn client(&self) -> Result<Client, Failure> {
         let config = self.supervisor.cluster().config();
         let members = self.supervisor.members().into_iter();
@@ -144,7 +144,7 @@ impl FaultInjector {
         Ok(Client::with_certificate(Options::new(addresses?), certificate))
     }
 
-    /// Starts a new node. It waits until it is added to the cluster.
+    /// Starts a new node, which waits to be added to the cluster.
     async fn add_node(&mut self) -> Result<NodeId, Failure> {
         let id = NodeId(self.next_id);
         self.next_id += 1;
@@ -178,8 +178,8 @@ impl FaultInjector {
     }
 }
 
-/// Changes the members. Repeats the request while the new members are not ready, for example because
-/// a fault has taken them down.
+/// Changes the membership. Retries while the new members are not ready, for example because a fault
+/// has taken them down.
 async fn change_members(client: &Client, target: &[Member]) -> Result<(), String> {
     loop {
         let current = client.settled_configuration(CHANGE_MAX).await;
@@ -188,7 +188,7 @@ async fn change_members(client: &Client, target: &[Member]) -> Result<(), String
             .map_err(|error| error.to_string())?;
         match client.change_membership(&change, CHANGE_MAX).await {
             Err(ChangeError::Refused { why: Refused::Behind | Refused::Unreachable, .. }) => {
-                sleep(PAUSE).await;
+                sleep(RETRY_DELAY).await;
             }
             changed => return changed.map(drop).map_err(|error| error.to_string()),
         }

@@ -1,5 +1,4 @@
-//! Takes away what nodes need from their surroundings: open files, and the reader of their log
-//! output.
+//! Resource faults: file descriptor exhaustion, and blocked log output.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,7 +14,7 @@ use crate::process::procfs;
 use crate::supervisor::ExpectedExit;
 
 impl FaultInjector {
-    /// The server process of a running node. Below a launcher, it must be the only process.
+    /// The server process of a running node. Under a launcher, it must be the only process.
     fn server_pid(&self, id: NodeId) -> Option<i32> {
         let process = self.supervisor.cluster().process(id);
         let node = process.identity()?;
@@ -27,8 +26,8 @@ impl FaultInjector {
         below.next().is_none().then_some(server)
     }
 
-    /// Limits the open files of the nodes to their current number. So they can open no more files,
-    /// and accept no connections.
+    /// Lowers each node's open file limit to its current usage, so that it can neither open files
+    /// nor accept connections.
     pub(super) fn begin_open_files(
         &mut self,
         record: &mut FaultRecord,
@@ -48,7 +47,7 @@ impl FaultInjector {
                 // A node may exit if it cannot open a file that it needs.
                 let process = self.supervisor.cluster().process(id);
                 let report = process.exit_report();
-                // The server below a launcher writes no such report.
+                // A server under a launcher does not write an exit report.
                 let has_report = !process.is_launcher();
                 let exit = ExpectedExit::new(Duration::from_secs(1), move |exit| {
                     !has_report || report.confirms(exit, ExitKind::OPEN_FILES)
@@ -65,8 +64,7 @@ impl FaultInjector {
         limits: BTreeMap<NodeId, (u64, u64)>,
     ) {
         for (id, (soft, hard)) in limits {
-            // The node has exited because of the limit. It may already run again, without the
-            // limit.
+            // The node exited because of the limit. It may already have restarted without it.
             if self.supervisor.end_expected_exit(id) {
                 record.count("nodes that ended for want of files", 1);
                 continue;
@@ -77,12 +75,12 @@ impl FaultInjector {
                 record.count("limits seen in force", 1);
             }
             if procfs::set_file_limit(pid, (soft, hard)).is_none() {
-                tracing::warn!(node = %id, "could not lift the limit of open files");
+                tracing::warn!(node = %id, "could not restore the open file limit");
             }
         }
     }
 
-    /// Stops reading the log output of nodes, so that it fills their pipes.
+    /// Stops reading the nodes' log output, so that their pipes fill up.
     pub(super) fn begin_blocked_logs(
         &mut self,
         record: &mut FaultRecord,
@@ -90,7 +88,7 @@ impl FaultInjector {
         view: &View,
     ) -> Undo {
         let who = with_roles(&record.nodes, view);
-        record.what = format!("the log output of {who} is not read");
+        record.what = format!("the log output of {who} is blocked");
         record.set_length(time);
         self.announce(record);
         for &id in &record.nodes {

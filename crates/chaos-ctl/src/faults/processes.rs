@@ -1,4 +1,4 @@
-//! Faults of processes: kills, power losses, restarts and pauses.
+//! Process faults: kills, power losses, restarts and pauses.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,7 +25,7 @@ const STOPPED_MAX: Duration = Duration::from_millis(500);
 const UNSYNCED_DATA_MAX: Duration = Duration::from_secs(2);
 
 impl FaultInjector {
-    /// Kills nodes. They are started again after the downtime.
+    /// Kills nodes. They are restarted after `downtime`.
     pub(super) async fn kill(
         &mut self,
         record: &mut FaultRecord,
@@ -39,8 +39,8 @@ impl FaultInjector {
         Ok(Undo::Kill)
     }
 
-    /// Kills nodes, which lose their unsynced data. The syncs of the nodes hang first, so that
-    /// there is such data. Some power losses tear the files: they drop only a part of that data.
+    /// Kills nodes, which lose their unsynced data. Their fsyncs are blocked first, so that there
+    /// is data to lose. Some power losses simulate torn writes by dropping only part of it.
     pub(super) async fn lose_power(
         &mut self,
         record: &mut FaultRecord,
@@ -48,14 +48,15 @@ impl FaultInjector {
         view: &View,
     ) -> Result<Undo, Failure> {
         record.what = format!("power loss {}", with_roles(&record.nodes, view));
-        // A scenario needs evidence from one power loss. Later ones do not wait for it, because another
-        // fault may keep all writes away from their nodes.
+        // A scenario needs evidence from only one power loss. Later ones do not wait for it,
+        // because another fault may prevent writes from reaching their nodes.
         let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
-        // In a sequence, the power must fail right now. A correct node may have no unsynced data at
-        // this moment, so the timing itself counts as evidence.
+        // In a sequence, the power must fail immediately. A correct node may have no unsynced data
+        // at this moment, so the timing itself counts as evidence.
         record.count(TIMED, self.is_in_sequence.into());
 
-        // The first power loss that finds data drops all of it, and so does a quarter of the later ones.
+        // The first power loss that finds data drops all of it, and so does a quarter of the later
+        // ones.
         let may_tear = !(draw.random_bits >> 32).is_multiple_of(4);
         if may_tear
             && self.has_dropped_data
@@ -67,23 +68,23 @@ impl FaultInjector {
         let is_sync_hanging =
             !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
         if self.capabilities.is_intercepted {
-            // A system that seldom syncs was not disturbed before the last attempt to hang a sync,
-            // so the fault counts from that attempt on.
+            // A system that rarely fsyncs was unaffected until the last attempt to block an fsync,
+            // so the fault counts from that attempt.
             let noticed = if is_sync_hanging { HANG_MAX } else { Duration::ZERO };
             record.at_us = record.at_us.max(monotonic_us().saturating_sub(micros(noticed)));
         }
 
         let ended = self.cut_power(&record.nodes, Some(lasts(&draw.fault)), view).await?;
         count_kills(record, &ended)?;
-        // A node that hardly syncs gets no torn files, because they would keep the node from
-        // showing its lost writes.
+        // Do not tear the files of a node that rarely fsyncs: that would mask its lost writes.
         let interrupts_later_sync = self.has_dropped_data && is_sync_hanging;
         let is_torn = may_tear && (self.is_in_sequence || interrupts_later_sync);
         self.drop_unsynced(record, is_torn.then_some(draw.random_bits))?;
         Ok(Undo::Kill)
     }
 
-    /// Drops the unsynced data of the nodes of a fault, which are down. With a seed, a part of it may stay.
+    /// Drops the unsynced data of the fault's nodes, which are down. With a seed, some of it may
+    /// survive.
     pub(super) fn drop_unsynced(
         &mut self,
         record: &mut FaultRecord,
@@ -105,13 +106,14 @@ impl FaultInjector {
                     record.count("disks that held back what was not synced", 1);
                     record.torn.extend(lost.torn.iter().map(|file| format!("{id}: {file}")));
                     record.doubt =
-                        record.doubt.take().or(lost.doubt.map(|it| format!("{id}: {it}")));
+                        record.doubt.take().or(lost.doubt.map(|doubt| format!("{id}: {doubt}")));
                 }
                 Err(PowerLossError::Refused(why)) => {
                     record.doubt = Some(format!("{id} was only killed: {why}"));
                 }
                 Err(error) => {
-                    // The files are in a state that no power loss leaves, so the node must not read them.
+                    // No real power loss could leave the files in this state, so the node must not
+                    // read them.
                     self.supervisor.keep_down(id);
                     let what = format!("could not drop the unsynced data of {id}: {error}");
                     return Err(Failure::new(ProgramExit::Internal, what));
@@ -121,7 +123,7 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Kills nodes whose syncs hang. The syncs of their next processes work.
+    /// Kills nodes with hung fsyncs. After a restart, their fsyncs work again.
     pub(super) async fn cut_power(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -134,7 +136,7 @@ impl FaultInjector {
         ended
     }
 
-    /// Ends nodes with SIGTERM, one after the other, and starts each again at once.
+    /// A rolling restart: stops each node with SIGTERM, and restarts it immediately.
     pub(super) async fn restart(
         &mut self,
         record: &mut FaultRecord,
@@ -148,7 +150,8 @@ impl FaultInjector {
                 election: LeaderLoss::HandOver,
             };
             let ended = self.supervisor.end_nodes(&[id].into(), shutdown, view).await?;
-            let Some(ended) = ended.first().filter(|it| it.cause == ExitCause::Requested) else {
+            let Some(ended) = ended.first().filter(|node| node.cause == ExitCause::Requested)
+            else {
                 let what = format!("{id} did not exit cleanly after SIGTERM");
                 return Err(Failure::new(ProgramExit::Crashed, what));
             };
@@ -160,7 +163,7 @@ impl FaultInjector {
         Ok(None)
     }
 
-    /// Suspends nodes for this time.
+    /// Pauses nodes for `time`.
     pub(super) async fn pause(
         &mut self,
         record: &mut FaultRecord,
@@ -175,8 +178,8 @@ impl FaultInjector {
         Ok(Undo::Pause)
     }
 
-    /// Suspends nodes, and waits briefly until the kernel reports them as stopped. Returns the nodes
-    /// that were not suspended before.
+    /// Pauses nodes, and waits briefly until the kernel reports them as stopped. Returns the newly
+    /// paused nodes.
     pub(super) async fn suspend(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -184,12 +187,12 @@ impl FaultInjector {
     ) -> Result<BTreeSet<NodeId>, Failure> {
         let mut paused = nodes.clone();
         paused.retain(|id| self.supervisor.pause(*id, view.role_of(*id)));
-        let seen = |it: &Supervisor| paused.iter().all(|id| it.is_seen_paused(*id));
+        let seen = |supervisor: &Supervisor| paused.iter().all(|id| supervisor.is_seen_paused(*id));
         self.supervisor.wait_until(STOPPED_MAX, seen).await?;
         Ok(paused)
     }
 
-    /// Resumes suspended nodes, and describes this for the user.
+    /// Resumes paused nodes, and returns a description for the user.
     pub(super) fn resume(&mut self, nodes: &BTreeSet<NodeId>) -> Vec<String> {
         let line = |id: &NodeId| {
             let paused = HumanMicros(micros(self.supervisor.resume(*id)?));
@@ -200,12 +203,12 @@ impl FaultInjector {
     }
 }
 
-/// Counts the killed nodes. An error if a node exited by itself before it was killed.
+/// Counts the killed nodes. Fails if a node exited unexpectedly before it was killed.
 fn count_kills(record: &mut FaultRecord, ended: &[EndedNode]) -> Result<(), Failure> {
     for id in record.nodes.clone() {
         let killed = ended.iter().find(|node| node.id == id && node.cause != ExitCause::Crash);
         let Some(killed) = killed else {
-            return Err(Failure::new(ProgramExit::Crashed, format!("{id} had exited by itself")));
+            return Err(Failure::new(ProgramExit::Crashed, format!("{id} exited unexpectedly")));
         };
         record.count("killed by SIGKILL", 1);
         record.took_us = record.took_us.max(Some(micros(killed.took)));
@@ -215,6 +218,6 @@ fn count_kills(record: &mut FaultRecord, ended: &[EndedNode]) -> Result<(), Fail
 
 /// Formats nodes with their roles: `n1 leader, n2 follower`.
 pub(super) fn with_roles(nodes: &BTreeSet<NodeId>, view: &View) -> String {
-    let words = nodes.iter().map(|id| format!("{id} {}", view.role_of(*id)));
-    words.collect::<Vec<_>>().join(", ")
+    let labels = nodes.iter().map(|id| format!("{id} {}", view.role_of(*id)));
+    labels.collect::<Vec<_>>().join(", ")
 }

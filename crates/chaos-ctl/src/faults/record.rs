@@ -1,4 +1,4 @@
-//! The record of each fault: its kind, its nodes, and the evidence that it took effect.
+//! Fault records: each fault's type, its nodes, and the evidence that it took effect.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -8,14 +8,14 @@ use chaos_files::fault::{FaultKind, FaultOutcome};
 use crate::NodeId;
 use crate::events::{Event, HumanMicros, grouped, micros, monotonic_us};
 
-/// The counter in the evidence of a power loss.
+/// The evidence counter for a power loss.
 pub(crate) const BYTES_DROPPED: &str = "unsynced bytes dropped";
 
-/// The counter for disks that had nothing to lose, although their nodes had just written to them. A
-/// file that is opened with `O_SYNC` never has unsynced data.
+/// The counter for disks that had nothing to lose despite recent writes. A file opened with
+/// `O_SYNC` never has unsynced data.
 pub(crate) const ALL_DURABLE: &str = "disks whose new data was all durable";
 
-/// The counter for a power loss that came at its moment in a sequence, with or without unsynced data.
+/// The counter for a power loss that was timed by a sequence, with or without unsynced data.
 pub(crate) const TIMED: &str = "power losses in a sequence";
 
 /// When the cluster was healthy again after a fault.
@@ -25,20 +25,19 @@ pub(crate) enum RecoveryTime {
     NotYet,
     /// The time on the monotonic clock, in microseconds.
     At(u64),
-    /// Unknown, because the next fault began before the cluster recovered.
+    /// Unknown, because the next fault started before the cluster recovered.
     Overtaken,
 }
 
 /// The record of one fault.
 #[derive(Clone, Debug)]
 pub(crate) struct FaultRecord {
-    /// The number of the fault in the run. Faults without a number are reported only by the events
-    /// of their nodes.
+    /// The fault's number in the run. Unnumbered faults are reported only through node events.
     pub(crate) number: Option<u32>,
     pub(crate) kind: FaultKind,
     /// A description of the fault and its nodes.
     pub(crate) what: String,
-    /// The words for its length, such as `for 2.00 s`. Empty if the description needs none.
+    /// The formatted duration, such as `for 2.00 s`. Empty if not applicable.
     pub(crate) length: String,
     pub(crate) nodes: BTreeSet<NodeId>,
     /// The start and the end of the fault, on the monotonic clock in microseconds. The end is
@@ -47,37 +46,36 @@ pub(crate) struct FaultRecord {
     pub(crate) until_us: Option<u64>,
     /// Whether the fault took down the leader.
     pub(crate) leader_hit: bool,
-    /// The leader and its term before the fault, and when the cluster had recovered or the next
-    /// fault began, as far as they are known.
+    /// The leader and its term, if known: before the fault, and on recovery or at the next fault.
     pub(crate) before: Option<(NodeId, u64)>,
     pub(crate) after: Option<(NodeId, u64)>,
     /// The cause of the election after the fault. Empty if there was no election.
     pub(crate) election: String,
     pub(crate) recovery: RecoveryTime,
     pub(crate) outcome: FaultOutcome,
-    /// Why the fault was skipped, or why its result is uncertain.
+    /// Why the fault was skipped, or why its outcome is indeterminate.
     pub(crate) reason: String,
     /// Whether the fault was skipped although the system supports it, so that the run cannot pass.
     pub(crate) is_blocked: bool,
-    /// Why the fault proves nothing, whatever its evidence says.
+    /// Why the fault proves nothing, regardless of its evidence.
     pub(crate) doubt: Option<String>,
-    /// The number of writes that the remaining majority acknowledged during the fault. Set only if
-    /// they were too few to show its effect.
+    /// The number of writes that the remaining quorum acknowledged during the fault. Set only if
+    /// there were too few to show its effect.
     pub(crate) too_few_writes: Option<u64>,
-    /// Describes what each torn file kept. A torn file lost only a part of its unsynced changes.
+    /// What survived in each torn file, which lost only part of its unsynced changes.
     pub(crate) torn: Vec<String>,
-    /// The files whose creation, renaming or removal a power loss has undone.
+    /// The files whose creation, rename or removal was undone by a power loss.
     pub(crate) undone_names: Vec<String>,
-    /// Whether the terms of the leaders come from the nodes, and may be shown.
+    /// Whether the terms were reported by the nodes, and may be displayed.
     pub(crate) has_terms: bool,
-    /// The evidence that the fault took effect, as counters with their names.
+    /// Named counters that prove that the fault took effect.
     pub(crate) evidence: BTreeMap<&'static str, u64>,
     /// How long a node took to exit, or a membership change to complete, in microseconds.
     pub(crate) took_us: Option<u64>,
 }
 
 impl FaultRecord {
-    /// The record of a fault that begins now.
+    /// Creates the record of a fault that starts now.
     pub(crate) fn new(number: Option<u32>, kind: FaultKind, nodes: BTreeSet<NodeId>) -> Self {
         Self {
             number,
@@ -105,12 +103,12 @@ impl FaultRecord {
         }
     }
 
-    /// Says that the fault lasts for this time.
+    /// Sets the displayed duration.
     pub(crate) fn set_length(&mut self, time: Duration) {
         self.length = format!("for {}", HumanMicros(micros(time)));
     }
 
-    /// The description with the length.
+    /// The description, including the duration.
     pub(crate) fn description(&self) -> String {
         if self.length.is_empty() {
             self.what.clone()
@@ -119,15 +117,15 @@ impl FaultRecord {
         }
     }
 
-    /// Adds to a counter of the evidence. Zero is ignored.
+    /// Adds to an evidence counter. Zero is ignored.
     pub(crate) fn count(&mut self, what: &'static str, more: u64) {
         if more > 0 {
             *self.evidence.entry(what).or_default() += more;
         }
     }
 
-    /// Decides the result: the fault took effect if there is evidence. Otherwise the result is
-    /// uncertain, and `otherwise` is the reason unless there is one already.
+    /// Decides the outcome: the fault took effect if there is evidence. If not, the outcome is
+    /// indeterminate, and the reason defaults to `otherwise`.
     pub(crate) fn conclude(&mut self, otherwise: &str) {
         if self.outcome == FaultOutcome::Skipped {
             return;
@@ -145,22 +143,21 @@ impl FaultRecord {
         }
     }
 
-    /// The evidence in words, or the reason why there is none.
+    /// The formatted evidence, or the reason why there is none.
     pub(crate) fn shown(&self) -> String {
         if self.outcome != FaultOutcome::Installed {
             return self.reason.clone();
         }
-        let words = self.evidence.iter().map(|(what, count)| {
-            // In results.json, these counters keep the name of earlier versions.
+        let counters = self.evidence.iter().map(|(what, count)| {
+            // In results.json, these counters keep their released names.
             let what = what.replace("pieces", "chunks");
             format!("{what}: {}", grouped(*count))
         });
-        words.collect::<Vec<_>>().join(", ")
+        counters.collect::<Vec<_>>().join(", ")
     }
 
-    /// Whether the record should store this leader: the cluster has not recovered from the fault,
-    /// and the last recorded leader is another one. If the fault took down the leader, only a leader
-    /// of a later term counts.
+    /// Whether to record this leader: the cluster has not recovered from the fault, and the last
+    /// recorded leader differs. If the fault took down the leader, only a later term counts.
     pub(crate) fn expects(&self, leader: (NodeId, u64)) -> bool {
         let (_, term) = leader;
         let open =
@@ -168,10 +165,11 @@ impl FaultRecord {
         open && self.after != Some(leader) && (self.is_later_term(term) || !self.leader_hit)
     }
 
-    /// Records a leader after the fault, and the causes of all elections since the fault began. The
-    /// leader may change several times before the cluster recovers. The last one counts.
+    /// Records a leader after the fault, and the causes of all elections since its injection. If
+    /// the leader changes several times before the cluster recovers, the last one wins.
     pub(crate) fn follow(&mut self, leader: (NodeId, u64), how: &str) {
-        // The node with the causes may not have answered when the leader was first recorded.
+        // The node that reports the causes may not have responded when the leader was first
+        // recorded.
         let lacks_causes = self.recovery == RecoveryTime::NotYet
             && self.after == Some(leader)
             && self.election.is_empty();
@@ -199,7 +197,7 @@ impl FaultRecord {
         })
     }
 
-    /// The name of the fault for the user: `partition 1`.
+    /// The fault's display name: `partition 1`.
     pub(crate) fn name(&self) -> String {
         self.number
             .map_or_else(|| self.kind.to_string(), |number| format!("{} {number}", self.kind))
@@ -215,14 +213,14 @@ pub(crate) fn note_recovery<'a>(records: impl Iterator<Item = &'a mut FaultRecor
     }
 }
 
-/// Records that a new fault begins. The recovery from earlier faults can no longer be measured.
+/// Records the start of a new fault. Recovery from earlier faults can no longer be measured.
 pub(crate) fn note_next_fault<'a>(records: impl Iterator<Item = &'a mut FaultRecord>) {
     for record in records.filter(|record| record.recovery == RecoveryTime::NotYet) {
         record.recovery = RecoveryTime::Overtaken;
     }
 }
 
-/// Formats ids: `n1 n2`.
+/// Formats IDs: `n1 n2`.
 pub(crate) fn names(ids: &BTreeSet<NodeId>) -> String {
     ids.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ")
 }
@@ -266,7 +264,7 @@ mod tests {
         let mut killed = record(true, None);
         killed.follow((NodeId(1), 5), "");
         assert_eq!(killed.after, None);
-        // The first view lacks the answer of the new leader.
+        // The new leader's response is missing from the first view.
         killed.follow((NodeId(3), 6), "");
         killed.follow((NodeId(3), 6), "leader lost");
         assert_eq!((killed.after, killed.election.as_str()), (Some((NodeId(3), 6)), "leader lost"));

@@ -1,5 +1,5 @@
-//! Checks nodes that were removed from the cluster: they must learn of the removal, and stop
-//! starting elections.
+//! Checks that removed nodes do not become disruptive servers: they must learn of their removal,
+//! and stop campaigning.
 
 use std::time::{Duration, Instant};
 
@@ -10,20 +10,20 @@ use crate::NodeId;
 use crate::events::{Event, micros};
 use crate::exit::{Failure, ProgramExit};
 
-/// A node that was removed and still runs.
+/// A removed node that is still running.
 #[derive(Clone, Debug)]
 pub(super) struct RemovedNode {
     node: NodeId,
     since: Instant,
-    /// `None` until the node knows of its removal.
+    /// `None` until the node has learnt of its removal.
     quiet_period: Option<QuietPeriod>,
 }
 
-/// Since when a node has known of its removal, and has started no election.
+/// The period in which a node has been aware of its removal, and has not campaigned.
 #[derive(Clone, Copy, Debug)]
 struct QuietPeriod {
     since: Instant,
-    /// How many elections the node had started by then.
+    /// The node's election count at the start of the period.
     elections: u64,
 }
 
@@ -32,9 +32,9 @@ impl QuietPeriod {
         Self { since: Instant::now(), elections: elections_started(status) }
     }
 
-    /// Whether the node has to learn of its removal again. That is no error of the node: it forgets
-    /// the removal when it restarts, and when a delayed message of a leader treats it as a member.
-    /// It then asks for votes, and the members tell it again.
+    /// Whether the node has to learn of its removal again. This is not a bug: it forgets the
+    /// removal on restart, or when a delayed message from a leader treats it as a member. It then
+    /// requests votes, and the members notify it again.
     fn is_refuted_by(self, status: &StatusResponse) -> bool {
         self.elections != elections_started(status)
     }
@@ -54,13 +54,13 @@ impl FaultInjector {
         self.removed.extend(new);
     }
 
-    /// Whether a removed node still runs.
+    /// Whether any removed node is still running.
     pub(crate) fn has_removed_nodes(&self) -> bool {
         !self.removed.is_empty()
     }
 
-    /// Checks the removed nodes. A node that knows of its removal and has started no election for a
-    /// while is ended for good.
+    /// Checks the removed nodes. A node that has learnt of its removal and has not campaigned for a
+    /// while is stopped permanently.
     pub(crate) async fn check_removed_nodes(&mut self) -> Result<(), Failure> {
         if self.removed.is_empty() {
             return Ok(());
@@ -73,7 +73,7 @@ impl FaultInjector {
             if !self.supervisor.cluster().process(id).is_running()
                 && !self.supervisor.will_restart(id)
             {
-                // The node was down for good, so it cannot learn of its removal.
+                // The node is permanently down, so it cannot learn of its removal.
                 self.supervisor.retire(id).await?;
                 self.removed.remove(place);
                 continue;
@@ -88,7 +88,7 @@ impl FaultInjector {
                 }
                 (None, _) if removed.since.elapsed() > INFORMED_MAX => {
                     let what = format!(
-                        "{} did not know after {INFORMED_MAX:?} that it was removed",
+                        "{} did not learn of its removal within {INFORMED_MAX:?}",
                         removed.node
                     );
                     return Err(Failure::new(ProgramExit::NotRecovered, what));
@@ -96,7 +96,7 @@ impl FaultInjector {
                 (Some(quiet_period), Some(status)) if quiet_period.is_refuted_by(status) => {
                     if removed.since.elapsed() > INFORMED_MAX {
                         let what = format!(
-                            "{id} still starts elections {INFORMED_MAX:?} after its removal"
+                            "{id} is still starting elections {INFORMED_MAX:?} after its removal"
                         );
                         return Err(Failure::new(ProgramExit::NotRecovered, what));
                     }
@@ -108,7 +108,7 @@ impl FaultInjector {
                     continue;
                 }
                 (Some(quiet_period), None) if quiet_period.since.elapsed() > INFORMED_MAX => {
-                    let what = format!("{} does not answer after it was removed", removed.node);
+                    let what = format!("{} stopped responding after its removal", removed.node);
                     return Err(Failure::new(ProgramExit::Inconclusive, what));
                 }
                 _ => (),
@@ -118,16 +118,16 @@ impl FaultInjector {
         Ok(())
     }
 
-    /// Whether a removed node knows of its removal. If the node was killed at the moment of the
-    /// removal, its log may contain the new configuration. Such a node sends no messages, so no
-    /// member tells it that it was removed. After a while, the configuration of the node decides.
+    /// Whether a removed node is aware of its removal. If it was killed during the removal, its log
+    /// may contain the new configuration. Such a node sends no messages, so no member ever notifies
+    /// it. After a while, this falls back to the node's own configuration.
     async fn knows(&self, removed: &RemovedNode, status: &StatusResponse) -> bool {
         if status.removed || !(CHECK_LOG_AFTER..INFORMED_MAX).contains(&removed.since.elapsed()) {
             return status.removed;
         }
         let Ok(mut api) = self.supervisor.client_of(removed.node) else { return false };
-        let asked = api.get_configuration(GetConfigurationRequest {});
-        let Ok(Ok(answer)) = tokio::time::timeout(Duration::from_secs(1), asked).await else {
+        let request = api.get_configuration(GetConfigurationRequest {});
+        let Ok(Ok(answer)) = tokio::time::timeout(Duration::from_secs(1), request).await else {
             return false;
         };
         let members = answer.into_inner().members;

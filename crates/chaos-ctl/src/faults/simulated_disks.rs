@@ -1,9 +1,9 @@
-//! Controls the simulated disks of the nodes, and reads their counters.
+//! Controls the nodes' simulated disks, and reads their counters.
 //!
-//! A node that is started with `--debug-faults DIR` reads its faults from `control.json` in this
-//! directory, and writes counters to `ledger.json`, which outlives its process.
-//! docs/dev/server-fault-injection.md describes both files. For other systems, the launcher of a node uses the
-//! same files.
+//! A node started with `--debug-faults DIR` reads its faults from `control.json` in that directory,
+//! and writes counters to `ledger.json`, which outlives the process.
+//! docs/dev/server-fault-injection.md describes both files. For other systems, the launcher uses
+//! the same files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -25,7 +25,7 @@ use crate::supervisor::ExpectedExit;
 pub(crate) struct SimulatedDisks {
     dir: PathBuf,
     controls: BTreeMap<NodeId, Control>,
-    /// The disks whose syncs a launcher intercepts.
+    /// The disks whose fsyncs a launcher intercepts.
     intercepted: BTreeMap<NodeId, Disk>,
 }
 
@@ -36,7 +36,7 @@ pub(crate) const HANG_MAX: Duration = Duration::from_millis(100);
 const WRITEBACK: f64 = 0.2;
 
 impl SimulatedDisks {
-    /// Creates the control directories of nodes with these ids. The disks have no faults yet.
+    /// Creates a control directory for each node. The disks start out fault-free.
     pub(crate) fn prepare(dir: &Path, ids: &BTreeSet<u64>, seed: u64) -> Result<Self, Failure> {
         let dir = std::path::absolute(dir).map_err(anyhow::Error::from)?;
         match fs::remove_dir_all(&dir) {
@@ -67,8 +67,8 @@ impl SimulatedDisks {
         self.intercepted.insert(node, disk);
     }
 
-    /// Lets the files that the nodes have written so far count as durable. A real cluster is older than
-    /// the time after which the kernel writes files back.
+    /// Marks everything that the nodes have written so far as durable. A real cluster has been
+    /// running for longer than the kernel's writeback interval.
     pub(crate) fn keep_all(&self) -> Result<(), Failure> {
         self.intercepted.values().try_for_each(|disk| {
             let data = disk.data.display();
@@ -77,16 +77,16 @@ impl SimulatedDisks {
         })
     }
 
-    /// Drops the unsynced data of a node that was killed. With a seed, a part of it may stay. The disk
-    /// inside a server has lost its data with the process.
+    /// Drops a killed node's unsynced data. With a seed, some of it may survive. An in-process
+    /// simulated disk already lost its data when the server died.
     pub(super) fn lose_power(
         &self,
         node: NodeId,
         seed: Option<u64>,
     ) -> Result<Option<Lost>, PowerLossError> {
-        let counted = |it: Ledger| Lost {
-            bytes: it.unsynced_bytes,
-            names: it.unsynced_names,
+        let counted = |ledger: Ledger| Lost {
+            bytes: ledger.unsynced_bytes,
+            names: ledger.unsynced_names,
             ..Lost::default()
         };
         match self.intercepted.get(&node) {
@@ -105,7 +105,7 @@ impl SimulatedDisks {
         self.dir.join(node.to_string())
     }
 
-    /// Changes the faults of a disk, and returns the generation of the new control file.
+    /// Updates a disk's faults, and returns the generation of the new control file.
     pub(crate) fn change_control(
         &mut self,
         node: NodeId,
@@ -114,13 +114,13 @@ impl SimulatedDisks {
         let place = self.place(node);
         let control = self.controls.entry(node).or_default();
         change(control);
-        // A disk restarts its random numbers with each file. With the same seed, it would treat the first
-        // write after each change alike, for example always write it back.
+        // A disk reseeds its RNG from each control file. With a fixed seed, it would treat the
+        // first write after every change alike, for example by always writing it back.
         control.seed = control.seed.map(|seed| seed.wrapping_add(1 << 32));
         let generation = control.generation.unwrap_or(0) + 1;
         control.generation = Some(generation);
-        let text = serde_json::to_string(control).expect("plain data becomes JSON");
-        // Replace the file atomically, so that the node never reads a part of it.
+        let text = serde_json::to_string(control).expect("plain data serializes to JSON");
+        // Replace the file atomically, so that the node never sees a partial write.
         let file = place.join(CONTROL_FILE);
         raft_console::files::write_whole(&file, text.as_bytes()).map_err(|error| {
             Failure::usage(format!("could not write {}: {error}", file.display()))
@@ -128,8 +128,8 @@ impl SimulatedDisks {
         Ok(generation)
     }
 
-    /// Whether a disk has data that it will lose in a power loss. Its syncs hang from this generation
-    /// of the control file on. Earlier syncs must have ended, because they make their data durable.
+    /// Whether a disk has data that a power loss would drop. Its fsyncs hang as of `generation`.
+    /// Earlier fsyncs must have completed, because they make their data durable.
     pub(crate) fn holds_back(&self, node: NodeId, generation: u64) -> bool {
         self.ledger(node).is_some_and(|ledger| {
             generation <= ledger.generation
@@ -143,7 +143,7 @@ impl SimulatedDisks {
         read_ledger(&self.place(node))
     }
 
-    /// Expects the exit of a node after a failed sync.
+    /// Expects a node to exit after a failed fsync.
     pub(crate) fn expected_exit(
         &self,
         node: NodeId,
@@ -160,8 +160,8 @@ impl SimulatedDisks {
         })
     }
 
-    /// Whether the disk of a running node follows the control file of this generation, and the node
-    /// need not exit because of an earlier fault.
+    /// Whether a running node's disk has picked up `generation`, and no earlier fault is about to
+    /// make the node exit.
     pub(crate) fn is_settled(&self, node: NodeId, pid: i32, generation: u64) -> bool {
         self.ledger(node).is_some_and(|ledger| {
             let may_go_on = ledger.syncs_failed == 0 || self.intercepted.contains_key(&node);
@@ -174,14 +174,15 @@ fn read_ledger(place: &Path) -> Option<Ledger> {
     serde_json::from_slice(&fs::read(place.join(LEDGER_FILE)).ok()?).ok()
 }
 
-/// Whether a node exited because its disk failed a sync. The node then exits with code 1. Its
-/// counters are better evidence than its log, which may be incomplete.
+/// Whether a node exited because of a failed fsync, which results in exit code 1. Its counters are
+/// better evidence than its logs, which may be incomplete.
 fn ended_by_failed_sync(place: &Path, exit: &Exit) -> bool {
     exit.status.code() == Some(1) && has_failed_sync(place, exit)
 }
 
 fn has_failed_sync(place: &Path, exit: &Exit) -> bool {
-    read_ledger(place).is_some_and(|it| it.pid == exit.identity.pid && it.syncs_failed > 0)
+    read_ledger(place)
+        .is_some_and(|ledger| ledger.pid == exit.identity.pid && ledger.syncs_failed > 0)
 }
 
 #[cfg(test)]
@@ -207,8 +208,8 @@ mod tests {
         }
     }
 
-    /// With one seed for all files, such as 155921, every attempt of a power loss can miss the
-    /// unsynced data.
+    /// With one seed for all files, such as 155921, every power loss attempt can miss the unsynced
+    /// data.
     #[test]
     fn each_control_file_has_another_seed() {
         let dir = tempfile::tempdir().unwrap();

@@ -1,9 +1,9 @@
-//! Status requests that tell a slow node from a silent one.
+//! Status requests that distinguish a slow node from a silent one.
 //!
-//! On a busy machine, a healthy node may need a second to respond, and a poll must wait for it. A
-//! paused node never responds, and must not delay every poll by that long. So a poll waits only
-//! briefly for a node that is known to be silent. The request stays open after the poll, and its
-//! late response shows that the node is back.
+//! On a busy machine, a healthy node may take a second to respond, and a poll must wait for it. A
+//! paused node never responds, and must not delay every poll that long. Polls therefore use a short
+//! timeout for nodes known to be silent. The request stays in flight after the poll, and a late
+//! response shows that the node is back.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,20 +17,20 @@ use tokio::time::timeout;
 use crate::NodeId;
 use crate::system::status::NodeReport;
 
-/// The timeout of a status request. A node that exceeds it is silent.
+/// The status request timeout. A node that exceeds it counts as silent.
 pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long a poll waits for a silent node.
 pub(crate) const SILENT_WAIT: Duration = Duration::from_millis(100);
 
-/// The open requests, and the nodes that are silent.
+/// The in-flight requests, and the silent nodes.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
     open: Mutex<JoinSet<()>>,
     silence: Arc<Mutex<Silence>>,
 }
 
-/// Whether each node is silent, and the time for which that is known.
+/// Whether each node is silent, and as of when.
 #[derive(Debug, Default)]
 struct Silence(BTreeMap<NodeId, (bool, Instant)>);
 
@@ -53,7 +53,7 @@ impl Requests {
         self.silence.lock().record(id, true, Instant::now());
     }
 
-    /// Runs a request to a node, and waits at most `wait_max` for its response. The error says why
+    /// Sends a request to a node, and waits at most `wait_max` for its response. The error says why
     /// there is none.
     pub(super) async fn send(
         &self,
@@ -76,7 +76,7 @@ impl Requests {
                 Err("not reachable".into())
             }
             Some(Err(status)) => Err(status.message().to_owned()),
-            None => Err(format!("no answer in {} ms", wait.as_millis())),
+            None => Err(format!("no response within {} ms", wait.as_millis())),
         }
     }
 
@@ -95,7 +95,7 @@ impl Requests {
             let Ok(response) = timeout(REQUEST_TIMEOUT, request).await else {
                 return silence.lock().record(id, true, sent);
             };
-            // An error, such as a refused connection, does not come from a node that serves.
+            // An error, such as a refused connection, does not show that the node is serving.
             if response.is_ok() {
                 silence.lock().record(id, false, sent);
             }
@@ -134,8 +134,8 @@ mod tests {
     #[tokio::test]
     async fn a_node_that_hangs_delays_only_one_poll() {
         let requests = Requests::default();
-        assert_eq!(poll_without_response(&requests).await, "no answer in 2000 ms");
-        assert_eq!(poll_without_response(&requests).await, "no answer in 100 ms");
+        assert_eq!(poll_without_response(&requests).await, "no response within 2000 ms");
+        assert_eq!(poll_without_response(&requests).await, "no response within 100 ms");
     }
 
     #[tokio::test]
@@ -155,6 +155,6 @@ mod tests {
         tokio::time::sleep(Duration::from_millis(1)).await;
         requests.expect_silence(NODE);
         response.await.unwrap().unwrap();
-        assert_eq!(poll_without_response(&requests).await, "no answer in 100 ms");
+        assert_eq!(poll_without_response(&requests).await, "no response within 100 ms");
     }
 }

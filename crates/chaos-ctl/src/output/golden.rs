@@ -1,15 +1,15 @@
-//! Compares the views of the terminal with the files in `tests/golden`. `UPDATE_GOLDENFILES=1` writes
-//! new files.
+//! Compares terminal output with the golden files in `tests/golden`. `UPDATE_GOLDENFILES=1`
+//! regenerates them.
 
 use std::io::Write as _;
 
 use super::TextWidth;
 
-/// The width of the terminal in the files.
+/// The terminal width in the golden files.
 const COLUMNS: usize = 80;
 
-/// Renders a view for a terminal of 80 columns, and compares it with this file. No line may be
-/// wider, except for paths and commands, which stay in one piece.
+/// Renders a view at 80 columns, and compares it with `file`. No line may be wider, except for
+/// paths and commands, which are never wrapped.
 pub(crate) fn expect_view(file: &str, view: impl FnOnce(TextWidth) -> String) {
     let width = TextWidth::of(COLUMNS);
     let text = anstream::adapter::strip_str(&view(width)).to_string();

@@ -1,4 +1,4 @@
-//! Runs the load of a test, `raft-client bench`, in its own process, and reads its report.
+//! Runs a test's workload, `raft-client bench`, as a child process, and reads its report.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -18,36 +18,36 @@ use super::node_process::exit_cause;
 use super::spawner::{Launch, Spawner};
 use crate::exit::{Failure, ProgramExit};
 
-/// The options of a load.
+/// Workload options.
 #[derive(Clone, Debug)]
 pub(crate) struct Load {
-    /// The path of the client program.
+    /// The path to the client binary.
     pub(crate) client: PathBuf,
     /// The event log of the run.
     pub(crate) events: PathBuf,
     /// The number of concurrent writes.
     pub(crate) concurrency: usize,
-    /// The size of each value. `None` for the default of the bench.
+    /// The value size. `None` for the benchmark's default.
     pub(crate) value_bytes: Option<u64>,
-    /// The minimum length of the pauses that the report lists. `None` for the default of the bench.
+    /// The shortest pause that the report lists. `None` for the benchmark's default.
     pub(crate) gaps_from: Option<Duration>,
-    /// More arguments for the bench, among them those that say how it reaches the cluster.
+    /// Extra benchmark arguments, including the connection options.
     pub(crate) more: Vec<OsString>,
 }
 
-/// A running load. It has its own process group, so that a Ctrl-C in the terminal does not reach
+/// A running workload. It has its own process group, so that Ctrl-C in the terminal does not reach
 /// it.
 #[derive(Debug)]
 pub(crate) struct Bench {
     child: Child,
-    /// Whether the bench runs a client script of the user.
+    /// Whether the benchmark runs a user-supplied client script.
     has_script: bool,
     status: Option<ExitStatus>,
 }
 
 impl Load {
-    /// Starts the load, for this long or until [`Bench::finish`]. The report is written to
-    /// `<files>.json`, and the messages to `<files>.log`.
+    /// Starts the workload, which runs for `lasts` or until [`Bench::finish`]. The report is
+    /// written to `<files>.json`, and the logs to `<files>.log`.
     pub(crate) async fn start(
         &self,
         spawner: &Spawner,
@@ -66,9 +66,9 @@ impl Load {
         let mut add = |option: &str, value: OsString| args.extend([option.into(), value]);
         add("-c", self.concurrency.to_string().into());
         add("-z", ms(lasts.unwrap_or(WITHOUT_END)).into());
-        add("--warmup", "0s".into()); // The first fault may begin at once.
-        // The bench must not give up on a cluster that does not answer. The run checks whether the
-        // cluster recovers, because it knows the faults.
+        add("--warmup", "0s".into()); // The first fault may start immediately.
+        // The benchmark must not give up on an unresponsive cluster. Checking recovery is left to
+        // the run, which knows the faults.
         add("--give-up", ms(WITHOUT_END).into());
         if let Some(bytes) = self.value_bytes {
             add("--value-size", bytes.to_string().into());
@@ -91,27 +91,27 @@ impl Load {
     }
 }
 
-/// The duration of a load without a limit. In practice the run ends it.
+/// The duration of an unbounded workload. In practice, the run stops it.
 const WITHOUT_END: Duration = Duration::from_hours(365 * 24);
 
 impl Bench {
-    /// Asks the bench to start no more writes, to read all keys back, and to report.
+    /// Signals the benchmark to stop writing, read all keys back, and report.
     pub(crate) fn finish(&mut self) {
-        // The child keeps its pid until it has been waited for. So the signal reaches no other
+        // The PID cannot be reused until the child is reaped, so the signal cannot reach another
         // process.
         if let Some(pid) = self.pid()
             && let Err(error) = kill(Pid::from_raw(pid), Signal::SIGINT)
         {
-            tracing::error!(%error, "could not end the bench");
+            tracing::error!(%error, "could not stop the benchmark");
         }
     }
 
-    /// The pid of the bench, while it runs.
+    /// The benchmark's PID, while it is running.
     pub(crate) fn pid(&self) -> Option<i32> {
         self.child.id().and_then(|pid| i32::try_from(pid).ok())
     }
 
-    /// Whether the bench has exited.
+    /// Whether the benchmark has exited.
     pub(crate) fn has_ended(&mut self) -> bool {
         if self.status.is_none() {
             self.status = self.child.try_wait().ok().flatten();
@@ -119,13 +119,13 @@ impl Bench {
         self.status.is_some()
     }
 
-    /// The error for a bench that has exited early: the signal that killed it, or its exit code and
-    /// its last message. `None` if it has not exited.
+    /// The error for a benchmark that exited early: the signal that killed it, or its exit code and
+    /// last message. `None` if it has not exited.
     pub(crate) fn failure(&self, files: &Path) -> Option<Failure> {
         let status = self.status?;
         let LogLine { message, hint } = last_message(files);
         let message = message.unwrap_or_default();
-        // This exit code says that the bench has refused its client script.
+        // This exit code means that the benchmark rejected its client script.
         let is_refusal = status.code() == Some(ProgramExit::Usage.exit_code().into());
         Some(if self.has_script && is_refusal && !message.is_empty() {
             Failure::usage(message).maybe_hint(hint)
@@ -134,56 +134,56 @@ impl Bench {
         })
     }
 
-    /// Waits until the bench exits. The future may be dropped and called again.
+    /// Waits until the benchmark exits. This method is cancel safe.
     pub(crate) async fn ended(&mut self) {
         match self.child.wait().await {
             Ok(status) => self.status = Some(status),
-            Err(error) => tracing::error!(%error, "could not wait for the bench"),
+            Err(error) => tracing::error!(%error, "could not wait for the benchmark"),
         }
     }
 
-    /// Kills the bench. There will be no report.
+    /// Kills the benchmark. There will be no report.
     pub(crate) async fn kill(&mut self) {
         if self.status.is_none()
             && let Err(error) = self.child.kill().await
         {
-            tracing::error!(%error, "could not end the bench");
+            tracing::error!(%error, "could not stop the benchmark");
         }
     }
 
-    /// Reads the report. Lost writes are a result, and no error of the bench.
+    /// Reads the report. Lost writes are a result, not a benchmark error.
     pub(crate) fn result(&self, files: &Path) -> Result<LoadReport, Failure> {
         let report = fs::read_to_string(files.with_extension("json")).unwrap_or_default();
         LoadReport::parse(&report).map_err(|error| {
             let ended = match self.failure(files) {
                 Some(failure) if failure.code == ProgramExit::Usage => return failure,
                 Some(failure) => failure.error,
-                None => "the load client did not exit".to_owned(),
+                None => "the load generator did not exit".to_owned(),
             };
-            let what = format!("there is no report of the load ({error}): {ended}");
+            let what = format!("the workload produced no report ({error}): {ended}");
             Failure::new(ProgramExit::Inconclusive, what)
         })
     }
 }
 
-/// Describes how a load client has exited. A client that was killed could not say why.
+/// Describes how a load generator exited. If it was killed, its last message is irrelevant.
 fn exit_text(status: ExitStatus, last_message: &str) -> String {
     let cause = exit_cause(status);
     match (status.code(), last_message) {
-        (None, _) => format!("the load client was killed by {cause}"),
-        (Some(_), "") => format!("the load client exited with {cause}, without a message"),
-        (Some(_), message) => format!("the load client exited with {cause}: {message}"),
+        (None, _) => format!("the load generator was killed by {cause}"),
+        (Some(_), "") => format!("the load generator exited with {cause}, without a message"),
+        (Some(_), message) => format!("the load generator exited with {cause}: {message}"),
     }
 }
 
-/// A line of JSON in the log of a bench. Progress lines have no message.
+/// A JSON line in a benchmark's logs. Progress lines have no message.
 #[derive(Default, Deserialize)]
 struct LogLine {
     message: Option<String>,
     hint: Option<String>,
 }
 
-/// The last line with a message in the log of a bench. A line that is not JSON is a message.
+/// The last message in a benchmark's logs. A non-JSON line counts as a message.
 fn last_message(files: &Path) -> LogLine {
     let log = fs::read_to_string(files.with_extension("log")).unwrap_or_default();
     let lines = log.lines().rev().filter(|line| !line.trim().is_empty());
@@ -221,11 +221,11 @@ mod tests {
     #[test]
     fn exit_text_names_the_signal_or_the_message() {
         let text = |status, message| exit_text(ExitStatus::from_raw(status), message);
-        assert_eq!(text(9, ""), "the load client was killed by SIGKILL");
-        assert_eq!(text(9, "warming up"), "the load client was killed by SIGKILL");
-        let full = "the load client exited with exit code 1: the disk is full";
+        assert_eq!(text(9, ""), "the load generator was killed by SIGKILL");
+        assert_eq!(text(9, "warming up"), "the load generator was killed by SIGKILL");
+        let full = "the load generator exited with exit code 1: the disk is full";
         assert_eq!(text(1 << 8, "the disk is full"), full);
-        let silent = "the load client exited with exit code 2, without a message";
+        let silent = "the load generator exited with exit code 2, without a message";
         assert_eq!(text(2 << 8, ""), silent);
     }
 }

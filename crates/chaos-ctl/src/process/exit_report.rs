@@ -1,4 +1,4 @@
-//! The file in which a node says why it exits. `docs/reference/nodes.md` describes it.
+//! The file in which a node reports why it exited. See `docs/reference/nodes.md`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -7,10 +7,10 @@ use serde::Deserialize;
 
 use super::node_process::Exit;
 
-/// The environment variable that names the file. Programs that do not know it write no file.
+/// The environment variable that specifies the file. Binaries that do not support it write no file.
 pub(crate) const VARIABLE: &str = "RAFT_EXIT_FILE";
 
-/// An exit that a fault may cause: its exit code, and its cause in the file.
+/// An exit that a fault may cause, identified by its exit code and reported cause.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ExitKind {
     code: i32,
@@ -22,11 +22,11 @@ impl ExitKind {
     pub(crate) const OPEN_FILES: Self = Self { code: 1, cause: "open_files" };
     /// The disk of a running node reported an error.
     pub(crate) const DISK_ERROR: Self = Self { code: 1, cause: "disk_error" };
-    /// A node did not start, because a file is damaged.
+    /// A node failed to start because a file is corrupt.
     pub(crate) const DAMAGED: Self = Self { code: 2, cause: "damaged" };
 }
 
-/// The file of one node.
+/// One node's exit report.
 #[derive(Clone, Debug)]
 pub(crate) struct ExitReport(PathBuf);
 
@@ -36,7 +36,7 @@ struct ReportedCause {
 }
 
 impl ExitReport {
-    /// The file of the node with this log.
+    /// The report for the node that logs to `log`.
     pub(crate) fn beside(log: &Path) -> Self {
         Self(log.with_extension("exit"))
     }
@@ -45,16 +45,17 @@ impl ExitReport {
         &self.0
     }
 
-    /// Removes the report of an earlier process. The next process may be a program that writes none.
+    /// Removes a stale report, because the next binary may not write one.
     pub(super) fn remove(&self) {
         drop(fs::remove_file(&self.0));
     }
 
-    /// Whether the exit is of this kind. For a program that names no cause, the exit code decides.
+    /// Whether the exit matches `kind`. If no cause was reported, only the exit code is checked.
     pub(crate) fn confirms(&self, exit: &Exit, kind: ExitKind) -> bool {
         let text = fs::read(&self.0).unwrap_or_default();
         let reported = serde_json::from_slice::<ReportedCause>(&text).ok();
-        exit.status.code() == Some(kind.code) && reported.is_none_or(|it| it.cause == kind.cause)
+        exit.status.code() == Some(kind.code)
+            && reported.is_none_or(|report| report.cause == kind.cause)
     }
 }
 
@@ -92,6 +93,6 @@ mod tests {
             assert_eq!([code_1, code_2, abort].map(confirms), [expected, false, false], "{cause}");
         }
         report.remove();
-        assert_eq!([code_1, code_2, abort].map(confirms), [true, false, false], "an older program");
+        assert_eq!([code_1, code_2, abort].map(confirms), [true, false, false], "an older version");
     }
 }

@@ -1,5 +1,5 @@
-//! A pipe between a node and its log file. The program can stop reading it, to imitate a log reader
-//! that hangs.
+//! A pipe between a node and its log file. The supervisor can stop draining it to simulate a
+//! stalled log collector.
 
 use std::fs::File;
 use std::io::{self, Write as _};
@@ -15,19 +15,19 @@ use tokio::task::JoinSet;
 #[derive(Debug)]
 pub(crate) struct BlockablePipe {
     blocked: watch::Sender<bool>,
-    /// Bytes that were in the pipe when reading started again.
+    /// Bytes that were in the pipe when reading resumed.
     stuck: AtomicU64,
     /// The read end, for counting these bytes.
     unread: OwnedFd,
     tasks: JoinSet<()>,
 }
 
-/// The capacity of the pipe, as small as the kernel allows. So a node soon notices that its log is
-/// not read.
+/// The smallest pipe capacity that the kernel allows, so that backpressure reaches the node
+/// quickly.
 const CAPACITY: usize = 4096;
 
 impl BlockablePipe {
-    /// Creates a pipe whose content is written to a file. Returns the write end for the process.
+    /// Creates a pipe that drains into a file. Returns the write end for the process.
     pub(crate) fn into_file(mut file: File) -> io::Result<(Self, OwnedFd)> {
         let (sender, mut receiver) = pipe::pipe()?;
         rustix::pipe::fcntl_setpipe_size(&receiver, CAPACITY)?;
@@ -45,7 +45,7 @@ impl BlockablePipe {
         Ok((Self { blocked, stuck: AtomicU64::new(0), unread, tasks }, sender.into_blocking_fd()?))
     }
 
-    /// Stops or continues reading the pipe.
+    /// Blocks or unblocks the pipe.
     pub(crate) fn set_blocked(&self, blocked: bool) {
         if !blocked && *self.blocked.borrow() {
             let bytes = rustix::io::ioctl_fionread(&self.unread).unwrap_or(0);
@@ -54,19 +54,19 @@ impl BlockablePipe {
         self.blocked.send_replace(blocked);
     }
 
-    /// The number of bytes that had to wait in the pipe while reading was stopped.
+    /// The number of bytes that were stuck in the pipe while it was blocked.
     pub(crate) fn stuck(&self) -> u64 {
         self.stuck.load(Ordering::Relaxed)
     }
 
-    /// Waits until the whole output of the process is in the file. The process must have exited.
+    /// Waits until all output has reached the file. The process must have exited.
     pub(crate) async fn drained(mut self) {
         self.set_blocked(false);
         while self.tasks.join_next().await.is_some() {}
     }
 }
 
-/// Reads the next bytes, as soon as reading is allowed. `None` at the end of the output.
+/// Reads the next bytes once the pipe is unblocked. Returns `None` at EOF.
 async fn next(
     gate: &mut watch::Receiver<bool>,
     receiver: &mut pipe::Receiver,

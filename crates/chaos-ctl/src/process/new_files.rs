@@ -1,4 +1,4 @@
-//! The files that a run creates before its nodes start. If the run is refused, they are removed.
+//! The files that a run creates before its nodes start. They are removed if the run is rejected.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -8,18 +8,18 @@ use super::run_dir::RunDir;
 /// The names of these files and directories.
 const NAMES: [&str; 6] = ["lock", "disks", "clocks", "logs", "events.jsonl", "cluster.yaml"];
 
-/// Removes the new files in a directory when it is dropped, unless [`NewFiles::keep`] was called.
+/// A guard that removes a directory's new files on drop, unless [`NewFiles::keep`] was called.
 #[derive(Debug)]
 pub(crate) struct NewFiles {
     dir: PathBuf,
     /// The files that did not exist before.
     files: Vec<PathBuf>,
-    /// The directory and its parents, as far as they did not exist before, the deepest first.
+    /// The directories that did not exist before, deepest first.
     dirs: Vec<PathBuf>,
 }
 
 impl NewFiles {
-    /// Notes what exists in this directory now. Its path must be absolute.
+    /// Records what currently exists in `dir`, which must be absolute.
     pub(crate) fn in_dir(dir: &Path) -> Self {
         let files = NAMES.map(|name| dir.join(name)).into_iter().filter(|path| !path.exists());
         let dirs = dir.ancestors().take_while(|path| !path.exists()).map(Path::to_owned);
@@ -38,7 +38,7 @@ impl Drop for NewFiles {
         if self.files.is_empty() || !self.dir.exists() {
             return;
         }
-        // Another process may have begun to use the directory.
+        // Another process may have started using the directory.
         let Ok(_lock) = RunDir::at(&self.dir).lock() else { return };
         for path in &self.files {
             let removed =
@@ -51,7 +51,7 @@ impl Drop for NewFiles {
     }
 }
 
-/// Whether a directory is empty, or contains only files that a refused run has left.
+/// Whether a directory is empty, or contains only leftovers from a rejected run.
 pub(crate) fn is_unused(dir: &Path) -> std::io::Result<bool> {
     let node = |name: &str| name.strip_prefix('n').is_some_and(|id| id.parse::<u64>().is_ok());
     let has_only_nodes = |dir: &Path| {

@@ -1,7 +1,7 @@
-//! The process of one node. It is either stopped or running.
+//! A node's process, which is either stopped or running.
 //!
-//! Only one owner signals a process and waits for it, and it signals the process only before it has
-//! waited for it. So a signal cannot reach another process that got the same pid.
+//! A single owner signals and reaps each process, and never signals it after reaping it. PID reuse
+//! therefore cannot misdirect a signal.
 
 use std::ffi::OsString;
 use std::fs::{File, OpenOptions};
@@ -27,7 +27,7 @@ pub use self::LaunchSpec as Recipe;
 
 /// The number of log lines that are shown when a node exits unexpectedly.
 const TAIL_LINES: usize = 20;
-/// When a node starts and its log is longer than this, the log is renamed first.
+/// A log file larger than this is rotated when its node starts.
 const LOG_BYTES_MAX: u64 = 64 << 20;
 
 /// A process that is younger than this may not have installed its signal handlers yet.
@@ -40,22 +40,22 @@ pub struct LaunchSpec {
     pub program: PathBuf,
     /// The arguments.
     pub args: Vec<OsString>,
-    /// Variables that are added to the environment.
+    /// Additional environment variables.
     pub env: Vec<(String, String)>,
     /// The log file. Standard output and standard error are appended to it.
     pub log: PathBuf,
     /// Whether the output reaches the log file through a pipe that the supervisor can block.
     pub piped: bool,
-    /// Whether the program ends itself with SIGTERM after a clean shutdown, instead of returning 0.
+    /// Whether the process re-raises SIGTERM after a graceful shutdown, instead of exiting with 0.
     pub ends_by_signal: bool,
 }
 
-/// A node and, while it runs, its process.
+/// A node and, while it is running, its process.
 #[derive(Debug)]
 pub struct Process {
     id: NodeId,
     launch_spec: LaunchSpec,
-    /// Whether the process is a launcher, which passes signals on to the processes of the node.
+    /// Whether the process is a launcher, which forwards signals to the node's processes.
     is_launcher: bool,
     state: ProcessState,
 }
@@ -73,7 +73,7 @@ struct Running {
     since: Instant,
     /// The length of the log file when the process started.
     log_start: u64,
-    /// The last signal that was sent to end the process.
+    /// The last termination signal sent to the process.
     ending: Option<Signal>,
     /// The pipe between the process and its log file. `None` if the process writes to the file
     /// directly.
@@ -83,26 +83,25 @@ struct Running {
 /// How a process exited.
 #[derive(Debug)]
 pub struct Exit {
-    /// The id of the node.
+    /// The node ID.
     pub id: NodeId,
     /// The identity of the process.
     pub identity: ProcessIdentity,
     /// The exit code, or the signal that killed the process.
     pub status: ExitStatus,
-    /// The signal that the supervisor had sent to end the process.
+    /// The termination signal that the supervisor sent, if any.
     pub ending: Option<Signal>,
     /// How long the process ran.
     pub uptime: Duration,
-    /// Whether a clean shutdown of this program ends with SIGTERM.
+    /// Whether the process re-raises SIGTERM after a graceful shutdown.
     pub ends_by_signal: bool,
     /// The last lines of the log.
     pub tail: Vec<String>,
 }
 
 impl Exit {
-    /// Whether the process exited because the supervisor ended it: by SIGKILL, or cleanly after
-    /// SIGTERM. A process that had just started may also die of the SIGTERM, because it has no
-    /// signal handler yet.
+    /// Whether the supervisor caused the exit: by SIGKILL, or by SIGTERM and a graceful shutdown. A
+    /// newly started process may also die of the SIGTERM, because it has no signal handler yet.
     pub fn is_expected(&self) -> bool {
         match self.ending {
             Some(Signal::SIGKILL) => self.status.signal() == Some(Signal::SIGKILL as i32),
@@ -115,13 +114,13 @@ impl Exit {
         }
     }
 
-    /// The cause in words: `exit code 2`, `SIGABRT`.
+    /// The human-readable cause: `exit code 2`, `SIGABRT`.
     pub fn cause(&self) -> String {
         exit_cause(self.status)
     }
 }
 
-/// Why a process exited, in words: `exit code 2`, `SIGABRT`.
+/// Formats an exit status: `exit code 2`, `SIGABRT`.
 pub(super) fn exit_cause(status: ExitStatus) -> String {
     match (status.code(), status.signal()) {
         (Some(code), _) => format!("exit code {code}"),
@@ -134,22 +133,22 @@ pub(super) fn exit_cause(status: ExitStatus) -> String {
 }
 
 impl Process {
-    /// A node that does not run yet.
+    /// Creates a stopped node.
     pub fn new(id: NodeId, launch_spec: LaunchSpec) -> Self {
         Self { id, launch_spec, is_launcher: false, state: ProcessState::Stopped }
     }
 
-    /// A node whose program is a launcher, and which does not run yet.
+    /// Creates a stopped node that runs under a launcher.
     pub(crate) fn of_launcher(id: NodeId, launch_spec: LaunchSpec) -> Self {
         Self { is_launcher: true, ..Self::new(id, launch_spec) }
     }
 
-    /// Whether the process is a launcher, and the server runs below it.
+    /// Whether the process is a launcher, with the server running under it.
     pub(crate) fn is_launcher(&self) -> bool {
         self.is_launcher
     }
 
-    /// The id of the node.
+    /// The node ID.
     pub fn id(&self) -> NodeId {
         self.id
     }
@@ -159,12 +158,12 @@ impl Process {
         &self.launch_spec.log
     }
 
-    /// The file in which the node says why it exits.
+    /// The file in which the node reports why it exited.
     pub(crate) fn exit_report(&self) -> ExitReport {
         ExitReport::beside(&self.launch_spec.log)
     }
 
-    /// The identity of the process, while the node runs.
+    /// The process identity, while the node is running.
     pub fn identity(&self) -> Option<&ProcessIdentity> {
         match &self.state {
             ProcessState::Running(running) => Some(&running.identity),
@@ -172,7 +171,7 @@ impl Process {
         }
     }
 
-    /// Whether the node runs.
+    /// Whether the node is running.
     pub fn is_running(&self) -> bool {
         matches!(self.state, ProcessState::Running(_))
     }
@@ -194,9 +193,9 @@ impl Process {
         let launch = Launch::logging_to(program, args, log)?;
         let launch = Launch { env: self.launch_spec.env.clone(), ..launch };
         let child = spawner.spawn(launch).await?;
-        let pid = child.id().expect("a child that was not waited for has a pid");
-        let pid = i32::try_from(pid).expect("pids are positive and small");
-        // A child that was not waited for is listed, if only as a zombie.
+        let pid = child.id().expect("an unreaped child has a PID");
+        let pid = i32::try_from(pid).expect("PIDs fit in an i32");
+        // An unreaped child is listed, if only as a zombie.
         let identity = ProcessIdentity::of(pid).ok_or_else(|| io::Error::other(NOT_MOUNTED))?;
         let since = Instant::now();
         let running = Running { child, identity, since, log_start, ending: None, pipe };
@@ -208,10 +207,10 @@ impl Process {
     /// not count as a crash.
     pub fn signal(&mut self, signal: Signal) {
         let ProcessState::Running(running) = &mut self.state else {
-            panic!("{} does not run and cannot be signalled", self.id);
+            panic!("{} is not running and cannot be signalled", self.id);
         };
-        // The child keeps its pid until it has been waited for, and only `exit` waits for it.
-        assert!(running.child.id().is_some(), "{} has been waited for already", self.id);
+        // The child keeps its PID until it is reaped, and only `exit` reaps it.
+        assert!(running.child.id().is_some(), "{} has already been reaped", self.id);
         if matches!(signal, Signal::SIGTERM | Signal::SIGKILL) {
             running.ending = Some(signal);
         }
@@ -222,8 +221,8 @@ impl Process {
         }
     }
 
-    /// Stops or continues reading the log pipe. Returns how many bytes have had to wait in the pipe
-    /// so far. `None` if the node does not run, or has no pipe.
+    /// Blocks or unblocks the log pipe. Returns how many bytes have been stuck in it so far, or
+    /// `None` if the node is not running or has no pipe.
     pub fn block_log(&self, blocked: bool) -> Option<u64> {
         let ProcessState::Running(running) = &self.state else { return None };
         let pipe = running.pipe.as_ref()?;
@@ -231,8 +230,7 @@ impl Process {
         Some(pipe.stuck())
     }
 
-    /// Waits until the process exits; forever if the node is stopped. The future may be dropped and
-    /// called again.
+    /// Waits until the process exits; forever if the node is stopped. This method is cancel safe.
     pub async fn exit(&mut self) -> io::Result<Exit> {
         let ProcessState::Running(running) = &mut self.state else {
             return std::future::pending().await;
@@ -241,7 +239,7 @@ impl Process {
         let ProcessState::Running(mut ended) =
             std::mem::replace(&mut self.state, ProcessState::Stopped)
         else {
-            unreachable!("the state was looked at above");
+            unreachable!("the state was checked above");
         };
         // Kill the processes that the node started in its group.
         if !ended.identity.group_members().is_empty() {
@@ -268,14 +266,14 @@ impl Process {
             ProcessState::Running(running) => {
                 tail(&self.launch_spec.log, running.log_start).unwrap_or_default()
             }
-            // The log file contains only lines of earlier processes.
+            // The log file contains only output from earlier processes.
             ProcessState::Stopped => Vec::new(),
         }
     }
 }
 
-/// Kills the remaining members of the process groups that these processes created, and waits until
-/// they have exited. Returns the processes that are still alive after 2 s.
+/// Kills the remaining members of these leaders' process groups, and waits for them to exit.
+/// Returns the processes that are still alive after 2 s.
 pub async fn end_groups(leaders: &[ProcessIdentity]) -> Vec<i32> {
     let deadline = Instant::now() + Duration::from_secs(2);
     loop {
@@ -291,7 +289,7 @@ pub async fn end_groups(leaders: &[ProcessIdentity]) -> Vec<i32> {
     }
 }
 
-/// Signals a process group. A group without members is no error.
+/// Signals a process group. An empty group is not an error.
 fn signal_group(group: i32, signal: Signal) {
     if let Err(error) = killpg(Pid::from_raw(group), signal)
         && error != nix::errno::Errno::ESRCH

@@ -1,7 +1,6 @@
 //! Information about processes and sockets from `/proc`.
 //!
-//! A pid alone does not identify a process, because the kernel reuses the numbers. A [`ProcessIdentity`]
-//! does.
+//! Because of PID reuse, a PID alone does not identify a process. A [`ProcessIdentity`] does.
 
 use std::fs;
 use std::path::Path;
@@ -13,12 +12,12 @@ use crate::exit::Failure;
 /// The error if `/proc` does not list this process or its children.
 pub(crate) const NOT_MOUNTED: &str = "this system has no /proc, which chaos-ctl needs";
 
-/// The fields of `/proc/<pid>/stat` that this program uses.
+/// The relevant fields of `/proc/<pid>/stat`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stat {
-    /// The process id.
+    /// The process ID.
     pub pid: i32,
-    /// The name of the program, cut to 15 bytes by the kernel.
+    /// The process name, truncated to 15 bytes by the kernel.
     pub name: String,
     /// The state letter: `R`, `S`, `T`, `Z`, …
     pub state: char,
@@ -34,14 +33,12 @@ impl Stat {
         Self::parse(&read(&format!("/proc/{pid}/stat"))?)
     }
 
-    /// Whether the process still runs. A zombie does not: it has exited, and its parent has not
-    /// reaped it yet.
+    /// Whether the process is still running. Zombies (exited, but not yet reaped) do not count.
     pub fn is_alive(&self) -> bool {
         !matches!(self.state, 'Z' | 'X')
     }
 
-    /// Parses the line. The name stands in parentheses, and may itself contain parentheses and
-    /// blanks.
+    /// Parses the line. The name is in parentheses, and may itself contain parentheses and spaces.
     fn parse(line: &str) -> Option<Self> {
         let (head, tail) = line.rsplit_once(')')?;
         let (pid, name) = head.split_once('(')?;
@@ -56,26 +53,25 @@ impl Stat {
     }
 }
 
-/// Reads a file under `/proc` as text. Bytes that are not UTF-8 are replaced: the kernel cuts the
-/// name of a program to 15 bytes, even in the middle of a character, and paths may contain any
-/// bytes.
+/// Reads a file under `/proc`, replacing invalid UTF-8. The kernel truncates process names to 15
+/// bytes, even in the middle of a character, and paths may contain arbitrary bytes.
 pub fn read(path: &str) -> Option<String> {
     fs::read(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
 }
 
-/// Identifies a process forever: by its pid, its start time, and the boot of the machine.
+/// Uniquely identifies a process by its PID, start time and boot ID.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProcessIdentity {
-    /// The process id.
+    /// The process ID.
     pub pid: i32,
     /// When the process started, in clock ticks since boot.
     pub start_ticks: u64,
-    /// The random id that the kernel gave to this boot.
+    /// The kernel's random boot ID.
     pub boot: String,
 }
 
 impl ProcessIdentity {
-    /// The identity of the process that has this pid now.
+    /// The identity of the process that currently has this PID.
     pub fn of(pid: i32) -> Option<Self> {
         let stat = Stat::of(pid)?;
         Some(Self { pid, start_ticks: stat.start_ticks, boot: boot_id() })
@@ -86,7 +82,7 @@ impl ProcessIdentity {
         Self::of(std::process::id().cast_signed()).ok_or_else(|| Failure::usage(NOT_MOUNTED))
     }
 
-    /// Whether this process still runs. Another process with the same pid does not count.
+    /// Whether this process is still running. Another process with the same PID does not count.
     pub fn is_alive(&self) -> bool {
         Stat::of(self.pid).is_some_and(|stat| {
             stat.is_alive() && stat.start_ticks == self.start_ticks && self.boot == boot_id()
@@ -94,12 +90,11 @@ impl ProcessIdentity {
     }
 
     /// The running members of the process group that this process created. The group may outlive
-    /// the process. The kernel does not reuse the number of a group that has members. So if the pid
-    /// belongs to another process now, the group is empty.
+    /// the process. The kernel does not reuse the ID of a non-empty group, so if the PID now
+    /// belongs to another process, the group is empty.
     ///
-    /// The result is also empty for pids up to 1, because a damaged state file may contain them. In
-    /// a signal, group numbers up to 0 stand for other groups, for example for the group of this
-    /// program.
+    /// The result is also empty for PIDs up to 1, which a corrupt state file may contain.
+    /// Signalling a group ID of 0 or less would hit other groups, such as the caller's.
     pub fn group_members(&self) -> Vec<i32> {
         let is_reused = |stat: &Stat| stat.pid == self.pid && stat.start_ticks != self.start_ticks;
         if self.pid <= 1
@@ -113,8 +108,8 @@ impl ProcessIdentity {
     }
 }
 
-/// The process that listens on a TCP port of this machine. `None` if there is none, or if this
-/// program may not see it.
+/// The process listening on a local TCP port. `None` if there is none, or if it is not visible to
+/// the caller.
 pub fn listener_on(port: u16) -> Option<Stat> {
     let tables = ["/proc/net/tcp", "/proc/net/tcp6"];
     let inode = tables.iter().find_map(|table| {
@@ -125,14 +120,14 @@ pub fn listener_on(port: u16) -> Option<Stat> {
     pids().find(|&pid| holds(pid, &socket)).and_then(Stat::of)
 }
 
-/// The inode of the socket whose local end of a TCP connection has this address. `None` if the
-/// socket is closed already.
+/// The inode of the TCP socket with this local address. `None` if the socket is already closed.
 pub fn inode_of(own_end: std::net::SocketAddr) -> Option<String> {
     let std::net::SocketAddr::V4(own_end) = own_end else { return None };
-    // The kernel prints the bytes of the address as one number in the byte order of this machine.
+    // The kernel prints the address as a single native-endian number.
     let address = u32::from_ne_bytes(own_end.ip().octets());
     let shown = format!("{address:08X}:{:04X}", own_end.port());
-    // The kernel returns the table in parts. If connections close meanwhile, it can skip an entry.
+    // The kernel returns the table in chunks, and can skip an entry if connections close in
+    // between.
     (0..TABLE_READS).find_map(|_| {
         let table = fs::read_to_string("/proc/net/tcp").ok()?;
         let inode = table.lines().find_map(|line| {
@@ -145,7 +140,7 @@ pub fn inode_of(own_end: std::net::SocketAddr) -> Option<String> {
     })
 }
 
-/// How often the table of connections is read to find an entry.
+/// How many times the connection table is read to find an entry.
 const TABLE_READS: usize = 3;
 
 /// Whether a process has this socket open.
@@ -159,7 +154,7 @@ pub fn open_files(pid: i32) -> u64 {
     u64::try_from(count).unwrap_or(u64::MAX)
 }
 
-/// The maximum number of files that a process may have open: the soft and the hard limit.
+/// A process's soft and hard open file limits.
 pub fn file_limit(pid: i32) -> Option<(u64, u64)> {
     let limits = read(&format!("/proc/{pid}/limits"))?;
     let line = limits.lines().find_map(|line| line.strip_prefix("Max open files"))?;
@@ -168,8 +163,8 @@ pub fn file_limit(pid: i32) -> Option<(u64, u64)> {
     Some((number(fields.next()?)?, number(fields.next()?)?))
 }
 
-/// Sets the maximum number of open files of a process, and returns the previous limits. The process
-/// must belong to the same user.
+/// Sets a process's open file limits, and returns the previous ones. The process must belong to the
+/// same user.
 pub fn set_file_limit(pid: i32, (soft, hard): (u64, u64)) -> Option<(u64, u64)> {
     use rustix::process::{Pid, Resource, Rlimit, prlimit};
     let value = |limit: u64| if limit == u64::MAX { None } else { Some(limit) };
@@ -178,8 +173,7 @@ pub fn set_file_limit(pid: i32, (soft, hard): (u64, u64)) -> Option<(u64, u64)> 
     Some((old.current.unwrap_or(u64::MAX), old.maximum.unwrap_or(u64::MAX)))
 }
 
-/// Sets the soft limit of open files of a process, and keeps its hard limit. Returns the previous
-/// limits.
+/// Sets a process's soft open file limit, and keeps the hard limit. Returns the previous limits.
 pub fn limit_files(pid: i32, soft: u64) -> Option<(u64, u64)> {
     let (_, hard) = file_limit(pid)?;
     set_file_limit(pid, (soft, hard))
@@ -200,7 +194,7 @@ fn holds(pid: i32, socket: &str) -> bool {
     files.filter_map(|file| fs::read_link(file.path()).ok()).any(|link| link == Path::new(socket))
 }
 
-/// The inode in a line of `/proc/net/tcp`, if its socket listens (state 0A) on this port.
+/// The inode in a line of `/proc/net/tcp`, if its socket is listening (state 0A) on this port.
 fn listening_inode(line: &str, port: u16) -> Option<&str> {
     let fields: Vec<&str> = line.split_whitespace().collect();
     let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
@@ -226,7 +220,7 @@ mod tests {
         assert_eq!((stat.group, stat.start_ticks), (39, 98765));
     }
 
-    /// The kernel cuts the name of this program after the first byte of its last character.
+    /// The kernel truncates this name after the first byte of its last character.
     #[test]
     fn a_program_is_known_by_a_name_that_was_cut_in_a_letter() {
         let dir = tempfile::tempdir().unwrap();
@@ -247,7 +241,7 @@ mod tests {
         assert_eq!(namesake.group_members(), Vec::<i32>::new());
     }
 
-    /// A signal to group 0 would end the test program and all other processes in its group.
+    /// Signalling group 0 would kill the test's own process group.
     #[test]
     fn a_damaged_file_names_no_group_to_be_ended() {
         for pid in [1, 0, -1, i32::MIN] {

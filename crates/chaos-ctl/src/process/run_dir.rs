@@ -20,8 +20,8 @@ pub(crate) struct RunDir {
 }
 
 impl RunDir {
-    /// The run directory of this cluster. The path follows from the directory of the logs:
-    /// `.raft/demo` for `.raft/demo/logs`.
+    /// A cluster's run directory, derived from its log directory: `.raft/demo` for
+    /// `.raft/demo/logs`.
     pub(crate) fn of(config: &ClusterSpec) -> Self {
         let logs = &config.runner.logs_dir;
         let is_named_logs = logs.file_name().is_some_and(|name| name == "logs");
@@ -46,22 +46,22 @@ impl RunDir {
         self.dir.join("events.jsonl")
     }
 
-    /// The path of the output of a supervisor in the background.
+    /// The path to a detached supervisor's output.
     pub(crate) fn supervisor_log(&self) -> PathBuf {
         self.dir.join("runner.log")
     }
 
-    /// The path of the socket on which the supervisor accepts commands.
+    /// The path to the supervisor's control socket.
     pub(crate) fn socket(&self) -> PathBuf {
         self.dir.join("control.sock")
     }
 
-    /// The path of the socket on which the supervisor receives the progress of load generators.
+    /// The path to the socket on which load generators report progress.
     pub(crate) fn load_socket(&self) -> PathBuf {
         self.dir.join(chaos_files::progress::SOCKET)
     }
 
-    /// Locks the cluster for this process, until the lock is dropped or the process ends.
+    /// Locks the cluster until the lock is dropped or this process exits.
     pub(crate) fn lock(&self) -> Result<Lock, Failure> {
         let path = self.dir.join("lock");
         let mut file = self.open_lock(&path).map_err(|error| {
@@ -84,8 +84,7 @@ impl RunDir {
         OpenOptions::new().create(true).truncate(false).read(true).write(true).open(path)
     }
 
-    /// The running processes, from the state file that the supervisor wrote. `None` if there is no
-    /// state file, or if it cannot be read.
+    /// Reads the supervisor's state file. Returns `None` if it is missing or unreadable.
     pub(crate) fn state(&self) -> Option<RunState> {
         serde_json::from_str(&fs::read_to_string(self.state_path()).ok()?).ok()
     }
@@ -103,7 +102,7 @@ impl RunDir {
         )
     }
 
-    /// Removes the state file, because no process runs any more.
+    /// Removes the state file once all processes have exited.
     pub(crate) fn clear_state(&self) -> io::Result<()> {
         match fs::remove_file(self.state_path()) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -123,21 +122,21 @@ fn held(file: &mut File, path: &Path) -> Failure {
         Ok(_) if !pid.trim().is_empty() => format!("process {}", pid.trim()),
         _ => "another process".to_owned(),
     };
-    Failure::usage(format!("{who} already runs this cluster ({} is locked)", path.display()))
+    Failure::usage(format!("{who} is already running this cluster ({} is locked)", path.display()))
         .hint("`chaos-ctl status` shows it, `chaos-ctl down` stops it")
 }
 
-/// Keeps other processes from running the same cluster. The kernel releases the lock when the
-/// process ends, in whatever way it ends.
+/// Prevents other processes from running the same cluster. The kernel releases the lock however the
+/// process exits.
 #[derive(Debug)]
 pub(crate) struct Lock {
     _file: File,
 }
 
-/// The state file: the supervisor of the cluster, and the processes of its nodes.
+/// The state file, which lists the supervisor and node processes.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct RunState {
-    /// The process of the supervisor.
+    /// The supervisor process.
     #[serde(rename = "runner")]
     pub(crate) supervisor: ProcessIdentity,
     /// Whether the cluster has become ready at least once.
@@ -145,10 +144,10 @@ pub(crate) struct RunState {
     /// The leader and its term at that moment.
     #[serde(default)]
     pub(crate) first_leader: Option<(u64, u64)>,
-    /// The problems of single nodes at the moment when the cluster became ready.
+    /// Per-node problems at the time the cluster became ready.
     #[serde(default)]
     pub(crate) problems: Vec<String>,
-    /// Whether the random faults are sure to kill a leader, while more of them will follow.
+    /// Whether the random faults are guaranteed to kill a leader. Set only while more are to come.
     #[serde(default)]
     pub(crate) will_kill_leader: Option<bool>,
     /// The cluster file.
@@ -157,18 +156,18 @@ pub(crate) struct RunState {
     pub(crate) nodes: Vec<NodeProcess>,
 }
 
-/// The process of a node in the state file.
+/// A node's entry in the state file.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct NodeProcess {
-    /// The id of the node.
+    /// The node ID.
     pub(crate) id: u64,
-    /// The process of the node.
+    /// The node's process.
     pub(crate) process: ProcessIdentity,
 }
 
-/// Returns an error if the disk of this directory is full. Nodes that fail there are not to blame.
+/// Fails if the disk that holds `dir` is full, in which case nodes are not to blame for failing.
 pub(crate) fn check_space(dir: &Path) -> Result<(), Failure> {
-    // A full disk can have a little space again, if a node has removed an unfinished file.
+    // A full disk may have regained a little space if a node removed a partial file.
     const FREE_MIN: u64 = 1 << 20;
     let is_full =
         statvfs(dir).is_ok_and(|disk| disk.blocks_available() * disk.fragment_size() < FREE_MIN);

@@ -12,23 +12,23 @@ use super::new_files::is_unused;
 use super::run_dir::RunDir;
 use crate::exit::Failure;
 
-/// The description of a temporary cluster.
+/// The specification of a temporary cluster.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ScratchCluster<'a> {
     /// The directory of the cluster. It must be new, empty, or the directory of an earlier run,
     /// because the run overwrites the files in it and removes the data.
     pub(crate) dir: &'a Path,
-    /// The first words of the cluster file. They identify a directory that this program created.
+    /// The marker at the start of the cluster file, which identifies a directory created by
+    /// `chaos-ctl`.
     pub(crate) mark: &'static str,
     /// How the user can choose another directory.
     pub(crate) hint: &'static str,
-    /// The rest of the cluster file. `BASE_PORT` and `NAME` stand for the base of all ports and for
-    /// the name of the cluster.
+    /// The rest of the cluster file, with the placeholders `BASE_PORT` and `NAME` for the base port
+    /// and the cluster name.
     pub(crate) yaml: &'a str,
     /// The name of the cluster.
     pub(crate) name: &'a str,
-    /// The highest node id. The ports of all nodes from 1 to this id must be free. At most
-    /// [`IDS_MAX`].
+    /// The highest node ID, at most [`IDS_MAX`]. The ports of all nodes up to this ID must be free.
     pub(crate) ids: u16,
 }
 
@@ -42,7 +42,7 @@ impl ScratchCluster<'_> {
         check_dir(dir, mark, hint)?;
         let path = dir.join("cluster.yaml");
         let base = free_base(ids).ok_or_else(|| Failure::usage(NONE_FREE))?;
-        // Another supervisor may use this directory. Its lock protects its cluster file.
+        // Another supervisor may be using this directory. Its lock protects its cluster file.
         drop(RunDir::at(dir).lock()?);
         let yaml = yaml.replace("BASE_PORT", &base.to_string()).replace("NAME", name);
         raft_console::files::write_whole(
@@ -54,7 +54,7 @@ impl ScratchCluster<'_> {
     }
 }
 
-/// Refuses a directory that contains files of the user.
+/// Rejects a directory that contains user files.
 pub(crate) fn check_dir(dir: &Path, mark: &str, hint: &str) -> Result<(), Failure> {
     let config = fs::read_to_string(dir.join("cluster.yaml")).unwrap_or_default();
     if !dir.exists() || config.starts_with(mark) {

@@ -1,4 +1,4 @@
-//! The signals that end a run.
+//! Handles the signals that stop a run.
 
 use std::io;
 
@@ -12,15 +12,15 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 pub(crate) struct Signals {
     interrupt: Signal,
     terminate: Signal,
-    /// `None` if the program was started with SIGHUP ignored, as `nohup` does.
+    /// `None` if the process was started with SIGHUP ignored, as under `nohup`.
     hang_up: Option<Signal>,
     requests: StopRequests<&'static str>,
-    /// A signal that has arrived and was not handled yet.
+    /// A signal that has been received but not yet handled.
     pending: Option<&'static str>,
 }
 
 impl Signals {
-    /// Starts to listen. From now on, these signals do not end the program.
+    /// Installs the handlers, after which these signals no longer terminate the process.
     pub(crate) fn listen() -> io::Result<Self> {
         let hang_up = if ignores_hangup() { None } else { Some(signal(SignalKind::hangup())?) };
         let interrupt = signal(SignalKind::interrupt())?;
@@ -28,7 +28,7 @@ impl Signals {
         Ok(Self { interrupt, terminate, hang_up, requests: StopRequests::default(), pending: None })
     }
 
-    /// Waits for the next signal and returns its name. The future may be dropped and called again.
+    /// Waits for the next signal and returns its name. This method is cancel safe.
     pub(crate) async fn next(&mut self) -> &'static str {
         if let Some(name) = self.pending.take() {
             return name;
@@ -41,13 +41,13 @@ impl Signals {
         }
     }
 
-    /// Whether a signal has arrived. It stays for [`Signals::next`].
+    /// Whether a signal is pending. It is left for [`Signals::next`] to consume.
     pub(crate) fn has_arrived(&mut self) -> bool {
         self.pending = self.take();
         self.pending.is_some()
     }
 
-    /// The next signal, if it has arrived already.
+    /// Takes the pending signal, if any.
     pub(crate) fn take(&mut self) -> Option<&'static str> {
         self.next().now_or_never()
     }

@@ -1,10 +1,9 @@
-//! Starts all child processes of the program.
+//! Spawns all child processes, with a parent-death signal to prevent orphans.
 //!
-//! The kernel kills every child when this program ends, even if it is killed with SIGKILL. The
-//! children ask for this with `PR_SET_PDEATHSIG`. The kernel sends that signal when the parent
-//! *thread* ends, and not the parent process (prctl(2)). So a worker thread of the async runtime
-//! must not be the parent. Instead, a [`Spawner`] has a thread that does nothing else and lives as
-//! long as the [`Spawner`] itself.
+//! With `PR_SET_PDEATHSIG`, the kernel kills every child when this process exits, even by SIGKILL.
+//! The signal is sent when the parent *thread* exits, not the parent process (prctl(2)), so a
+//! runtime worker thread must not be the parent. Instead, each [`Spawner`] keeps a dedicated thread
+//! for its whole lifetime.
 
 use std::ffi::OsString;
 use std::fs::File;
@@ -21,14 +20,14 @@ use tokio::process::Child;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 
-/// The program to run, with its arguments, environment and output.
+/// The binary to run, with its arguments, environment and output.
 #[derive(Debug)]
 pub struct Launch {
     /// The executable.
     pub program: PathBuf,
-    /// The arguments, without the name of the program.
+    /// The arguments, excluding the binary's name.
     pub args: Vec<OsString>,
-    /// Variables that are added to the environment.
+    /// Additional environment variables.
     pub env: Vec<(String, String)>,
     /// The standard output of the process.
     pub stdout: Stdio,
@@ -37,7 +36,7 @@ pub struct Launch {
 }
 
 impl Launch {
-    /// Runs a program with both standard output and standard error in one file.
+    /// Redirects both standard output and standard error to `log`.
     pub fn logging_to(program: PathBuf, args: Vec<OsString>, log: File) -> io::Result<Self> {
         let stdout = Stdio::from(log.try_clone()?);
         Ok(Self { program, args, env: Vec::new(), stdout, stderr: Stdio::from(log) })
@@ -52,13 +51,12 @@ impl Launch {
     }
 }
 
-/// A thread that starts child processes, each in a process group of its own. The kernel kills the
-/// children when the thread ends. So the owner keeps the [`Spawner`] until all children have
-/// exited.
+/// A thread that spawns child processes, each in its own process group. The kernel kills them when
+/// the thread exits, so keep the [`Spawner`] alive until all children have exited.
 #[derive(Debug)]
 pub struct Spawner {
-    // The channel has room for one request, because `spawn` waits for the answer before the next
-    // request. `None` only during the drop.
+    // A capacity of one is enough, because `spawn` awaits the response before the next request.
+    // `None` only during drop.
     requests: Option<SyncSender<SpawnRequest>>,
     thread: Option<JoinHandle<()>>,
 }
@@ -66,7 +64,7 @@ pub struct Spawner {
 type SpawnRequest = (Launch, oneshot::Sender<io::Result<Child>>);
 
 impl Spawner {
-    /// Starts the thread. The given runtime will wait for the children.
+    /// Starts the thread. `runtime` will reap the children.
     pub fn start(runtime: Handle) -> io::Result<Self> {
         let (requests, inbox) = sync_channel(1);
         let thread = std::thread::Builder::new().name("spawner".into());
@@ -74,10 +72,10 @@ impl Spawner {
         Ok(Self { requests: Some(requests), thread: Some(thread) })
     }
 
-    /// Starts a process. It leads a new process group whose number is its pid.
+    /// Spawns a process as the leader of a new process group, whose ID is its PID.
     pub async fn spawn(&self, launch: Launch) -> io::Result<Child> {
         let (answer, outcome) = oneshot::channel();
-        let requests = self.requests.as_ref().expect("the channel is open until the drop");
+        let requests = self.requests.as_ref().expect("the channel is open until drop");
         requests.send((launch, answer)).map_err(|_gone| gone())?;
         outcome.await.map_err(|_gone| gone())?
     }
@@ -99,30 +97,30 @@ fn serve(runtime: &Handle, inbox: &Receiver<SpawnRequest>) {
     while let Ok((launch, answer)) = inbox.recv() {
         let child = tokio::process::Command::from(launch.command(parent)).spawn();
         if let Err(Ok(mut unwanted)) = answer.send(child) {
-            // The caller of `spawn` was dropped. A process without an owner must not stay alive.
+            // The `spawn` future was dropped. Do not leak the process.
             if let Err(error) = unwanted.start_kill() {
-                tracing::error!(%error, "could not end a process whose supervisor is gone");
+                tracing::error!(%error, "could not kill an orphaned process");
             }
         }
     }
 }
 
 fn gone() -> io::Error {
-    io::Error::other("the spawner thread has ended")
+    io::Error::other("the spawner thread has exited")
 }
 
-/// Makes the child the leader of its own process group, and lets the kernel kill it when the
-/// calling thread ends. Unless the caller is root, the kernel drops this setting when the child
-/// executes a program with file capabilities or a set-user-ID bit. `chaos-ctl down` and the next
-/// `up` end such nodes.
+/// Makes the child a process group leader, and has the kernel kill it when the calling thread
+/// exits. Unless the caller is root, the kernel clears this setting when the child executes a
+/// binary with file capabilities or a set-user-ID bit. `chaos-ctl down` and the next `up` terminate
+/// such nodes.
 #[expect(unsafe_code, reason = "prctl must run between fork and exec")]
 fn die_with(command: &mut Command, parent: Pid) {
     use std::os::unix::process::CommandExt as _;
     command.process_group(0);
     let hook = move || {
         prctl::set_pdeathsig(Signal::SIGKILL)?;
-        // If the parent ended before the line above, the kernel will not send the signal. So the
-        // child exits.
+        // If the parent exited before the line above, the kernel will not send the signal, so exit
+        // now.
         if getppid() == parent { Ok(()) } else { Err(io::Error::from(io::ErrorKind::NotFound)) }
     };
     // SAFETY: the hook runs in the child between fork and exec, where only async-signal-safe calls
@@ -131,7 +129,8 @@ fn die_with(command: &mut Command, parent: Pid) {
     unsafe { command.pre_exec(hook) };
 }
 
-/// Lets the command run in its own session, so that it gets no SIGHUP when the terminal is closed.
+/// Makes the command run in a new session, so that it does not receive SIGHUP when the terminal is
+/// closed.
 #[expect(unsafe_code, reason = "setsid must run between fork and exec")]
 pub fn leave_session(command: &mut Command) {
     use std::os::unix::process::CommandExt as _;

@@ -1,7 +1,7 @@
-//! Makes single calls at random members or at a chosen one, and records them.
+//! Sends individual calls to a random or pinned member, and records them in the history.
 //!
-//! A call that may change something is recorded with an unknown outcome before it is sent. So the
-//! history is complete whenever the load is aborted.
+//! A mutating call is recorded with an unknown outcome before it is sent, so the history is
+//! complete no matter when the workload is aborted.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -38,25 +38,25 @@ use super::wire::{self, LockService};
 use crate::system::adapter::StorePromises;
 use crate::system::channel;
 
-/// How long a client waits for an answer.
+/// How long a client waits for a response.
 const ANSWER_MAX: Duration = Duration::from_millis(1500);
-/// How often a client tries to revoke a lease.
+/// The maximum number of attempts to revoke a lease.
 const REVOCATIONS_MAX: usize = 4;
-/// The interval at which a watcher asks for its progress.
+/// The interval between a watcher's progress requests.
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(150);
-/// With this many calls and events, after about twenty minutes, the clients wait for the end of the
-/// run. Each takes less than 1 KiB.
+/// After this many calls and events (about twenty minutes), the clients idle until the end of the
+/// run. Each entry takes less than 1 KiB.
 const ENTRIES_MAX: usize = 300_000;
-/// A client pauses this many times as long as its last transaction took, up to a limit.
+/// A client backs off for this multiple of its last transaction's latency, up to a limit.
 const PAUSE_FACTOR: u32 = 10;
 const PAUSE_MAX: Duration = Duration::from_secs(1);
 
-/// How far the load is.
+/// The workload's lifecycle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum LoadPhase {
     Waiting,
     Running,
-    /// The faults are over. Each client stops once it has done enough for a verdict.
+    /// All faults have been healed. Each client stops once it has done enough for a verdict.
     Finishing,
     Aborted,
 }
@@ -70,9 +70,9 @@ pub(super) struct LoadState {
     certificate: Option<ClientCertificate>,
     promises: StorePromises,
     seed: u64,
-    /// Tells the keys and leases of this run from those of earlier runs on the same cluster.
+    /// Distinguishes this run's keys and leases from those of earlier runs on the same cluster.
     run: u32,
-    /// The time on the monotonic clock from which the run counts.
+    /// The run's epoch on the monotonic clock.
     pub(super) zero_ns: OnceLock<u64>,
     phase: watch::Sender<LoadPhase>,
     recording: Mutex<Recording>,
@@ -80,11 +80,11 @@ pub(super) struct LoadState {
 
 #[derive(Debug, Default)]
 struct Recording {
-    /// The load creates each channel itself, so that it runs on the thread of the load.
+    /// Channels are created lazily, so that they run on the workload's thread.
     members: BTreeMap<NodeId, (Endpoint, Option<Channel>)>,
     records: Vec<Record>,
     events: usize,
-    /// The last number that a value or a lease got.
+    /// The last serial number assigned to a value or a lease.
     serial: u32,
     longest_ttl_ms: u64,
     /// The revision after which the watchers may stop.
@@ -125,7 +125,7 @@ impl LoadState {
         }
     }
 
-    /// The time of the run.
+    /// The time since the start of the run.
     pub(super) fn now_ns(&self) -> u64 {
         monotonic_ns() - self.zero_ns.get().unwrap_or(&0)
     }
@@ -140,15 +140,19 @@ impl LoadState {
 
     pub(super) async fn reached(&self, phase: LoadPhase) {
         let mut current = self.phase.subscribe();
-        current.wait_for(|it| *it >= phase).await.map(drop).expect("`self` has the sender");
+        current
+            .wait_for(|current| *current >= phase)
+            .await
+            .map(drop)
+            .expect("`self` holds the sender");
     }
 
-    /// The full name of a key or a prefix of this run.
+    /// Qualifies a key or prefix with this run's namespace.
     pub(super) fn key(&self, name: &str) -> String {
         format!("chaos-{:x}/{name}", self.run)
     }
 
-    /// The full name of a key of this run that is not part of the history.
+    /// Qualifies a key that belongs to this run, but is not part of the history.
     pub(super) fn unwatched_key(&self, name: &str) -> String {
         format!("chaos-{:x}-unwatched/{name}", self.run)
     }
@@ -167,7 +171,7 @@ impl LoadState {
     pub(super) fn member(&self, position: usize) -> Member {
         let members = &mut self.recording.lock().members;
         let position = position % members.len();
-        let member = members.iter_mut().nth(position).expect("the position is below the length");
+        let member = members.iter_mut().nth(position).expect("the position is in bounds");
         let (id, (endpoint, channel)) = member;
         let connect = || channel::lazy(endpoint, self.certificate.as_ref());
         (*id, channel.get_or_insert_with(connect).clone())
@@ -181,12 +185,12 @@ impl LoadState {
         self.recording.lock().last_revision.get_or_insert(revision);
     }
 
-    /// Whether a watcher that waits for revision `next` has seen all that it must see.
+    /// Whether a watcher waiting for revision `next` has seen all required events.
     pub(super) fn is_past_the_end(&self, next: i64) -> bool {
         self.recording.lock().last_revision.is_some_and(|last| last < next)
     }
 
-    /// Adds a record of the load as a whole.
+    /// Adds a record that applies to the whole workload.
     pub(super) fn note(&self, called_ns: u64, returned_ns: u64, action: Action) {
         self.recording.lock().records.push(Record {
             client: 0,
@@ -201,7 +205,7 @@ impl LoadState {
     pub(super) fn lines(&self) -> Vec<u8> {
         let mut lines = Vec::new();
         for record in &self.recording.lock().records {
-            serde_json::to_writer(&mut lines, record).expect("plain data becomes JSON");
+            serde_json::to_writer(&mut lines, record).expect("plain data serializes to JSON");
             lines.push(b'\n');
         }
         lines
@@ -236,17 +240,17 @@ pub(super) struct Caller<'a> {
     pub(super) state: &'a LoadState,
     number: u64,
     random: ChaCha8Rng,
-    /// The member that gets all calls. Without one, each call goes to a random member.
+    /// The member that this client is pinned to. If `None`, each call goes to a random member.
     home: Option<Member>,
-    /// The term in the last answer to a transaction.
+    /// The term in the last transaction response.
     pub(super) term: u64,
-    /// The value of `term` before the last grant of a lease.
+    /// The value of `term` before the last lease grant.
     grant_term: u64,
-    /// How long the last answered transaction took. The next pause resets the value.
+    /// The latency of the last completed transaction. The next pause resets it.
     latency: Duration,
 }
 
-/// Waits for an answer, and classifies its absence.
+/// Waits for a response, and classifies an error as failed or unknown.
 async fn outcome<T>(call: impl Future<Output = Result<T, Status>>) -> Reply<T> {
     match timeout(ANSWER_MAX, Box::pin(call)).await {
         Ok(Ok(answer)) => Reply::Done(answer),
@@ -270,8 +274,8 @@ impl<'a> Caller<'a> {
         range.start + self.random.next_u64() % (range.end - range.start)
     }
 
-    /// Waits for a random number of milliseconds. After a slow answer, the client waits longer, so that
-    /// it leaves most of an overloaded cluster to the bench processes.
+    /// Sleeps for a random number of milliseconds. After a slow response, the client backs off,
+    /// leaving most of an overloaded cluster's capacity to the benchmarks.
     pub(super) async fn pause(&mut self, millis: Range<u64>) {
         if self.state.is_full() {
             self.state.reached(LoadPhase::Finishing).await;
@@ -281,12 +285,12 @@ impl<'a> Caller<'a> {
         sleep(Duration::from_millis(self.pick(millis)).max(least)).await;
     }
 
-    /// A put of a value that the history does not contain yet.
+    /// A put with a value that is unique in the history.
     pub(super) fn put(&self, key: String, lease: i64) -> Step {
         Step::Put { key, value: format!("v{}", self.state.serial()), lease }
     }
 
-    /// Directs all later calls to the member that is at this position now.
+    /// Pins all later calls to the member currently at `position`.
     pub(super) fn stay_at(&mut self, position: usize) {
         self.home = Some(self.state.member(position));
     }
@@ -295,7 +299,8 @@ impl<'a> Caller<'a> {
         self.home.clone().unwrap_or_else(|| self.state.member(self.random.next_u32() as usize))
     }
 
-    /// Records an action that began at `called_ns` and ends now. Returns its place in the history.
+    /// Records an action that started at `called_ns` and has just completed. Returns its index in
+    /// the history.
     fn record(&self, node: NodeId, called_ns: u64, action: Action) -> usize {
         let records = &mut self.state.recording.lock().records;
         records.push(Record {
@@ -314,8 +319,8 @@ impl<'a> Caller<'a> {
         (self.record(node, self.state.now_ns(), action), channel)
     }
 
-    /// The current revision, and whether the server's progress is reliable. `None` if the cluster
-    /// does not offer the API.
+    /// The current revision, and whether the server's progress notifications are reliable. `None`
+    /// if the cluster does not serve the API.
     pub(super) async fn probe(&mut self) -> Option<(i64, bool)> {
         let read = Txn::of(vec![Step::Range {
             keys: Keys::One(self.state.key("")),
@@ -358,7 +363,7 @@ impl<'a> Caller<'a> {
         self.txn(Txn::of(vec![Step::Range { keys, revision: CURRENT_REVISION }])).await
     }
 
-    /// A serializable read. Returns whether it was answered.
+    /// A serializable read. Returns whether it succeeded.
     pub(super) async fn read_locally(&mut self, keys: Keys) -> bool {
         let (node, channel) = self.member();
         let called_ns = self.state.now_ns();
@@ -381,8 +386,8 @@ impl<'a> Caller<'a> {
         is_confirmed
     }
 
-    /// The pid of the member, and the bytes of snapshots that this process has received. `None` if the
-    /// member does not tell them.
+    /// The member's PID, and the snapshot bytes that this process has received. `None` if the
+    /// member does not report them.
     pub(super) async fn snapshots_received(&mut self) -> Option<(u64, u64)> {
         let (_, channel) = self.member();
         let mut client = ManagementRpcClient::new(channel);
@@ -392,14 +397,14 @@ impl<'a> Caller<'a> {
         Some((status.get_ref().pid, status.get_ref().snapshot_bytes_received))
     }
 
-    /// Records that the member has loaded no snapshot in this period.
+    /// Records that the member did not install a snapshot during this period.
     pub(super) fn note_continuous(&mut self, from_ns: u64, to_ns: u64) {
         let (node, _) = self.member();
         let period = self.record(node, from_ns, Action::Continuous);
         self.state.recording.lock().records[period].returned_ns = to_ns;
     }
 
-    /// Returns the id and the TTL of a new lease. The server may raise the TTL.
+    /// Returns the ID and TTL of a new lease. The server may raise the TTL.
     pub(super) async fn grant(&mut self, ttl: i64) -> Option<(i64, Duration)> {
         let lease = i64::from(self.state.run) << 32 | i64::from(self.state.serial());
         self.grant_term = self.term;
@@ -423,15 +428,15 @@ impl<'a> Caller<'a> {
         let reply = outcome(async {
             let mut answers = LeaseClient::new(channel).lease_keep_alive(requests).await?;
             let answer = answers.get_mut().message().await?;
-            let answer = answer.ok_or_else(|| Status::unavailable("the stream has ended"))?;
+            let answer = answer.ok_or_else(|| Status::unavailable("the stream was closed"))?;
             Ok((answer.ttl > 0).then(|| millis(answer.ttl)))
         });
         let reply = match reply.await {
-            // A leader of etcd that was replaced does not know the leases of its successor. Its
-            // answer does not show that the lease has ended.
+            // A deposed etcd leader is unaware of its successor's leases, so its response does not
+            // prove that the lease has ended.
             Reply::Done(None) if self.state.promises == StorePromises::Documented => Reply::Failed,
-            // Such a leader can also revoke a lease by its own timer, although its successor has
-            // renewed the lease.
+            // Such a leader can also revoke a lease on its own timer, even though its successor has
+            // renewed it.
             Reply::Done(_) if self.may_have_former_leader().await => Reply::Unknown,
             reply => reply,
         };
@@ -447,7 +452,7 @@ impl<'a> Caller<'a> {
             && (self.read(key).await.is_none() || self.term != self.grant_term)
     }
 
-    /// Asks for the time that a lease has left. Returns false if the client needs another answer.
+    /// Queries a lease's remaining TTL. Returns false if the client needs to query again.
     pub(super) async fn ask_for_time(&mut self, lease: i64) -> bool {
         // Only `raft-server` promises that a lease lasts for the reported time. etcd's
         // documentation does not.
@@ -468,8 +473,8 @@ impl<'a> Caller<'a> {
         is_reported
     }
 
-    /// Revokes a lease, and repeats a call without an answer a few times. Otherwise the key of a
-    /// contender that has given up would block its lock until the lease expires.
+    /// Revokes a lease, with a few retries if there is no response. Otherwise the key of a
+    /// contender that has given up would block the lock until the lease expires.
     pub(super) async fn revoke(&mut self, lease: i64) {
         for _ in 0..REVOCATIONS_MAX {
             if self.revoke_once(lease).await {
@@ -478,7 +483,7 @@ impl<'a> Caller<'a> {
         }
     }
 
-    /// Returns whether the call was answered.
+    /// Returns whether there was a response.
     async fn revoke_once(&mut self, lease: i64) -> bool {
         let (call, channel) = self.begin(Action::Revoke { lease, reply: Reply::Unknown });
         let request = etcd::LeaseRevokeRequest { id: lease };
@@ -495,14 +500,14 @@ impl<'a> Caller<'a> {
         is_answered
     }
 
-    /// Asks for a lock, and repeats the call at another member after a short deadline. Returns the call
-    /// that has succeeded.
+    /// Requests a lock, and retries on another member after a short deadline. Returns the call that
+    /// succeeded.
     async fn acquire(&mut self, name: &str, lease: i64) -> Option<usize> {
         let action = |reply| Action::Lock { name: name.to_owned(), lease, reply };
         let service = if self.pick(0..2) == 0 { LockService::Lock } else { LockService::Election };
         let deadline = Duration::from_millis(self.pick(1..50));
-        // Against etcd, the load repeats no call: when a call fails, etcd deletes the key, even if
-        // a repeated call holds the lock with that key.
+        // Never retry against etcd: when a call fails, etcd deletes the key, even if a retry holds
+        // the lock with that key.
         let repeats = self.state.promises == StorePromises::Strict && self.pick(0..4) > 0;
         // A cancellation can reach its member late. Then both calls wait until one has succeeded.
         let first_lasts = if repeats && self.pick(0..2) == 0 { deadline } else { ANSWER_MAX };
@@ -544,14 +549,16 @@ impl<'a> Caller<'a> {
         true
     }
 
-    /// Watches at one member until `on_notice` returns false or the stream ends. Cancel-safe.
+    /// Watches on one member until `on_notice` returns false or the stream closes. This method is
+    /// cancel safe.
     pub(super) async fn watch(
         &mut self,
         mut watch: Watch,
         asks_for_progress: bool,
         mut on_notice: impl FnMut(&Notice) -> bool,
     ) -> Result<(), Status> {
-        // etcd notes this option only after it has started the watch, so the first events can lack their previous version.
+        // etcd applies this option only after it has started the watch, so the first events may be
+        // missing their previous version.
         if self.state.promises == StorePromises::Documented {
             watch.prev_kv = false;
         }
@@ -563,7 +570,7 @@ impl<'a> Caller<'a> {
             prev_kv: watch.prev_kv,
             ..etcd::WatchCreateRequest::default()
         });
-        // The first request arrives while the watch still catches up.
+        // The first request arrives while the watch is still catching up.
         let progress = stream::unfold(Duration::ZERO, move |delay| async move {
             if !delay.is_zero() {
                 sleep(delay).await;
@@ -572,7 +579,7 @@ impl<'a> Caller<'a> {
             asks_for_progress.then_some((request, PROGRESS_INTERVAL))
         });
         let requests = stream::iter([create]).chain(progress).chain(stream::pending());
-        let requests = requests.map(|it| etcd::WatchRequest { request_union: Some(it) });
+        let requests = requests.map(|request| etcd::WatchRequest { request_union: Some(request) });
 
         let (call, channel) = self.begin(Action::Watch(watch));
         let state = self.state;

@@ -1,5 +1,5 @@
-//! The clients of the load. After the faults, each continues until it has done enough for a
-//! verdict, so that a slow machine does not make a short run inconclusive.
+//! The workload's clients. After the faults, each continues until it has done enough for a verdict,
+//! so that a slow machine does not make a short run inconclusive.
 
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use super::{CURRENT_REVISION, NO_LEASE, OPERATIONS_MIN};
 /// The number of keys that the transactions share.
 const KEYS: u64 = 4;
 
-/// The TTL of some leases in seconds. Members report whole seconds, so a wrong time needs a longer
-/// lease to show.
+/// The TTL of some leases, in seconds. Members report whole seconds, so an incorrect remaining TTL
+/// only shows on a longer lease.
 const LONG_TTL: i64 = 4;
 
-/// Writes, compares, deletes and reads several keys at once. `revision` must exist.
+/// Writes, compares, deletes and reads keys in multi-key transactions. `revision` must exist.
 pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
     let state = caller.state;
     let all = || Keys::Prefix(state.key("data/"));
@@ -56,7 +56,7 @@ pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
     }
 }
 
-/// Watches `keys` from revision `next` on, moves to another member about twice a second, and resumes.
+/// Watches `keys` from revision `next`, resuming on another member about twice a second.
 pub(super) async fn watch(
     mut caller: Caller<'_>,
     keys: Keys,
@@ -76,24 +76,24 @@ pub(super) async fn watch(
             if let Notice::Compacted(oldest) = *notice {
                 next = next.max(oldest + 1);
                 continues = false;
-            } else if let Some(revision) = notice.revision().filter(|&it| it >= next) {
+            } else if let Some(revision) = notice.revision().filter(|&revision| revision >= next) {
                 next = revision + 1;
                 continues = true;
                 has_resumed |= resumes;
             }
             !state.is_past_the_end(next)
         };
-        // However the watch ends, the next one continues it.
+        // However the watch ends, the next one resumes it.
         drop(timeout(lasts, Box::pin(caller.watch(watch, asks_for_progress, on_notice))).await);
         if has_resumed && state.is_past_the_end(next) {
             return;
         }
-        // During the pause, events arise that the next member must take from its history.
+        // The next member must replay the events of this pause from its history.
         caller.pause(if state.is_finishing() { 5..10 } else { 10..150 }).await;
     }
 }
 
-/// Keeps a watch open at the member at this position, and opens the next as soon as the member is back.
+/// Keeps a watch open on the member at `position`, and reopens it as soon as the member is back.
 pub(super) async fn watch_at(mut caller: Caller<'_>, position: usize, asks_for_progress: bool) {
     let state = caller.state;
     let watching = async {
@@ -118,24 +118,24 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
         prev_kv: false,
         responses: Vec::new(),
     };
-    // This watch has no deadline, so it waits through an outage, as the watches of etcd's clients do.
+    // This watch has no deadline, so it waits through an outage, as etcd clients do.
     if caller.watch(from(CURRENT_REVISION), false, |_| false).await.is_err() {
         return;
     }
     let snapshots = caller.snapshots_received().await;
     // After this read, the member is past every snapshot that it had received before.
-    let Some(present) = caller.read(keys()).await else { return };
+    let Some(current) = caller.read(keys()).await else { return };
     let from_ns = state.now_ns();
     let goes_on = |_: &Notice| !state.is_full();
-    let ended = caller.watch(from(present.revision + 1), asks_for_progress, goes_on).await;
+    let ended = caller.watch(from(current.revision + 1), asks_for_progress, goes_on).await;
     let to_ns = state.now_ns();
     if ended.is_ok() && snapshots.is_some() && snapshots == caller.snapshots_received().await {
         caller.note_continuous(from_ns, to_ns);
     }
 }
 
-/// Makes serializable reads at the member at this position. While the member is down, the client asks
-/// more often, so that it reads right after a restart.
+/// Sends serializable reads to the member at `position`. While the member is down, the client polls
+/// faster, so that it reads right after a restart.
 pub(super) async fn read_at(mut caller: Caller<'_>, position: usize) {
     let mut has_read = false;
     while !caller.state.is_finishing() || !has_read {
@@ -146,7 +146,7 @@ pub(super) async fn read_at(mut caller: Caller<'_>, position: usize) {
     }
 }
 
-/// Compacts at the present revision, as etcd's guide for maintenance shows.
+/// Compacts at the current revision, as in etcd's maintenance guide.
 pub(super) async fn compact(mut caller: Caller<'_>) {
     let state = caller.state;
     let mut has_compacted = false;
@@ -154,14 +154,14 @@ pub(super) async fn compact(mut caller: Caller<'_>) {
         let interval = Duration::from_millis(caller.pick(500..3000));
         _ = timeout(interval, state.reached(LoadPhase::Finishing)).await;
         caller.pause(5..10).await;
-        if let Some(present) = caller.read(Keys::One(state.key("data/0"))).await {
-            has_compacted |= caller.compact(present.revision).await;
+        if let Some(current) = caller.read(Keys::One(state.key("data/0"))).await {
+            has_compacted |= caller.compact(current.revision).await;
         }
     }
 }
 
-/// Lets a lease expire, and meanwhile asks for its time. At the end of the run, revokes it instead, so
-/// that the run need not wait.
+/// Lets a lease expire while polling its remaining TTL. At the end of the run, revokes it instead,
+/// so that the run need not wait.
 async fn abandon(caller: &mut Caller<'_>, lease: i64, ttl: Duration) {
     let deadline = Instant::now() + ttl;
     while Instant::now() < deadline {
@@ -182,8 +182,8 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
         caller.pause(10..50).await;
         let seconds = if has_abandoned && caller.pick(0..3) == 0 { LONG_TTL } else { 1 };
         let Some((lease, ttl)) = caller.grant(seconds).await else { continue };
-        let puts =
-            ["a", "b"].map(|it| caller.put(state.key(&format!("lease/{lease:x}{it}")), lease));
+        let puts = ["a", "b"]
+            .map(|suffix| caller.put(state.key(&format!("lease/{lease:x}{suffix}")), lease));
         let has_keys = caller.txn(Txn::of(puts.into())).await.is_some();
         let mut is_renewed = false;
         let renewals = caller.pick(if has_abandoned { 1..7 } else { 1..3 });
@@ -195,7 +195,7 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
             is_renewed |= caller.renew(lease).await;
         }
         if !has_abandoned {
-            // Nobody revokes this lease, so every run has an expiry.
+            // This lease is never revoked, so every run includes a lease expiry.
             has_abandoned = has_keys && is_renewed && caller.ask_for_time(lease).await;
         } else if caller.pick(0..3) == 0 {
             caller.revoke(lease).await;
@@ -205,7 +205,8 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
     }
 }
 
-/// Takes a lock, looks whether it still has it, and gives it up by a deletion, a revocation or an expiry.
+/// Acquires a lock, checks that it is still held, and releases it by key deletion, lease revocation
+/// or lease expiry.
 pub(super) async fn contend(mut caller: Caller<'_>) {
     let name = caller.state.key("lock");
     let mut has_held = false;

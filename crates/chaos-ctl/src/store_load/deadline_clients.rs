@@ -1,7 +1,7 @@
-//! Clients that wait long for their answers, for `expect.answers_within`.
+//! Clients with long deadlines, for `expect.answers_within`.
 //!
-//! Each member has one client for each kind of request. A client never repeats a request, and never
-//! moves to another member, because both would hide a member that does not serve.
+//! Each member has one client per request type. Clients never retry or fail over, because either
+//! would mask a member that is not serving.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -22,10 +22,10 @@ use super::calls::{LoadPhase, LoadState};
 use crate::events::monotonic_us;
 
 const SMALL_BYTES: usize = 1 << 10;
-/// While writes wait, those of three members add up to more than 1 MiB.
+/// Large enough that the pending writes of three members exceed 1 MiB.
 const LARGE_BYTES: usize = 384 << 10;
 
-/// What a client asks for.
+/// The type of request that a client sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RequestKind {
     Get,
@@ -45,7 +45,7 @@ impl RequestKind {
         }
     }
 
-    /// The time between an answer and the next request.
+    /// The think time between a response and the next request.
     fn pause(self) -> Duration {
         match self {
             Self::Get | Self::SmallPut => Duration::from_millis(20),
@@ -63,7 +63,7 @@ impl fmt::Display for RequestKind {
     }
 }
 
-/// A request that has failed.
+/// A failed request.
 #[derive(Clone, Debug)]
 pub(crate) struct FailedRequest {
     pub(crate) node: NodeId,
@@ -73,7 +73,7 @@ pub(crate) struct FailedRequest {
     pub(crate) error: String,
 }
 
-/// What became of all requests.
+/// The outcomes of all requests.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestLog {
     /// The times of the successful requests. Each client that has sent a request has an entry.
@@ -100,7 +100,7 @@ impl DeadlineClients {
         self.log.lock().clone()
     }
 
-    /// Sends requests from the start of the load until the faults are over.
+    /// Sends requests from the start of the workload until all faults have been healed.
     pub(super) async fn run(&self, state: &LoadState) {
         state.reached(LoadPhase::Running).await;
         let clients = (0..state.member_count())
@@ -109,7 +109,7 @@ impl DeadlineClients {
         self.log.lock().is_complete = true;
     }
 
-    /// The client for one kind of request, at the member at this position.
+    /// Runs the client for one request type against the member at `position`.
     async fn repeat(&self, state: &LoadState, position: usize, kind: RequestKind) {
         while !state.is_finishing() {
             let (node, channel) = state.member(position);
@@ -131,12 +131,13 @@ impl DeadlineClients {
         let due = Instant::now() + self.deadline;
         match timeout(self.deadline, Box::pin(self.send(channel, key, kind))).await {
             Ok(Ok(())) => Ok(()),
-            // The member knows the deadline too, and can report its end a moment before the client.
+            // The deadline is propagated to the member, which may report its expiry just before the
+            // client does.
             Ok(Err(status)) if Instant::now() < due => {
                 Err(format!("{} ({:?})", status.message(), status.code()))
             }
             Ok(Err(_)) | Err(_) => {
-                Err(format!("no answer within {}", HumanDuration(self.deadline)))
+                Err(format!("no response within {}", HumanDuration(self.deadline)))
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Sends the requests of the history as etcd's messages, and converts the answers.
+//! Converts between history operations and etcd requests and responses.
 
 use std::error::Error as _;
 
@@ -13,14 +13,14 @@ use raft_api::etcd::response_op::Response;
 use tonic::transport::Channel;
 use tonic::{Code, ConnectError, Status};
 
-/// The services that give a lock.
+/// The services through which a lock can be acquired.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum LockService {
     Lock,
     Election,
 }
 
-/// Whether this is etcd's error "no leader". In etcd's protocol, the text identifies an error.
+/// Whether this is etcd's "no leader" error. The etcd protocol identifies errors by their text.
 pub(super) fn is_no_leader(status: &Status) -> bool {
     status.code() == Code::Unavailable && status.message() == "etcdserver: no leader"
 }
@@ -32,8 +32,8 @@ pub(super) fn is_refusal(status: &Status) -> bool {
         || matches!(status.code(), Code::InvalidArgument | Code::NotFound | Code::OutOfRange)
 }
 
-/// Runs a transaction, and returns its result with the term of the node. A single step uses its
-/// own method of the API.
+/// Runs a transaction, and returns its result with the node's term. A single step uses its
+/// dedicated RPC.
 pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, u64), Status> {
     let mut client = KvClient::new(channel);
     let request = messages::request(txn);
@@ -64,7 +64,7 @@ pub(super) async fn transact(channel: Channel, txn: &Txn) -> Result<(TxnResult, 
     Ok((messages::result(&response), response.header.unwrap_or_default().raft_term))
 }
 
-/// A serializable read. Returns the revision of the node, and the keys.
+/// A serializable read. Returns the node's revision and the keys.
 pub(super) async fn read_locally(
     channel: Channel,
     keys: &Keys,
@@ -75,7 +75,7 @@ pub(super) async fn read_locally(
     Ok((response.header.unwrap_or_default().revision, response.kvs.iter().map(key_value).collect()))
 }
 
-/// Waits for a lock. A campaign without a value uses the same key as a call of `Lock`.
+/// Waits for a lock. A campaign without a value uses the same key as a `Lock` call.
 pub(super) async fn acquire(
     channel: Channel,
     service: LockService,
@@ -94,7 +94,7 @@ pub(super) async fn acquire(
     }
 }
 
-/// What a response says about its watch. `None` if it says nothing.
+/// Converts a watch response. Returns `None` if it carries no information.
 pub(super) fn notice(response: &etcd::WatchResponse) -> Option<Notice> {
     if response.compact_revision != 0 {
         return Some(Notice::Compacted(response.compact_revision));
@@ -104,14 +104,14 @@ pub(super) fn notice(response: &etcd::WatchResponse) -> Option<Notice> {
             return None;
         }
         let notice = if response.created { Notice::Created } else { Notice::Progress };
-        return response.header.map(|it| notice(it.revision));
+        return response.header.map(|header| notice(header.revision));
     }
     Some(Notice::Events(response.events.iter().map(messages::event).collect()))
 }
 
-/// Whether this version of etcd answers a progress request only after the events that it covers.
+/// Whether this etcd version sends a progress notification only after the events that it covers.
 pub(super) fn has_reliable_progress(version: &str) -> bool {
-    let numbers: Vec<u32> = version.split(['.', '-']).map_while(|it| it.parse().ok()).collect();
+    let numbers: Vec<u32> = version.split(['.', '-']).map_while(|part| part.parse().ok()).collect();
     numbers.as_slice() >= [3, 5, 13].as_slice()
 }
 

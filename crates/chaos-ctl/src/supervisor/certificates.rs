@@ -1,4 +1,4 @@
-//! Creates the certificates of a cluster before its start.
+//! Creates a cluster's certificates before it starts.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -9,8 +9,8 @@ use raft_api::cluster::ClusterSpec;
 use super::cluster::server_program;
 use crate::exit::Failure;
 
-/// Creates the missing certificates of a cluster, and changes its file so that it uses TLS. `ids` is
-/// the highest node id, because nodes may join that are not in the file.
+/// Creates any missing certificates, and enables TLS in the cluster file. `ids` is the highest node
+/// ID, because nodes that are not in the file may join later.
 pub(crate) fn secure(
     config: &ClusterSpec,
     bin: Option<&Path>,

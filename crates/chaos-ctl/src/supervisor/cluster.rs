@@ -1,4 +1,4 @@
-//! Prepares, starts and ends the processes of one cluster.
+//! Prepares, starts and stops a cluster's processes.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -25,7 +25,7 @@ use crate::process::spawner::Spawner;
 use crate::system::System;
 use crate::system::adapter::{NodeCommand, NodeStart};
 
-/// A cluster whose processes belong to this program.
+/// A cluster whose nodes are children of this process.
 #[derive(Debug)]
 pub(crate) struct Cluster {
     config: ClusterSpec,
@@ -41,8 +41,7 @@ pub(crate) struct Cluster {
     first_leader: Option<(u64, u64)>,
     problems: Vec<String>,
     will_kill_leader: Option<bool>,
-    // Fields are dropped in this order: first the spawner, with which all children die, then the
-    // lock.
+    // Drop order matters: first the spawner, which kills all children, then the lock.
     spawner: Spawner,
     _lock: Lock,
 }
@@ -50,32 +49,31 @@ pub(crate) struct Cluster {
 /// The options for preparing a cluster.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ClusterSetup {
-    /// The path of the server program. `None` if the user gave no path.
+    /// The path to the server binary, if the user specified one.
     pub(crate) bin: Option<PathBuf>,
     /// Whether the nodes start with empty data directories.
     pub(crate) fresh: bool,
-    /// Additional arguments and environment of some nodes. They also apply to nodes that are added
-    /// later.
+    /// Extra per-node arguments and environment. They also apply to nodes that are added later.
     pub(crate) extra: BTreeMap<NodeId, ExtraLaunchOptions>,
     /// The system under test.
     pub(crate) system: System,
-    /// The advice for the case that another process uses a port: how the user of this command can
-    /// choose other ports.
+    /// The hint for a port conflict: how to choose other ports with this command.
     pub(crate) other_ports: &'static str,
-    /// Whether random faults are sure to kill a leader. A bench reads it from the state file.
+    /// Whether random faults are guaranteed to kill a leader. Benchmarks read this from the state
+    /// file.
     pub(crate) will_kill_leader: Option<bool>,
 }
 
 /// Additional arguments and environment of one node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ExtraLaunchOptions {
-    /// Arguments that are added to the command line.
+    /// Additional command-line arguments.
     pub(crate) args: Vec<OsString>,
-    /// Variables that are added to the environment.
+    /// Additional environment variables.
     pub(crate) env: Vec<(String, String)>,
     /// Whether the log goes through a pipe that the supervisor can block.
     pub(crate) piped: bool,
-    /// What the launcher of a node intercepts.
+    /// What the node's launcher intercepts.
     pub(crate) launcher: Launcher,
 }
 
@@ -129,9 +127,8 @@ impl Cluster {
         })
     }
 
-    /// Creates a node that is not in the cluster file. After its start, the node waits until it is
-    /// added to the cluster. It gets the addresses that the file would give it, and an empty data
-    /// directory.
+    /// Creates a node that is not in the cluster file. Once started, it waits to be added to the
+    /// cluster. It uses the addresses that the file would assign, and an empty data directory.
     pub(crate) fn add(&mut self, id: NodeId) -> Result<NodeConfig, Failure> {
         let mut node = self.config.newcomer(id, None)?;
         check_ports([&node], "change the addresses in the cluster file")?;
@@ -154,7 +151,7 @@ impl Cluster {
         &self.run_dir
     }
 
-    /// The path of the server program.
+    /// The path to the server binary.
     pub(crate) fn program(&self) -> &Path {
         &self.program
     }
@@ -164,23 +161,22 @@ impl Cluster {
         &self.system
     }
 
-    /// The spawner of the nodes. Other modules use it for processes that must end with this
-    /// program.
+    /// The node spawner. Other modules use it for children that must die with this process.
     pub(crate) fn spawner(&self) -> &Spawner {
         &self.spawner
     }
 
-    /// The ids of all nodes.
+    /// All node IDs.
     pub(crate) fn ids(&self) -> Vec<NodeId> {
         self.processes.keys().copied().collect()
     }
 
-    /// The node with this id.
+    /// The node with this ID.
     pub(crate) fn process(&self, id: NodeId) -> &Process {
-        self.processes.get(&id).expect("ids come from the configuration")
+        self.processes.get(&id).expect("IDs come from the configuration")
     }
 
-    /// The pid of a node. `None` if the node is stopped.
+    /// A node's PID. `None` if the node is stopped.
     pub(crate) fn pid(&self, id: NodeId) -> Option<i32> {
         self.process(id).identity().map(|identity| identity.pid)
     }
@@ -190,9 +186,9 @@ impl Cluster {
         self.processes.values().filter(|process| process.is_running()).count()
     }
 
-    /// Starts a node and returns its pid.
+    /// Starts a node and returns its PID.
     pub(crate) async fn start(&mut self, id: NodeId) -> Result<i32, Failure> {
-        let process = self.processes.get_mut(&id).expect("ids come from the configuration");
+        let process = self.processes.get_mut(&id).expect("IDs come from the configuration");
         process.start(&self.spawner).await.map_err(|error| {
             let program = self.program.display();
             let log = process.log().display();
@@ -207,7 +203,7 @@ impl Cluster {
 
     /// Signals a running node.
     pub(crate) fn signal(&mut self, id: NodeId, signal: Signal) {
-        self.processes.get_mut(&id).expect("ids come from the configuration").signal(signal);
+        self.processes.get_mut(&id).expect("IDs come from the configuration").signal(signal);
     }
 
     /// Signals all running nodes.
@@ -217,7 +213,7 @@ impl Cluster {
         }
     }
 
-    /// Waits until any node exits. The future may be dropped and called again.
+    /// Waits until any node exits. This method is cancel safe.
     pub(crate) async fn next_exit(&mut self) -> Result<Exit, Failure> {
         let running = self.processes.values_mut().filter(|process| process.is_running());
         let exits: Vec<_> = running.map(|process| Box::pin(process.exit())).collect();
@@ -232,14 +228,14 @@ impl Cluster {
 
     /// Waits until this node exits.
     pub(crate) async fn exit_of(&mut self, id: NodeId) -> Result<Exit, Failure> {
-        let process = self.processes.get_mut(&id).expect("ids come from the configuration");
+        let process = self.processes.get_mut(&id).expect("IDs come from the configuration");
         let exit = process.exit().await.context("could not wait for a process")?;
         self.renew_state()?;
         Ok(exit)
     }
 
-    /// Records that the cluster serves requests, its leader with the term, and the problems that
-    /// single nodes still have.
+    /// Marks the cluster as ready, and records its leader, the term, and any remaining per-node
+    /// problems.
     pub(crate) fn set_ready(
         &mut self,
         leader: NodeId,
@@ -264,13 +260,13 @@ impl Cluster {
         end_groups(&latest).await
     }
 
-    /// Writes the state file again. If the cluster has been ready before, a failed write is only a
-    /// warning, for example on a full disk. The old state file does no harm: it identifies
-    /// processes by more than their pids, so no other process is mistaken for a node.
+    /// Rewrites the state file. Once the cluster has been ready, a failed write (for example on a
+    /// full disk) is only a warning. A stale state file is harmless: it identifies processes by
+    /// more than their PIDs, so no other process is mistaken for a node.
     fn renew_state(&self) -> Result<(), Failure> {
         match self.write_state() {
             Err(failure) if self.ready => {
-                tracing::warn!(error = %failure.error, "others may not see what runs");
+                tracing::warn!(error = %failure.error, "the state file may be stale");
                 Ok(())
             }
             written => written,
@@ -324,20 +320,20 @@ fn process(
     Ok(process(node.id, launch_spec))
 }
 
-/// Ends the nodes of an earlier supervisor. The kernel kills the nodes of a supervisor that dies, so
-/// usually none are left.
+/// Kills a previous supervisor's nodes. Usually none are left, because the kernel kills them when
+/// their supervisor dies.
 async fn end_previous(run_dir: &RunDir) -> Result<(), Failure> {
     let nodes = run_dir.state().map(|state| state.nodes).unwrap_or_default();
     let processes: Vec<ProcessIdentity> = nodes.into_iter().map(|node| node.process).collect();
     match end_groups(&processes).await.first() {
         None => Ok(()),
         Some(pid) => {
-            Err(Failure::usage(format!("process {pid} of an earlier run cannot be stopped")))
+            Err(Failure::usage(format!("could not stop process {pid} from an earlier run")))
         }
     }
 }
 
-/// The path of the server program: from the command line, from the cluster file, or from a search.
+/// Resolves the server binary from the command line, the cluster file, or the search path.
 pub(super) fn server_program(
     named: Option<&Path>,
     config: &ClusterSpec,
@@ -345,7 +341,7 @@ pub(super) fn server_program(
     let configured = config.runner.bin.as_deref();
     let (path, origin) = match (named, configured) {
         (Some(path), _) => (path, "--bin"),
-        // A name without a directory is searched for.
+        // Look up a bare name in the search path.
         (None, Some(name)) if name.components().count() == 1 => return find_program(name, config),
         (None, Some(path)) => (path, "runner.bin"),
         (None, None) => return find_program(Path::new("raft-server"), config),
@@ -354,7 +350,7 @@ pub(super) fn server_program(
     file.ok_or_else(|| Failure::usage(format!("{} from {origin} is not a file", path.display())))
 }
 
-/// Searches for a program of this project: beside the running program, in the build directories
+/// Searches for one of this project's binaries: next to the running binary, in build directories
 /// near the current directory and the cluster file, and in `PATH`.
 pub(crate) fn find_program(name: &Path, config: &ClusterSpec) -> Result<PathBuf, Failure> {
     let here = std::env::current_dir().unwrap_or_default();
@@ -363,7 +359,7 @@ pub(crate) fn find_program(name: &Path, config: &ClusterSpec) -> Result<PathBuf,
         roots.flat_map(|root| ["target/release", "target/debug"].map(|profile| root.join(profile)));
     programs::find(name, programs::own_dir().into_iter().chain(built)).ok_or_else(|| {
         let name = name.display();
-        Failure::usage(format!("the program {name} was not found"))
+        Failure::usage(format!("binary {name} not found"))
             .hint("build it with `cargo build --release`")
     })
 }
@@ -388,7 +384,8 @@ pub(crate) fn check_ports<'a>(
     Ok(())
 }
 
-/// Checks that the ports of a system file are free. Its formulas may name ports that the cluster file lacks.
+/// Checks that a system file's ports are free. Its formulas may yield ports that are not in the
+/// cluster file.
 fn check_system_ports(system: &System) -> Result<(), Failure> {
     for (place, name) in system.file.ports.names.iter().enumerate() {
         for (id, address) in system.addresses(place) {
@@ -401,7 +398,7 @@ fn check_system_ports(system: &System) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Checks that a port is free. The error has the problem and a hint.
+/// Checks that a port is free. The error holds the problem and a hint.
 fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<String>)> {
     let mut resolved = address
         .to_socket_addrs()
@@ -409,8 +406,8 @@ fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<St
     let Some(address) = resolved.next() else {
         return Err(("cannot be resolved".to_owned(), None));
     };
-    // The servers listen in the same way, with `SO_REUSEADDR`. So a port whose connections are only
-    // in TIME_WAIT counts as free.
+    // Like the servers, this binds with `SO_REUSEADDR`, so a port with only TIME_WAIT connections
+    // counts as free.
     match TcpListener::bind(address) {
         Ok(_free) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
@@ -420,19 +417,19 @@ fn check_port(address: &str, other_ports: &str) -> Result<(), (String, Option<St
                 None => "another process".to_owned(),
             };
             let hint = format!("stop that process, or {other_ports}");
-            Err((format!("is used by {who}"), Some(hint)))
+            Err((format!("is in use by {who}"), Some(hint)))
         }
         Err(error) => Err((format!("cannot be used here: {error}"), None)),
     }
 }
 
-/// Removes a data directory. Refuses a path with fewer than two components, and a directory that
+/// Removes a data directory. Rejects a path with fewer than two components, and a directory that
 /// contains the working directory. If the path is a symbolic link, only the link is removed.
 fn wipe(dir: &Path) -> Result<(), Failure> {
     let depth = dir.components().filter(|part| matches!(part, Component::Normal(_))).count();
     let here = std::env::current_dir().unwrap_or_default();
     if depth < 2 || here.starts_with(dir) {
-        return Err(Failure::usage(format!("--fresh would remove {}: refused", dir.display())));
+        return Err(Failure::usage(format!("refusing to remove {} for --fresh", dir.display())));
     }
     match fs::remove_dir_all(dir) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {

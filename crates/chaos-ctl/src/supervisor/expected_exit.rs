@@ -1,15 +1,15 @@
-//! Attributes the exit of a node to an injected fault.
+//! Attributes a node's exit to an injected fault.
 
 use std::fmt;
 use std::time::{Duration, Instant};
 
 use crate::process::node_process::Exit;
 
-/// The supervisor may notice an exit only after the fault has ended, because the node first writes the
-/// end of its log. Later exits do not count as caused by the fault.
+/// The supervisor may notice an exit only after the fault has ended, because the node flushes its
+/// logs first. Exits after this window are not attributed to the fault.
 const NOTICED_WITHIN: Duration = Duration::from_secs(10);
 
-/// An active fault that may make a node exit. Such an exit is no crash.
+/// An active fault that may make a node exit. Such an exit is not a crash.
 pub(crate) struct ExpectedExit {
     /// How long the node stays down after the exit.
     downtime: Duration,
@@ -20,8 +20,8 @@ pub(crate) struct ExpectedExit {
 }
 
 impl ExpectedExit {
-    /// Expects the exits for which `caused` finds evidence. After such an exit, the node is
-    /// started again after the downtime.
+    /// Expects the exits for which `caused` finds evidence. The node is then restarted after
+    /// `downtime`.
     pub(crate) fn new(
         downtime: Duration,
         caused: impl Fn(&Exit) -> bool + Send + Sync + 'static,
@@ -44,7 +44,7 @@ impl ExpectedExit {
 impl fmt::Debug for ExpectedExit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { downtime, ended, caused: _ } = self;
-        f.debug_struct("Excuse")
+        f.debug_struct("ExpectedExit")
             .field("downtime", downtime)
             .field("ended", ended)
             .finish_non_exhaustive()

@@ -1,27 +1,27 @@
-//! Decides when the next random fault of `chaos-ctl up` begins.
+//! Schedules the random faults of `chaos-ctl up`.
 
 use std::time::{Duration, Instant};
 
 use crate::events::micros;
 use crate::plan::{Draw, RandomFaults};
 
-/// The delay before a retry, if the cluster cannot take a fault now.
+/// The retry delay if the cluster cannot currently tolerate a fault.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
 /// The random faults, and the time of the next one. A fault is drawn only while the cluster is
-/// healthy, and its delay begins at that moment.
+/// healthy, and its delay counts from then.
 #[derive(Debug, Default)]
 pub(crate) struct FaultTimer {
     faults: Option<RandomFaults>,
     next: Option<(Instant, Draw)>,
-    /// When the random faults end, if this is known. A fault that is due later will not take place.
+    /// When the random faults stop, if known. A fault that is due later is not injected.
     end: Option<Instant>,
     /// Whether another fault is active. Until it has ended, no fault is drawn.
     pub(crate) is_blocked: bool,
 }
 
 impl FaultTimer {
-    /// Faults for this long, or without an end.
+    /// Schedules faults for `lasts`, or indefinitely.
     pub(crate) fn new(faults: RandomFaults, lasts: Option<Duration>) -> Self {
         let end = lasts.and_then(|lasts| Instant::now().checked_add(lasts));
         Self { faults: Some(faults), next: None, end, is_blocked: false }
@@ -42,7 +42,7 @@ impl FaultTimer {
         self.next.as_ref().map(|(due, _)| *due)
     }
 
-    /// The time until the next fault, if it will take place.
+    /// The time until the next fault, if it will be injected.
     pub(super) fn left_us(&self) -> Option<u64> {
         let due = self.due().filter(|due| self.end.is_none_or(|end| *due < end))?;
         Some(micros(due.duration_since(Instant::now())))
@@ -54,24 +54,24 @@ impl FaultTimer {
         self.next.take_if(|(due, _)| *due <= now).map(|(_, draw)| draw)
     }
 
-    /// Tries a fault again later, because the cluster has changed.
+    /// Retries a fault later, because the cluster has changed.
     pub(crate) fn postpone(&mut self, draw: Draw) {
         self.next = Some((Instant::now() + RETRY_DELAY, draw));
     }
 
-    /// Forgets the next fault. Another one is drawn when the cluster is healthy.
+    /// Discards the next fault. Another is drawn once the cluster is healthy.
     pub(crate) fn discard(&mut self) {
         self.next = None;
     }
 
-    /// Counts a fault that took place.
+    /// Counts an injected fault.
     pub(crate) fn note_fault(&mut self) {
         if let Some(faults) = &mut self.faults {
             faults.note_fault();
         }
     }
 
-    /// Whether the maximum number of faults has taken place.
+    /// Whether the fault limit has been reached.
     pub(crate) fn is_over(&self) -> bool {
         self.faults.as_ref().is_some_and(RandomFaults::is_over)
     }

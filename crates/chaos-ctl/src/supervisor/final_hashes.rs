@@ -1,4 +1,5 @@
-//! Compares the states of nodes that have a common position only when the load has ended.
+//! Compares state hashes at quiescence, for nodes that reach a common position only after the
+//! workload has stopped.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -22,7 +23,7 @@ impl Supervisor {
     pub(super) async fn compare_at_rest(&mut self, time_limit: Duration) -> HashComparison {
         self.poller.observer.notify(Change::LoadEnded);
         let Hashes::AtRest { unit, is_in_status } = self.poller.observer.hashes() else {
-            let caught_up = true; // The recovery has shown this.
+            let caught_up = true; // Established during recovery.
             self.compared = ComparisonResult { index: None, caught_up, is_without_hashes: true };
             return HashComparison::NotReported;
         };
@@ -68,7 +69,10 @@ impl Supervisor {
     }
 }
 
-/// The position that all nodes have. Position 0 is an empty state, which proves nothing.
+/// The position shared by all nodes. Position 0 is an empty state, which proves nothing.
 fn common(positions: &[u64]) -> Option<u64> {
-    positions.first().copied().filter(|first| *first > 0 && positions.iter().all(|it| it == first))
+    positions
+        .first()
+        .copied()
+        .filter(|first| *first > 0 && positions.iter().all(|other| other == first))
 }

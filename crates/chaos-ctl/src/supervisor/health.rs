@@ -1,4 +1,4 @@
-//! Publishes the health of the cluster, by which a benchmark divides its run into phases.
+//! Publishes cluster health, which benchmarks use to divide a run into phases.
 
 use std::collections::BTreeSet;
 use std::time::Instant;
@@ -11,12 +11,12 @@ use crate::NodeId;
 use crate::events::monotonic_us;
 use crate::observe::{CatchUp, View};
 
-/// The published health, and those of its inputs that the supervisor does not track otherwise.
+/// The published health, and the inputs that the supervisor does not otherwise track.
 #[derive(Debug, Default)]
 pub(super) struct HealthTracker {
     published: watch::Sender<HealthUpdate>,
     has_other_fault: bool,
-    /// The nodes that someone else has stopped with SIGSTOP.
+    /// The nodes that were stopped by an external SIGSTOP.
     pub(super) frozen: BTreeSet<NodeId>,
     /// The progress of the nodes since the last fault ended.
     catch_up: CatchUp,
@@ -53,7 +53,7 @@ impl Supervisor {
         self.health.published.subscribe()
     }
 
-    /// Records whether a fault is active that leaves its nodes running.
+    /// Records whether any active fault leaves its nodes running.
     pub(crate) fn note_other_fault(&mut self, is_active: bool) {
         self.health.has_other_fault = is_active;
         self.update_health();
@@ -63,7 +63,7 @@ impl Supervisor {
         self.health.publish(self.next_health());
     }
 
-    /// After a fault, the cluster is healthy only when a later poll has shown it.
+    /// After a fault, the cluster is healthy only once a later poll confirms it.
     fn next_health(&self) -> Health {
         let mut members = self.members();
         if let Some(reported) = &self.health.reported_members {

@@ -1,4 +1,4 @@
-//! Adds and removes nodes while the cluster runs.
+//! Adds and removes nodes in a running cluster.
 
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
@@ -15,7 +15,7 @@ use crate::system::raft::ManagementClient;
 use crate::system::raft::management_client;
 
 impl Supervisor {
-    /// All nodes of the supervisor: members, new nodes and removed nodes.
+    /// All supervised nodes: members, new nodes and removed nodes.
     pub(super) fn known(&self) -> Vec<NodeId> {
         self.nodes.keys().copied().collect()
     }
@@ -31,7 +31,7 @@ impl Supervisor {
         members.filter(|id| self.cluster.process(*id).is_running()).count()
     }
 
-    /// The members that can take part in a quorum: they run and are not paused.
+    /// The members that can take part in a quorum: those running and not paused.
     pub(crate) fn members_responsive(&self) -> Vec<NodeId> {
         let responds = |id: &NodeId| self.is_running(*id) && !self.is_paused(*id);
         self.members().into_iter().filter(responds).collect()
@@ -42,10 +42,10 @@ impl Supervisor {
         self.election.is_some() || self.leader.is_none()
     }
 
-    /// Starts a new node. It waits until it is added to the cluster.
+    /// Starts a new node, which waits to be added to the cluster.
     pub(crate) async fn join(&mut self, id: NodeId) -> Result<(), Failure> {
-        let place = self.cluster.add(id)?;
-        self.poller.add(&place)?;
+        let node = self.cluster.add(id)?;
+        self.poller.add(&node)?;
         self.nodes.insert(id, Node::new(MemberStatus::Newcomer, Phase::Up));
         let pid = self.cluster.start(id).await?;
         self.journal.record(&Event::Join { node: id.0, pid });
@@ -77,7 +77,7 @@ impl Supervisor {
         self.journal.record(&Event::Change { before, after, took_us: micros(took) });
     }
 
-    /// Asks the removed nodes for their status.
+    /// Polls the removed nodes.
     pub(crate) async fn poll_removed_nodes(&self) -> View {
         let former = |id| {
             self.nodes[&id].membership == MemberStatus::Former
@@ -86,7 +86,7 @@ impl Supervisor {
         self.poller.poll_nodes(former, REQUEST_TIMEOUT).await
     }
 
-    /// Ends a removed node for good.
+    /// Permanently stops a removed node.
     pub(crate) async fn retire(&mut self, id: NodeId) -> Result<(), Failure> {
         if self.cluster.process(id).is_running() {
             self.cluster.signal(id, Signal::SIGTERM);
@@ -107,7 +107,7 @@ impl Supervisor {
         Ok(())
     }
 
-    /// Asks all nodes for their status, independently of the supervisor.
+    /// A poller for all nodes that can be used independently of the supervisor.
     pub(crate) fn poller(&self) -> StatusPoller {
         self.poller.clone()
     }

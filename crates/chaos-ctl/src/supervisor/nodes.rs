@@ -1,4 +1,4 @@
-//! Takes nodes down, notices when nodes exit, and starts them again.
+//! Takes nodes down, detects exits, and restarts crashed nodes with exponential backoff.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::{Duration, Instant};
@@ -18,14 +18,14 @@ use crate::process::node_process::Exit;
 use crate::process::procfs::Stat;
 use crate::system::adapter::Change;
 
-/// A node that crashes more often than this in a minute is not started again.
+/// A node that crashes more often than this in a minute is not restarted.
 const CRASHES_MAX: usize = 5;
 
-/// How to end nodes.
+/// How to terminate nodes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shutdown {
     pub(crate) signal: Signal,
-    /// The time from the signal to the new start. `None` if the nodes stay down.
+    /// The delay from the signal to the restart. `None` if the nodes stay down.
     pub(crate) restart_after: Option<Duration>,
     /// The cause of the next election, if the leader is among the nodes.
     pub(crate) election: LeaderLoss,
@@ -43,13 +43,13 @@ impl Shutdown {
 pub(crate) enum ExitCause {
     /// The node exited because of that signal.
     Requested,
-    /// The node did not react in time, and was killed.
+    /// The node did not exit within the grace period, and was killed.
     Timeout,
-    /// The node exited by itself at the same moment, or not cleanly.
+    /// The node exited unexpectedly at the same moment, or did not shut down cleanly.
     Crash,
 }
 
-/// A node that was ended.
+/// A terminated node.
 #[derive(Clone, Debug)]
 pub(crate) struct EndedNode {
     pub(crate) id: NodeId,
@@ -58,15 +58,15 @@ pub(crate) struct EndedNode {
     /// The time from the signal to the exit.
     pub(crate) took: Duration,
     pub(crate) cause: ExitCause,
-    /// The exit code or the signal, in words.
+    /// The formatted exit code or signal.
     pub(crate) status_text: String,
     /// Whether the process returned an exit code. Otherwise it died of a signal.
     pub(crate) has_exit_code: bool,
 }
 
 impl Supervisor {
-    /// Ends the given nodes, as far as they run. Signals all nodes first, and then waits for each,
-    /// so that they exit at the same moment.
+    /// Terminates those of `nodes` that are running. Signals all of them before waiting for any, so
+    /// that they exit simultaneously.
     pub(crate) async fn end_nodes(
         &mut self,
         nodes: &BTreeSet<NodeId>,
@@ -80,7 +80,7 @@ impl Supervisor {
         for &(id, _) in &running {
             self.cluster.signal(id, signal);
             if signal != Signal::SIGKILL && self.is_paused(id) {
-                // A suspended process cannot handle the signal before it is resumed.
+                // A paused process cannot handle the signal until it is resumed.
                 self.cluster.signal(id, Signal::SIGCONT);
             }
         }
@@ -105,7 +105,7 @@ impl Supervisor {
             });
         }
 
-        // The exit of a large process takes a while.
+        // Publish now, because a large process takes a while to exit.
         if running.iter().any(|(id, _)| members.contains(id)) {
             self.health.publish(Health::NodeDown);
         }
@@ -152,13 +152,13 @@ impl Supervisor {
             return Ok((self.cluster.exit_of(id).await?, ExitCause::Timeout));
         };
         let exit = exit?;
-        // Other signals, such as SIGSEGV, may end a node in any way.
+        // After other signals, such as SIGSEGV, any exit status is acceptable.
         let is_clean = !matches!(signal, Signal::SIGTERM | Signal::SIGKILL) || exit.is_expected();
         let cause = if is_clean { ExitCause::Requested } else { ExitCause::Crash };
         Ok((exit, cause))
     }
 
-    /// Suspends a node with SIGSTOP. Returns whether the node was running and not yet suspended.
+    /// Pauses a node with SIGSTOP. Returns whether it was running and not already paused.
     pub(crate) fn pause(&mut self, id: NodeId, role: Role) -> bool {
         let Some(pid) = self.cluster.pid(id) else { return false };
         if self.is_paused(id) {
@@ -173,7 +173,7 @@ impl Supervisor {
         true
     }
 
-    /// Resumes a suspended node with SIGCONT. Returns how long it was suspended.
+    /// Resumes a paused node with SIGCONT. Returns how long it was paused.
     pub(crate) fn resume(&mut self, id: NodeId) -> Option<Duration> {
         let paused = self.node(id).paused_since.take()?.elapsed();
         if self.is_running(id) {
@@ -184,8 +184,7 @@ impl Supervisor {
         Some(paused)
     }
 
-    /// Starts a node that is down, without waiting for the end of its downtime. Returns a
-    /// description for the user.
+    /// Starts a node that is down, cutting its downtime short. Returns a description for the user.
     pub(crate) async fn start_now(&mut self, id: NodeId) -> Result<String, Failure> {
         let now = Instant::now();
         let since = match self.nodes[&id].phase {
@@ -198,7 +197,7 @@ impl Supervisor {
         Ok(format!("{id} started, pid {pid}; was down for {}", HumanMicros(micros(now - since))))
     }
 
-    /// Ends the downtime of these nodes. Nodes that are to stay down are not started.
+    /// Ends the downtime of these nodes. Nodes without a scheduled restart stay down.
     pub(crate) fn end_downtime(&mut self, nodes: &BTreeSet<NodeId>) {
         let now = Instant::now();
         for id in nodes {
@@ -210,8 +209,8 @@ impl Supervisor {
         }
     }
 
-    /// Lets the cluster run on without the nodes that have crashed too often. Returns false if no
-    /// node is left that runs or will be started again.
+    /// Continues without the crash-looping nodes. Returns false if no node is running or due to
+    /// restart.
     pub(crate) fn go_on_without_crashed_nodes(&mut self) -> bool {
         let has_nodes_left =
             self.nodes.keys().any(|id| self.is_running(*id) || self.will_restart(*id));
@@ -219,7 +218,7 @@ impl Supervisor {
         has_nodes_left
     }
 
-    /// Keeps a node that is down from being started again.
+    /// Cancels a node's scheduled restart.
     pub(crate) fn keep_down(&mut self, id: NodeId) {
         if let Phase::Down { restart, .. } = &mut self.node(id).phase {
             *restart = None;
@@ -227,7 +226,7 @@ impl Supervisor {
     }
 
     fn node(&mut self, id: NodeId) -> &mut Node {
-        self.nodes.get_mut(&id).expect("ids come from the configuration")
+        self.nodes.get_mut(&id).expect("IDs come from the configuration")
     }
 
     pub(crate) fn is_running(&self, id: NodeId) -> bool {
@@ -242,14 +241,14 @@ impl Supervisor {
         self.nodes[&id].paused_since.is_some()
     }
 
-    /// Whether a node is down and will be started again.
+    /// Whether a node is down and will be restarted.
     pub(crate) fn will_restart(&self, id: NodeId) -> bool {
         self.nodes
             .get(&id)
             .is_some_and(|node| matches!(node.phase, Phase::Down { restart: Some(_), .. }))
     }
 
-    /// Members that are down or suspended.
+    /// Members that are down or paused.
     pub(crate) fn absent(&self) -> BTreeSet<NodeId> {
         let absent = self.nodes.iter().filter(|(_, node)| {
             node.membership == MemberStatus::Member
@@ -258,12 +257,12 @@ impl Supervisor {
         absent.map(|(id, _)| *id).collect()
     }
 
-    /// The applied index of a node when it last answered.
+    /// A node's last reported applied index.
     pub(crate) fn applied(&self, id: NodeId) -> u64 {
         self.nodes.get(&id).map_or(0, |node| node.applied)
     }
 
-    /// Requires that a node prove again that it keeps up.
+    /// Makes a node prove again that it is keeping up.
     pub(crate) fn forget_progress(&mut self, id: NodeId) {
         self.catch_up.forget(id);
         self.poller.observer.notify(Change::HealthInDoubt);
@@ -275,8 +274,8 @@ impl Supervisor {
         state == Some('T')
     }
 
-    /// Records which nodes cannot reach a majority. `is_cut` tells whether a node's messages to
-    /// another node are lost.
+    /// Records which nodes cannot reach a quorum. `is_cut` returns whether messages from one node
+    /// to another are dropped.
     pub(crate) fn note_cuts(&mut self, is_cut: impl Fn(u64, u64) -> bool) {
         let members = self.members();
         for (id, node) in &mut self.nodes {
@@ -294,16 +293,16 @@ impl Supervisor {
         }
     }
 
-    /// Announces that a fault may make this node exit. Such an exit is no crash.
+    /// Registers that a fault may make this node exit. Such an exit is not a crash.
     pub(crate) fn expect_exit(&mut self, id: NodeId, exit: ExpectedExit) {
         self.node(id).expected_exit = Some(exit);
     }
 
-    /// Records that the announced fault has ended. Returns whether the node has exited since the
-    /// announcement.
+    /// Records that the registered fault has ended. Returns whether the node has exited since it
+    /// was registered.
     pub(crate) fn end_expected_exit(&mut self, id: NodeId) -> bool {
         let expected_exit = &mut self.node(id).expected_exit;
-        // `on_exit` removes the announcement when the node exits.
+        // `on_exit` clears the expectation when the node exits.
         let has_exited = expected_exit.is_none();
         if let Some(exit) = expected_exit {
             exit.end(Instant::now());
@@ -311,12 +310,12 @@ impl Supervisor {
         has_exited
     }
 
-    /// Withdraws the announcement: from now on, every exit of this node is a crash.
+    /// Clears the expectation: from now on, any exit of this node is a crash.
     pub(crate) fn withdraw_expected_exit(&mut self, id: NodeId) {
         self.node(id).expected_exit = None;
     }
 
-    /// Handles the exit of a node that was not told to exit.
+    /// Handles an exit that the supervisor did not request.
     pub(super) fn on_exit(&mut self, exit: Exit) {
         let now = Instant::now();
         let node = self.node(exit.id);
@@ -345,7 +344,7 @@ impl Supervisor {
             tail: exit.tail,
             restart_us: delay.map(micros),
         });
-        // The delay before the next fault begins again when the cluster is healthy.
+        // The fault timer restarts once the cluster is healthy.
         self.fault_timer.discard();
         self.expect_election(exit.id, now, LeaderLoss::Crash);
     }
@@ -361,7 +360,7 @@ impl Supervisor {
         self.node(id).phase = phase;
     }
 
-    /// Starts the nodes whose downtime is over.
+    /// Restarts the nodes whose downtime has elapsed.
     pub(super) async fn restart_due(&mut self, now: Instant) -> Result<(), Failure> {
         for id in self.known() {
             let node = &self.nodes[&id];
@@ -389,15 +388,15 @@ impl Supervisor {
     }
 }
 
-/// How long to wait before a crashed node is started again. `None` if it has crashed too often
+/// The exponential backoff before a crashed node is restarted. `None` if it has crashed too often
 /// within a minute.
 fn backoff(crashes: &mut VecDeque<Instant>, now: Instant) -> Option<Duration> {
-    const LEAST: Duration = Duration::from_millis(200);
-    const MOST: Duration = Duration::from_secs(5);
+    const DELAY_MIN: Duration = Duration::from_millis(200);
+    const DELAY_MAX: Duration = Duration::from_secs(5);
     crashes.retain(|crash| now.duration_since(*crash) < Duration::from_mins(1));
     crashes.push_back(now);
     let doublings = u32::try_from(crashes.len() - 1).unwrap_or(u32::MAX);
-    let delay = LEAST.saturating_mul(2_u32.saturating_pow(doublings)).min(MOST);
+    let delay = DELAY_MIN.saturating_mul(2_u32.saturating_pow(doublings)).min(DELAY_MAX);
     (crashes.len() <= CRASHES_MAX).then_some(delay)
 }
 

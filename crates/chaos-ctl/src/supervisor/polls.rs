@@ -1,4 +1,4 @@
-//! Polls the nodes, and notices new leaders, nodes that have caught up, and states that differ.
+//! Polls the nodes to detect leader changes, completed catch-ups and state divergence.
 
 use std::time::{Duration, Instant};
 
@@ -10,11 +10,11 @@ use crate::events::{Event, micros, monotonic_us};
 use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::system::adapter::Hashes;
 
-/// If a node needs longer than this to catch up, the supervisor reports it.
+/// If a node takes longer than this to catch up, the supervisor reports it.
 const RETURN_MAX: Duration = Duration::from_secs(10);
 
 impl Supervisor {
-    /// Asks the running nodes for their status, and updates the state of the supervisor.
+    /// Polls the running nodes, and updates the supervisor's state.
     pub(crate) async fn observe(&mut self) -> View {
         self.observe_within(REQUEST_TIMEOUT).await
     }
@@ -29,7 +29,7 @@ impl Supervisor {
         let view = self.poller.poll_nodes(running, wait_max).await;
         self.polled_at = view.at;
         for (id, status) in view.answers() {
-            let node = self.nodes.get_mut(&id).expect("only our nodes are asked");
+            let node = self.nodes.get_mut(&id).expect("only supervised nodes are polled");
             node.applied = status.applied_index;
         }
         self.compare_hashes(&view);
@@ -44,7 +44,7 @@ impl Supervisor {
         view
     }
 
-    /// Notices the nodes that someone else has stopped with SIGSTOP, so that no poll waits for them.
+    /// Detects nodes stopped by an external SIGSTOP, so that polls do not wait for them.
     pub(super) fn note_frozen_nodes(&mut self) {
         let unpaused = self.nodes.keys().copied().filter(|id| !self.is_paused(*id));
         self.health.frozen = unpaused.filter(|id| self.is_seen_paused(*id)).collect();
@@ -68,8 +68,8 @@ impl Supervisor {
         }
     }
 
-    /// Records the first divergence, with the id and the hash of each node. States that have differed
-    /// once usually differ at every later index.
+    /// Records the first divergence, with each node's ID and hash. Diverged states usually differ
+    /// at every later index too.
     pub(super) fn note_divergence(&mut self, index: u64, one: (u64, u64), other: (u64, u64)) {
         if self.journal.summary().diverged == 0 {
             let (node, hash) = one;
@@ -84,8 +84,8 @@ impl Supervisor {
         }
     }
 
-    /// Notices a new leader. Followers may still name a leader that was killed. So only a node that
-    /// calls itself leader counts.
+    /// Detects a leader change. Followers may still report a killed leader, so only a node that
+    /// claims leadership itself counts.
     fn note_leader(&mut self, view: &View) {
         let leaderless = self.leaderless_since.take();
         let Some((leader, claim)) = view.leader() else {
@@ -95,7 +95,7 @@ impl Supervisor {
             return;
         };
         let seen = (leader, claim.term);
-        // A leader that was suspended and resumed may still be the leader.
+        // A leader that was paused and resumed may still be the leader.
         let back = |election: &Election| {
             election.cause == LeaderLoss::Pause && election.term == claim.term
         };
@@ -128,18 +128,18 @@ impl Supervisor {
         }
     }
 
-    /// When a node became the leader of this term, if its trace tells.
+    /// When a node became the leader of this term, if its trace shows it.
     fn time_of_election(&self, leader: NodeId, term: u64) -> Option<Instant> {
         let step = self.nodes.get(&leader)?.steps.elected.filter(|step| step.term == term)?;
         let ago = Duration::from_micros(monotonic_us().saturating_sub(step.mono_us));
         Instant::now().checked_sub(ago)
     }
 
-    /// Notices nodes that have caught up.
+    /// Detects nodes that have caught up.
     fn note_caught_up(&mut self, view: &View) {
         let commit = view.leader().map(|(_, claim)| claim.commit_index);
         for id in self.known() {
-            let node = self.nodes.get_mut(&id).expect("ids come from the configuration");
+            let node = self.nodes.get_mut(&id).expect("IDs come from the configuration");
             let is_member = node.membership == MemberStatus::Member;
             let Phase::Joining { since, goal, missed_from, complained } = &mut node.phase else {
                 continue;

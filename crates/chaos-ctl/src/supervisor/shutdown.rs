@@ -1,4 +1,5 @@
-//! Ends a run: waits until the cluster is healthy, compares the nodes, and ends all processes.
+//! Finishes a run: waits until the cluster is healthy, compares state hashes, and shuts down
+//! gracefully.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -19,17 +20,17 @@ use crate::system::adapter::{Change, Hashes};
 
 /// How long to search for an index at which all nodes can be compared.
 pub(crate) const COMPARE_MAX: Duration = Duration::from_secs(15);
-/// A node that has not exited this long after SIGTERM hangs. This is also the default of
+/// A node that has not exited this long after SIGTERM counts as hung. This is also the default for
 /// `runner.stop.grace` in the cluster file.
 const HANGS_AFTER: Duration = Duration::from_secs(5);
 const COMPARE_BRIEFLY: Duration = Duration::from_secs(1);
-/// How long the nodes are asked repeatedly before their answers are evaluated.
+/// The length of a polling burst, after which the responses are evaluated.
 const BURST: Duration = Duration::from_millis(200);
 
 /// Whether the cluster recovered at the end of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Recovery {
-    /// All nodes run and have caught up, and there is a leader.
+    /// All nodes are running and have caught up, and there is a leader.
     Healthy,
     /// The cluster did not recover in time.
     Late,
@@ -37,16 +38,16 @@ pub(crate) enum Recovery {
     Unknown,
 }
 
-/// The result of comparing the state hashes of the nodes at the end.
+/// The result of the final state hash comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum HashComparison {
     /// These nodes had the same hash at one position, whose unit is usually the index.
     Equal { nodes: Vec<NodeId>, unit: &'static str, position: u64 },
     /// Two nodes had different hashes at the same position.
     Different,
-    /// The hashes of all nodes were never known at one position.
+    /// There was no position at which every node's hash was known.
     NotCompared,
-    /// The nodes report no hashes.
+    /// The nodes do not report hashes.
     NotReported,
 }
 
@@ -70,22 +71,22 @@ impl fmt::Display for HashComparison {
     }
 }
 
-/// How far the nodes had come when they were compared.
+/// The nodes' progress at the time of the comparison.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ComparisonResult {
     /// The index at which all nodes had the same state hash.
     pub(super) index: Option<u64>,
-    /// Whether every node had applied all entries that were committed when the comparison began.
+    /// Whether every node had applied all entries that were committed when the comparison started.
     pub(super) caught_up: bool,
-    /// Whether the nodes report no hashes, so that there was nothing to compare.
+    /// Whether there was nothing to compare, because the nodes do not report hashes.
     pub(super) is_without_hashes: bool,
 }
 
-/// The answers of the nodes during the comparison.
+/// The responses collected during the comparison.
 #[derive(Debug, Default)]
 struct StateComparison {
     hashes: StateHashes,
-    /// The highest commit index when all nodes first answered and there was a leader.
+    /// The highest commit index when all nodes first responded and there was a leader.
     index_min: Option<u64>,
     applied: BTreeMap<NodeId, u64>,
 }
@@ -114,8 +115,8 @@ impl StateComparison {
 }
 
 impl Supervisor {
-    /// Ends the downtime of all nodes, and requires that each prove again that it keeps up. Answers
-    /// from the time of the faults do not count.
+    /// Ends all downtimes, and makes each node prove again that it is keeping up. Responses
+    /// received during the faults do not count.
     pub(crate) fn begin_recovery(&mut self) {
         let all = self.nodes.keys().copied().collect();
         self.end_downtime(&all);
@@ -132,7 +133,7 @@ impl Supervisor {
         lines.extend(down.map(|id| format!("{id} is down")));
         let by_indexes = match view.leader() {
             Some((_, claim)) => view.short_of(claim.commit_index),
-            None => vec!["no node leads".to_owned()],
+            None => vec!["there is no leader".to_owned()],
         };
         lines.extend(self.poller.observer.problems(&members, by_indexes));
         for text in lines {
@@ -149,7 +150,7 @@ impl Supervisor {
         }
         let nodes = self.members();
         let among = |id: NodeId| nodes.contains(&id);
-        // If a node is missing, a long search has little chance.
+        // If a node is unavailable, a long search is unlikely to succeed.
         let time_limit =
             if self.is_healthy() { time_limit } else { time_limit.min(COMPARE_BRIEFLY) };
         let deadline = Instant::now() + time_limit;
@@ -206,7 +207,7 @@ impl Supervisor {
         self.journal.record(&Event::note(text.to_owned()));
     }
 
-    /// Ends all nodes. It first sends SIGTERM, and then SIGKILL after the grace period or at the
+    /// Stops all nodes: sends SIGTERM, and escalates to SIGKILL after the grace period or on the
     /// next signal. Returns the number of processes that are still alive.
     pub(crate) async fn stop(&mut self, reason: &str) -> Result<usize, Failure> {
         let begun = Instant::now();
@@ -214,7 +215,7 @@ impl Supervisor {
         self.poller.observer.notify(Change::Stopping);
         let names = self.nodes_with_process();
         self.cluster.signal_all(self.cluster.system().adapter().stop_signal());
-        // A suspended node cannot handle SIGTERM before it is resumed.
+        // A paused node cannot handle SIGTERM until it is resumed.
         self.cluster.signal_all(Signal::SIGCONT);
 
         let grace = begun + self.cluster.config().runner.stop_grace;
@@ -260,9 +261,9 @@ impl Supervisor {
         running.map(|id| id.to_string()).collect::<Vec<_>>().join(" ")
     }
 
-    /// Records that a node hangs, if it still runs this long after SIGTERM. A node that is killed
-    /// sooner may only have been slow: the cluster file can contain a short grace period, and a
-    /// second signal ends it.
+    /// Records a node as hung if it is still running [`HANGS_AFTER`] after SIGTERM. A node that is
+    /// killed sooner may just have been slow: the configured grace period can be short, and a
+    /// second signal skips it.
     pub(super) fn record_hung(&mut self, id: NodeId, since: Instant) {
         if let Some(pid) = self.cluster.pid(id)
             && since.elapsed() >= HANGS_AFTER
@@ -295,16 +296,16 @@ impl Supervisor {
     }
 }
 
-/// Whether processes are left after the nodes were stopped.
+/// Describes the processes left after the nodes were stopped.
 pub(crate) fn left_over(processes: usize) -> String {
     match processes {
-        0 => "all processes ended".to_owned(),
-        1 => "1 process still runs".to_owned(),
-        _ => format!("{processes} processes still run"),
+        0 => "all processes exited".to_owned(),
+        1 => "1 process is still running".to_owned(),
+        _ => format!("{processes} processes are still running"),
     }
 }
 
-/// The most serious of all findings.
+/// The most severe finding.
 fn judge(
     summary: &Summary,
     leftovers: usize,
@@ -381,21 +382,21 @@ mod tests {
         let crashed = Summary { crashes: 1, ..quiet.clone() };
         let hung = Summary { hung: 1, ..quiet.clone() };
         let diverged = Summary { diverged: 1, crashes: 1, ..quiet.clone() };
-        let whole = Recovery::Healthy;
+        let healthy = Recovery::Healthy;
         let late = Recovery::Late;
         let stopped = Recovery::Unknown;
         let table = [
-            ("all is well", judge(&quiet, 0, whole, fine), 0),
-            ("the nodes were never at one index", judge(&quiet, 0, whole, apart), 10),
-            ("a node is behind as well", judge(&quiet, 0, whole, behind), 10),
-            ("it never became whole", judge(&quiet, 0, late, fine), 6),
+            ("all is well", judge(&quiet, 0, healthy, fine), 0),
+            ("the nodes were never at the same index", judge(&quiet, 0, healthy, apart), 10),
+            ("a node is behind as well", judge(&quiet, 0, healthy, behind), 10),
+            ("the cluster never recovered", judge(&quiet, 0, late, fine), 6),
             ("nor were the nodes compared", judge(&quiet, 0, late, behind), 6),
             ("Ctrl-C", judge(&quiet, 0, stopped, apart), 0),
-            ("Ctrl-C while a node was away", judge(&quiet, 0, stopped, behind), 8),
-            ("a process is left", judge(&quiet, 1, whole, behind), 1),
-            ("a node ended by itself", judge(&crashed, 1, late, behind), 9),
-            ("a node did not end when it was asked to", judge(&hung, 0, whole, fine), 9),
-            ("two nodes differ", judge(&diverged, 1, late, behind), 5),
+            ("Ctrl-C while a node was down", judge(&quiet, 0, stopped, behind), 8),
+            ("a process was leaked", judge(&quiet, 1, healthy, behind), 1),
+            ("a node exited unexpectedly", judge(&crashed, 1, late, behind), 9),
+            ("a node hung during shutdown", judge(&hung, 0, healthy, fine), 9),
+            ("two nodes diverged", judge(&diverged, 1, late, behind), 5),
         ];
         for (what, verdict, code) in table {
             assert_eq!(verdict.exit_code(), code, "{what}");

@@ -20,8 +20,8 @@ use crate::system::adapter::Change;
 struct StartGoal {
     /// The latest leader and its term.
     leader: Option<(NodeId, u64)>,
-    /// The end of that leader's log when the leader was first seen. This includes the no-op entry
-    /// at the start of its term.
+    /// That leader's last log index when it was first seen. This includes the no-op entry at the
+    /// start of its term.
     last_index: u64,
 }
 
@@ -38,9 +38,9 @@ impl StartGoal {
 }
 
 impl Supervisor {
-    /// Starts all nodes and waits until the cluster is ready: all nodes answer, agree on a leader,
-    /// and have applied all entries that its log contained when it was first seen. `enough` may allow
-    /// less. If the start fails, all nodes are ended.
+    /// Starts all nodes and waits until the cluster is ready: all nodes respond, agree on a leader,
+    /// and have applied all entries that its log contained when it was first seen. `enough` may
+    /// relax this. If startup fails, all nodes are stopped.
     pub(crate) async fn start(
         &mut self,
         seed: Option<u64>,
@@ -68,7 +68,7 @@ impl Supervisor {
         for text in &problems {
             self.journal.record(&Event::note(text.clone()));
         }
-        // Node 0 stands for the leader of a system that does not report it.
+        // Node 0 is a placeholder for systems that do not report their leader.
         let (leader, term) = self.leader.unwrap_or((NodeId(0), 0));
         let term = self.shown_term(term);
         self.cluster.set_ready(leader, term, problems)?;
@@ -78,7 +78,7 @@ impl Supervisor {
         Ok(begun.elapsed())
     }
 
-    /// Returns the problems of single nodes.
+    /// Returns any per-node problems.
     async fn bring_up(&mut self, enough: ReadyNodes) -> Result<Vec<String>, Failure> {
         let mut problems = Vec::new();
         let observer = Arc::clone(&self.poller.observer);
@@ -142,13 +142,13 @@ impl Supervisor {
                 }
                 () = sleep(Duration::from_millis(20)) => (),
             }
-            // The clients are checked after the exits, because the exit of a node explains the
-            // errors of its client.
+            // Check the clients after the exits, because a node's exit explains its client's
+            // errors.
             observer.check_clients()?;
         }
     }
 
-    /// Waits for a future. A signal, or the exit of a node, ends the start of the cluster.
+    /// Awaits `future`. A signal or a node exit aborts startup.
     async fn while_starting<T>(&mut self, future: impl Future<Output = T>) -> Result<T, Failure> {
         let exit = tokio::select! {
             biased;
@@ -162,7 +162,7 @@ impl Supervisor {
         Err(self.died_early(&exit))
     }
 
-    /// The errors of clients that keep the cluster from being healthy.
+    /// Client errors that keep the cluster from being healthy.
     pub(crate) fn client_problems(&self) -> Vec<String> {
         self.poller.observer.client_problems(&self.members())
     }
@@ -197,8 +197,8 @@ impl Supervisor {
         removed.into_iter().map(|id| format!("{id} {what}")).collect()
     }
 
-    /// Checks that every answer comes from a node of this cluster. Another server at the same
-    /// address would hide that a node is down.
+    /// Checks that every response comes from a node of this cluster. Another server at the same
+    /// address would mask a node that is down.
     fn check_identities(&self, view: &View) -> Result<(), Failure> {
         for (id, status) in view.details() {
             let ours = self.cluster.pid(id).and_then(|pid| u64::try_from(pid).ok());
@@ -207,7 +207,7 @@ impl Supervisor {
             if status.node_id != id.0 || !right_pid {
                 let node = status.node_id;
                 let pid = status.pid;
-                let what = format!("process {pid} answers as n{node} at the address of {id}");
+                let what = format!("process {pid} is responding as n{node} at {id}'s address");
                 return Err(Failure::new(ProgramExit::NotReady, what).hint("stop that process"));
             }
         }
@@ -242,7 +242,7 @@ impl Supervisor {
         Failure::new(self.failed_start(), lines.join("\n")).maybe_hint(hint)
     }
 
-    /// The error for a node that exits during the start of the cluster.
+    /// The error for a node that exits during startup.
     fn died_early(&self, exit: &Exit) -> Failure {
         let mut lines = vec![format!("{} exited before it was ready: {}", exit.id, exit.cause())];
         lines.extend(exit.tail.iter().map(|line| format!("  | {line}")));

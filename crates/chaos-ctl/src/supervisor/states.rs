@@ -1,5 +1,5 @@
-//! Writes the state of every node to a file, each time that the nodes are asked, and records their steps
-//! and messages in elections. The report and the dashboard draw them.
+//! Records every node's state on each poll, along with its election steps and messages, for the
+//! report and the dashboard.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -18,7 +18,7 @@ use crate::NodeId;
 use crate::events::{Event, EventSink, Traces, monotonic_us};
 use crate::observe::View;
 
-/// The files with the states and the messages, as lines of JSON.
+/// The state and message files, in JSON Lines format.
 #[derive(Debug)]
 pub(super) struct States {
     file: BufWriter<File>,
@@ -32,21 +32,21 @@ impl States {
         if let Err(error) = written
             && self.failed.is_none()
         {
-            tracing::warn!(%error, "could not write the states of the nodes");
+            tracing::warn!(%error, "could not write the node states");
             self.failed = Some(error);
         }
     }
 }
 
-/// The steps and messages of a node that are recorded already.
+/// Tracks which of a node's steps and messages have already been recorded.
 #[derive(Debug, Default)]
 pub(super) struct RecordedSteps {
     until_us: u64,
     messages_until_us: u64,
     /// The last step in which the node became the leader.
     pub(super) elected: Option<ElectionStep>,
-    /// Kind, term, peer and reason of the steps since the node last knew a leader. A node that is cut off
-    /// repeats its steps after each election timeout, and only the first ones are recorded.
+    /// The type, term, peer and reason of each step since the node last had a leader. A partitioned
+    /// node repeats its steps after every election timeout, so they are deduplicated.
     leaderless: BTreeSet<(StepKind, u64, u64, Option<VoteRefusal>)>,
 }
 
@@ -73,29 +73,31 @@ impl RecordedSteps {
 }
 
 impl Supervisor {
-    /// Whether a file or a page gets the states.
+    /// Whether the states are sent to a file or a dashboard.
     pub(super) fn is_observed(&self) -> bool {
         self.states.is_some() || self.sink.is_some()
     }
 
-    /// Whether a page shows every message between the nodes.
+    /// Whether a dashboard is showing every peer message.
     pub(super) fn shows_messages(&self) -> bool {
         self.sink.as_ref().is_some_and(|sink| sink.wants_messages())
     }
 
-    /// Records the result of a poll, and the new steps and messages in the order of their times.
-    /// The traces are requested after the poll, so they contain all steps that led to its result.
+    /// Records a poll's result, and any new steps and messages in chronological order. The traces
+    /// are requested after the poll, so they contain all steps that led to its result.
     pub(super) async fn record(&mut self, view: &View, wait_max: Duration) {
         let answers = self.poller.traces(view, self.shows_messages(), wait_max).await;
         let mut traces = Traces::new();
         let mut steps = Vec::new();
         let mut messages = Vec::new();
         for (id, answer) in answers {
-            let recorded = &mut self.nodes.get_mut(&id).expect("only our nodes are asked").steps;
+            let recorded =
+                &mut self.nodes.get_mut(&id).expect("only supervised nodes are polled").steps;
             let trace = answer.trace.unwrap_or_default();
             let reported = trace.steps.iter().map(|step| step_of(id, step, &answer.messages));
             steps.extend(reported.filter(|step| recorded.is_new(step)));
-            let new = answer.messages.into_iter().filter(|it| recorded.is_new_message(it));
+            let new =
+                answer.messages.into_iter().filter(|message| recorded.is_new_message(message));
             messages.extend(new.map(|message| line_of(id, message)));
             traces.insert(id, trace);
         }
@@ -109,7 +111,7 @@ impl Supervisor {
         self.write_states(view, &traces);
     }
 
-    /// Begins to write the states and the messages of the nodes to this directory, and to ask the nodes more often.
+    /// Starts writing node states and messages to `dir`, and increases the polling rate.
     pub(crate) fn record_states(&mut self, dir: &Path) -> io::Result<()> {
         let file = BufWriter::new(File::create(dir.join("states.jsonl"))?);
         let messages = BufWriter::new(File::create(dir.join(messages::FILE_NAME))?);
@@ -117,7 +119,7 @@ impl Supervisor {
         Ok(())
     }
 
-    /// Writes buffered lines to the file. Returns the first error since the start.
+    /// Flushes buffered lines. Returns the first error since recording started.
     pub(crate) fn flush_states(&mut self) -> io::Result<()> {
         let Some(states) = &mut self.states else { return Ok(()) };
         if let Some(error) = states.failed.take() {
@@ -126,7 +128,7 @@ impl Supervisor {
         states.file.flush().and(states.messages.flush())
     }
 
-    /// Begins to send events and states to this sink.
+    /// Starts sending events and states to `sink`.
     pub(crate) fn send_to(&mut self, sink: Arc<dyn EventSink>) {
         self.journal.send_to(Arc::clone(&sink));
         self.sink = Some(sink);
@@ -155,14 +157,15 @@ impl Supervisor {
         }
         let Some(files) = &mut self.states else { return };
         for message in messages {
-            let line = serde_json::to_string(message).expect("plain data becomes JSON");
+            let line = serde_json::to_string(message).expect("plain data serializes to JSON");
             let written = writeln!(files.messages, "{line}");
             files.note(written);
         }
     }
 }
 
-/// A step of a node. The message with the same time has the reason of a refusal.
+/// Converts a trace step. The reason for a rejected vote comes from the message with the same
+/// timestamp.
 fn step_of(id: NodeId, step: &TraceStep, messages: &[TraceMessage]) -> ElectionStep {
     let message = messages.iter().find(|message| message.mono_us == step.mono_us);
     ElectionStep {

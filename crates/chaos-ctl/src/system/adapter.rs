@@ -1,4 +1,5 @@
-//! What the laboratory needs from a kind of system. `raft.rs`, `etcd.rs` and `scripted.rs` implement it.
+//! The adapter interface to a system under test, implemented in `raft.rs`, `etcd.rs` and
+//! `scripted.rs`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
@@ -25,11 +26,11 @@ use crate::exit::Failure;
 use crate::plan::{Fault, LoadPlan, Scenario};
 use crate::process::node_process::{LaunchSpec, Process};
 
-/// A kind of system. The defaults describe a server about which the laboratory knows nothing, with a built-in client.
+/// Adapts one type of system. The defaults describe a black-box server with a built-in client.
 pub(crate) trait Adapter: Sync {
-    // How the nodes run.
+    // Running the nodes.
 
-    /// The system as the results record it.
+    /// The system type, as recorded in the results.
     fn kind(&self, file: &SystemFile) -> SystemKind {
         match SystemKind::named(&file.name) {
             SystemKind::Raft => SystemKind::named("raft-with-script"),
@@ -37,7 +38,8 @@ pub(crate) trait Adapter: Sync {
         }
     }
 
-    /// Gives each node of a cluster file its directories and ports, and finds the server program, which `bin` replaces.
+    /// Assigns directories and ports to each node in a cluster file, and locates the server binary,
+    /// which `bin` overrides.
     fn place(
         &self,
         file: &mut SystemFile,
@@ -48,7 +50,7 @@ pub(crate) trait Adapter: Sync {
         places::of_nodes(file, config)
     }
 
-    /// The server program that the file names, if the supervisor must look for it.
+    /// The server binary specified in the file, if the supervisor must locate it.
     fn server_program(&self, _file: &SystemFile) -> Option<PathBuf> {
         None
     }
@@ -58,100 +60,101 @@ pub(crate) trait Adapter: Sync {
         system.launcher_command(start.node.id.0, start.launcher)
     }
 
-    /// The signal that ends the nodes after a run. Other systems are killed, because the run does
-    /// not judge how long their shutdown takes.
+    /// The signal that stops the nodes after a run. Third-party systems are killed, because the run
+    /// does not check their shutdown time.
     fn stop_signal(&self) -> Signal {
         Signal::SIGKILL
     }
 
-    /// The time that the cluster gets to start, to recover and to stop. `None` if the times of the cluster file and of the
-    /// scenario apply.
+    /// The timeout for startup, recovery and shutdown. `None` to use the timeouts from the cluster
+    /// file and the scenario.
     fn timeout(&self, file: &SystemFile) -> Option<Duration> {
         Some(file.timeout)
     }
 
-    /// The reason why the nodes cannot run with `--tls`. `None` if they can.
+    /// Why the nodes cannot run with `--tls`. `None` if they can.
     fn cannot_use_tls(&self) -> Option<&'static str> {
-        Some("--tls works only with the servers of this project")
+        Some("--tls works only with this project's servers")
     }
 
-    // The faults.
+    // Faults.
 
-    /// What brings the faults of links and disks to the nodes.
+    /// How link and disk faults are injected.
     fn injection(&self) -> Injection {
         Injection::Launcher
     }
 
-    /// The reason why this fault cannot be injected. `None` if it can be.
+    /// Why this fault cannot be injected. `None` if it can be.
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
         needs_raft_server(fault)
     }
 
-    /// The reason why a fault cannot last until its node needs a snapshot. `None` if it can.
+    /// Why a fault cannot last until its node needs a snapshot. `None` if it can.
     fn cannot_await_snapshot(&self) -> Option<&'static str> {
         Some("the nodes do not report whether one needs a snapshot")
     }
 
-    /// The reason why a search must not choose this fault for so many nodes. `None` if it may.
+    /// Why a search must not choose this fault at this cluster size. `None` if it may.
     fn cannot_search(&self, _fault: &Fault, _nodes: u16) -> Option<&'static str> {
         None
     }
 
-    /// Changes what a search varies from run to run, besides the faults.
+    /// Randomises the parameters, other than faults, that a search varies between runs.
     fn vary(&self, _scenario: &mut Scenario, _random: &mut ChaCha8Rng) {}
 
-    // The load.
+    // Workload.
 
-    /// Adapts the load of a scenario to the client.
+    /// Adapts a scenario's workload to the client.
     fn fit_load(&self, _file: &SystemFile, load: &mut LoadPlan) {
         load.rests = false;
     }
 
-    /// Refuses `--consistency`, if the client cannot follow it.
+    /// Rejects `--consistency` if the client does not support it.
     fn check_consistency_option(&self, _file: &SystemFile) -> Result<(), Failure> {
         Ok(())
     }
 
-    /// The benches that send this load.
+    /// The benchmarks that generate this workload.
     fn benches(&self, _file: &SystemFile, load: &LoadPlan, _nodes: usize) -> Benches {
         Benches::built_in(load, WRITE_ONCE)
     }
 
-    /// The arguments with which `raft-client bench` reaches the nodes.
+    /// The connection arguments for `raft-client bench`.
     fn bench_args(&self, system: &System, config: &ClusterSpec) -> Result<Vec<OsString>, Failure>;
 
-    /// What the nodes promise for etcd's transactions, watches, leases and locks. `None` if they lack them.
+    /// The guarantees for etcd transactions, watches, leases and locks. `None` if these are
+    /// unsupported.
     fn store(&self) -> Option<StorePromises> {
         None
     }
 
-    /// What shows that the load has warmed up.
+    /// How to detect that the workload has warmed up.
     fn warm_up(&self) -> WarmUp {
         WarmUp::Commits
     }
 
-    // The evidence.
+    // Evidence.
 
-    /// Prepares to ask the nodes of a cluster. It makes a connection when it needs one.
+    /// Creates an observer for a cluster. It connects lazily.
     fn observer(&self, system: &System, config: &ClusterSpec)
     -> Result<Arc<dyn Observer>, Failure>;
 
-    /// The reason why a check has no evidence in this system. `None` if it may have some.
+    /// Why a check cannot be evaluated for this system. `None` if it may be.
     fn cannot_check(&self, check: CheckId) -> Option<&'static str> {
         match check {
-            CheckId::NoWriteTwice => Some("clients do not repeat writes with an unknown outcome"),
-            CheckId::LogsAgree => Some("the format of the system's log is unknown"),
-            CheckId::ShortOutages => Some("the limits for these times apply only to raft-server"),
+            CheckId::NoWriteTwice => Some("clients do not retry writes with an unknown outcome"),
+            CheckId::LogsAgree => Some("the system's log format is unknown"),
+            CheckId::ShortOutages => Some("the outage limits apply only to raft-server"),
             _ => None,
         }
     }
 
-    /// The errors that the operations of the client cannot show, each with the reason.
+    /// The anomalies that the client's operations cannot reveal, each with the reason.
     fn blind_spots(&self, _file: &SystemFile) -> Vec<(&'static str, &'static str)> {
         Vec::new()
     }
 
-    /// The elections that the log files of the nodes report. `None` if the status shows all leaders.
+    /// The elections reported in the nodes' logs. `None` if the status shows all leaders.
     fn logged_leaders(&self, _config: &ClusterSpec) -> Option<Result<Leaders, String>> {
         None
     }
@@ -169,60 +172,60 @@ pub(crate) struct NodeStart<'a> {
     pub(crate) launcher: &'a Launcher,
 }
 
-/// The command that starts a node. Further flags may follow its arguments.
+/// The command that starts a node. More flags may be appended.
 #[derive(Debug)]
 pub(crate) struct NodeCommand {
     pub(crate) program: PathBuf,
     pub(crate) args: Vec<OsString>,
-    /// Makes the process of the command: a server, or a launcher with the server below it.
+    /// Constructs the process: a server, or a launcher that runs the server.
     pub(crate) process: fn(NodeId, LaunchSpec) -> Process,
 }
 
-/// What brings the faults of links and disks to the nodes.
+/// How link and disk faults are injected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Injection {
     /// The server has flags for proxies, and a simulated disk.
     Server,
-    /// A launcher intercepts the connections and syncs of the server.
+    /// A launcher intercepts the server's connections and fsyncs.
     Launcher,
 }
 
-/// What shows that a load has warmed up.
+/// How to detect that a workload has warmed up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WarmUp {
-    /// The commit index has grown.
+    /// The commit index has advanced.
     Commits,
-    /// The benches have started their clients, and report answers to the supervisor.
+    /// The benchmarks have started their clients, and are reporting responses to the supervisor.
     Answers,
 }
 
-/// Which rules for leases and locks the nodes promise.
+/// The lease and lock semantics that the nodes guarantee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum StorePromises {
-    /// Those of etcd's documentation.
+    /// Those documented by etcd.
     Documented,
-    /// Also those that `raft-server` adds: only a current leader answers for a lease, and a lock call
-    /// may be repeated.
+    /// Also those that `raft-server` adds: only a current leader serves lease requests, and a lock
+    /// call may be retried.
     Strict,
 }
 
-/// Asks the nodes of a running cluster.
+/// Queries the nodes of a running cluster.
 pub(crate) trait Observer: Debug + Send + Sync {
     /// The status of a node.
     fn status(&self, id: NodeId) -> BoxFuture<'_, Result<NodeReport, tonic::Status>>;
 
-    /// Whether the status has terms.
+    /// Whether the status includes terms.
     fn has_terms(&self) -> bool {
         true
     }
 
-    /// Whether a leader of this term can be the current one, if the cluster has reached the term `least`. Another system
-    /// may lose its terms with its data, and then uses them again.
+    /// Whether a leader of this term can be current once the cluster has reached term `least`. A
+    /// third-party system may lose its term along with its data, and then reuse terms.
     fn can_be_current(&self, _term: u64, _least: u64) -> bool {
         true
     }
 
-    /// How the states of the nodes can be compared.
+    /// How node states can be compared.
     fn hashes(&self) -> Hashes;
 
     /// The number of changes that a node has applied, for [`Hashes::AtRest`].
@@ -230,7 +233,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Box::pin(async move { Some(self.status(id).await.ok()?.applied_index) })
     }
 
-    /// The hash of the state of a node at this position, for [`Hashes::AtRest`].
+    /// A node's state hash at this position, for [`Hashes::AtRest`].
     fn hash(&self, id: NodeId, position: u64) -> BoxFuture<'_, Option<u64>> {
         Box::pin(async move {
             let status = self.status(id).await.ok()?;
@@ -238,17 +241,19 @@ pub(crate) trait Observer: Debug + Send + Sync {
         })
     }
 
-    /// The steps and the messages of a node in elections, or `all` its messages. `None` if it does not report them.
+    /// A node's election steps and messages, or `all` its messages. `None` if it does not report
+    /// them.
     fn trace(&self, _id: NodeId, _all: bool) -> BoxFuture<'_, Option<GetMessageTraceResponse>> {
         Box::pin(async { None })
     }
 
-    /// All keys and values of each member. `None` if a client cannot read the state of one node.
+    /// All keys and values of each member. `None` if a client cannot read an individual node's
+    /// state.
     fn contents<'a>(&'a self, _members: &'a [NodeId]) -> BoxFuture<'a, Option<Contents>> {
         Box::pin(async { None })
     }
 
-    /// Refuses a cluster that would reject the whole load.
+    /// Fails if the cluster would reject the entire workload.
     fn check_load(&self, _leader: NodeId) -> BoxFuture<'_, Result<(), Failure>> {
         Box::pin(async { Ok(()) })
     }
@@ -258,33 +263,34 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Ok(())
     }
 
-    /// Whether a node takes part in the cluster. `has_caught_up` is what its indexes say.
+    /// Whether a node is participating in the cluster. `has_caught_up` is derived from its indexes.
     fn serves(&self, _id: NodeId, _now: Instant, has_caught_up: bool) -> bool {
         has_caught_up
     }
 
-    /// A number that grows with each write that these nodes acknowledge. `commit_index` is the
+    /// A counter that increases with each write that these nodes acknowledge. `commit_index` is the
     /// highest that they have reported.
     fn writes(&self, _nodes: &[NodeId], commit_index: u64) -> u64 {
         commit_index
     }
 
-    /// Whether a former leader has not yet learned of its successor, although no term shows that.
+    /// Whether there is a stale leader that cannot be recognised by its term.
     fn has_rival_leaders(&self, _now: Instant) -> bool {
         false
     }
 
-    /// Says what keeps the cluster from being healthy. `by_indexes` is what the indexes say.
+    /// Describes why the cluster is unhealthy. `by_indexes` lists the problems derived from the
+    /// indexes.
     fn problems(&self, _members: &[NodeId], by_indexes: Vec<String>) -> Vec<String> {
         by_indexes
     }
 
-    /// The errors of clients that keep the cluster from being healthy.
+    /// Client errors that keep the cluster from being healthy.
     fn client_problems(&self, _members: &[NodeId]) -> Vec<String> {
         Vec::new()
     }
 
-    /// Returns the error of a client that does not follow the protocol, once.
+    /// Returns a client's protocol violation, once.
     fn check_clients(&self) -> Result<(), Failure> {
         Ok(())
     }
@@ -292,7 +298,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
     /// Reports a change to an observer that polls the nodes in the background.
     fn notify(&self, _change: Change) {}
 
-    /// Tries the client while no node runs.
+    /// Tests the client while no node is running.
     fn try_client_alone<'a>(
         &'a self,
         _system: &'a System,
@@ -301,12 +307,12 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Box::pin(async { Ok(()) })
     }
 
-    /// Whether a new cluster is ready. `has_caught_up` is what the indexes of its nodes say.
+    /// Whether a new cluster is ready. `has_caught_up` is derived from the nodes' indexes.
     fn has_started(&self, _now: Instant, has_caught_up: bool) -> bool {
         has_caught_up
     }
 
-    /// Tries each operation of the client on a cluster that has started.
+    /// Smoke-tests each client operation against a running cluster.
     fn try_client<'a>(
         &'a self,
         _system: &'a System,
@@ -315,57 +321,57 @@ pub(crate) trait Observer: Debug + Send + Sync {
         Box::pin(async { Ok(()) })
     }
 
-    /// Describes what the start has shown about the client.
+    /// Summarises the client checks made at startup.
     fn client_text(&self, _system: &System) -> String {
-        "the built-in client reaches the nodes".to_owned()
+        "the built-in client can reach the nodes".to_owned()
     }
 
-    /// The version that the nodes have reported, if it is not the version of this program.
+    /// The version that the nodes reported, unless it is this binary's version.
     fn version(&self) -> Option<String> {
         None
     }
 }
 
-/// What an observer must know if it polls the nodes in the background.
+/// A notification for observers that poll the nodes in the background.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Change {
     NodesStarted,
-    /// The earlier answers of this node no longer count, because it has exited, started or been suspended.
+    /// This node's earlier responses are stale, because it has exited, started or been paused.
     AnswersOutdated(NodeId, Instant),
-    /// All nodes must prove again that they serve, for example after a fault.
+    /// All nodes must prove again that they are serving, for example after a fault.
     HealthInDoubt,
-    /// Whether a fault waits for the next election, and must follow it closely.
+    /// Whether a fault is waiting for the next election, and must follow it closely.
     AwaitsElection(bool),
-    /// From now on, the load stops its writes from time to time.
+    /// From now on, the workload pauses its writes periodically.
     LoadRests,
-    /// The load has ended. The observer must stop writing, so that the nodes can be compared.
+    /// The workload has stopped. The observer must stop writing, so that the nodes can be compared.
     LoadEnded,
     Stopping,
 }
 
-/// When the nodes report hashes of their states.
+/// When the nodes report state hashes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Hashes {
     Never,
     /// Each status has a hash, and nodes pass the same index often enough, even under load.
     Always,
-    /// The nodes have a common position only without load.
+    /// The nodes reach a common position only when idle.
     AtRest {
-        /// The word for a position.
+        /// The display name for a position.
         unit: &'static str,
         /// Whether each status has a hash too.
         is_in_status: bool,
     },
 }
 
-/// Why only `raft-server` can take this fault. `None` if other servers can.
+/// Why only `raft-server` supports this fault. `None` if other servers do too.
 pub(super) fn needs_raft_server(fault: &Fault) -> Option<&'static str> {
     Some(match fault {
-        Fault::BitFlip(_) => "the format of the system's files is unknown",
-        Fault::Transfer(_) => "the client has no operation that transfers leadership",
-        Fault::Membership(_) => "the client has no operation that changes members",
-        Fault::DiskFull(_) => "only the disk inside raft-server can be full",
-        Fault::Clock(_) => "only raft-server shows that its clock was changed",
+        Fault::BitFlip(_) => "the system's file format is unknown",
+        Fault::Transfer(_) => "the client does not support leadership transfer",
+        Fault::Membership(_) => "the client does not support membership changes",
+        Fault::DiskFull(_) => "only raft-server can simulate a full disk",
+        Fault::Clock(_) => "a clock change can be confirmed only for raft-server",
         Fault::BlockLog(_) => "only raft-server can be made to log enough to fill a pipe",
         Fault::Kill(_)
         | Fault::PowerLoss(_)

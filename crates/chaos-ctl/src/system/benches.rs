@@ -1,34 +1,34 @@
-//! How the load of a scenario is divided between its two benches.
+//! How a scenario's workload is split between its two benchmarks.
 
 use raft_console::numbers::counted;
 
 use crate::plan::LoadPlan;
 
-/// The options of the benches for one system.
+/// The benchmark options for one system.
 #[derive(Debug)]
 pub(crate) struct Benches {
     /// The number of workers on the shared keys, and the arguments for their reads.
     pub(crate) shared_workers: usize,
     pub(crate) read_args: Vec<String>,
-    /// The number of workers whose writes are read back, and the kind of these writes.
+    /// The number of workers whose writes are read back, and the type of those writes.
     pub(crate) traced_workers: usize,
     pub(crate) traced: TracedWrites,
     /// Describes what the clients do.
     pub(crate) text: String,
 }
 
-/// Writes whose loss shows when they are read back at the end, whatever is written later.
+/// Writes whose loss is detected by the final reads, regardless of later writes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct TracedWrites {
-    /// The arguments of the bench.
+    /// The benchmark arguments.
     pub(crate) args: &'static [&'static str],
     /// What the clients do.
     pub(crate) text: &'static str,
-    /// How a lost write is found.
+    /// How a lost write is detected.
     pub(crate) method: &'static str,
 }
 
-/// Needs nodes that apply a repeated write only once.
+/// Requires nodes that deduplicate retried writes.
 pub(crate) const APPEND_TO_LISTS: TracedWrites = TracedWrites {
     args: &["--append", "--verify"],
     text: "append to lists",
@@ -38,8 +38,8 @@ pub(crate) const APPEND_TO_LISTS: TracedWrites = TracedWrites {
 pub(super) const WRITE_ONCE: TracedWrites = TracedWrites {
     args: &["--write-once", "--final-reads"],
     text: "write each key once",
-    method: "writes keys once each; after the last fault, a key whose write was acknowledged is lost if three reads \
-             miss it",
+    method: "writes each key once; after the last fault, an acknowledged key is lost if three reads \
+         miss it",
 };
 
 pub(super) const WRITE_ONCE_AND_DELETE: TracedWrites = TracedWrites {
@@ -49,7 +49,7 @@ pub(super) const WRITE_ONCE_AND_DELETE: TracedWrites = TracedWrites {
 };
 
 impl Benches {
-    /// Gives each bench half of the workers.
+    /// Splits the workers evenly between the benchmarks.
     pub(super) fn built_in(load: &LoadPlan, traced: TracedWrites) -> Self {
         let all = usize::from(load.concurrency);
         let half = (all / 2).max(1);

@@ -8,7 +8,7 @@ use tokio::net::TcpStream;
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};
 
-/// Reads the certificate of the client `admin` if the cluster uses TLS.
+/// Reads the `admin` client certificate if the cluster uses TLS.
 pub(crate) fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertificate>, Failure> {
     let TlsMode::On(files) = &config.tls else { return Ok(None) };
     let read = ClientCertificate::read(&files.dir.join("admin.pem"));
@@ -21,14 +21,14 @@ pub(crate) fn certificate(config: &ClusterSpec) -> Result<Option<ClientCertifica
 /// The endpoint of a node at `host:port`.
 pub(crate) fn endpoint(address: &str) -> Result<Endpoint, String> {
     let endpoint = Endpoint::from_shared(format!("http://{address}"));
-    // Each request that times out resets its stream. By default, the HTTP/2 library closes a connection
-    // after too many resets.
+    // Each request that times out resets its stream. By default, the HTTP/2 library closes a
+    // connection after too many resets.
     Ok(endpoint
         .map_err(|error| format!("{address}: {error}"))?
         .http2_max_local_error_reset_streams(None))
 }
 
-/// Returns a channel that connects when it is needed.
+/// Returns a channel that connects lazily.
 pub(crate) fn lazy(endpoint: &Endpoint, certificate: Option<&ClientCertificate>) -> Channel {
     let Some(certificate) = certificate.cloned() else { return endpoint.connect_lazy() };
     endpoint.connect_with_connector_lazy(tower::service_fn(move |uri: Uri| {

@@ -1,5 +1,5 @@
-//! etcd as the system under test: the status and the hashes of the members, and the elections in
-//! their logs. `raft-client bench` has the other half of the client, which sends the load.
+//! etcd as the system under test: member status, hashes, and the elections in the logs. The other
+//! half of the client, which generates the workload, is in `raft-client bench`.
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -44,8 +44,8 @@ impl Adapter for Etcd {
         Ok(["--target", "etcd", "--endpoints", &addresses.join(",")].map(Into::into).into())
     }
 
-    /// The status is not enough: it has the term of the last applied entry, so a new leader may report
-    /// the term of its predecessor.
+    /// The status is not enough: it has the term of the last applied entry, so a new leader may
+    /// report the term of its predecessor.
     fn logged_leaders(&self, config: &ClusterSpec) -> Option<Result<Leaders, String>> {
         Some(leaders(config))
     }
@@ -60,7 +60,7 @@ struct EtcdObserver {
 /// What the members have reported.
 #[derive(Debug, Default)]
 struct Members {
-    /// The node of each member id.
+    /// Maps etcd member IDs to node IDs.
     nodes: BTreeMap<u64, u64>,
     version: String,
 }
@@ -100,8 +100,8 @@ impl Observer for EtcdObserver {
         Box::pin(async move {
             let request = HashKvRequest { revision: position.cast_signed() };
             let answer = self.nodes[&id].clone().hash_kv(request).await.ok()?.into_inner();
-            // The hash does not cover compacted revisions. If members have compacted differently, the
-            // result must differ.
+            // The hash does not cover compacted revisions. If members have compacted differently,
+            // the result must differ.
             let compacted = u64::try_from(answer.compact_revision).unwrap_or(0);
             Some(u64::from(answer.hash) | compacted << 32)
         })
@@ -112,7 +112,7 @@ impl Observer for EtcdObserver {
     }
 }
 
-/// The leaders of each term, from the log files of the nodes.
+/// The leaders of each term, from the nodes' logs.
 fn leaders(config: &ClusterSpec) -> Result<Leaders, String> {
     let mut leaders = Leaders::new();
     for node in &config.nodes {

@@ -1,4 +1,4 @@
-//! Finds and loads a system file, and applies the settings of the command line.
+//! Finds and loads a system file, and applies command-line overrides.
 
 mod document;
 mod variables;
@@ -23,31 +23,31 @@ pub(crate) const BUILTIN: &[(&str, &str)] = &[
     ("etcd", include_str!("../../../../configs/systems/etcd.yaml")),
 ];
 
-/// A checked system file. The default is this project's server.
+/// A validated system file. The default is this project's server.
 #[derive(Clone, Debug)]
 pub(crate) struct SystemFile {
-    /// Fit for a part of a path. A file may have the name of a built-in system.
+    /// Safe to use as a path component. May equal the name of a built-in system.
     pub(crate) name: String,
     /// The absolute path of the file, or `None` for a built-in system.
     pub(crate) path: Option<PathBuf>,
     /// The number of nodes, or `None` if the scenario decides.
     pub(crate) nodes: Option<u16>,
-    /// The loopback address at which the nodes listen.
+    /// The loopback address that the nodes listen on.
     pub(crate) host: IpAddr,
-    /// The time until the cluster must be healthy, at the start and after a fault.
+    /// How long the cluster may take to become healthy, at startup and after a fault.
     pub(crate) timeout: Duration,
     pub(crate) ports: Ports,
-    /// The settings, with the changes of the command line.
+    /// The settings, including command-line overrides.
     pub(crate) settings: BTreeMap<String, String>,
     /// The script that runs a node.
     pub(crate) start: String,
-    /// How the laboratory talks to the nodes.
+    /// How `chaos-ctl` talks to the nodes.
     pub(crate) client: ClientKind,
-    /// The requests that the client answers.
+    /// The operations that the client supports.
     pub(crate) operations: BTreeSet<Operation>,
     /// The guarantees whose violation fails a run.
     pub(crate) promises: BTreeSet<Promise>,
-    /// Whether a power loss also undoes unsynced changes of directories.
+    /// Whether a power loss also undoes unsynced directory changes.
     pub(crate) strict_names: bool,
     pub(crate) load: LoadLimits,
     pub(crate) lists: BTreeMap<String, List>,
@@ -60,14 +60,14 @@ impl Default for SystemFile {
 }
 
 impl SystemFile {
-    /// Loads a built-in system or a file, and changes the settings in `set`.
+    /// Loads a built-in system or a file, and applies the overrides in `set`.
     pub(crate) fn load(name_or_path: &str, set: &[(String, String)]) -> Result<Self, Failure> {
         let path = Path::new(name_or_path);
         let mut system = match BUILTIN.iter().find(|(name, _)| *name == name_or_path) {
             Some((_, text)) => Self::parse(path, text)?,
             None => {
                 let source = Source::read(path).map_err(|error| unreadable(name_or_path, error))?;
-                // The client is beside the file itself, not beside a symbolic link to it.
+                // The client is next to the file itself, not next to a symbolic link to it.
                 let absolute = path.canonicalize().or_else(|_| std::path::absolute(path));
                 let absolute =
                     absolute.map_err(|error| Failure::usage(format!("{name_or_path}: {error}")))?;
@@ -80,7 +80,7 @@ impl SystemFile {
         Ok(system)
     }
 
-    /// Reads a system that has no file. Errors contain `label` in place of a path.
+    /// Parses a system from a string. Errors contain `label` instead of a path.
     pub(crate) fn parse(label: &Path, text: &str) -> Result<Self, ConfigError> {
         Ok(Self::of(Document::read(&Source::of_bytes(label, text.as_bytes())?)?, None))
     }
@@ -120,7 +120,7 @@ impl SystemFile {
         }
         let known: Vec<&str> = self.settings.keys().map(String::as_str).collect();
         let hint = if known.is_empty() {
-            "it has no settings; the key `settings` of a system file declares them".to_owned()
+            "it has no settings; declare them under `settings` in the system file".to_owned()
         } else {
             format!("its settings are {}", known.join(", "))
         };

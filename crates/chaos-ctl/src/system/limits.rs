@@ -1,4 +1,4 @@
-//! The parts of a scenario that a system cannot take, or takes only in another form.
+//! The parts of a scenario that a system does not support, or that must be adapted to it.
 
 use std::time::Duration;
 
@@ -8,14 +8,15 @@ use raft_console::units::Count;
 use super::{System, SystemFile};
 use crate::plan::{Condition, Draw, Fault, LoadPlan, Scenario, Step, Target, Trigger};
 
-/// The maximum number of operations per second if client scripts send them, or if each sync is
-/// intercepted. With more, the laboratory would take the processors from the nodes.
+/// The maximum operations per second with client scripts or fsync interception. At higher rates,
+/// the harness would starve the nodes of CPU.
 const RATE_MAX: u64 = 400;
 
-/// The length of a fault that should last until its node needs a snapshot, if nodes do not tell that.
+/// The fallback duration of a fault that should last until its node needs a snapshot, if the nodes
+/// do not report that.
 const WITHOUT_CONDITION: Duration = Duration::from_secs(5);
 
-/// Adapts the load of a scenario to a system.
+/// Adapts a scenario's workload to a system.
 pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
     if file.load.rate.is_some() || file.filters_disks(scenario) {
         limit_rate(file, &mut scenario.load);
@@ -24,16 +25,16 @@ pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
     file.adapter().fit_load(file, &mut scenario.load);
 }
 
-/// Limits the rate of a load to that of the file, or else to [`RATE_MAX`].
+/// Caps a workload's rate at the file's limit, which defaults to [`RATE_MAX`].
 pub(super) fn limit_rate(file: &SystemFile, load: &mut LoadPlan) {
-    let most = file.load.rate.map_or(RATE_MAX, |rate| rate.0);
-    load.rate = Some(Count(load.rate.map_or(most, |rate| rate.0.min(most))));
+    let limit = file.load.rate.map_or(RATE_MAX, |rate| rate.0);
+    load.rate = Some(Count(load.rate.map_or(limit, |rate| rate.0.min(limit))));
 }
 
 impl SystemFile {
-    /// The size of values, if a scenario wants this size.
+    /// Caps a scenario's value size at the file's limit.
     pub(crate) fn value_bytes(&self, wanted: u64) -> u64 {
-        self.load.value.map_or(wanted, |most| most.0.min(wanted))
+        self.load.value.map_or(wanted, |limit| limit.0.min(wanted))
     }
 
     /// Why this system cannot run a step or its sequence as planned. `None` if it can.
@@ -75,16 +76,16 @@ impl System {
     /// Describes the parts of a scenario that cannot be checked.
     pub(crate) fn unchecked_parts(&self, scenario: &Scenario) -> Vec<String> {
         let mut targets = scenario.faults().filter_map(Fault::target);
-        let has_roles =
-            targets.any(|it| it.may_be(&Target::Leader) || it.may_be(&Target::Follower));
+        let has_roles = targets
+            .any(|target| target.may_be(&Target::Leader) || target.may_be(&Target::Follower));
         let mut parts = Vec::new();
         if self.adapter().cannot_check(CheckId::NoWriteTwice).is_some() {
-            parts.push("retries of writes: clients do not repeat a write whose outcome is unknown");
+            parts.push("write retries: clients do not retry a write whose outcome is unknown");
         }
         if !self.file.reports_leader() && has_roles && scenario.nodes > 1 {
             parts.push(
-        "faults of the leader: the client has no `status`, so the nodes took turns as the target",
-        );
+                "leader faults: the client has no `status`, so the nodes took turns as the target",
+            );
         }
         parts.into_iter().map(str::to_owned).collect()
     }

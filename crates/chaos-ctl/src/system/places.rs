@@ -1,4 +1,4 @@
-//! Finds the server program of a system file, and the directories and ports of its nodes.
+//! Locates a system's server binary, and assigns directories and ports to its nodes.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,27 +10,27 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::process::programs;
 
-/// The number of ports that the cluster file gives to each node.
+/// The number of ports that the cluster file assigns to each node.
 const PORTS_PER_ID: usize = 3;
 
-/// The number of node ids whose ports the nodes of a system need.
+/// How many node IDs must be reserved to provide enough ports for a system.
 pub(crate) fn ids_for_ports(file: &SystemFile, nodes: u16) -> u16 {
     let rounds = file.ports.names.len().div_ceil(PORTS_PER_ID);
     nodes * u16::try_from(rounds).expect("a file has few ports") * port_distance(file)
 }
 
-/// The distance between the free ports of two nodes. It leaves room for ports such as `CLIENT + 1`.
+/// The stride between two nodes' free ports. It leaves a gap for ports such as `CLIENT + 1`.
 fn port_distance(file: &SystemFile) -> u16 {
     if file.ports.formulas.is_empty() { 1 } else { 5 }
 }
 
-/// Replaces the setting [`PROGRAM`], if the file has it, with the path of the program.
+/// Resolves the [`PROGRAM`] setting, if any, to the binary's path.
 pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure> {
     let Some(setting) = file.settings.get_mut(PROGRAM) else {
         if bin.is_none() {
             return Ok(());
         }
-        let what = format!("--bin needs a setting {PROGRAM}, and {} has none", file.name);
+        let what = format!("--bin requires a {PROGRAM} setting, but {} has none", file.name);
         return Err(Failure::usage(what));
     };
     let name = bin.unwrap_or(Path::new(setting));
@@ -40,8 +40,8 @@ pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<
         std::path::absolute(name).ok().filter(|path| path.is_file())
     };
     let found = found.ok_or_else(|| {
-        Failure::usage(format!("the program {} was not found", name.display()))
-            .hint("install it, or name it with --bin")
+        Failure::usage(format!("binary {} not found", name.display()))
+            .hint("install it, or specify its path with --bin")
     })?;
     *setting = found.display().to_string();
     Ok(())
@@ -60,8 +60,8 @@ pub(super) fn of_nodes(
     Ok(places)
 }
 
-/// The ports of a node, in the order of the file. [`CLIENT_PORT`] is the client port of the cluster
-/// file. If three ports are not enough, the node also gets those of a higher id.
+/// A node's ports, in file order. [`CLIENT_PORT`] is the client port from the cluster file. If
+/// three ports are not enough, the node borrows those of a higher ID.
 pub(super) fn ports_of(
     file: &SystemFile,
     config: &ClusterSpec,
@@ -69,8 +69,8 @@ pub(super) fn ports_of(
 ) -> Result<Vec<u16>, Failure> {
     let mut ports = Vec::new();
     for round in 0..file.ports.names.len().div_ceil(PORTS_PER_ID) {
-        let place = id.0 - 1 + (round * config.nodes.len()) as u64;
-        let node = node_of(config, NodeId(1 + place * u64::from(port_distance(file))))?;
+        let slot = id.0 - 1 + (round * config.nodes.len()) as u64;
+        let node = node_of(config, NodeId(1 + slot * u64::from(port_distance(file))))?;
         let port = |address: &String| address.rsplit(':').next()?.parse::<u16>().ok();
         let all = [&node.client, &node.peer, &node.http].map(port);
         ports.extend(all.map(|port| port.expect("an address ends with its port")));
@@ -78,5 +78,5 @@ pub(super) fn ports_of(
     ports.truncate(file.ports.names.len());
     ports.swap(0, file.ports.names.iter().position(|name| name == CLIENT_PORT).unwrap_or(0));
     let numbers = file.ports.numbers(id.0, &ports);
-    numbers.map_err(|(name, what)| Failure::usage(format!("the port {name}: {what}")))
+    numbers.map_err(|(name, what)| Failure::usage(format!("port {name}: {what}")))
 }

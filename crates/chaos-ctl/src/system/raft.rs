@@ -1,4 +1,4 @@
-//! `raft-server` as the system under test. The laboratory uses the RPCs that every operator can use.
+//! `raft-server` as the system under test, using only RPCs that are available to every operator.
 
 pub(crate) mod contents;
 
@@ -42,7 +42,7 @@ impl Adapter for Raft {
         SystemKind::Raft
     }
 
-    /// The cluster file has the places of the nodes.
+    /// The cluster file already defines the nodes' directories and ports.
     fn place(
         &self,
         _: &mut SystemFile,
@@ -112,7 +112,7 @@ impl Adapter for Raft {
     }
 }
 
-/// Creates the management client of a node. It makes the connection when it needs it.
+/// Creates a node's management client. It connects lazily.
 pub(crate) fn management_client(
     config: &ClusterSpec,
     node: &NodeConfig,
@@ -157,7 +157,7 @@ impl Observer for RaftObserver {
             if let Ok(answer) = client.get_message_trace(request).await {
                 return Some(answer.into_inner());
             }
-            // A server of version 0.1.2 reports only its steps.
+            // A version 0.1.2 server reports only its steps.
             let trace = client.get_trace(GetTraceRequest {}).await.ok()?.into_inner();
             let mut response = GetMessageTraceResponse::default();
             response.trace = Some(trace);

@@ -1,4 +1,4 @@
-//! A system whose client comes from its file: a script, or templates for a state machine.
+//! A system whose client is defined in its file: a script, or state machine templates.
 
 mod probe_state;
 mod probes;
@@ -27,11 +27,11 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Fault, LoadPlan, Scenario, default_snapshot};
 
-/// The snapshot thresholds that a search tries. The load of a client script is low, so with higher
+/// The snapshot thresholds that a search tries. Client scripts have low throughput, so with higher
 /// thresholds no fault would coincide with a snapshot.
 const SNAPSHOT_ENTRIES: [u64; 3] = [20, 50, 200];
 
-/// The maximum number of shared keys. With more, a read would seldom meet a recent write.
+/// The maximum number of shared keys. With more, a read would rarely observe a recent write.
 const KEYS_MAX: u64 = 8;
 
 pub(super) struct ScriptedSystem;
@@ -39,15 +39,16 @@ pub(super) struct ScriptedSystem;
 impl Adapter for ScriptedSystem {
     fn cannot(&self, fault: &Fault) -> Option<&'static str> {
         if matches!(fault, Fault::FileDescriptors(_)) {
-            return Some("chaos-ctl does not know which process of a node to limit");
+            return Some("chaos-ctl cannot tell which of a node's processes to limit");
         }
         needs_raft_server(fault)
     }
 
     fn cannot_search(&self, fault: &Fault, nodes: u16) -> Option<&'static str> {
         let fails_syncs = matches!(fault, Fault::DiskError(_)) && nodes > 1;
-        fails_syncs
-            .then_some("few replicated systems promise to survive a failed sync, so run it by name")
+        fails_syncs.then_some(
+            "few replicated systems promise to survive a failed fsync, so run it by name",
+        )
     }
 
     fn vary(&self, scenario: &mut Scenario, random: &mut ChaCha8Rng) {
@@ -61,7 +62,7 @@ impl Adapter for ScriptedSystem {
 
     fn fit_load(&self, file: &SystemFile, load: &mut LoadPlan) {
         limit_rate(file, load);
-        // The search of the checker needs a key for every two clients.
+        // The checker's search needs one key for every two clients.
         load.keys.0 = load.keys.0.min(KEYS_MAX).max(u64::from(load.concurrency / 4));
         load.mix.retain(|kind, _| kind != "cas" || file.operations.contains(&Operation::Cas));
     }
@@ -73,8 +74,8 @@ impl Adapter for ScriptedSystem {
             .maybe_hint(hint))
     }
 
-    /// The process of a client uses a single node. So each node gets a worker whose writes are read back, and a writer and
-    /// a reader of the shared keys.
+    /// Each client process talks to a single node. Every node therefore needs a worker whose writes
+    /// are read back, plus a writer and a reader for the shared keys.
     fn benches(&self, file: &SystemFile, load: &LoadPlan, nodes: usize) -> Benches {
         let has = |operation| file.operations.contains(&operation);
         let traced = if has(Operation::Delete) { WRITE_ONCE_AND_DELETE } else { WRITE_ONCE };
@@ -82,7 +83,7 @@ impl Adapter for ScriptedSystem {
         let shared_workers = halves.shared_workers.max(2 * nodes);
         let traced_workers = halves.traced_workers.max(nodes);
 
-        // The writers of a node that is cut off wait for their timeouts, and would not read.
+        // Writers on a partitioned node block until they time out, and would not read.
         let has_reads = load.mix.get("get").is_some_and(|share| *share > 0);
         let read_args =
             if has_reads { vec!["--readers".to_owned(), nodes.to_string()] } else { Vec::new() };
@@ -117,7 +118,7 @@ impl Adapter for ScriptedSystem {
         ];
         let lacking =
             spots.into_iter().filter(|(operation, ..)| !file.operations.contains(operation));
-        let watches = (CheckId::Watches.title(), "only a built-in client has this load");
+        let watches = (CheckId::Watches.title(), "only a built-in client supports this workload");
         lacking.map(|(_, what, why)| (what, why)).chain([watches]).collect()
     }
 
@@ -136,7 +137,7 @@ impl Adapter for ScriptedSystem {
     }
 }
 
-/// The probes ask all the time, and the observer gives their latest answers.
+/// The probes poll continuously, and the observer returns their latest responses.
 impl Observer for Probes {
     fn status(&self, id: NodeId) -> BoxFuture<'_, Result<NodeReport, tonic::Status>> {
         let status = self.state().report(id, Instant::now()).map_err(tonic::Status::unknown);
@@ -183,7 +184,7 @@ impl Observer for Probes {
         match change {
             Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
             Change::AnswersOutdated(id, since) => self.state().forget(id, since),
-            // A probe shows nothing but its own write, and the fault may have cut off other nodes.
+            // A probe only vouches for its own write, and the fault may have cut off other nodes.
             Change::HealthInDoubt => self.state().forget_writes(Instant::now()),
             Change::AwaitsElection(is_awaited) => self.hurry(is_awaited),
             Change::LoadRests => self.enter(ProbePhase::WithRests),
@@ -221,9 +222,12 @@ impl Observer for Probes {
             (Operation::Append, "append"),
             (Operation::List, "list"),
         ];
-        let mut tried: Vec<&str> =
-            names.iter().filter(|(it, _)| system.offers(*it)).map(|(_, name)| *name).collect();
-        let last = tried.pop().expect("a client has two operations or more");
+        let mut tried: Vec<&str> = names
+            .iter()
+            .filter(|(operation, _)| system.offers(*operation))
+            .map(|(_, name)| *name)
+            .collect();
+        let last = tried.pop().expect("a client has at least two operations");
         let remark =
             if self.state().only_leader_writes { "; only one node accepts writes" } else { "" };
         format!("{} and {last} work{remark}", tried.join(", "))

@@ -1,5 +1,5 @@
-//! Turns the scripts of a system file into commands. The scripts of a node are files in its
-//! directory, so that a user can run them by hand.
+//! Turns a system file's scripts into commands. Each node's scripts are written to its directory,
+//! so that a user can run them by hand.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -22,7 +22,7 @@ const START: &str = "start.sh";
 const CLIENT: &str = "client.sh";
 
 impl System {
-    /// Creates the directories of the nodes, with their scripts.
+    /// Creates the node directories and writes their scripts.
     pub(crate) fn write_scripts(&self) -> Result<(), Failure> {
         for (&id, place) in &self.places {
             let failed = |error: std::io::Error| {
@@ -52,8 +52,8 @@ impl System {
         Ok(())
     }
 
-    /// The command that starts a node below a launcher, which ends all processes of the node when this
-    /// program ends.
+    /// The command that starts a node under a launcher, which kills all of the node's processes
+    /// when this process exits.
     pub(super) fn launcher_command(
         &self,
         id: u64,
@@ -72,7 +72,7 @@ impl System {
         node: &NodeConfig,
     ) -> Result<NodeCommand, Failure> {
         let id = node.id.0;
-        // The script of the built-in file only executes this command, which needs no shell.
+        // The built-in start script only executes this command, so skip the shell.
         if self.file.path.is_none() {
             let args = ["--id".into(), id.to_string().into(), "--config".into()];
             let args = [&args[..], &[config.path.clone().into()]].concat();
@@ -92,9 +92,9 @@ impl System {
         Ok(NodeCommand { program: SHELL.into(), args, process: Process::new })
     }
 
-    /// Advice for a node whose `start` script has ended too early.
+    /// A hint for a node whose `start` script exited prematurely.
     pub(crate) fn start_hint(&self, id: u64, is_success: bool) -> Option<String> {
-        // A built-in system has no script that the user could repair.
+        // A built-in system has no script for the user to fix.
         self.file.path.as_ref()?;
         let place = self.places.get(&id)?;
         if is_success {
@@ -105,7 +105,7 @@ impl System {
         let variables = self.file.variables(id, &self.places);
         let is_of_a_node = |name: &str| {
             let port = name.rsplit_once('_').filter(|(_, id)| id.parse::<u64>().is_ok());
-            port.is_some_and(|(port, _)| self.file.ports.names.iter().any(|it| it == port))
+            port.is_some_and(|(port, _)| self.file.ports.names.iter().any(|name| name == port))
         };
         let names = variables.iter().map(|(name, _)| name.as_str());
         let names: Vec<&str> = names.filter(|name| !is_of_a_node(name)).collect();
@@ -113,24 +113,24 @@ impl System {
         Some(format!("the variables are {}; see {}", names.join(", "), script.display()))
     }
 
-    /// The shell command that starts a client of each node.
+    /// The shell command that starts a client, for each node.
     pub(super) fn client_commands(&self) -> Result<BTreeMap<u64, String>, Failure> {
         let commands = self.places.iter().map(|(id, place)| {
             let args = Launcher::default().args(&[SHELL.into(), place.dir.join(CLIENT).into()]);
             let words = [own_program()?.into_os_string()].into_iter().chain(args);
             let words: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
             // `exit` keeps the shell as the launcher's parent. When the shell is killed, the
-            // launcher ends all processes of the client.
+            // launcher kills all of the client's processes.
             Ok((*id, format!("{}; exit", words.join(" "))))
         });
         commands.collect()
     }
 }
 
-/// The path of this program, which is also the launcher.
+/// The path to this binary, which is also the launcher.
 pub(crate) fn own_program() -> Result<PathBuf, Failure> {
-    let path = std::env::current_exe().context("could not find the path of this program")?;
-    // Linux appends this to the path if a build or an update has replaced the file.
+    let path = std::env::current_exe().context("could not determine the path to this binary")?;
+    // Linux appends this suffix if a build or an upgrade has replaced the file.
     let replaced =
         path.to_str().and_then(|path| path.strip_suffix(" (deleted)")).map(PathBuf::from);
     Ok(replaced.unwrap_or(path))
@@ -145,9 +145,9 @@ fn script(variables: &[(String, String)], dir: &Path, body: &str) -> String {
     format!("set -eu\n{exports}cd {dir}\n\n{}\n", body.trim_end())
 }
 
-/// A word as a shell needs it.
+/// Shell-quotes a word.
 pub(crate) fn quoted(word: &str) -> String {
-    let is_plain = |it: char| it.is_alphanumeric() || "-_./=:,+@%".contains(it);
+    let is_plain = |symbol: char| symbol.is_alphanumeric() || "-_./=:,+@%".contains(symbol);
     if !word.is_empty() && word.chars().all(is_plain) {
         return word.to_owned();
     }

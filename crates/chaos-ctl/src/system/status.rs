@@ -1,9 +1,9 @@
-//! The status of a node, in the terms that all systems share.
+//! System-independent node status.
 
 use chaos_files::states::Role;
 use raft_api::pb::{self, StatusResponse};
 
-/// What a node reports about itself. A number that its system does not report is 0.
+/// A node's self-reported status. Fields that its system does not report are 0.
 #[derive(Clone, Debug)]
 pub(crate) struct NodeReport {
     pub(crate) role: Role,
@@ -14,12 +14,12 @@ pub(crate) struct NodeReport {
     pub(crate) last_index: u64,
     /// The hash of the state at `applied_index`.
     pub(crate) state_hash: u64,
-    /// The whole answer, if the node is a `raft-server`.
+    /// The full response, if the node is a `raft-server`.
     pub(crate) details: Option<StatusResponse>,
 }
 
 impl NodeReport {
-    /// The report of a node that tells only its role.
+    /// A report that contains only a role.
     pub(crate) fn of(role: Role) -> Self {
         Self {
             role,
@@ -33,7 +33,7 @@ impl NodeReport {
         }
     }
 
-    /// Whether the node says that it was removed from the cluster.
+    /// Whether the node reports that it was removed from the cluster.
     pub(crate) fn is_removed(&self) -> bool {
         self.details.as_ref().is_some_and(|details| details.removed)
     }
@@ -54,7 +54,7 @@ impl From<StatusResponse> for NodeReport {
     }
 }
 
-/// The role in a status, as the files of a run record it.
+/// The role in a status, as recorded in a run's files.
 pub(crate) fn recorded_role(status: &StatusResponse) -> Role {
     match pb::Role::try_from(status.role) {
         Ok(pb::Role::Follower) => Role::Follower,

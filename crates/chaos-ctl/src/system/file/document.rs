@@ -1,4 +1,4 @@
-//! The format of system files. The comments of the fields are the texts of the published schema.
+//! The system file format. The field comments become the descriptions in the published schema.
 
 mod check;
 mod ports;
@@ -30,67 +30,69 @@ pub(crate) use self::templates::Templates;
 ])))]
 #[serde(deny_unknown_fields, expecting = "a mapping with version, name, ports, start and client")]
 pub(crate) struct Document {
-    /// The version of the format: 1.
+    /// The format version: 1.
     #[cfg_attr(test, schemars(range(min = 1, max = 1)))]
     version: u32,
     /// Letters, digits, `-` and `_`.
     pub(crate) name: String,
-    /// The number of nodes, from 1 to 9. Default: that of the scenario, 3 or 5.
+    /// The number of nodes, from 1 to 9. Default: the scenario's, 3 or 5.
     #[cfg_attr(test, schemars(range(min = 1, max = 9)))]
     pub(crate) nodes: Option<u16>,
-    /// The loopback address at which the nodes listen: the variable HOST. Default: `127.0.0.1`.
+    /// The loopback address that the nodes listen on, available as HOST. Default: `127.0.0.1`.
     #[serde(default = "localhost")]
     #[cfg_attr(test, schemars(with = "String"))]
     pub(crate) host: IpAddr,
-    /// The time until the cluster must be healthy, at the start and after a fault. A node must also exit in this time when
-    /// a restart sends it SIGTERM. Default: `1m`.
+    /// How long the cluster may take to become healthy, at startup and after a fault. A node must
+    /// also exit within this time when a restart sends it SIGTERM. Default: `1m`.
     #[serde(default = "minute")]
     pub(crate) timeout: HumanDuration,
-    /// A name for each TCP port of a node, at most six. With a list, chaos-ctl chooses the numbers. A mapping relates or
-    /// fixes them: `{CLIENT: any, PEER: CLIENT + 1}`, or `{CLIENT: 9000 + 10 * ID}`. Default: CLIENT, PEER and HTTP, but only
-    /// for a server on this project's library.
+    /// The names of a node's TCP ports, at most six. With a list, chaos-ctl chooses the numbers. A
+    /// mapping derives or pins them: `{CLIENT: any, PEER: CLIENT + 1}`, or
+    /// `{CLIENT: 9000 + 10 * ID}`. Default: CLIENT, PEER and HTTP, but only for a server built on
+    /// this project's library.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "schema::Ports"))]
     pub(crate) ports: Ports,
-    /// Variables that `--set NAME=VALUE` can change. PROGRAM is the server program, which `--bin`
+    /// Variables that `--set NAME=VALUE` can override. PROGRAM is the server binary, which `--bin`
     /// sets.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "BTreeMap<String, schema::Scalar>"))]
     pub(crate) settings: BTreeMap<String, String>,
-    /// Variables that repeat a text for several nodes.
+    /// Variables that expand a template once per node.
     #[serde(default)]
     pub(crate) lists: BTreeMap<String, List>,
-    /// A script that runs one node in the foreground. Default: only for a server on this project's library: it starts
-    /// PROGRAM, or else the program `name`.
+    /// A script that runs one node in the foreground. Default: only for a server built on this
+    /// project's library: it starts PROGRAM, or else the binary `name`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) start: String,
-    /// A script that answers requests with lines of JSON. It gets the variables of one node. A server on this project's
-    /// library needs only the templates `append` and `list`.
+    /// A script that responds to requests with JSON lines. It receives one node's variables. A
+    /// server built on this project's library needs only the `append` and `list` templates.
     #[cfg_attr(test, schemars(with = "schema::Client"))]
     pub(crate) client: ClientKind,
-    /// The requests that the client answers: put and get, optionally with cas and delete, or append and list. You may add status to
-    /// either set. Default: `[put, get]`.
+    /// The operations that the client supports: put and get, optionally with cas and delete, or
+    /// append and list. You may add status to either set. Default: `[put, get]`.
     pub(crate) operations: Option<BTreeSet<Operation>>,
-    /// The guarantees that decide the verdict. `durable` means that no acknowledged write is lost. A run shows a failed
-    /// check that the system does not promise, but can still pass. Default: `[durable, linearizable]`.
+    /// The guarantees that decide the verdict. `durable` means that no acknowledged write is lost.
+    /// A violation of any other guarantee is reported, but the run can still pass. Default:
+    /// `[durable, linearizable]`.
     pub(crate) promises: Option<BTreeSet<Promise>>,
-    /// Whether a power loss also undoes the creation, renaming and removal of files whose directory was not synced.
-    /// Default: `false`.
+    /// Whether a power loss also undoes the creation, renaming and removal of files whose directory
+    /// was not synced. Default: `false`.
     #[serde(default)]
     pub(crate) strict_names: bool,
-    /// Limits for the load of all scenarios.
+    /// Workload limits for all scenarios.
     #[serde(default)]
     pub(crate) load: LoadLimits,
 }
 
-/// Limits for the load of all scenarios.
+/// Workload limits for all scenarios.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping such as {rate: 100, value: 64}")]
 pub(crate) struct LoadLimits {
-    /// The most operations per second. Default: 400, except with a built-in client.
+    /// The maximum number of operations per second. Default: 400, except with a built-in client.
     pub(crate) rate: Option<Count>,
-    /// The largest value, 16 bytes or more. Default: that of the scenario, mostly 128 bytes.
+    /// The maximum value size, at least 16 bytes. Default: the scenario's, usually 128 bytes.
     pub(crate) value: Option<ByteSize>,
 }
 
@@ -102,18 +104,18 @@ fn minute() -> HumanDuration {
     HumanDuration(Duration::from_mins(1))
 }
 
-/// A text that is repeated for `all` nodes, or for the `others`. It can contain the settings, and ID,
-/// DIR, DATA, HERE, HOST and the ports of each of these nodes.
+/// A template that is expanded for `all` nodes, or for the `others`. It can refer to the settings,
+/// and to each node's ID, DIR, DATA, HERE, HOST and ports.
 #[derive(Clone, Debug, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(extend("oneOf" = [{"required": ["all"]}, {"required": ["others"]}])))]
 #[serde(deny_unknown_fields, expecting = "a mapping such as {all: \"$HOST:$PEER\"}")]
 pub(crate) struct List {
-    /// The text for each node.
+    /// The template for each node.
     pub(crate) all: Option<String>,
-    /// The text for each other node. Its variables, such as `$ID`, are those of the other node.
+    /// The template for each of the other nodes. Variables such as `$ID` refer to that other node.
     pub(crate) others: Option<String>,
-    /// The text between two nodes. Default: a comma.
+    /// The separator between nodes. Default: a comma.
     #[serde(default = "comma")]
     pub(crate) join: String,
 }
@@ -122,32 +124,32 @@ fn comma() -> String {
     ",".to_owned()
 }
 
-/// How the laboratory talks to a system.
+/// How `chaos-ctl` talks to a system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum ClientKind {
     /// A script for `sh -eu` that speaks the client protocol.
     Script(String),
-    /// A client that is compiled in. It connects to the port `CLIENT`.
+    /// A built-in client. It connects to the `CLIENT` port.
     Builtin(Builtin),
-    /// Templates, with which chaos-ctl itself acts as the script. It connects to the port `CLIENT`.
+    /// Templates, with which chaos-ctl itself acts as the script. It connects to the `CLIENT` port.
     Templates(Templates),
 }
 
 impl ClientKind {
-    /// Whether the client comes from the user, so that its answers may be wrong.
+    /// Whether the client is user-supplied, so that its responses may be wrong.
     pub(crate) fn is_from_user(&self) -> bool {
         !matches!(self, Self::Builtin(_))
     }
 }
 
-/// A client that is compiled in.
+/// A built-in client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Builtin {
-    /// The client of this project's server.
+    /// The client for this project's server.
     Raft,
-    /// The client for etcd's API.
+    /// The etcd API client.
     Etcd,
 }
 
@@ -186,12 +188,14 @@ impl<'de> Visitor<'de> for ClientVisitor {
             (None, Some(append), Some(list)) => {
                 Ok(ClientKind::Templates(Templates { append, list }))
             }
-            _ => Err(A::Error::custom("a client has either `builtin`, or `append` and `list`")),
+            _ => {
+                Err(A::Error::custom("a client must have either `builtin`, or `append` and `list`"))
+            }
         }
     }
 }
 
-/// A request of the client protocol.
+/// An operation in the client protocol.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
@@ -204,22 +208,22 @@ pub(crate) enum Operation {
     Cas,
     /// Removes a key.
     Delete,
-    /// Adds a value to the end of the replicated list.
+    /// Appends a value to the replicated list.
     Append,
     /// Reads the values that the node has applied, in order.
     List,
-    /// Asks whether the node leads.
+    /// Reports whether the node is the leader.
     Status,
 }
 
-/// A guarantee of a system.
+/// A guarantee that a system makes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Promise {
     /// No acknowledged write is lost.
     Durable,
-    /// Each operation takes effect at one moment between its call and its answer.
+    /// Each operation takes effect atomically between its invocation and its response.
     Linearizable,
 }
 

@@ -1,4 +1,4 @@
-//! Good files give the right variables, and each mistake gets an error with its line.
+//! Valid files produce the right variables, and each error is reported with its line.
 
 use raft_console::exit::ProgramExit;
 
@@ -33,8 +33,8 @@ fn change(name: &str, value: &str) -> [(String, String); 1] {
     [(name.to_owned(), value.to_owned())]
 }
 
-/// Checks the line, and a part of the error or its hint.
-fn assert_refused(text: &str, line: usize, part: &str) {
+/// Checks the line number, and a substring of the error or its hint.
+fn assert_rejected(text: &str, line: usize, part: &str) {
     let error = parse(text).map(drop).expect_err(text);
     let message = format!("{}; {}", error.reason(), error.hint().unwrap_or_default());
     assert!(message.contains(part), "{text}\n{message}");
@@ -106,7 +106,7 @@ fn variables_keep_the_text_of_settings_and_repeat_lists() {
 }
 
 #[test]
-fn wrong_value_is_refused_with_its_line() {
+fn invalid_value_is_rejected_with_its_line() {
     let table = [
         ("version: 1", "version: 2", 1, "unknown version 2"),
         ("mine", "../mine", 2, "invalid name"),
@@ -119,13 +119,13 @@ fn wrong_value_is_refused_with_its_line() {
             "[CLIENT, PEER]",
             "{CLIENT: PEER + 1, PEER: any}",
             3,
-            "`PEER` is no number, ID or earlier port",
+            "`PEER` is not a number, ID or earlier port",
         ),
         (
             "[CLIENT, PEER]",
             "{CLIENT: any, PEER: 20000 * ID}",
             3,
-            "is no port from 1 to 65535 for node 4",
+            "is outside the port range 1 to 65535 for node 4",
         ),
         (
             "[CLIENT, PEER]",
@@ -134,19 +134,19 @@ fn wrong_value_is_refused_with_its_line() {
             "node 2 is the same port as PEER of node 1",
         ),
         ("CLIENT,", "A, B, C, D, E, F,", 3, "1 to 6 ports"),
-        ("CLIENT", "6379", 3, "`6379` is no name of a variable"),
+        ("CLIENT", "6379", 3, "invalid variable name `6379`"),
         ("CLIENT", "PEER", 3, "`PEER` is already a port"),
         ("CLIENT", "PEER_1", 3, "`PEER_1` is already a port"),
         ("CLIENT", "DATA", 3, "`DATA` is already a variable that chaos-ctl sets"),
-        ("RATIO", "A-B", 4, "`A-B` is no name of a variable"),
-        ("RATIO", "PEER_9", 4, "is already the port PEER of node 9"),
+        ("RATIO", "A-B", 4, "invalid variable name `A-B`"),
+        ("RATIO", "PEER_9", 4, "is already the PEER port of node 9"),
         ("RATIO", "PATH", 4, "export PATH="),
         ("RATIO", "CLUSTER_FILE", 4, "chaos-ctl sets"),
         ("1.50", "[1]", 4, "this is a list, expected text"),
         ("1.50", r#""a\0""#, 4, "null character"),
         ("ALL:", "SYNC:", 6, "`SYNC` is already a setting"),
-        ("ALL:", "HOME:", 6, "a variable of the shell"),
-        ("${PEER}", "${PERE}", 6, "`${PERE}` is no variable that a list can use"),
+        ("ALL:", "HOME:", 6, "a shell variable"),
+        ("${PEER}", "${PERE}", 6, "unknown variable `${PERE}` in a list"),
         ("\"$DATA\"", "$ALL", 7, "can use ID, DIR, DATA, HERE, HOST, CLIENT, PEER, FAST,"),
         ("join:", "all:", 7, "either `all` or `others`"),
         ("others: \"$DATA\",", "", 7, "either `all` or `others`"),
@@ -162,27 +162,27 @@ fn wrong_value_is_refused_with_its_line() {
     ];
     for (old, new, line, part) in table {
         assert!(FILE.contains(old), "{old}");
-        assert_refused(&FILE.replacen(old, new, 1), line, part);
+        assert_rejected(&FILE.replacen(old, new, 1), line, part);
     }
 }
 
 #[test]
-fn wrong_optional_key_is_refused_with_its_line() {
+fn invalid_optional_key_is_rejected_with_its_line() {
     let table = [
         ("nodes: 0", "1 to 9 nodes"),
         ("nodes: 10", "1 to 9 nodes"),
-        ("host: 0.0.0.0", "no loopback address"),
+        ("host: 0.0.0.0", "not a loopback address"),
         ("host: localhost", "IP address"),
         ("timeout: 0s", "above 0s"),
         ("timeout: 2h", "at most 1h"),
         ("promises: [fast]", "unknown value `fast`"),
-        ("operations: []", "no load has this set"),
-        ("operations: [put, status]", "no load has this set"),
-        ("operations: [append, list, cas]", "no load has this set"),
-        ("operations: [put, get, append, list]", "no load has this set"),
+        ("operations: []", "unsupported set of operations"),
+        ("operations: [put, status]", "unsupported set of operations"),
+        ("operations: [append, list, cas]", "unsupported set of operations"),
+        ("operations: [put, get, append, list]", "unsupported set of operations"),
     ];
     for (more, part) in table {
-        assert_refused(&format!("{FILE}{more}\n"), 10, part);
+        assert_rejected(&format!("{FILE}{more}\n"), 10, part);
     }
 }
 
@@ -197,12 +197,12 @@ fn ports_follow_their_formulas() {
 fn builtin_client_needs_its_ports_and_flags() {
     let [etcd, raft] =
         ["etcd", "raft"].map(|name| FILE.replace("exec client", &format!("{{builtin: {name}}}")));
-    assert_refused(&etcd.replace("CLIENT", "API"), 3, "a port with the name CLIENT");
-    assert_refused(&format!("{etcd}operations: [put, get]"), 10, "fixed operations");
-    assert_refused(&raft, 3, "[CLIENT, PEER, HTTP]");
+    assert_rejected(&etcd.replace("CLIENT", "API"), 3, "a port named CLIENT");
+    assert_rejected(&format!("{etcd}operations: [put, get]"), 10, "fixed operations");
+    assert_rejected(&raft, 3, "[CLIENT, PEER, HTTP]");
     let raft = raft.replace("PEER]", "PEER, HTTP]");
-    assert_refused(&raft, 8, "must `exec` the server with \"$@\"");
-    assert_refused(&raft.replace("exec server", "server \"$@\""), 8, "must `exec`");
+    assert_rejected(&raft, 8, "must `exec` the server with \"$@\"");
+    assert_rejected(&raft.replace("exec server", "server \"$@\""), 8, "must `exec`");
 }
 
 const BANK: &str = r#"version: 1
@@ -230,25 +230,25 @@ fn templates_bring_the_defaults_of_the_server() {
 }
 
 #[test]
-fn wrong_template_is_refused_with_its_line() {
+fn invalid_template_is_rejected_with_its_line() {
     let table = [
         ("$VALUE", "a", 4, "does not contain $VALUE"),
-        ("$VALUE", "$VALEU", 4, "`$VALEU` is no variable that `append` can use"),
-        ("Notes", "$VALUE", 5, "`$VALUE` is no variable that `list` can use"),
+        ("$VALUE", "$VALEU", 4, "unknown variable `$VALEU` in `append`"),
+        ("Notes", "$VALUE", 5, "unknown variable `$VALUE` in `list`"),
         (r#"'"Notes"'"#, "{Notes: lab}", 5, "expected text"),
         ("list:", "lst:", 5, "did you mean `list`?"),
         ("  list:", "#", 4, "either `builtin`, or `append` and `list`"),
-        ("client:", "ports: [CLIENT]\nclient:", 3, "without `start`, the ports are"),
-        ("client:", "ports: [API]\nstart: a\nclient:", 3, "a port with the name CLIENT"),
+        ("client:", "ports: [CLIENT]\nclient:", 3, "without `start`, the ports must be"),
+        ("client:", "ports: [API]\nstart: a\nclient:", 3, "a port named CLIENT"),
         ("client:", "operations: [put, get]\nclient:", 3, "fixed operations"),
     ];
     for (old, new, line, part) in table {
-        assert_refused(&BANK.replacen(old, new, 1), line, part);
+        assert_rejected(&BANK.replacen(old, new, 1), line, part);
     }
 }
 
 #[test]
-fn unknown_setting_is_refused_with_the_known_ones() {
+fn unknown_setting_is_rejected_with_the_known_ones() {
     let Failure { code, error, hint } = SystemFile::load("etcd", &change("flags", "")).unwrap_err();
     assert_eq!(
         (code, error.as_str()),
@@ -258,7 +258,7 @@ fn unknown_setting_is_refused_with_the_known_ones() {
 }
 
 #[test]
-fn unknown_name_is_refused_with_the_alternatives() {
+fn unknown_name_is_rejected_with_the_alternatives() {
     let dir = tempfile::tempdir().unwrap();
     let name = dir.path().join("mine").display().to_string();
     let Failure { code, error, hint } = SystemFile::load(&name, &[]).unwrap_err();

@@ -1,4 +1,4 @@
-//! The variables that the scripts of a node get.
+//! The variables available to a node's scripts.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::SystemFile;
 use super::document::List;
 
-/// The variables of every system.
+/// The variables defined for every system.
 pub(crate) const FIXED: [&str; 5] = ["ID", "DIR", "DATA", "HERE", "HOST"];
 
 /// The directories and ports of a node.
@@ -54,12 +54,13 @@ impl SystemFile {
     }
 
     fn list_value(&self, list: &List, id: u64, places: &BTreeMap<u64, Place>) -> String {
-        let text = list.all.as_ref().or(list.others.as_ref()).expect("the file was checked");
+        let text = list.all.as_ref().or(list.others.as_ref()).expect("the file was validated");
         let nodes = places.iter().filter(|(node, _)| list.all.is_some() || **node != id);
         let items = nodes.map(|(node, place)| {
             let mut values = self.settings.clone();
             values.extend(self.own_variables(*node, place));
-            expand(text, |name| values.get(name).map(String::as_str)).expect("the file was checked")
+            expand(text, |name| values.get(name).map(String::as_str))
+                .expect("the file was validated")
         });
         items.collect::<Vec<_>>().join(&list.join)
     }
@@ -69,12 +70,12 @@ fn is_in_name(symbol: char) -> bool {
     symbol.is_ascii_alphanumeric() || symbol == '_'
 }
 
-/// Whether a shell accepts this name of a variable.
+/// Whether this is a valid shell variable name.
 pub(crate) fn is_name(name: &str) -> bool {
     name.starts_with(|first: char| !first.is_ascii_digit()) && name.chars().all(is_in_name)
 }
 
-/// Replaces `$NAME`, `${NAME}` and `$$`. The error is the first reference that has no value.
+/// Expands `$NAME`, `${NAME}` and `$$`. The error is the first undefined reference.
 pub(crate) fn expand<'t, 'v>(
     text: &'t str,
     value_of: impl Fn(&str) -> Option<&'v str>,
@@ -90,7 +91,8 @@ pub(crate) fn expand<'t, 'v>(
             let end = rest.find('}').ok_or(rest)?;
             (value_of(&rest[2..end]), end + 1)
         } else {
-            let end = rest[1..].find(|it| !is_in_name(it)).map_or(rest.len(), |end| end + 1);
+            let end =
+                rest[1..].find(|symbol| !is_in_name(symbol)).map_or(rest.len(), |end| end + 1);
             (value_of(&rest[1..end]), end)
         };
         expanded.push_str(value.ok_or(&rest[..length])?);

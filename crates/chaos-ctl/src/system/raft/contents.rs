@@ -16,7 +16,7 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::{channel, node_of};
 
-/// The content of a node: the number of keys, and a hash of all keys and values in their order.
+/// A digest of a node's data: the key count, and a hash of all keys and values in order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Content {
     pub(crate) keys: u64,
@@ -26,27 +26,27 @@ pub(crate) struct Content {
 /// The content of each member, or the reason why it could not be read.
 pub(crate) type Contents = BTreeMap<NodeId, Result<Content, String>>;
 
-/// The maximum number of keys in one answer.
+/// The maximum number of keys per response.
 const PAGE: u32 = 1000;
-/// How long a node may take to answer.
+/// How long a node may take to respond.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
-/// How often the members are read until they are equal. The last committed entries may not have
-/// reached all of them yet.
+/// The maximum number of attempts to read identical contents. The last committed entries may not
+/// have reached all members yet.
 const ATTEMPTS_MAX: usize = 4;
-/// The time between two attempts.
+/// The delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(300);
 
 const TEMPLATES_HINT: &str = "\
-add `--system FILE`, with a file that names your command and query (see docs/reference/systems.md):
+add `--system FILE`, with a file that defines your command and query (see docs/reference/systems.md):
   version: 1
   name: mine
   client:
     append: 'a command that records $VALUE'
     list: 'a query that returns these values as a JSON array'";
 
-/// Reads the content of every member, until all are equal or all attempts are used. A member that
-/// could not be read counts as different.
+/// Reads every member's content, retrying until all are equal or the attempts are exhausted. An
+/// unreadable member counts as different.
 pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = read_once(config, members).await;
     for _ in 1..ATTEMPTS_MAX {
@@ -59,15 +59,15 @@ pub(crate) async fn read(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     contents
 }
 
-/// Refuses a server with another state machine, which would reject the whole load.
+/// Fails if the server has a custom state machine, which would reject the entire workload.
 pub(crate) async fn check_is_store(config: &ClusterSpec, node: NodeId) -> Result<(), Failure> {
     let certificate = channel::certificate(config)?;
     let client = connect(&node_of(config, node)?.client, certificate.as_ref());
     let request = RangeRequest { limit: 1, ..RangeRequest::default() };
     match timeout(ANSWER_MAX, client.map_err(Failure::usage)?.range(request)).await {
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
-            let what =
-                "the server has its own state machine, but the load is for the key-value store";
+            let what = "the server has a custom state machine, but the workload requires the key-value \
+                 store";
             Err(Failure::usage(what).hint(TEMPLATES_HINT))
         }
         _ => Ok(()),
@@ -81,7 +81,7 @@ fn are_equal(contents: &Contents) -> bool {
     first.is_some() && held.all(|other| other == first)
 }
 
-/// Reads the content of every member from its own state.
+/// Reads every member's content from its local state.
 async fn read_once(config: &ClusterSpec, members: &[NodeId]) -> Contents {
     let mut contents = Contents::new();
     let certificate = channel::certificate(config).map_err(|failure| failure.error);
@@ -119,8 +119,8 @@ async fn read_one(
             consistency: Consistency::Stale.into(),
             ..RangeRequest::default()
         };
-        let asked = timeout(ANSWER_MAX, client.range(request)).await;
-        let answer = asked.map_err(|_elapsed| format!("no answer within {ANSWER_MAX:?}"))?;
+        let result = timeout(ANSWER_MAX, client.range(request)).await;
+        let answer = result.map_err(|_elapsed| format!("no response within {ANSWER_MAX:?}"))?;
         let page = answer.map_err(|status| status.message().to_owned())?.into_inner();
         for pair in &page.pairs {
             (&pair.key[..], &pair.value[..]).hash(&mut hasher);
@@ -147,7 +147,7 @@ mod tests {
         assert!(!are_equal(&all([content(1), content(2), content(1)])));
         for place in 0..3 {
             let mut reads = [content(1), content(1), content(1)];
-            reads[place] = Err("no answer within 10s".to_owned());
+            reads[place] = Err("no response within 10s".to_owned());
             assert!(!are_equal(&all(reads)), "node {}", place + 1);
         }
         assert!(!are_equal(&all([(); 3].map(|()| Err(String::new())))));

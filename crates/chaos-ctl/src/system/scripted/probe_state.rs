@@ -1,4 +1,4 @@
-//! Concludes from the answers of client scripts which node leads, and which nodes serve.
+//! Infers from client script responses which node is the leader, and which nodes are serving.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -10,44 +10,45 @@ use chaos_protocol::{Answer, Reply, Status};
 use crate::NodeId;
 use crate::system::status::NodeReport;
 
-/// An older answer says nothing about the present.
+/// A response older than this is stale.
 const FRESH: Duration = Duration::from_secs(3);
 
-/// If a single node accepts writes and all others refuse them for this long, only
-/// the leader of this system accepts writes.
+/// If one node accepts writes and all others reject them for this long, the system is assumed to
+/// accept writes only on its leader.
 const REFUSING_MIN: Duration = Duration::from_secs(5);
 
-/// The answers of the clients of all nodes.
+/// The probe responses of all nodes.
 #[derive(Debug)]
 pub(super) struct ProbeState {
     nodes: BTreeMap<NodeId, NodeAnswers>,
     has_status: bool,
-    /// The first status. It shows which optional fields the client has.
+    /// The first status, which shows which optional fields the client reports.
     first_status: Option<Status>,
     /// The first acknowledged write through any node.
     first_write: Option<Instant>,
-    /// The number of the latest claim to lead. It replaces the term if the client has none.
+    /// The sequence number of the latest leadership claim. It stands in for the term if the client
+    /// does not report one.
     claims: u64,
-    /// Whether the other nodes refuse writes instead of passing them on to the leader.
+    /// Whether followers reject writes instead of forwarding them to the leader.
     pub(super) only_leader_writes: bool,
 }
 
-/// The answers of one node. Each time is that of the request.
+/// One node's responses, timestamped by when the request was sent.
 #[derive(Debug)]
 struct NodeAnswers {
-    /// Answers to earlier requests for the status do not count.
+    /// Responses to earlier status requests are ignored.
     status_since: Instant,
-    /// Answers to earlier writes do not count.
+    /// Responses to earlier writes are ignored.
     writes_since: Instant,
     status: Option<(Instant, Status)>,
-    /// The number of the node's claim to lead. 0 if the node does not claim to lead.
+    /// The sequence number of the node's leadership claim, or 0 if it makes none.
     claim: u64,
     acknowledged: Option<Instant>,
-    /// The first and the last of the writes that the node has refused in a row.
+    /// The first and last in the current streak of rejected writes.
     refused: Option<(Instant, Instant)>,
     writes: u64,
     error: String,
-    /// The error of the last request for the status, if it failed.
+    /// The error of the last status request, if it failed.
     status_error: Option<String>,
 }
 
@@ -62,7 +63,7 @@ impl ProbeState {
             refused: None,
             writes: 0,
             status_error: None,
-            error: "the client has not answered".to_owned(),
+            error: "the client has not responded".to_owned(),
         };
         let nodes = ids.map(|id| (id, node())).collect();
         Self {
@@ -76,10 +77,10 @@ impl ProbeState {
     }
 
     fn node(&mut self, id: NodeId) -> &mut NodeAnswers {
-        self.nodes.get_mut(&id).expect("ids come from the configuration")
+        self.nodes.get_mut(&id).expect("IDs come from the configuration")
     }
 
-    /// Takes in the answer to a `status` that was sent at this time.
+    /// Records the response to a `status` request sent at `sent_at`.
     pub(super) fn note_status(&mut self, id: NodeId, asked: Instant, answer: Answer) {
         let node = self.node(id);
         let status = match answer {
@@ -93,8 +94,8 @@ impl ProbeState {
             }
         };
         self.first_status.get_or_insert_with(|| status.clone());
-        // A new claim to lead gets the highest number, so it outranks the claim of a leader that is
-        // cut off. If the old leader later is the only claimant, its claim gets a new number.
+        // A new leadership claim takes the highest number, so it outranks a partitioned leader's
+        // claim. If the old leader later becomes the only claimant, its claim is renumbered.
         let others_claim = self.claimants(asked).any(|other| other != id);
         let claim = self.nodes[&id].claim;
         let has_claimed = claim != 0;
@@ -114,10 +115,10 @@ impl ProbeState {
         node.status_error = None;
     }
 
-    /// Takes in the answer to a write that was sent at this time.
+    /// Records the response to a write sent at `sent_at`.
     pub(super) fn note_write(&mut self, id: NodeId, asked: Instant, answer: Answer) {
         let node = self.node(id);
-        // Some clients cannot tell the refusal of a follower from a lost leadership.
+        // Some clients cannot distinguish a follower's rejection from lost leadership.
         let is_follower = node.status(asked).is_some_and(|status| !status.leader);
         match answer {
             _ if asked < node.writes_since => (),
@@ -138,7 +139,7 @@ impl ProbeState {
         }
     }
 
-    /// Forgets the answers of a node that has exited or is suspended.
+    /// Discards the responses of a node that has exited or is paused.
     pub(super) fn forget(&mut self, id: NodeId, now: Instant) {
         let node = self.node(id);
         node.status = None;
@@ -147,31 +148,32 @@ impl ProbeState {
         node.forget_writes(now);
     }
 
-    /// Requires that all nodes prove again that they serve.
+    /// Makes all nodes prove again that they are serving.
     pub(super) fn forget_writes(&mut self, now: Instant) {
         self.nodes.values_mut().for_each(|node| node.forget_writes(now));
     }
 
-    /// The nodes that call themselves leader.
+    /// The nodes that claim leadership.
     pub(super) fn claimants(&self, now: Instant) -> impl Iterator<Item = NodeId> {
-        let claims = move |node: &NodeAnswers| node.status(now).is_some_and(|it| it.leader);
+        let claims = move |node: &NodeAnswers| node.status(now).is_some_and(|status| status.leader);
         self.nodes.iter().filter(move |(_, node)| claims(node)).map(|(id, _)| *id)
     }
 
-    /// Whether a node takes part in the cluster: a write through it has succeeded. If only the leader
-    /// accepts writes, it is enough that the node answers, and that another node accepts writes.
+    /// Whether a node is participating in the cluster: a write through it has succeeded. If only
+    /// the leader accepts writes, it is enough that the node responds, and that another node
+    /// accepts writes.
     pub(super) fn serves(&self, id: NodeId, now: Instant) -> bool {
         let node = &self.nodes[&id];
         if node.accepts_writes(now) {
             return true;
         }
         let refuses = node.refused.is_some_and(|(_, last)| now.duration_since(last) < FRESH);
-        let answers = refuses && (!self.has_status || node.status(now).is_some());
+        let responds = refuses && (!self.has_status || node.status(now).is_some());
         let other_writes = || self.nodes.values().any(|other| other.accepts_writes(now));
-        self.only_leader_writes && answers && other_writes()
+        self.only_leader_writes && responds && other_writes()
     }
 
-    /// Whether a new cluster is ready. This also finds out whether only the leader accepts writes.
+    /// Whether a new cluster is ready. This also detects whether only the leader accepts writes.
     pub(super) fn is_ready(&mut self, now: Instant) -> bool {
         let first_write = self.first_write.unwrap_or(now);
         let refuses = |node: &&NodeAnswers| {
@@ -195,17 +197,19 @@ impl ProbeState {
         self.nodes[&id].writes
     }
 
-    /// Describes the members that do not serve, and what keeps the cluster from having one leader.
+    /// Describes the members that are not serving, and why the cluster does not have exactly one
+    /// leader.
     pub(super) fn problems(&self, members: &[NodeId], now: Instant) -> Vec<String> {
         let idle = members.iter().filter(|id| !self.serves(**id, now));
-        let mut lines: Vec<String> =
-            idle.map(|id| format!("{id} accepts no write: {}", self.nodes[id].error)).collect();
+        let mut lines: Vec<String> = idle
+            .map(|id| format!("{id} is not accepting writes: {}", self.nodes[id].error))
+            .collect();
         let leaders: Vec<String> = self.claimants(now).map(|id| id.to_string()).collect();
         if self.has_status && leaders.len() != 1 {
             let who = if leaders.is_empty() { "no node".to_owned() } else { leaders.join(" and ") };
-            lines.push(format!("`status` says `leader: true` for {who}"));
+            lines.push(format!("`status` reports `leader: true` for {who}"));
             let failed = |id| {
-                Some(format!("`status` of {id} fails: {}", self.nodes[id].status_error.as_ref()?))
+                Some(format!("`status` failed on {id}: {}", self.nodes[id].status_error.as_ref()?))
             };
             lines.extend(members.iter().find_map(failed));
         }
@@ -217,13 +221,15 @@ impl ProbeState {
         self.first_status.as_ref().is_some_and(|status| status.term.is_some())
     }
 
-    /// Whether the client reports hashes of the state, with their positions.
+    /// Whether the client reports state hashes with their positions.
     pub(super) fn has_hashes(&self) -> bool {
-        self.first_status.as_ref().is_some_and(|it| it.applied.is_some() && it.hash.is_some())
+        self.first_status
+            .as_ref()
+            .is_some_and(|status| status.applied.is_some() && status.hash.is_some())
     }
 
-    /// The latest status of a node. A hash without its position,
-    /// and a position without its hash, would be compared wrongly, so the status has both or none.
+    /// A node's latest status. It includes both the hash and its position or neither, because one
+    /// without the other would cause a false comparison.
     pub(super) fn report(&self, id: NodeId, now: Instant) -> Result<NodeReport, String> {
         let node = &self.nodes[&id];
         if !self.has_status && self.serves(id, now) {
@@ -261,7 +267,7 @@ impl NodeAnswers {
     }
 }
 
-/// A number for the hash that a client reports as text.
+/// Maps a client's hash string to a number.
 fn number(hash: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     hash.hash(&mut hasher);
@@ -285,11 +291,11 @@ mod tests {
         let mut state = ProbeState::new(IDS.into_iter(), true, now);
         let mut terms = |id: usize, leader| {
             state.note_status(IDS[id], now, status(leader));
-            [0, 1].map(|id| state.report(IDS[id], now).map_or(0, |it| it.term))
+            [0, 1].map(|id| state.report(IDS[id], now).map_or(0, |report| report.term))
         };
         assert_eq!(terms(0, true), [1, 0]);
         assert_eq!(terms(1, true), [1, 2]);
-        assert_eq!(terms(0, true), [1, 2], "the leader that is cut off goes on claiming");
+        assert_eq!(terms(0, true), [1, 2], "the partitioned leader keeps its claim");
         assert_eq!(terms(1, false), [1, 0]);
         assert_eq!(terms(0, true), [3, 0]);
     }
@@ -309,7 +315,7 @@ mod tests {
         assert!(!state.serves(IDS[0], exited + FRESH));
     }
 
-    /// n1 leads for a second, and then n2. The other nodes give this answer.
+    /// n1 is the leader for a second, and then n2. The other nodes reject writes.
     #[test]
     fn cluster_is_ready_after_an_early_change_of_the_leader() {
         for refusal in [Answer::Fail(String::new()), Answer::Unknown(String::new())] {

@@ -1,6 +1,6 @@
-//! Watches the nodes through the client script of a system file. Each node has two client processes.
-//! One asks for the status and the other sends a write, about ten times a second. So a write that waits
-//! for a leader does not hide the election.
+//! Health probes through a system file's client script. Each node has two client processes: one
+//! polls the status and the other sends a write, about ten times a second. A write that is waiting
+//! for a leader therefore cannot hide the election.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,13 +21,13 @@ use crate::NodeId;
 use crate::exit::Failure;
 use crate::system::{Operation, System, client_log};
 
-/// The time between two probes of a node.
+/// The interval between probes of a node.
 const INTERVAL: Duration = Duration::from_millis(100);
 
-/// The time between two requests for the status while a fault waits for an election.
+/// The status polling interval while a fault is waiting for an election.
 const HURRIED_INTERVAL: Duration = Duration::from_millis(5);
 
-/// The probes of all nodes. Dropping the last clone ends the client processes.
+/// The probes of all nodes. Dropping the last clone terminates the client processes.
 #[derive(Clone, Debug)]
 pub(super) struct Probes {
     shared: Arc<SharedProbes>,
@@ -39,7 +39,7 @@ struct SharedProbes {
     state: Mutex<ProbeState>,
     phase: watch::Sender<ProbePhase>,
     is_hurried: AtomicBool,
-    /// The first error of a client, until the supervisor takes it.
+    /// The first client error, until the supervisor takes it.
     error: Mutex<Option<ClientError>>,
 }
 
@@ -49,11 +49,11 @@ pub(super) enum ProbePhase {
     /// Nothing, because the nodes have not been started.
     Waiting,
     StatusAndWrites,
-    /// The same, but no writes while the load rests.
+    /// The same, but without writes during the workload's idle periods.
     WithRests,
-    /// No writes, so that the states of the nodes come to rest.
+    /// No writes, so that the nodes quiesce.
     StatusOnly,
-    /// Nothing. The client processes end.
+    /// Nothing. The client processes exit.
     Ended,
 }
 
@@ -83,7 +83,9 @@ impl Probes {
         let askers = clients(system, config)?.into_iter().filter(|_| has_status);
         let askers = askers.map(|client| (client, Operation::Status));
         let mut tasks = JoinSet::new();
-        for ((id, client), operation) in writers.into_iter().map(|it| (it, write)).chain(askers) {
+        for ((id, client), operation) in
+            writers.into_iter().map(|client| (client, write)).chain(askers)
+        {
             tasks.spawn(NodeProbe { id, client, operation, shared: Arc::clone(&shared) }.run());
         }
         Ok(Self { shared, _tasks: Arc::new(tasks) })
@@ -93,7 +95,7 @@ impl Probes {
         self.shared.phase.send_replace(phase);
     }
 
-    /// Sets whether the probes ask for the status as often as they can.
+    /// Enables or disables fast status polling.
     pub(super) fn hurry(&self, is_hurried: bool) {
         self.shared.is_hurried.store(is_hurried, Ordering::Relaxed);
     }
@@ -102,7 +104,7 @@ impl Probes {
         self.shared.state.lock()
     }
 
-    /// Returns the error of a client that does not follow the protocol, once.
+    /// Returns a client's protocol violation, once.
     pub(super) fn take_error(&self) -> Option<Failure> {
         self.shared.error.lock().take().map(wrong_client)
     }

@@ -1,8 +1,8 @@
-//! The client process for a system file with templates. It is this program with a hidden first
+//! The client process for a system file with templates. It is this binary with a hidden first
 //! argument, and speaks the same protocol as a client script.
 //!
-//! Like a script, it sends each command once. It ends the run if the templates do not fit the state
-//! machine, because the checks would otherwise blame the nodes for the missing values.
+//! Like a script, it sends each command once. It aborts the run if the templates do not match the
+//! state machine, because the checks would otherwise blame the nodes for the missing values.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write as _};
@@ -18,21 +18,21 @@ use tonic::transport::Channel;
 
 use crate::system::{TRIAL_PREFIX, Templates, channel};
 
-/// The first argument. The address of the node and the two templates follow.
+/// The first argument, followed by the node's address and the two templates.
 pub(crate) const ARGUMENT: &str = "__client";
 
-/// How long a node may take for a command or its status, and for a query.
+/// The timeouts for a command or status request, and for a query.
 const CALL_MAX: Duration = Duration::from_secs(1);
 const QUERY_MAX: Duration = Duration::from_secs(10);
 
 const ANSWER_BYTES_MAX: usize = 128 << 20;
 
-/// The number of characters that a message quotes from a text.
+/// The maximum number of characters quoted in a message.
 const QUOTE_CHARS_MAX: usize = 120;
 
 const APPEND_HINT: &str = "`append` must be a command that always succeeds, and records $VALUE";
 const LIST_HINT: &str =
-    "`list` must be a query whose answer is a JSON array of all recorded values, oldest first";
+    "`list` must be a query that returns a JSON array of all recorded values, oldest first";
 
 /// Why a request has no result.
 #[derive(Debug, PartialEq, Eq)]
@@ -41,11 +41,11 @@ enum NoResult {
     Fail(String),
     /// The request may take effect.
     Unknown(String),
-    /// The templates do not fit the state machine. The second text is the hint.
+    /// The templates do not match the state machine. The second string is the hint.
     Misfit(String, String),
 }
 
-/// Runs the client if the arguments of this process ask for it.
+/// Runs the client if this process was invoked as one.
 pub(crate) fn run_if_client() -> Option<ExitCode> {
     let args = std::env::args_os().skip(1).map(|arg| arg.to_string_lossy().into_owned());
     let [first, node, append, list] = args.collect::<Vec<_>>().try_into().ok()?;
@@ -62,14 +62,14 @@ pub(crate) fn run_if_client() -> Option<ExitCode> {
 }
 
 struct TemplateClient {
-    /// The address of the client's own node.
+    /// The address of the node that this client is assigned to.
     node: String,
     templates: Templates,
     channels: BTreeMap<String, Channel>,
 }
 
 impl TemplateClient {
-    /// Answers each line of standard input with a line on standard output.
+    /// Responds to each line of standard input with a line on standard output.
     fn serve(mut self) -> io::Result<()> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         for line in io::stdin().lines() {
@@ -117,10 +117,11 @@ impl TemplateClient {
         }
     }
 
-    /// Returns the reply of the state machine. The command goes to the own node first, so that a
-    /// leader which is cut off gets commands, and a success shows that the own node runs.
+    /// Returns the state machine's reply. The command goes to the assigned node first, so that a
+    /// partitioned leader still receives commands, and a success proves that the assigned node is
+    /// running.
     async fn append(&mut self, value: &str) -> Result<String, NoResult> {
-        let command = self.templates.command(value).expect("the file was checked");
+        let command = self.templates.command(value).expect("the file was validated");
         let request = pb::ProposeRequest { data: command.clone().into(), session: None };
         let mut answer = call(CALL_MAX, self.connect(None)?.propose(request.clone())).await?;
         if answer.refusal() == Refusal::NotLeader && !answer.leader_addr.is_empty() {
@@ -133,20 +134,19 @@ impl TemplateClient {
         let reply = String::from_utf8_lossy(&answer.result).into_owned();
         match answer.refusal() {
             _ if answer.success && content(&reply) == Payload::Error => {
-                Err(misfit(format!("the command of `append` got the reply {}", quote(&reply))))
+                Err(misfit(format!("the `append` command returned {}", quote(&reply))))
             }
             _ if answer.success => Ok(reply),
-            Refusal::Invalid | Refusal::TooLarge => Err(misfit(format!(
-                "the server refused the command of `append`: {}",
-                answer.message
-            ))),
+            Refusal::Invalid | Refusal::TooLarge => {
+                Err(misfit(format!("the server rejected the `append` command: {}", answer.message)))
+            }
             Refusal::NotLeader => Err(NoResult::Fail(answer.message)),
             _ => Err(NoResult::Unknown(answer.message)),
         }
     }
 
     async fn list(&mut self, consistency: Consistency) -> Result<Vec<String>, NoResult> {
-        let query = self.templates.query().expect("the file was checked");
+        let query = self.templates.query().expect("the file was validated");
         let misfit = |what: String| {
             NoResult::Misfit(what, format!("{LIST_HINT}; the query was {}", quote(&query)))
         };
@@ -158,17 +158,17 @@ impl TemplateClient {
         match (header.refusal(), content(&text)) {
             (_, Payload::Values(values)) if header.success => Ok(values),
             _ if header.success => Err(misfit(format!(
-                "the query of `list` got the answer {}, which is no array of strings",
+                "the `list` query returned {}, which is not an array of strings",
                 quote(&text)
             ))),
             (Refusal::Invalid | Refusal::TooLarge, _) => {
-                Err(misfit(format!("the server refused the query of `list`: {}", header.message)))
+                Err(misfit(format!("the server rejected the `list` query: {}", header.message)))
             }
             _ => Err(NoResult::Fail(header.message)),
         }
     }
 
-    /// A client for the node at this address, or else for the own node.
+    /// A client for `address`, which defaults to the assigned node.
     fn connect(&mut self, address: Option<&str>) -> Result<ManagementRpcClient<Channel>, NoResult> {
         let address = address.unwrap_or(&self.node);
         let endpoint =
@@ -186,11 +186,11 @@ async fn call<T>(
     match timeout(within, call).await {
         Ok(Ok(response)) => Ok(response.into_inner()),
         Ok(Err(status)) => Err(NoResult::Unknown(status.message().to_owned())),
-        Err(_elapsed) => Err(NoResult::Unknown(format!("no answer within {within:?}"))),
+        Err(_elapsed) => Err(NoResult::Unknown(format!("no response within {within:?}"))),
     }
 }
 
-/// What a reply or an answer of the state machine contains.
+/// The content of a state machine response.
 #[derive(Debug, PartialEq, Eq)]
 enum Payload {
     Values(Vec<String>),
@@ -199,7 +199,7 @@ enum Payload {
     Other,
 }
 
-/// Looks inside the variants of enums, which serde writes as objects with one key.
+/// Unwraps externally tagged enum variants, which serde writes as single-key objects.
 fn content(text: &str) -> Payload {
     let mut json = serde_json::from_str(text).unwrap_or(Value::Null);
     while let Some(object) = json.as_object_mut().filter(|object| object.len() == 1) {
@@ -211,8 +211,8 @@ fn content(text: &str) -> Payload {
     serde_json::from_value(json).map_or(Payload::Other, Payload::Values)
 }
 
-/// Checks that a command has added its value to the end of the list, once, and nothing else. At the
-/// same time, only the probes of the supervisor append values.
+/// Checks that a command appended its value exactly once, and nothing else. Only the supervisor's
+/// probes append values concurrently.
 fn check_recorded(
     value: &str,
     reply: &str,
@@ -220,8 +220,8 @@ fn check_recorded(
     after: &[String],
 ) -> Result<(), NoResult> {
     let is_right = after.strip_prefix(before).is_some_and(|added| {
-        added.iter().filter(|it| it.contains(value)).eq([value])
-            && added.iter().all(|it| it.starts_with(PROBE_PREFIX))
+        added.iter().filter(|item| item.contains(value)).eq([value])
+            && added.iter().all(|item| item.starts_with(PROBE_PREFIX))
     });
     if is_right {
         return Ok(());

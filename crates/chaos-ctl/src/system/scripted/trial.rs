@@ -1,5 +1,5 @@
-//! Tries the client of a system before and after the nodes start. A wrong client must be found here, or its answers would
-//! look like faults of the nodes.
+//! Smoke-tests a system's client before and after the nodes start. A broken client must be caught
+//! here, or its responses would be blamed on the nodes.
 
 use std::time::{Duration, Instant};
 
@@ -12,14 +12,14 @@ use crate::exit::Failure;
 use crate::plan::LoadPlan;
 use crate::system::{Operation, System, TRIAL_PREFIX};
 
-/// How long a request is repeated until its answer is right. The reads of a system may lag.
+/// How long to retry until the responses are correct. A system's reads may be stale.
 const TRYING_MAX: Duration = Duration::from_secs(10);
 
-/// How long a client gets to reach a server before the nodes start.
+/// How long a client is given to reach a server before the nodes start.
 const OTHER_SERVER_MAX: Duration = Duration::from_secs(2);
 
-/// Checks that the client reaches nothing while no node runs. Otherwise the run would write to another server, and its
-/// faults would never reach that server.
+/// Checks that the client cannot reach anything while no node is running. Otherwise the run would
+/// write to another server, which its faults would never affect.
 pub(super) async fn check_no_other_server(
     system: &System,
     config: &ClusterSpec,
@@ -30,10 +30,10 @@ pub(super) async fn check_no_other_server(
         probes::clients(system, config)?.pop_first().expect("a cluster has a node");
     match timeout(OTHER_SERVER_MAX, client.ask(&read)).await {
         Ok(Ok(Answer::Ok(_))) => {
-            let what = format!("the client answered {} with `ok`", request_words(&read));
-            Err(Failure::usage(format!("{what}, although no node runs")).hint(
-                "the client must use the ports of its variables, and answer `fail` or `unknown` \
-                     after an error",
+            let what = format!("the client responded to {} with `ok`", request_words(&read));
+            Err(Failure::usage(format!("{what}, although no node is running")).hint(
+                "the client must use the ports from its variables, and return `fail` or `unknown` \
+                 on error",
             ))
         }
         Ok(Err(error)) => Err(wrong_client(error)),
@@ -41,8 +41,8 @@ pub(super) async fn check_no_other_server(
     }
 }
 
-/// Checks that each operation has the effect and the answer that the protocol describes. The leader may change
-/// meanwhile.
+/// Checks that each operation has the effect and response that the protocol specifies. The leader
+/// may change meanwhile.
 pub(super) async fn try_operations(
     system: &System,
     config: &ClusterSpec,
@@ -56,7 +56,7 @@ pub(super) async fn try_operations(
         match try_once(system, client, &format!("{TRIAL_PREFIX}{attempt}")).await? {
             None => break,
             Some(WrongAnswer { what, hint }) if deadline < Instant::now() => {
-                let what = format!("without any fault, the client of {id} {what}");
+                let what = format!("with no fault injected, {id}'s client {what}");
                 return Err(Failure::usage(what).hint(hint));
             }
             Some(_) => sleep(Duration::from_millis(200)).await,
@@ -65,19 +65,20 @@ pub(super) async fn try_operations(
     Ok(())
 }
 
-/// What a client has answered wrongly, and the likely remedy.
+/// An incorrect client response, and the likely fix.
 struct WrongAnswer {
     what: String,
     hint: &'static str,
 }
 
-/// Describes the first wrong answer to a series of requests. `name` is a new key, and a new value.
+/// Describes the first incorrect response to a series of requests. `name` must be unused as a key
+/// and as a value.
 async fn try_once(
     system: &System,
     client: &mut Client,
     name: &str,
 ) -> Result<Option<WrongAnswer>, Failure> {
-    // The values are not in alphabetical order, so a client that sorts its list is noticed.
+    // The values are not in alphabetical order, to catch a client that sorts its list.
     let [first, second] = ["z", "a"].map(|suffix| format!("{name}-{suffix}"));
     let get = || Request::Get { key: name.to_owned() };
     let put = |value: &String| Request::Put { key: name.to_owned(), value: value.clone() };
@@ -92,7 +93,9 @@ async fn try_once(
     let mut steps = Vec::new();
     if system.offers(Operation::Append) {
         let values = vec![first.clone(), second.clone()];
-        steps.extend(values.iter().map(|it| (Request::Append { value: it.clone() }, Reply::Done)));
+        steps.extend(
+            values.iter().map(|item| (Request::Append { value: item.clone() }, Reply::Done)),
+        );
         steps.push((Request::List, Reply::Values(values)));
     } else {
         steps.extend([(get(), Reply::Value(None)), (put(&first), Reply::Done)]);
@@ -132,23 +135,23 @@ async fn try_once(
             Answer::Unknown(error) => format!("`unknown`: {error}"),
         };
         let previous =
-            steps[..place].last().map(|(it, _)| format!(", after {}", request_words(it)));
+            steps[..place].last().map(|(request, _)| format!(", after {}", request_words(request)));
         let what = format!(
-            "answered {} with {given}{}",
+            "responded to {} with {given}{}",
             request_words(request),
             previous.unwrap_or_default()
         );
         let hint = if place < short_steps {
-            "docs/reference/systems.md describes the answers"
+            "see docs/reference/systems.md for the expected responses"
         } else {
-            "shorter values have worked; a system file can limit their size, as in `load: {value: 64}`"
+            "shorter values worked; a system file can limit their size, as in `load: {value: 64}`"
         };
         return Ok(Some(WrongAnswer { what, hint }));
     }
     Ok(None)
 }
 
-/// Sends a request. Of a list, it keeps only the values that begin with `name`.
+/// Sends a request. A returned list is filtered to the values that start with `name`.
 async fn ask(client: &mut Client, request: &Request, name: &str) -> Result<Answer, Failure> {
     let mut answer = client.ask(request).await.map_err(wrong_client)?;
     if let Answer::Ok(Reply::Values(values)) = &mut answer {

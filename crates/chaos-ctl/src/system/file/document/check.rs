@@ -1,4 +1,4 @@
-//! Checks that a system file makes sense, and names the place of an error.
+//! Validates a system file, and reports the location of any error.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,30 +18,31 @@ const RATE_MAX: u64 = 10_000_000;
 const VALUE_BYTES_MIN: u64 = 16;
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
-/// The ports that the cluster file gives to a node of this project's server.
+/// The ports that the cluster file assigns to a `raft-server` node.
 pub(super) const RAFT_PORTS: [&str; 3] = ["CLIENT", "PEER", "HTTP"];
 
-/// Variables that a shell sets itself, or that decide how it finds and runs programs.
+/// Variables that the shell sets itself, or that control how it finds and runs commands.
 const OF_THE_SHELL: [&str; 16] = [
     "_", "ENV", "EUID", "GROUPS", "HOME", "IFS", "LINENO", "OLDPWD", "OPTIND", "PATH", "PPID",
     "PWD", "RANDOM", "SECONDS", "SHELL", "UID",
 ];
 
-/// Checks the name of a system, which becomes a part of paths and of command lines. The error is the
-/// rule for names.
+/// Validates a system name, which is used in paths and command lines. The error states the naming
+/// rule.
 pub(crate) fn check_name(name: &str) -> Result<(), String> {
-    let is_plain = name.starts_with(|it: char| it.is_ascii_alphanumeric())
-        && name.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
+    let is_plain = name.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && name.chars().all(|symbol| symbol.is_ascii_alphanumeric() || "-_".contains(symbol));
     if is_plain && name.len() <= NAME_LENGTH_MAX {
         return Ok(());
     }
     Err(format!(
-        "use up to {NAME_LENGTH_MAX} letters, digits, `-` and `_`, and begin with a letter or a digit"
+        "use up to {NAME_LENGTH_MAX} letters, digits, `-` and `_`, starting with a letter or a \
+         digit"
     ))
 }
 
 impl Document {
-    /// Parses and checks a file.
+    /// Parses and validates a file.
     pub(crate) fn read(source: &Source) -> Result<Self, ConfigError> {
         let mut document: Self = source.parse()?;
         if let ClientKind::Templates(templates) = &document.client {
@@ -73,48 +74,51 @@ impl Document {
         let error = |key, what: String| Err(source.error_at(&[Key(key)], what));
         let Self { version, name, host, .. } = self;
         if *version != 1 {
-            return error("version", format!("unknown version {version}: this program reads 1"));
+            return error(
+                "version",
+                format!("unknown version {version}: only version 1 is supported"),
+            );
         }
         if let Err(rule) = check_name(name) {
             return error("name", format!("invalid name `{name}`: {rule}"));
         }
         if self.nodes.is_some_and(|nodes| !(1..=NODES_MAX).contains(&nodes)) {
-            return error("nodes", format!("a system has 1 to {NODES_MAX} nodes"));
+            return error("nodes", format!("a system must have 1 to {NODES_MAX} nodes"));
         }
         if !host.is_loopback() {
-            let what = format!("{host} is no loopback address: all nodes run on this machine");
+            let what = format!("{host} is not a loopback address: all nodes run on this machine");
             return Err(source.error_at(&[Key("host")], what).with_hint("use 127.0.0.1 or ::1"));
         }
         if self.timeout.0.is_zero() || self.timeout.0 > TIMEOUT_MAX {
             return error("timeout", "the timeout must be above 0s, and at most 1h".to_owned());
         }
         if self.load.rate.is_some_and(|rate| !(1..=RATE_MAX).contains(&rate.0)) {
-            return error("load", "the rate must be from 1 to 10 million".to_owned());
+            return error("load", "the rate must be between 1 and 10 million".to_owned());
         }
         if self.load.value.is_some_and(|value| value.0 < VALUE_BYTES_MIN) {
             return error(
                 "load",
-                format!("a value needs at least {VALUE_BYTES_MIN} bytes, which identify its write"),
+                format!("a value needs at least {VALUE_BYTES_MIN} bytes to identify its write"),
             );
         }
         if !(1..=PORTS_MAX).contains(&self.ports.names.len()) {
-            let what = format!("a node has 1 to {PORTS_MAX} ports, as in [CLIENT, PEER]");
+            let what = format!("a node must have 1 to {PORTS_MAX} ports, as in [CLIENT, PEER]");
             return error("ports", what);
         }
         Ok(())
     }
 
-    /// Each variable has a valid name, and only one meaning.
+    /// Checks that variable names are valid and unique.
     fn check_names(&self, source: &Source) -> Result<(), ConfigError> {
         let fixed = FIXED.iter().chain(&["CLUSTER_FILE"]);
         let fixed = fixed.map(|name| (*name, "a variable that chaos-ctl sets"));
-        let shell = OF_THE_SHELL.map(|name| (name, "a variable of the shell"));
+        let shell = OF_THE_SHELL.map(|name| (name, "a shell variable"));
         let mut taken: BTreeMap<String, String> =
             fixed.chain(shell).map(|(name, what)| (name.to_owned(), what.to_owned())).collect();
         let mut claim = |at: [Part<'_>; 2], name: &str, meaning: String| {
             if !variables::is_name(name) {
-                let error = source.error_at(&at, format!("`{name}` is no name of a variable"));
-                return Err(error.with_hint("use letters, digits and `_`, and begin with a letter"));
+                let error = source.error_at(&at, format!("invalid variable name `{name}`"));
+                return Err(error.with_hint("use letters, digits and `_`, starting with a letter"));
             }
             let Some(other) = taken.insert(name.to_owned(), meaning) else { return Ok(()) };
             let error = source.error_at(&at, format!("`{name}` is already {other}"));
@@ -128,7 +132,7 @@ impl Document {
             let at = [Key("ports"), Item(position)];
             claim(at, port, "a port".to_owned())?;
             for id in 1..=NODES_MAX {
-                claim(at, &format!("{port}_{id}"), format!("the port {port} of node {id}"))?;
+                claim(at, &format!("{port}_{id}"), format!("the {port} port of node {id}"))?;
             }
         }
         for name in self.settings.keys() {
@@ -140,12 +144,12 @@ impl Document {
         Ok(())
     }
 
-    /// Each node gets valid ports, and no two ports are equal.
+    /// Checks that all ports are valid and distinct.
     fn check_port_formulas(&self, source: &Source) -> Result<(), ConfigError> {
         let error = |name, what| source.error_at(&[Key("ports"), Key(name)], what);
         let mut owners = BTreeMap::new();
         for id in 1..=self.nodes.unwrap_or(SCENARIO_NODES_MAX) {
-            // Free numbers lie far apart here, so that only the formulas can make two ports equal.
+            // Space the free ports far apart, so that only the formulas can cause a collision.
             let free: Vec<u16> =
                 (0..).map(|place| 7001 + 300 * id + 47 * place).take(PORTS_MAX).collect();
             let numbers = self.ports.numbers(id.into(), &free).map_err(|(name, what)| {
@@ -165,7 +169,7 @@ impl Document {
         Ok(())
     }
 
-    /// The scripts are not empty, and a shell can read all texts.
+    /// Checks that the scripts are not empty, and that a shell can read every string.
     fn check_texts(&self, source: &Source) -> Result<(), ConfigError> {
         let mut texts = vec![(vec![Key("start")], &self.start)];
         if let ClientKind::Script(script) = &self.client {
@@ -203,7 +207,7 @@ impl Document {
         let known: Vec<&str> = FIXED.into_iter().chain(own).collect();
         let found = variables::expand(text, |name| known.contains(&name).then_some(""));
         found.map(drop).map_err(|unknown| {
-            let what = format!("`{unknown}` is no variable that a list can use");
+            let what = format!("unknown variable `{unknown}` in a list");
             let hint = format!("a list can use {}; `$$` is a dollar sign", known.join(", "));
             source.error_at(&[Key("lists"), Key(name), Key(key)], what).with_hint(hint)
         })
@@ -213,17 +217,20 @@ impl Document {
         use Operation::{Append, Cas, Delete, Get, Put, Status};
         let Some(operations) = &self.operations else { return Ok(()) };
         let is_set = |needed: [Operation; 2], optional: &[Operation]| {
-            needed.iter().all(|it| operations.contains(it))
-                && operations.iter().all(|it| needed.contains(it) || optional.contains(it))
+            needed.iter().all(|operation| operations.contains(operation))
+                && operations
+                    .iter()
+                    .all(|operation| needed.contains(operation) || optional.contains(operation))
         };
         if is_set([Put, Get], &[Cas, Delete, Status])
             || is_set([Append, Operation::List], &[Status])
         {
             return Ok(());
         }
-        let error = source.error_at(&[Key("operations")], "no load has this set of operations");
+        let error = source.error_at(&[Key("operations")], "unsupported set of operations");
         Err(error.with_hint(
-            "use [put, get], optionally with cas and delete, or [append, list]; each set may also have status",
+            "use [put, get], optionally with cas and delete, or [append, list]; either set may \
+             also include status",
         ))
     }
 
@@ -234,12 +241,12 @@ impl Document {
             return error("operations", "a built-in client has fixed operations: remove this key");
         }
         if is_raft && (self.ports.names != RAFT_PORTS || !self.ports.formulas.is_empty()) {
-            return error("ports", "with `builtin: raft`, the ports are [CLIENT, PEER, HTTP]");
+            return error("ports", "with `builtin: raft`, the ports must be [CLIENT, PEER, HTTP]");
         }
         if !self.ports.names.iter().any(|port| port == "CLIENT") {
-            return error("ports", "a built-in client needs a port with the name CLIENT");
+            return error("ports", "a built-in client requires a port named CLIENT");
         }
-        // Faults reach this server through its flags, and signals through the id of the process.
+        // Faults reach this server through its flags, and signals through its PID.
         let has_exec = self.start.split_whitespace().any(|word| word == "exec");
         if is_raft && !(has_exec && self.start.contains("\"$@\"")) {
             let what = "with `builtin: raft`, the script must `exec` the server with \"$@\"";

@@ -1,4 +1,4 @@
-//! The ports of a node: a list of names, or a mapping that also says how their numbers follow from each other.
+//! A node's ports: a list of names, or a mapping from names to formulas.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,17 +9,17 @@ use serde::{Deserialize, Deserializer};
 /// The formula of a port whose number chaos-ctl chooses.
 const ANY: &str = "any";
 
-/// The ports of a node, in the order of the file.
+/// A node's ports, in file order.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ports {
     pub(crate) names: Vec<String>,
-    /// For each port whose number is not free to choose: a sum of products, such as `9000 + 10 * ID`.
+    /// The formula for each constrained port: a sum of products, such as `9000 + 10 * ID`.
     pub(crate) formulas: BTreeMap<String, String>,
 }
 
 impl Ports {
-    /// The numbers of the ports of node `id`. `free` has a number for each port, which is used if
-    /// the port has no formula. The error has the name of a port, and its problem.
+    /// The port numbers of node `id`. `free` holds one number per port, which is used if the port
+    /// has no formula. The error holds the port name and the problem.
     pub(crate) fn numbers(&self, id: u64, free: &[u16]) -> Result<Vec<u16>, (&str, String)> {
         let mut known = BTreeMap::from([("ID", id.cast_signed())]);
         let mut numbers = Vec::new();
@@ -44,16 +44,19 @@ fn port(formula: &str, known: &BTreeMap<&str, i64>) -> Result<u16, String> {
         }
     }
     let port = u16::try_from(sum).ok().filter(|port| *port > 0);
-    port.ok_or_else(|| format!("`{formula}` is no port from 1 to 65535 for node {}", known["ID"]))
+    port.ok_or_else(|| {
+        format!("`{formula}` is outside the port range 1 to 65535 for node {}", known["ID"])
+    })
 }
 
 fn product(term: &str, known: &BTreeMap<&str, i64>) -> Result<i64, String> {
     term.split('*').map(str::trim).try_fold(1_i64, |product, factor| {
         if factor.is_empty() {
-            return Err("a number is missing in the formula".to_owned());
+            return Err("missing number in the formula".to_owned());
         }
         let value = factor.parse().ok().or_else(|| known.get(factor).copied());
-        let value = value.ok_or_else(|| format!("`{factor}` is no number, ID or earlier port"))?;
+        let value =
+            value.ok_or_else(|| format!("`{factor}` is not a number, ID or earlier port"))?;
         Ok(product.saturating_mul(value))
     })
 }

@@ -1,4 +1,4 @@
-//! Derives the published schema of system files from their types.
+//! Derives the published system file schema from the types.
 
 use std::collections::BTreeMap;
 

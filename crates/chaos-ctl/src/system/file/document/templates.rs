@@ -1,4 +1,4 @@
-//! The client for a server on this project's library, and the defaults that come with it.
+//! Client templates for a server built on this project's library, and the defaults that they imply.
 
 use raft_console::yaml::Part::Key;
 use raft_console::yaml::{ConfigError, Source};
@@ -10,7 +10,7 @@ use crate::system::file::variables::expand;
 /// The variable for the value in a command.
 const VALUE: &str = "VALUE";
 
-/// Snapshots are frequent and little log stays behind them, so that nodes restore snapshots.
+/// Frequent snapshots and few trailing entries force nodes to restore snapshots.
 const START: &str = r#"cat > cluster.yaml <<END
 version: 1
 nodes: [$NODES]
@@ -20,13 +20,14 @@ END
 exec "$PROGRAM" --id "$ID" --config cluster.yaml
 "#;
 
-/// The texts that chaos-ctl sends to a server on this project's library. `$$` is a dollar sign.
+/// The payloads that chaos-ctl sends to a server built on this project's library. `$$` is a dollar
+/// sign.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(test, derive(schemars::JsonSchema), schemars(inline))]
 pub(crate) struct Templates {
     /// The command that records the value `$VALUE`. It must always succeed.
     pub(crate) append: String,
-    /// The query whose answer is a JSON array of all recorded values, oldest first.
+    /// The query that returns a JSON array of all recorded values, oldest first.
     pub(crate) list: String,
 }
 
@@ -45,7 +46,7 @@ impl Templates {
         let error = |key, what: String| source.error_at(&[Key("client"), Key(key)], what);
         for (key, text) in [("append", self.command("")), ("list", self.query())] {
             text.map_err(|name| {
-                error(key, format!("`{name}` is no variable that `{key}` can use"))
+                error(key, format!("unknown variable `{name}` in `{key}`"))
                     .with_hint("the only variable is $VALUE in `append`; `$$` is a dollar sign")
             })?;
         }
@@ -58,7 +59,8 @@ impl Templates {
 }
 
 impl Document {
-    /// Adds the ports and the script of this project's server, unless the file has its own.
+    /// Adds the default ports and start script for this project's server, unless the file overrides
+    /// them.
     pub(super) fn add_server_defaults(&mut self, source: &Source) -> Result<(), ConfigError> {
         if self.ports.names.is_empty() {
             self.ports.names = RAFT_PORTS.map(str::to_owned).into();
@@ -67,7 +69,7 @@ impl Document {
             return Ok(());
         }
         if self.ports.names != RAFT_PORTS {
-            let what = "without `start`, the ports are [CLIENT, PEER, HTTP]";
+            let what = "without `start`, the ports must be [CLIENT, PEER, HTTP]";
             return Err(source.error_at(&[Key("ports")], what));
         }
         let host = if self.host.is_ipv6() { "[$HOST]" } else { "$HOST" };
