@@ -1,4 +1,4 @@
-//! The supported methods of the service `Maintenance`.
+//! The supported methods of etcd's `Maintenance` service.
 
 use raft_api::etcd::alarm_request::AlarmAction;
 use raft_api::etcd::maintenance_server::Maintenance;
@@ -17,18 +17,18 @@ use crate::errors::known;
 use crate::snapshot::SnapshotParts;
 use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin, until_of};
 
-/// The version of etcd whose API the services have. Clients choose their features by it.
+/// The etcd version whose API the services implement. Clients use it for feature detection.
 pub const VERSION: &str = "3.5.30";
 
-/// Serves the calls about the cluster and its nodes.
+/// Serves cluster and node maintenance calls.
 #[derive(Clone, Debug)]
 pub(crate) struct AdminService(pub(crate) Backend);
 
-/// The error for a method of etcd that this server lacks. It names the reason or an alternative.
+/// The error for an unimplemented etcd method. It gives the reason or an alternative.
 pub fn unsupported(path: &str) -> Option<Status> {
     let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
     let instead = match (service, method) {
-        ("Maintenance", "Downgrade") => "a cluster cannot return to older formats",
+        ("Maintenance", "Downgrade") => "the format version of a cluster cannot be lowered",
         ("KV", "RangeStream") => "use `Range` with a limit",
         _ => return None,
     };
@@ -36,10 +36,10 @@ pub fn unsupported(path: &str) -> Option<Status> {
 }
 
 impl AdminService {
-    /// Begins a call, and returns the header of its response. These calls must also work on a node
-    /// in trouble, so they need neither a leader nor version 2 of the rules. The revision is 0
-    /// until the node has caught up, because clients may have seen a later revision before the
-    /// node's restart.
+    /// Admits a call and returns its response header. Maintenance calls must work even on an
+    /// unhealthy node, so they require neither a leader nor state machine version 2. The revision
+    /// is 0 until the node has caught up, because clients may have seen a later revision before the
+    /// node restarted.
     async fn header<T: Sync>(
         &self,
         request: &Request<T>,
@@ -50,9 +50,9 @@ impl AdminService {
         Ok(Some(self.0.header(if self.0.node().has_caught_up() { revision } else { 0 })))
     }
 
-    /// The alarm for a full quota. Only the leader's quota applies, but the call must work without
-    /// a leader. So the node reports its own quota if the leader has not answered within an
-    /// election timeout, or within half of the remaining time.
+    /// The NOSPACE alarm, if the quota is exceeded. Only the leader's quota applies, but the call
+    /// must work without a leader. The node falls back to its local quota if the leader does not
+    /// respond within an election timeout or half the remaining time.
     async fn alarm_now(&self, deadline: Instant) -> Option<AlarmMember> {
         let leader = self.0.view().leader;
         let me = self.0.settings().member_id;
@@ -69,7 +69,7 @@ impl AdminService {
         is_full.then_some(AlarmMember { member_id: leader.unwrap_or(me), alarm })
     }
 
-    /// The hash of the store at a revision. Revision 0 asks for the present state.
+    /// Hashes the store at a revision. Revision 0 means the current state.
     async fn hash_at<T: Sync>(
         &self,
         request: &Request<T>,
@@ -79,12 +79,12 @@ impl AdminService {
         let identity = client.identity;
         let hash = move |store: &Store, budget: ReadBudget| {
             check_admin(store, &identity)?;
-            // The limit for the size of a response does not concern a hash.
+            // The response size limit does not apply to a hash.
             let is_long_read = budget.steps == LONG_READ_STEPS;
             let budget = if is_long_read { ReadBudget::UNLIMITED } else { budget };
             Ok(HashKvResponse {
                 header: ResponseHeader::at(store.revision()),
-                // An empty store has the hash 0, which clients would take for a missing hash.
+                // An empty store hashes to 0, which clients would treat as unset.
                 hash: store.hash(revision, budget)?.max(1),
                 compact_revision: store.compacted(),
                 hash_revision: if revision > 0 { revision } else { store.revision() },
@@ -106,10 +106,12 @@ impl Maintenance for AdminService {
     ) -> Result<Response<AlarmResponse>, Status> {
         let action = request.get_ref().action();
         if action == AlarmAction::Activate {
-            return Err(Status::unimplemented("only a full quota raises an alarm in raft-server"));
+            return Err(Status::unimplemented(
+                "raft-server only raises an alarm when the quota is exceeded",
+            ));
         }
         let header = self.header(&request).await?;
-        // The alarm ends by itself, so a request to disarm it does nothing.
+        // The alarm clears automatically, so disarming it is a no-op.
         let alarm = if action == AlarmAction::Get {
             self.alarm_now(until_of(&request)).await
         } else {
@@ -141,11 +143,14 @@ impl Maintenance for AdminService {
             raft_term: header.raft_term,
             raft_applied_index: status.applied,
             errors: errors.into_iter().flatten().collect(),
-            is_learner: status.members.iter().any(|it| it.id == header.member_id && it.is_learner),
+            is_learner: status
+                .members
+                .iter()
+                .any(|member| member.id == header.member_id && member.is_learner),
         }))
     }
 
-    /// Does nothing, because the store has no file, and frees memory by itself.
+    /// A no-op: the store has no database file and frees memory automatically.
     async fn defragment(
         &self,
         request: Request<DefragmentRequest>,
@@ -183,7 +188,8 @@ impl Maintenance for AdminService {
         if self.0.view().leader != Ok(me) {
             return Err(known(Code::FailedPrecondition, "not leader"));
         }
-        if !node.status().await?.members.iter().any(|it| it.id == to && !it.is_learner) {
+        if !node.status().await?.members.iter().any(|member| member.id == to && !member.is_learner)
+        {
             return Err(known(Code::FailedPrecondition, "bad leader transferee"));
         }
         if to != me {

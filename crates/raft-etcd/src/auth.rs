@@ -1,9 +1,8 @@
-//! Authentication: finds out who a client is. The store in `raft-kv` decides what the client may
-//! do.
+//! Token-based authentication. Authorization (RBAC) is left to the store in `raft-kv`.
 //!
-//! A client logs in with a name and a password (`service`, `passwords`). The node answers with a
-//! signed token (`tokens`, `key`), which the client sends with its later calls. A stream outlives
-//! the check at its start, so `stream_rights` ends it when its client loses a right.
+//! A client logs in with a name and a password (`service`, `passwords`). The node returns a signed
+//! token (`tokens`, `key`), which the client sends with subsequent calls. A stream outlives its
+//! initial check, so `stream_permissions` closes it when its client loses a permission.
 //!
 //! Users and roles are replicated through the log, so a node's copy can be stale.
 //! [`Backend::catch_up`] brings the copy up to date with a linearizable read.
@@ -42,17 +41,20 @@ use crate::{Backend, Freshness, NodeError};
 /// The token of a call, if it has one.
 pub fn token_of(headers: &HeaderMap) -> Option<&HeaderValue> {
     let has_token = |name: &str| name == "token" || name == "authorization";
-    headers.iter().find(|(name, it)| has_token(name.as_str()) && !it.is_empty()).map(|(_, it)| it)
+    headers
+        .iter()
+        .find(|(name, value)| has_token(name.as_str()) && !value.is_empty())
+        .map(|(_, value)| value)
 }
 
 impl Backend {
-    /// The users and roles that this node has applied. The result holds a read lock that keeps the
-    /// node from publishing changes, so drop it soon.
+    /// The users and roles that this node has applied. The result holds a read lock that blocks the
+    /// node from publishing changes, so drop it promptly.
     pub fn auth(&self) -> watch::Ref<'_, Arc<Auth>> {
         self.node().auth().borrow()
     }
 
-    /// Whether the node has applied all that was committed at its start.
+    /// Whether the node has applied every entry that was committed before it started.
     pub fn has_caught_up(&self) -> bool {
         self.node().has_caught_up()
     }
@@ -62,7 +64,7 @@ impl Backend {
         self.node().has_kept_users()
     }
 
-    /// Checks the signature of a token.
+    /// Verifies a token's signature.
     pub async fn verify(
         &self,
         token: &HeaderValue,
@@ -71,9 +73,9 @@ impl Backend {
         self.tokens().verify(token, deadline, |key| self.is_published(key)).await
     }
 
-    /// Tries to learn all acknowledged changes of the users, for a caller that can fall back on the
-    /// node's possibly stale copy. Gives up without a leader, or after half of the remaining time,
-    /// which leaves the other half for the call itself.
+    /// Tries to catch up on all acknowledged auth changes, for a caller that can fall back on the
+    /// node's possibly stale copy. Gives up if there is no leader, or after half the remaining
+    /// time, which leaves the other half for the call itself.
     pub async fn catch_up(&self, deadline: Instant) -> Result<(), NodeError> {
         let half = deadline.saturating_duration_since(Instant::now()) / 2;
         tokio::select! {
@@ -83,22 +85,22 @@ impl Backend {
         }
     }
 
-    /// Like [`Backend::catch_up`], for a caller that must not decide with stale users.
+    /// Like [`Backend::catch_up`], for a caller that must not act on stale auth state.
     ///
-    /// etcd's clients take most errors as final, so their calls wait for a leader until the
-    /// deadline. A call of the project's own clients (`is_ours`) fails early: these clients try
-    /// other nodes, and report the reasons if all nodes fail.
+    /// etcd clients do not retry most errors, so their calls wait for a leader until the deadline.
+    /// Calls from native clients (`is_ours`) fail fast: these clients try other nodes, and report
+    /// the reasons if all nodes fail.
     pub async fn require_users(&self, deadline: Instant, is_ours: bool) -> Result<(), NodeError> {
         if is_ours { self.catch_up(deadline).await } else { self.await_users(deadline).await }
     }
 
-    /// Waits until the node knows all acknowledged changes of the users.
+    /// Waits until the node has applied all acknowledged auth changes.
     async fn await_users(&self, deadline: Instant) -> Result<(), NodeError> {
         let _memory = self.take_memory(CALL_BYTES)?;
         self.run(Freshness::Linearizable, deadline, |_| ()).await
     }
 
-    /// Checks with a linearizable read that the client has all rights.
+    /// Confirms with a linearizable read that the client has full permissions.
     pub(crate) async fn confirm_admin(&self, caller: &Caller) -> Result<(), CallError> {
         let identity = caller.client.identity.clone();
         if identity == Identity::Node {
@@ -108,8 +110,7 @@ impl Backend {
         Ok(self.run(Freshness::Linearizable, caller.deadline, check).await??)
     }
 
-    /// Appends a change of the users or roles to the log. Returns the store's revision, which is
-    /// not the revision of the users.
+    /// Appends a user or role change to the log. Returns the store revision, not the auth revision.
     pub(crate) async fn change_auth(
         &self,
         identity: &Identity,
@@ -123,14 +124,14 @@ impl Backend {
         Ok(AuthChange::decode_result(&result).ok_or(UNEXPECTED)??)
     }
 
-    /// The command with which this node makes a request of its own.
+    /// Encodes a request that the node makes on its own behalf.
     pub(crate) fn own_command(&self, request: &raft_kv::request::Request) -> bytes::Bytes {
         let command = self.auth().command_for(&Identity::Node, request.encode());
         command.expect("a request is not internal")
     }
 }
 
-/// Fails unless the client has all rights in this state.
+/// Fails unless the client has full permissions in this state.
 pub fn check_admin(store: &Store, identity: &Identity) -> Result<(), StoreError> {
     store.rights(identity).and_then(|rights: Rights| rights.check_all())
 }

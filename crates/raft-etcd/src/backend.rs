@@ -1,4 +1,4 @@
-//! The operations from which all services are built.
+//! The shared state and operations that all services build on.
 
 use std::future::pending;
 use std::sync::Arc;
@@ -29,21 +29,21 @@ use crate::snapshot::SnapshotSender;
 use crate::worker::Worker;
 use crate::{Freshness, Node, NodeError, Settings, View};
 
-/// Calls with `hasleader` fail when the node has had no leader for this number of election
-/// timeouts. So calls outlast a short election.
+/// Calls with `hasleader` fail once the node has been leaderless for this many election timeouts,
+/// so they survive a short election.
 const LEADERLESS_TIMEOUTS: u32 = 3;
 
 /// The budget of a medium read, which takes a few milliseconds at most. Medium reads have their own
 /// threads, so they never wait for a long read.
 const MEDIUM: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
-/// The steps in the budget of a long read, which only its bytes limit.
+/// The step budget of a long read, which is bounded only in bytes.
 pub(crate) const LONG_READ_STEPS: u64 = u64::MAX;
 
-/// Medium reads get a thread for every second core, up to this number.
+/// Medium reads use one thread per two cores, up to this limit.
 const MEDIUM_THREADS_MAX: usize = 4;
 
-/// A node with the state that its services share. It is cheap to clone.
+/// A node and the state shared by its services. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Backend(Arc<BackendState>);
 
@@ -52,7 +52,7 @@ struct BackendState {
     node: Arc<dyn Node>,
     settings: Settings,
     medium_reads: Worker,
-    /// Has one thread, because a response may need much of the free memory.
+    /// Single-threaded, because one response may need much of the free memory.
     long_reads: Worker,
     passwords: Passwords,
     tokens: Tokens,
@@ -60,16 +60,16 @@ struct BackendState {
     root_state: watch::Sender<RootState>,
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
-    /// Ends the calls that wait for locks.
+    /// Cancels pending lock calls.
     locks_end: CancellationToken,
-    /// Tracks the tasks of the calls that wait for locks.
+    /// Tracks the tasks of pending lock calls.
     lock_waiters: TaskTracker,
-    /// The memory for the calls of `KV`.
+    /// The memory budget for `KV` calls.
     calls: LimitedSemaphore,
-    /// The memory for the streams that tonic serves.
+    /// The memory budget for streams served by tonic.
     streams: LimitedSemaphore,
     large_responses: ResponseBudget,
-    /// Whether the store is known to follow version 2 of the rules.
+    /// Whether the store is known to have reached state machine version 2.
     is_upgraded: AtomicBool,
     watchers: AtomicU64,
     counters: CallCounters,
@@ -93,9 +93,11 @@ impl Backend {
         // A single call must always fit.
         let message_max = settings.request_bytes_max + MESSAGE_SLACK;
         let call_max = CALL_BYTES + message_max + OPERATIONS_MAX * OPERATION_BYTES;
-        let calls = LimitedSemaphore::new(settings.call_bytes_max.map(move |it| it.max(call_max)));
-        let streams =
-            LimitedSemaphore::new(settings.stream_bytes_max.map(move |it| 2 * (it + message_max)));
+        let calls =
+            LimitedSemaphore::new(settings.call_bytes_max.map(move |bytes| bytes.max(call_max)));
+        let streams = LimitedSemaphore::new(
+            settings.stream_bytes_max.map(move |bytes| 2 * (bytes + message_max)),
+        );
         let large_responses = ResponseBudget::shared(settings.response_bytes_max.clone());
 
         let shared = BackendState {
@@ -121,7 +123,7 @@ impl Backend {
         Ok(Self(Arc::new(shared)))
     }
 
-    /// The calls that have ended on this node.
+    /// Counters for the calls completed on this node.
     pub fn counters(&self) -> &CallCounters {
         &self.0.counters
     }
@@ -131,8 +133,8 @@ impl Backend {
         &self.0.watchers
     }
 
-    /// Runs a short function on the store as it is now, under any version of the rules. This is for the
-    /// tasks of the node. It waits only while the node loads a snapshot.
+    /// Runs a short function on the current store, at any state machine version. Intended for the
+    /// node's internal tasks. It only waits while the node is loading a snapshot.
     pub async fn peek<R: Send + 'static>(
         &self,
         function: impl FnOnce(&Store) -> R + Send + 'static,
@@ -140,8 +142,8 @@ impl Backend {
         self.run(Freshness::Applied, Instant::now() + TIME_LIMIT, function).await
     }
 
-    /// Ends all calls that wait for locks, and waits until their keys are deleted. A node calls this function before it
-    /// stops, while it can still write.
+    /// Cancels all pending lock calls, and waits until their keys are deleted. A node calls this
+    /// during graceful shutdown, while it can still write.
     pub async fn withdraw_from_locks(&self) {
         self.0.locks_end.cancel();
         self.0.lock_waiters.close();
@@ -164,7 +166,7 @@ impl Backend {
         &self.0.root_state
     }
 
-    /// The tokens that this node makes and checks.
+    /// This node's token issuer and verifier.
     pub fn tokens(&self) -> &Tokens {
         &self.0.tokens
     }
@@ -193,13 +195,13 @@ impl Backend {
         *self.node().view().borrow()
     }
 
-    /// Reserves memory for a call, if there is enough.
+    /// Tries to reserve memory for a call.
     pub(crate) fn take_memory(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
         let bytes = u32::try_from(bytes).or(Err(NodeError::Overloaded))?;
         self.0.calls.current().try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
-    /// Reserves memory for a stream that tonic serves, if there is enough.
+    /// Tries to reserve memory for a stream served by tonic.
     pub(crate) fn take_stream_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
         let bytes = u32::try_from(bytes).map_err(|_too_large| no_memory_for_stream())?;
         if self.node().free_memory() == 0 {
@@ -209,12 +211,12 @@ impl Backend {
         memory.try_acquire_many_owned(bytes).map_err(|_full| no_memory_for_stream())
     }
 
-    /// The memory for the responses that are too large for the limit of a connection.
+    /// The memory budget for responses that exceed the per-connection limit.
     pub(crate) fn large_responses(&self) -> &ResponseBudget {
         &self.0.large_responses
     }
 
-    /// The complete header of a response. Clients take an id or a term of 0 for a missing one.
+    /// Builds a complete response header. Clients treat an ID or term of 0 as unset.
     pub(crate) fn header(&self, revision: i64) -> ResponseHeader {
         ResponseHeader {
             cluster_id: self.node().cluster_id().max(1),
@@ -224,12 +226,12 @@ impl Backend {
         }
     }
 
-    /// Completes a header from the store, and keeps its revision.
+    /// Fills in a header returned by the store, keeping its revision.
     pub(crate) fn fill(&self, header: &mut Option<ResponseHeader>) {
         *header = Some(self.header(header.as_ref().map_or(0, |header| header.revision)));
     }
 
-    /// Begins a call that tonic serves. A call with `hasleader` waits for the end of a short election.
+    /// Admits a call served by tonic. A call with `hasleader` waits out a short election.
     pub(crate) fn admit<T>(
         &self,
         request: &tonic::Request<T>,
@@ -243,14 +245,15 @@ impl Backend {
         }
     }
 
-    /// Waits until a call with these headers must end, because it has `hasleader` and the node has no leader.
+    /// Resolves when a call with these headers must fail because it has `hasleader` and the node
+    /// has no leader.
     pub fn lacks_leader(&self, headers: &HeaderMap) -> impl Future<Output = NodeError> + use<> {
         let backend = self.clone();
         let is_required = requires_leader(headers);
         async move { if is_required { backend.leader_lost().await } else { pending().await } }
     }
 
-    /// Fails if the node has no leader, and gets none soon.
+    /// Fails if there is no leader and none is elected soon.
     pub(crate) async fn require_leader(&self, deadline: Instant) -> Result<(), NodeError> {
         let Err(since) = self.view().leader else { return Ok(()) };
         let mut view = self.node().view().clone();
@@ -262,8 +265,8 @@ impl Backend {
         }
     }
 
-    /// Waits until a stream or a waiting call of this caller must end, and returns its error. `suffice` says whether
-    /// rights allow all that the call uses.
+    /// Waits until this caller's stream or blocking call must be aborted, and returns the error.
+    /// `is_allowed` tests whether the permissions cover everything the call uses.
     pub(crate) fn interrupted<F: Fn(&Rights) -> bool>(
         &self,
         caller: &Caller,
@@ -272,7 +275,8 @@ impl Backend {
         self.interrupted_with(caller, StreamRights::new(self, &caller.client), suffice)
     }
 
-    /// Like [`Backend::interrupted`], for a stream that also checks its requests against these rights.
+    /// Like [`Backend::interrupted`], for a stream that also checks its requests against these
+    /// permissions.
     pub(crate) fn interrupted_with<F: Fn(&Rights) -> bool>(
         &self,
         caller: &Caller,
@@ -292,8 +296,8 @@ impl Backend {
         }
     }
 
-    /// Checks a request, and appends it to the log. The store checks the rights. The header of the response has
-    /// only the revision of this write.
+    /// Validates a request and appends it to the log. The store checks permissions. The response
+    /// header contains only the revision of this write.
     pub(crate) async fn write(
         &self,
         identity: &Identity,
@@ -328,7 +332,7 @@ impl Backend {
         Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
     }
 
-    /// Runs a short function on the store for a client. Fails under version 1 of the rules.
+    /// Runs a short function on the store for a client. Fails at state machine version 1.
     pub(crate) async fn inspect<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -339,12 +343,11 @@ impl Backend {
         self.run(freshness, deadline, function).await
     }
 
-    /// Runs a read of any length, in up to three attempts. The next attempt follows if the read
-    /// fails with [`StoreError::ReadsTooMuch`]:
+    /// Runs a read of any size in up to three attempts, escalating on [`StoreError::ReadsTooMuch`]:
     ///
     /// 1. with a short budget, on the node's own store;
-    /// 2. with a medium budget, on a thread for medium reads;
-    /// 3. with the budget of the largest response, on the thread for long reads.
+    /// 2. with a medium budget, on a medium-read thread;
+    /// 3. with the maximum response size as its budget, on the long-read thread.
     pub(crate) async fn read<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -360,7 +363,7 @@ impl Backend {
             Err(read) => read,
         };
 
-        // A medium read leaves most of the free memory to the responses of other threads.
+        // A medium read leaves most of the free memory for responses on other threads.
         let max = self.settings().response_bytes_max.get() as u64;
         let bytes_max = MEDIUM.bytes.min(max);
         let medium = |free: u64| ReadBudget::new(MEDIUM.steps, bytes_max.min(free / 16));
@@ -380,8 +383,8 @@ impl Backend {
         }
     }
 
-    /// Runs a read on a clone of the store. `budget` gets the size of the largest response that
-    /// fits into the free memory. Returns `read` for the next attempt, the budget, and the result.
+    /// Runs a read on a clone of the store. `budget` receives the largest response size that fits
+    /// in free memory. Returns `read` for the next attempt, the budget, and the result.
     async fn read_on<R: Send + 'static, F>(
         &self,
         worker: &Worker,
@@ -393,9 +396,9 @@ impl Backend {
         F: Fn(&Store, ReadBudget) -> Result<R, StoreError> + Send + 'static,
     {
         let permit = worker.permit(deadline).await?;
-        // This state is at least as new as the state that the short read saw.
+        // This state is at least as recent as the one the short read saw.
         let store = self.run(Freshness::Applied, deadline, Store::clone).await?;
-        // A response exists twice while it is encoded.
+        // A response takes twice its size while it is being encoded.
         let budget = budget(self.node().free_memory() / 2);
         let job = move || {
             let result = read(&store, budget);
@@ -404,7 +407,7 @@ impl Backend {
         worker.run(permit, job).await
     }
 
-    /// Like [`Backend::inspect`], under any version of the rules.
+    /// Like [`Backend::inspect`], at any state machine version.
     pub(crate) async fn run<R: Send + 'static>(
         &self,
         freshness: Freshness,
@@ -417,25 +420,25 @@ impl Backend {
         result.await.or(Err(NodeError::Stopped))
     }
 
-    /// Waits until the node knows the cluster's random id, which a new cluster gets together with
-    /// its rules.
+    /// Waits for the random cluster ID, which a new cluster sets together with its state machine
+    /// version.
     pub(crate) async fn await_cluster_id(&self, deadline: Instant) -> Result<(), NodeError> {
         let is_known = self.node().cluster_id() != 0;
         if is_known { Ok(()) } else { self.require_upgrade(deadline).await }
     }
 
-    /// Waits until the store follows version 2 of the rules.
+    /// Waits until the store has reached state machine version 2.
     pub(crate) async fn require_upgrade(&self, deadline: Instant) -> Result<(), NodeError> {
         if !self.0.is_upgraded.load(Ordering::Relaxed) {
-            // The box keeps the futures of all later calls small.
+            // Boxing keeps the futures of all later calls small.
             Box::pin(self.await_upgrade(deadline)).await?;
             self.0.is_upgraded.store(true, Ordering::Relaxed);
         }
         Ok(())
     }
 
-    /// Waits for the first leader of a new cluster to set the rules. Fails if an older cluster
-    /// follows version 1, because that cluster does not upgrade by itself.
+    /// Waits for a new cluster's first leader to set the state machine version. Fails on an older
+    /// cluster at version 1, which does not upgrade automatically.
     async fn await_upgrade(&self, deadline: Instant) -> Result<(), NodeError> {
         let is_upgraded = |store: &Store| store.check_upgraded().is_ok();
         if self.run(Freshness::Applied, deadline, is_upgraded).await? {
@@ -447,7 +450,7 @@ impl Backend {
                 return Ok(());
             }
             if !self.node().is_founding() {
-                // The node may have applied the upgrade just now.
+                // The node may have just applied the upgrade.
                 let is_upgraded = self.run(Freshness::Applied, deadline, is_upgraded).await?;
                 return if is_upgraded { Ok(()) } else { Err(NodeError::NotUpgraded) };
             }

@@ -1,4 +1,4 @@
-//! What the services know about a call besides its message.
+//! Per-call context: client identity, deadline and metadata.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -11,40 +11,41 @@ use tonic::codegen::http::HeaderMap;
 
 use crate::TokenHash;
 
-/// How long a node tries a request that has no timeout. The limit outlasts a disk stall and the
-/// following election. Without a limit, the client of a partitioned member would never try another
-/// member. etcd waits 5 s plus two election timeouts.
+/// The default request timeout. It is long enough for a disk stall and the subsequent election.
+/// Without it, the client of a partitioned member would never try another member. etcd waits 5 s
+/// plus two election timeouts.
 pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
 
-/// A longer timeout of a request is cut to this time.
+/// The cap on request timeouts.
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
-/// A node gives up a request shortly before its timeout, so that the client still learns the
+/// A node abandons a request shortly before its deadline, so that the client still receives the
 /// reason. The margin is a tenth of the timeout, up to this maximum.
 const MARGIN_MAX: Duration = Duration::from_millis(100);
 
-/// The client of a call. The node adds it to the extensions of the call.
+/// The client making a call. The node adds it to the request extensions.
 #[derive(Clone, Debug)]
 pub struct Client {
-    /// Who the client is.
+    /// The client's identity.
     pub identity: Identity,
-    /// Who the client is while authentication is disabled.
+    /// The client's identity while authentication is disabled.
     pub identity_without_users: Identity,
-    /// The token that has identified the client.
+    /// The token that authenticated the client.
     pub token: Option<TokenHash>,
-    /// The other end of the connection, if it uses TCP.
+    /// The remote address, for a TCP connection.
     pub address: Option<SocketAddr>,
-    /// Ends streams and waiting calls when the node stops, and when certificates or the cluster file change.
+    /// Cancels streams and blocking calls on shutdown, and when certificates or the cluster file
+    /// change.
     pub stop: CancellationToken,
 }
 
-/// The properties of a call.
+/// The context of a call.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
     pub(crate) client: Client,
-    /// When the node gives up a unary call. The requests of a stream need deadlines of their own.
+    /// The deadline of a unary call. Requests on a stream need separate deadlines.
     pub(crate) deadline: Instant,
-    /// Whether the call has the metadata `hasleader`.
+    /// Whether the call carries `hasleader` metadata.
     pub(crate) requires_leader: bool,
 }
 
@@ -54,7 +55,7 @@ impl Client {
         if auth.is_enabled() { &self.identity } else { &self.identity_without_users }
     }
 
-    /// A client without a token, which is the same with and without authentication.
+    /// A client without a token. Its identity is the same whether or not authentication is enabled.
     pub(crate) fn new(identity: Identity, stop: CancellationToken) -> Self {
         Self {
             identity_without_users: identity.clone(),
@@ -67,7 +68,7 @@ impl Client {
 }
 
 impl Caller {
-    /// The caller of a call that tonic serves. An unknown client has no rights.
+    /// Extracts the caller from a tonic request. An unknown client has no permissions.
     pub(crate) fn of<T>(request: &tonic::Request<T>) -> Self {
         let unknown = || Client::new(Identity::Invalid, CancellationToken::new());
         Self {
@@ -78,14 +79,14 @@ impl Caller {
     }
 }
 
-/// The time at which a node gives up a call that tonic serves.
+/// The server-side deadline of a tonic request.
 pub fn until_of<T>(request: &tonic::Request<T>) -> Instant {
     let received = request.extensions().get::<Received>();
     let received = received.map_or_else(Instant::now, |received| received.0.into());
     received + time_limit(request.metadata().as_ref())
 }
 
-/// How long a node tries a call with these headers.
+/// The server-side timeout of a call with these headers.
 pub fn time_limit(headers: &HeaderMap) -> Duration {
     let Some(timeout) = timeout_of(headers) else { return TIME_LIMIT };
     let timeout = timeout.min(TIMEOUT_MAX);

@@ -1,4 +1,4 @@
-//! Lets the leader compact the history by its age or by the number of its revisions.
+//! Auto-compaction: the leader compacts the MVCC history by age or by revision count.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -11,18 +11,18 @@ use tokio::time::{Instant, sleep};
 
 use crate::{Backend, NodeError};
 
-/// The time between two compactions by the number of revisions, as in etcd.
+/// The compaction interval in revision mode, as in etcd.
 const REVISIONS_INTERVAL: Duration = Duration::from_mins(5);
 
-/// The number of compactions by age in each retention period, as far as `INTERVAL_MIN` allows.
+/// Compactions per retention period in periodic mode, subject to `INTERVAL_MIN`.
 const STEPS_IN_PERIOD: u32 = 10;
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
 
-/// Chooses the revisions of the compactions.
+/// Chooses the revision for each compaction.
 #[derive(Debug)]
 struct Schedule {
     retention: Retention,
-    /// The revisions that the node has seen during the last period, oldest first.
+    /// The revisions sampled during the last period, oldest first.
     seen: VecDeque<(Instant, i64)>,
 }
 
@@ -34,8 +34,8 @@ impl Schedule {
         }
     }
 
-    /// Notes that the store had this revision before `now`. Returns the oldest revision to keep, or
-    /// 0 to keep all.
+    /// Records that the store had reached this revision by `now`. Returns the oldest revision to
+    /// keep, or 0 to keep all.
     fn oldest_kept(&mut self, now: Instant, revision: i64) -> i64 {
         match self.retention {
             Retention::Revisions(count) => revision.saturating_sub_unsigned(count).max(0),
@@ -49,8 +49,8 @@ impl Schedule {
     }
 }
 
-/// Runs until the node stops. Followers also note the revisions, so that a new leader can compact
-/// without delay.
+/// Runs until shutdown. Followers also sample revisions, so that a new leader can compact
+/// immediately.
 pub(crate) async fn run(backend: Backend, retention: Retention) {
     let mut schedule = Schedule { retention, seen: VecDeque::new() };
     loop {
@@ -59,7 +59,7 @@ pub(crate) async fn run(backend: Backend, retention: Retention) {
             Ok((Ok(()), revision, compacted)) => {
                 let oldest = schedule.oldest_kept(Instant::now(), revision);
                 let leads = backend.view().leader == Ok(backend.settings().member_id);
-                // No history lies before revision 1.
+                // There is no history before revision 1.
                 if leads && compacted.max(1) < oldest {
                     compact(&backend, oldest).await;
                 }
@@ -100,7 +100,8 @@ mod tests {
     #[tokio::test]
     async fn leader_compacts_revisions_when_they_are_old() {
         let period = Duration::from_millis(200);
-        let fixture = Fixture::with(|it| it.auto_compaction = Some(Retention::Age(period)));
+        let fixture =
+            Fixture::with(|settings| settings.auto_compaction = Some(Retention::Age(period)));
         let start = Instant::now();
         let mut applied = fixture.backend.node().applied();
         let revision = fixture.node.put("key", "value");

@@ -1,4 +1,4 @@
-//! The service `Election`. The leader of an election is the holder of the lock with the same name.
+//! etcd's `Election` service. An election's leader is whoever holds the lock of the same name.
 
 use bytes::Bytes;
 use prost::Message as _;
@@ -47,7 +47,7 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let ProclaimRequest { leader, value } = request.into_inner();
         let (claim, lease) = claim_of(leader)?;
-        // The comparison with revision 0 would hold for a missing key.
+        // A comparison with revision 0 would succeed for a missing key.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
         let response =
             write_txn(&self.backend, &caller.client.identity, txn, caller.deadline).await?;
@@ -99,15 +99,15 @@ impl Election for LockService {
     }
 }
 
-/// Sends the leaders of an election and their values, in order. As in etcd, it may leave out a leader
-/// that has already resigned.
+/// Streams an election's leaders and their values, in order. As in etcd, it may skip a leader that
+/// has already resigned.
 struct Observer {
     backend: Backend,
     watches: Watches,
     holder: HolderQuery,
     responses: ResponseSender<LeaderResponse>,
-    /// Reserves twice the largest response so far: one response can wait in the queue, and tonic
-    /// keeps the buffer in which it encodes responses.
+    /// Reserves twice the largest response so far: one response can be queued, and tonic retains
+    /// its encoding buffer.
     memory: OwnedSemaphorePermit,
     /// The key and the mod revision of the last response.
     last: Option<(Bytes, i64)>,
@@ -139,8 +139,8 @@ impl Observer {
         }
     }
 
-    /// Sends the values of the first key that has an event, until that key is deleted or the history is
-    /// compacted. In an election without candidates, this key is the next leader.
+    /// Sends the values of the first key that has an event, until that key is deleted or the
+    /// history is compacted. In an election without candidates, this key is the next leader.
     async fn follow(&mut self, request: WatchCreateRequest) -> Result<(), Status> {
         let mut subscription = self.watches.subscribe(request)?;
         let mut leader = None;
@@ -165,7 +165,8 @@ impl Observer {
     }
 
     async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), Status> {
-        // The client may have lost its rights before this event, although the stream is still open.
+        // The client may have lost its permissions before this event, even though the stream is
+        // still open.
         let rights = self.backend.auth().rights(&self.holder.identity);
         rights.and_then(|rights| self.holder.check(&rights)).or(Err(NodeError::RightsLost))?;
         let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
@@ -182,7 +183,7 @@ impl Observer {
     }
 }
 
-/// A client's read of the leader of an election.
+/// A client's query for an election's leader.
 #[derive(Clone)]
 struct HolderQuery {
     identity: Identity,
@@ -195,15 +196,15 @@ impl HolderQuery {
             return Err(StoreError::KeyTooLong.into());
         }
         let holder = Self { identity: caller.client.identity.clone(), range: locks::holder(name) };
-        // Rights from the cluster file can be checked without the store, so the call fails before
-        // its stream opens.
+        // Permissions from the cluster file can be checked without the store, so the call fails
+        // before its stream opens.
         if let Identity::Listed(rights) = &caller.client.identity {
             holder.check(rights)?;
         }
         Ok(holder)
     }
 
-    /// The client needs the right to read all keys of the election.
+    /// Requires read permission on all of the election's keys.
     fn check(&self, rights: &Rights) -> Result<(), StoreError> {
         rights.check(KeyRange::new(&self.range.key, &self.range.range_end), KeyUse::Read)
     }

@@ -1,4 +1,5 @@
-//! The codes and texts of etcd's errors. Clients compare the texts, so they belong to the protocol.
+//! etcd's error codes and messages. Clients match on the messages, so they are part of the
+//! protocol.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -12,9 +13,9 @@ use crate::NodeError;
 /// Why a call failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CallError {
-    /// The store refused the request, and is unchanged.
+    /// The store rejected the request and is unchanged.
     Store(StoreError),
-    /// The store refused a change of the users or roles.
+    /// The store rejected a user or role change.
     Auth(AuthError),
     /// The node did not serve the request.
     Node(NodeError),
@@ -59,19 +60,21 @@ impl From<NodeError> for Status {
             NodeError::Overloaded => known(Code::ResourceExhausted, "too many requests"),
             NodeError::ShortOfMemory => known(
                 Code::ResourceExhausted,
-                "the member is short of memory: read fewer keys at a time, or try again later",
+                "the member is low on memory: read fewer keys at a time, or try again later",
             ),
             NodeError::NoSpace => known(Code::ResourceExhausted, "mvcc: database space exceeded"),
             NodeError::TooLarge => known(Code::InvalidArgument, "request is too large"),
             NodeError::NotUpgraded => status_of(StoreError::NotUpgraded),
             NodeError::Stopped => known(Code::Unavailable, "server stopped"),
-            // After this code, clients open their stream again.
-            NodeError::RightsLost => known(Code::Unavailable, "the client has lost rights"),
+            // Clients reopen their stream on this code.
+            NodeError::RightsLost => {
+                known(Code::Unavailable, "the client's permissions were revoked")
+            }
         }
     }
 }
 
-/// The status for an error of the store. An error that etcd does not have keeps the store's text.
+/// Converts a store error to a status. An error with no etcd equivalent keeps the store's message.
 pub fn status_of(error: StoreError) -> Status {
     let invalid = |text| known(Code::InvalidArgument, text);
     match error {
@@ -134,17 +137,18 @@ pub fn denials() -> u64 {
     DENIALS.load(Ordering::Relaxed)
 }
 
-/// Counts a denial. The functions of this module that create a status count by themselves.
+/// Counts a denial. The status constructors in this module already call it.
 pub fn count_denial() {
     DENIALS.fetch_add(1, Ordering::Relaxed);
 }
 
-/// The refusal or the end of a stream for lack of memory. After this code, clients open the stream again.
+/// The status that rejects or closes a stream when memory is low. Clients reopen the stream on this
+/// code.
 pub(crate) fn no_memory_for_stream() -> Status {
-    known(Code::Unavailable, "the member has no memory for this stream: try again later")
+    known(Code::Unavailable, "not enough memory for this stream: try again later")
 }
 
-/// A status with the prefix of etcd's errors.
+/// A status with etcd's error prefix.
 pub(crate) fn known(code: Code, text: impl std::fmt::Display) -> Status {
     Status::new(code, format!("etcdserver: {text}"))
 }

@@ -1,7 +1,8 @@
 //! etcd's flags, its `ETCD_` variables and its configuration file.
 //!
-//! The member converts these settings to a cluster file in the data directory. So all settings are
-//! validated in one place, and all programs that read a cluster file work with such a member.
+//! The member converts these settings to a cluster file in the data directory. This way, all
+//! settings are validated in one place, and every tool that reads a cluster file works with such a
+//! member.
 
 mod auth;
 mod cluster_file;
@@ -34,37 +35,38 @@ pub type Environment = BTreeMap<OsString, OsString>;
 
 const LOG_LEVELS: [&str; 7] = ["info", "debug", "warn", "error", "dpanic", "panic", "fatal"];
 
-/// What the command line asks for.
+/// The action requested on the command line.
 #[derive(Debug)]
 pub enum Invocation {
-    /// The program prints this text and exits.
+    /// Print this text and exit.
     Print(String),
-    /// The program runs a member.
+    /// Run a member.
     Start(Flags),
 }
 
 /// The settings of a member.
 #[derive(Debug, Default)]
 pub struct Flags {
-    /// The values of the flags that take effect, by their names without dashes. A switch that is off is absent.
+    /// The effective flag values, by name without the leading dashes. A disabled switch is absent.
     values: BTreeMap<String, String>,
-    /// The flags and variables without effect.
+    /// Ignored flags and variables.
     ignored: Vec<String>,
-    /// A sentence for each setting that has no effect, although the operator may rely on it.
+    /// A warning for each ignored setting that the operator may be relying on.
     warnings: Vec<String>,
     /// Whether `etcdutl snapshot restore` has written the data directory.
     is_restored: bool,
 }
 
-/// Whether the process should read etcd's flags. `arguments` begins with the name of the program.
-/// `ETCD_` variables alone select this mode only if the process could not start otherwise, because
-/// Kubernetes sets variables such as `ETCD_PORT` by itself.
+/// Whether the process should parse etcd's flags.
+///
+/// `arguments` starts with the binary name. `ETCD_` variables alone select this mode only if the
+/// process could not start otherwise, because Kubernetes injects variables such as `ETCD_PORT`.
 pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
     let Some((program, arguments)) = arguments.split_first() else { return false };
     if Path::new(program).file_name().is_some_and(|name| name == "etcd") {
         return true;
     }
-    // For each word, the name of its flag, or `None` if the word is not a flag.
+    // Each argument's flag name, or `None` if it is not a flag.
     let names: Vec<_> =
         arguments.iter().map(|word| sources::split(word.to_str()?).map(|(name, _)| name)).collect();
     match names.first() {
@@ -72,7 +74,7 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
             environment.get(&OsString::from("RAFT_ID")).is_none_or(|id| id.is_empty())
                 && sources::variables(environment).any(|(_, name, _)| table::find(&name).is_some())
         }
-        // The first word is a command of raft-server.
+        // The first argument is a raft-server subcommand.
         Some(None) => false,
         Some(Some(_)) => {
             let mut names = names.iter().flatten();
@@ -86,7 +88,7 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
     }
 }
 
-/// The names of the `ETCD_` variables that ask for TLS.
+/// The names of the `ETCD_` variables that configure TLS.
 pub fn tls_variables(environment: &Environment) -> Vec<&str> {
     let for_tls = sources::variables(environment).filter(|(_, name, value)| {
         table::is_for_tls(table::canonical(name)) && !table::is_off(name, &value.to_string_lossy())
@@ -94,7 +96,7 @@ pub fn tls_variables(environment: &Environment) -> Vec<&str> {
     for_tls.map(|(variable, ..)| variable).collect()
 }
 
-/// Reads the arguments after the name of the program, the variables and the configuration file.
+/// Parses the arguments after the binary name, the environment and the configuration file.
 pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invocation, Failure> {
     let from_command_line = sources::command_line(arguments)?;
     let is_given = |name: &str| from_command_line.contains_key(name);
@@ -111,11 +113,11 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     let mut flags = Flags::default();
     let mut given = sources::environment(environment, &mut flags.ignored)?;
     for (name, flag) in from_command_line {
-        let is_contradicted = |it: &&sources::Setting| it.value != flag.value;
+        let is_contradicted = |variable: &&sources::Setting| variable.value != flag.value;
         if let Some(variable) = given.get(&name).filter(is_contradicted)
             && table::may_protect(&name)
         {
-            let error = format!("{} contradicts {}", flag.shown, variable.shown);
+            let error = format!("{} conflicts with {}", flag.shown, variable.shown);
             return Err(Failure::usage(error).hint("remove the flag or the variable"));
         }
         given.insert(name, flag);
@@ -123,10 +125,10 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
 
     let mut refusals = flags.add(given);
     if let Some(path) = flags.values.remove("config-file") {
-        // Like etcd, the program then reads only the file.
+        // As in etcd, the file overrides all other sources.
         for (name, value) in std::mem::take(&mut flags.values) {
             if table::is_for_tls(&name) || urls::items(&value).any(urls::is_secure) {
-                flags.warn(&format!("--{name}"), "--config-file replaces all flags and variables");
+                flags.warn(&format!("--{name}"), "--config-file overrides all flags and variables");
             } else {
                 flags.ignored.push(format!("--{name} (because of --config-file)"));
             }
@@ -144,7 +146,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     }
 }
 
-/// Joins all refusals into one error, so that the operator can correct all settings at once.
+/// Combines all errors into one, so that the operator can fix all settings in one pass.
 fn joined(mut refusals: Vec<Failure>) -> Option<Failure> {
     if refusals.len() < 2 {
         return refusals.pop();
@@ -154,14 +156,14 @@ fn joined(mut refusals: Vec<Failure>) -> Option<Failure> {
         None => format!("\n  {error}"),
     });
     Some(Failure::usage(format!(
-        "{} settings stop the start:{}",
+        "{} settings prevent startup:{}",
         refusals.len(),
         lines.collect::<String>()
     )))
 }
 
 impl Flags {
-    /// The directory of the node's log and snapshots.
+    /// The directory that holds the node's WAL and snapshots.
     pub fn node_dir(&self) -> PathBuf {
         self.data_dir().join(data_dir::NODE_DIR)
     }
@@ -171,7 +173,7 @@ impl Flags {
         self.value("log-level").and_then(|_| self.choice("log-level", &LOG_LEVELS).ok())
     }
 
-    /// Whether the log has the format JSON.
+    /// Whether the log format is JSON.
     pub fn logs_json(&self) -> bool {
         self.value("log-format").is_some_and(|format| format.eq_ignore_ascii_case("json"))
     }
@@ -181,7 +183,7 @@ impl Flags {
         &self.ignored
     }
 
-    /// The sentences that the log should show as warnings.
+    /// The warnings to log.
     pub fn warnings(&self) -> &[String] {
         &self.warnings
     }
@@ -190,7 +192,7 @@ impl Flags {
         self.warnings.push(format!("{shown} has no effect: {why}"));
     }
 
-    /// Takes the settings of a source, and returns the refusals.
+    /// Adds the settings from one source, and returns any errors.
     fn add(&mut self, given: sources::SettingsByName) -> Vec<Failure> {
         let mut refusals = Vec::new();
         for (name, sources::Setting { shown, value }) in given {
@@ -242,7 +244,7 @@ impl Flags {
         self.value("data-dir").map_or_else(|| format!("{}.etcd", self.name()).into(), PathBuf::from)
     }
 
-    /// Returns the value of a flag that has one of these values. The first one is the default.
+    /// Returns a flag's value, which must be one of `values`. The first is the default.
     fn choice(&self, name: &str, values: &[&'static str]) -> Result<&'static str, Failure> {
         let value = self.value(name).unwrap_or(values[0]);
         let known = values.iter().copied().find(|known| known.eq_ignore_ascii_case(value));

@@ -1,5 +1,5 @@
-//! etcd's JSON gateway. It converts a request to a gRPC call, which passes the same checks and the same services
-//! as a call from the network.
+//! etcd's JSON gateway (gRPC transcoding). Each request becomes a gRPC call, which goes through the
+//! same checks and services as a call from the network.
 
 mod lines;
 mod messages;
@@ -40,31 +40,32 @@ use crate::schema::{MessageType, MethodType, SCHEMA};
 use crate::services::MESSAGE_SLACK;
 use crate::{Backend, Client, NodeError};
 
-/// A conversion of more bytes runs on another thread, because it would delay heartbeats.
+/// Larger conversions are offloaded to another thread, because they would delay heartbeats.
 const SHORT_BYTES: usize = 4 << 10;
 
-/// A large response is converted in parts of this size.
+/// The chunk size for converting large responses.
 const PART_BYTES: usize = 128 << 10;
 
-/// The maximum size of the body that contains all requests of a stream.
+/// The maximum body size for all requests of a stream combined.
 const STREAM_BODY_MAX: usize = 256 << 10;
 
-/// The maximum time for receiving the body of a request, whatever its timeout.
+/// The maximum time to receive a request body, regardless of the request's timeout.
 const BODY_TIME_MAX: Duration = Duration::from_mins(1);
 
-/// Lets one long conversion run at a time.
+/// Limits long conversions to one at a time.
 static CONVERTING: Semaphore = Semaphore::const_new(1);
 
 impl Backend {
-    /// Whether [`Backend::serve_json`] answers this request. It refuses all requests of web pages, which could
-    /// otherwise write to the store through the browser of a person who can reach the port.
+    /// Whether [`Backend::serve_json`] handles this request. It rejects all requests from web
+    /// pages, which could otherwise write to the store through the browser of anyone who can reach
+    /// the port (CSRF).
     pub fn serves_json(head: &Parts) -> bool {
         head.headers.contains_key(ORIGIN)
             || head.uri.path() == "/version"
             || gateway_path(head).is_some()
     }
 
-    /// Answers a request of the client whose gRPC calls `handler` serves.
+    /// Serves a JSON request. `handler` is the client's gRPC handler.
     pub async fn serve_json(
         &self,
         handler: &(impl Handler + Sync),
@@ -93,13 +94,13 @@ impl Backend {
         let deadline = timeout.and_then(|timeout| received.checked_add(timeout));
         let serving = async {
             let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
-            // Base64 takes a third more, and the names of the fields take the rest.
+            // Base64 adds a third, and the rest allows for field names.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
             let json = body.read(body_max, body_deadline).await?;
             let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
             let body = body.map_err(|status| without_password(method, status))?;
             if body.len() > PREFIX_BYTES + message_max {
-                let why = format!("the request has more than {message_max} bytes");
+                let why = format!("the request exceeds {message_max} bytes");
                 return Err(Status::resource_exhausted(why));
             }
             self.call(method, call.map(|()| body), routes, budget, deadline).await
@@ -113,7 +114,7 @@ impl Backend {
         }
     }
 
-    /// Makes the gRPC call, and returns the body of the answer as soon as there is a first message.
+    /// Makes the gRPC call, and returns the response body as soon as the first message arrives.
     async fn call(
         &self,
         method: &'static MethodType,
@@ -141,7 +142,8 @@ impl Backend {
             let is_inside_line = lines.is_inside_line();
             match with_deadline(deadline, lines.next_chunk()).await {
                 Ok(chunk) => Some((Ok(chunk?), Some(lines))),
-                // Abort the body, so that the client does not take a partial line for a whole one.
+                // Abort the body, so that the client does not mistake a partial line for a complete
+                // one.
                 Err(status) if is_inside_line => Some((Err(status), None)),
                 Err(status) => Some((Ok(error_line(&status).into()), None)),
             }
@@ -154,13 +156,13 @@ fn gateway_path(head: &Parts) -> Option<&str> {
     ["/v3/", "/v3beta/"].iter().find_map(|prefix| head.uri.path().strip_prefix(prefix))
 }
 
-/// Lets the node check whether the client may call a gRPC method, and describe the call.
+/// Authorizes the gRPC method through `handler`, which also populates the request extensions.
 async fn admit(
     handler: &(impl Handler + Sync),
     head: &Parts,
 ) -> Result<(&'static MethodType, Request<()>), Status> {
     if head.headers.contains_key(ORIGIN) {
-        return Err(Status::permission_denied("the node refuses requests with the header Origin"));
+        return Err(Status::permission_denied("requests with an Origin header are not allowed"));
     }
     let unknown = || Status::not_found("Not Found");
     let path = gateway_path(head).and_then(paths::grpc_path).ok_or_else(unknown)?;
@@ -171,9 +173,10 @@ async fn admit(
     let own = handler.admit(path, &metadata).handler().await?;
     let handler = own.as_ref().unwrap_or(handler);
     handler.permit(path)?;
-    // The services check the keys of their calls. A further check must not be skipped by accident.
+    // The services check key permissions themselves. Fail closed instead of silently skipping an
+    // additional check.
     if handler.message_check(path).is_some() {
-        return Err(Status::permission_denied("the client may call this method only with gRPC"));
+        return Err(Status::permission_denied("the client may only call this method over gRPC"));
     }
     let method = &SCHEMA.methods[SCHEMA.position(path).ok_or_else(unknown)?];
     let mut call = Request::new(());
@@ -184,12 +187,12 @@ async fn admit(
     Ok((method, call))
 }
 
-/// Replaces the parser's error for a request with a password, because the error can quote a value.
+/// Redacts the parse error for a request with a password, because the error can quote a value.
 fn without_password(method: &MethodType, status: Status) -> Status {
     if !method.request.fields().iter().any(|field| field.name == "password") {
         return status;
     }
-    Status::new(status.code(), "the request is not valid: it needs texts in `name` and `password`")
+    Status::new(status.code(), "invalid request: `name` and `password` must be strings")
 }
 
 /// The headers of the gRPC call.
@@ -222,7 +225,7 @@ async fn with_deadline<T>(
     timeout_at(deadline.into(), work).await.unwrap_or_else(|_elapsed| Err(late()))
 }
 
-/// Runs a conversion of this number of bytes.
+/// Runs a conversion, on another thread if `bytes` is large.
 async fn convert<R: Send + 'static>(
     bytes: usize,
     work: impl FnOnce() -> Result<R, Status> + Send + 'static,
@@ -284,7 +287,8 @@ fn respond(status: StatusCode, body: Body) -> Response<Body> {
     response
 }
 
-/// The response for a failed call. Depending on its version, etcd has the text in `error` or only in `message`.
+/// The response for a failed call. Depending on the version, etcd puts the text in `error` or only
+/// in `message`.
 pub fn json_error(status: &Status) -> Response<Body> {
     let code = status.code();
     let text = status.message();

@@ -1,4 +1,4 @@
-//! The service `KV`. Its calls are the most frequent, so raft-rpc serves them without tonic.
+//! etcd's `KV` service. This is the hot path, so raft-rpc serves it without tonic.
 
 #[cfg(test)]
 mod tests;
@@ -26,14 +26,14 @@ use crate::errors::CallError;
 use crate::services::MESSAGE_SLACK;
 use crate::{Backend, Freshness, NodeError};
 
-/// The memory that a call needs besides its message.
+/// The memory overhead of a call, excluding its message.
 pub(crate) const CALL_BYTES: usize = 4 << 10;
 
-/// The memory for a decoded comparison or operation, besides its keys and values.
+/// The memory overhead of a decoded comparison or operation, excluding keys and values.
 pub(crate) const OPERATION_BYTES: usize = 256;
 
-/// A response above this size uses the node's budget for large responses. In the budget of its
-/// connection, it would block the connection's other calls.
+/// Larger responses are charged to the node's large-response budget. In the connection's budget,
+/// they would block its other calls.
 const CONNECTION_RESPONSE_MAX: usize = 2 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -45,7 +45,7 @@ pub(crate) enum KvMethod {
     Compact,
 }
 
-/// A call of `KV` whose headers have arrived.
+/// A `KV` call whose headers have arrived.
 #[derive(Debug)]
 pub(crate) struct BegunCall {
     backend: Backend,
@@ -58,7 +58,7 @@ pub(crate) struct BegunCall {
     serializable_freshness: Freshness,
 }
 
-/// A call of `KV`, without its message.
+/// A `KV` call, without its message.
 #[derive(Debug)]
 struct KvCall {
     encoder: Encoder,
@@ -69,16 +69,16 @@ struct KvCall {
     serializable_freshness: Freshness,
 }
 
-/// Encodes responses within the limits for their memory.
+/// Encodes responses within their memory budgets.
 #[derive(Clone, Debug)]
 struct Encoder {
     backend: Backend,
     connection: ResponseBudget,
-    /// The memory for which the call has waited.
+    /// The memory that the call has already reserved.
     reserved: Option<Reservation>,
 }
 
-/// An encoded response, or the size of a response for which there is no memory now.
+/// An encoded response, or its size if there is currently not enough memory.
 type Encoded = Result<Bytes, usize>;
 
 impl KvMethod {
@@ -98,7 +98,7 @@ impl KvMethod {
 }
 
 impl Backend {
-    /// Returns the handler for a call with this path, if it is a call of `KV`.
+    /// Returns the handler for this path, if it is a `KV` method.
     pub fn kv_handler(
         &self,
         path: &str,
@@ -117,7 +117,7 @@ impl Backend {
         identity: &Identity,
     ) -> BegunCall {
         let began = Instant::now();
-        // The project's own clients use `serializable` for their stale reads, which need no leader.
+        // Native clients use `serializable` for stale reads, which do not require a leader.
         let serializable_freshness =
             if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
         BegunCall {
@@ -161,7 +161,7 @@ impl KvCall {
     async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Bytes, CallError> {
         let backend = &self.encoder.backend;
         let mut memory = backend.take_memory(CALL_BYTES + message.len())?;
-        // The boxes keep the future of a write small.
+        // Boxing keeps a write's future small.
         if self.requires_leader && backend.view().leader.is_err() {
             Box::pin(backend.require_leader(self.deadline)).await?;
         }
@@ -202,7 +202,7 @@ impl KvCall {
             if *rights != Rights::All {
                 keys_of_txn(&txn)
                     .into_iter()
-                    .try_for_each(|(range, it)| rights.check(range, it))?;
+                    .try_for_each(|(range, key_use)| rights.check(range, key_use))?;
             }
             let mut response = store.read_txn(&txn, budget)?;
             encoder.backend.fill(&mut response.header);
@@ -211,8 +211,8 @@ impl KvCall {
         self.read(is_serializable, read).await
     }
 
-    /// Runs a read that checks the rights in the state that it reads, and encodes its response. If there is no memory
-    /// for the response, the read waits for memory and runs again.
+    /// Runs a read, checking permissions against the same state, and encodes the response. If the
+    /// response does not fit, waits for memory and retries.
     async fn read<R>(&self, is_serializable: bool, read: R) -> Result<Bytes, CallError>
     where
         R: Fn(&Store, &Rights, ReadBudget, &Encoder) -> Result<Encoded, StoreError>
@@ -232,14 +232,15 @@ impl KvCall {
             };
             encoder = match self.encoder.backend.read(freshness, self.deadline, attempt).await? {
                 Ok(message) => return Ok(message),
-                // The response may grow until the next attempt.
+                // The response may grow before the next attempt.
                 Err(bytes) => self.reserve(bytes, bytes / 8).await?,
             };
         }
     }
 
-    /// Encodes the response to a write. A write cannot run again, so its result waits for memory. The fields
-    /// after the header stay as the store has encoded them, because decoding many keys would delay heartbeats.
+    /// Encodes a write's response. A write cannot be rerun, so its result waits for memory. The
+    /// fields after the header keep the store's encoding, because decoding many keys would delay
+    /// heartbeats.
     async fn encode_write_response(&self, result: Bytes) -> Result<Bytes, CallError> {
         const HEADER_TAG: u32 = 1;
         let (header, other_fields) =
@@ -250,7 +251,7 @@ impl KvCall {
             encoding::message::encode(HEADER_TAG, &header, out);
             out.extend_from_slice(&other_fields);
         };
-        // The write is done, so the only correct error is the one for an unknown outcome.
+        // The write has been applied, so the only correct error is an unknown outcome.
         if CONNECTION_RESPONSE_MAX < bytes
             && self.encoder.backend.node().free_memory() < bytes as u64
         {
@@ -261,10 +262,10 @@ impl KvCall {
         }
         let _memory = self.encoder.backend.take_memory(bytes).or(Err(NodeError::TimedOut))?;
         let encoder = Box::pin(self.reserve(bytes, 0)).await?;
-        Ok(encoder.encode(bytes, write).expect("the reservation has this size"))
+        Ok(encoder.encode(bytes, write).expect("the reservation is large enough"))
     }
 
-    /// Waits for the memory for a response of `bytes`, plus a margin of `more` bytes.
+    /// Waits to reserve `bytes` for a response, plus a margin of `more` bytes.
     async fn reserve(&self, bytes: usize, more: usize) -> Result<Encoder, NodeError> {
         let reserving = self.encoder.budget_for(bytes).take(bytes + more);
         let reserved = timeout_at(self.deadline, reserving).await.or(Err(NodeError::TimedOut))?;
@@ -273,7 +274,8 @@ impl KvCall {
 }
 
 impl Encoder {
-    /// Encodes a response of `bytes`, which `write` appends. Its memory stays reserved until it is sent.
+    /// Encodes a response of `bytes`, which `write` appends. Its memory stays reserved until it is
+    /// sent.
     fn encode(&self, bytes: usize, write: impl FnOnce(&mut BytesMut)) -> Encoded {
         let mut reserved = self.reserved.clone().filter(|reserved| reserved.fits(bytes));
         if reserved.is_none() && Reservation::is_needed(bytes) {
@@ -304,7 +306,7 @@ fn decode<M: Message + Default>(message: Bytes) -> Result<M, StoreError> {
 fn is_serializable(txn: &TxnRequest) -> bool {
     let mut ops = txn.success.iter().chain(&txn.failure).peekable();
     ops.peek().is_some()
-        && ops.all(|op| matches!(&op.request, Some(Op::RequestRange(it)) if it.serializable))
+        && ops.all(|op| matches!(&op.request, Some(Op::RequestRange(range)) if range.serializable))
 }
 
 fn operation_count(txn: &TxnRequest) -> usize {

@@ -1,32 +1,32 @@
-//! Questions that only the leader can answer: the time that a lease has left, and whether the quota
-//! is full.
+//! Queries that only the leader can serve: a lease's remaining TTL, and whether the quota is
+//! exceeded.
 
 use raft_kv::Store;
 use tokio::time::Instant;
 
 use crate::{Backend, Freshness, NodeError};
 
-/// A question for the leader.
+/// A query for the leader.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct LeaderQuery {
-    /// The lease whose time is wanted, or 0 to ask only about the quota.
+    /// The lease to look up, or 0 to query only the quota.
     #[prost(int64, tag = "1")]
     pub lease: i64,
 }
 
-/// The leader's answer.
+/// The leader's response.
 #[derive(Clone, Copy, PartialEq, Eq, prost::Message)]
 pub struct LeaderAnswer {
-    /// The whole seconds until the leader ends the lease, if the lease exists.
+    /// The lease's remaining TTL in whole seconds, if it exists.
     #[prost(int64, optional, tag = "1")]
     pub lease_seconds: Option<i64>,
-    /// Whether the leader's quota is full.
+    /// Whether the leader's quota is exceeded.
     #[prost(bool, tag = "2")]
     pub is_full: bool,
 }
 
 impl Backend {
-    /// Answers the question of another member. Fails unless this node leads.
+    /// Serves another member's query. Fails unless this node is the leader.
     pub async fn answer_as_leader(
         &self,
         query: LeaderQuery,
@@ -36,11 +36,11 @@ impl Backend {
         if !leads() {
             return Err(NodeError::NoLeader);
         }
-        let answer = self.answer(query, deadline).await?;
+        let answer = self.serve_query(query, deadline).await?;
         if leads() { Ok(answer) } else { Err(NodeError::NoLeader) }
     }
 
-    /// Gets the answer from the leader, which may be this node.
+    /// Queries the leader, which may be this node.
     pub(crate) async fn ask_leader(
         &self,
         query: LeaderQuery,
@@ -51,14 +51,14 @@ impl Backend {
             if let Some(answer) = self.node().ask_other_leader(query, deadline).await? {
                 return Ok(answer);
             }
-            let answer = self.answer(query, deadline).await?;
+            let answer = self.serve_query(query, deadline).await?;
             if self.view() == view {
                 return Ok(answer);
             }
         }
     }
 
-    async fn answer(
+    async fn serve_query(
         &self,
         query: LeaderQuery,
         deadline: Instant,

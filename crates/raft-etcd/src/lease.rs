@@ -1,4 +1,4 @@
-//! The service `Lease`. A renewal is a write, so every member serves every call.
+//! etcd's `Lease` service. Renewals are writes, so any member can serve any call.
 
 pub(crate) mod expiry;
 
@@ -26,21 +26,20 @@ use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
 use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, check_admin};
 
-/// The maximum number of renewals of one stream that are in progress or have an unsent response.
+/// The maximum number of renewals per stream that are in flight or have an unsent response.
 const STREAM_RENEWALS_MAX: usize = 128;
 
-/// The maximum number of renewals in progress on a node. Further renewals wait in the order of their
-/// arrival.
+/// The maximum number of in-flight renewals per node. Additional renewals wait in FIFO order.
 const RENEWALS_MAX: usize = 4096;
 
-/// The pauses before a write is repeated after an overload.
+/// The backoff range for retrying a write after an overload.
 const PAUSE_MIN: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_millis(50);
 
-/// An upper bound for the memory of a key or a lease in a list, besides the bytes of the key.
+/// An upper bound on the memory per listed key or lease, excluding the key's bytes.
 const ITEM_OVERHEAD: u64 = 48;
 
-/// The service.
+/// Implements the `Lease` service.
 #[derive(Clone, Debug)]
 pub(crate) struct LeaseService {
     backend: Backend,
@@ -52,15 +51,15 @@ impl LeaseService {
         Self { backend: backend.clone(), renewals: Arc::new(Semaphore::new(RENEWALS_MAX)) }
     }
 
-    /// Answers the requests of a stream in their order, until the client has closed its half.
+    /// Serves a stream's requests in order, until the client half-closes it.
     async fn keep_alive(
         self,
         client: Client,
         requests: Streaming<LeaseKeepAliveRequest>,
         responses: ResponseSender<LeaseKeepAliveResponse>,
     ) -> Result<(), Status> {
-        // A renewal first reserves a slot for its response, so a renewal in progress never waits
-        // for the client to read.
+        // Reserve the response slot first, so that an in-flight renewal never waits for the client
+        // to read.
         let with_slots = requests.then(|request| {
             self.backend.tokens().prolong(client.token.as_ref());
             let responses = responses.clone();
@@ -99,10 +98,10 @@ impl LeaseService {
                 Err(CallError::Store(StoreError::LeaseNotFound)) => {
                     let revision =
                         backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
-                    // A TTL of 0 tells the client that the lease has ended.
+                    // A TTL of 0 tells the client that the lease is gone.
                     LeaseKeepAliveResponse { header: Some(backend.header(revision)), id, ttl: 0 }
                 }
-                // Only a stream with `hasleader` ends with "no leader".
+                // Only a stream with `hasleader` fails with "no leader".
                 Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
                 Err(error) => return Err(error),
             };
@@ -111,11 +110,11 @@ impl LeaseService {
     }
 }
 
-/// The error for a response of the wrong kind, which leaves the outcome of the write unknown.
+/// The error for an unexpected response type, which leaves the write's outcome unknown.
 pub(crate) const UNEXPECTED: CallError = CallError::Node(NodeError::TimedOut);
 
-/// Repeats a write that is refused for overload. This is for writes whose failure harms a client that
-/// did not cause the load.
+/// Retries a write with exponential backoff while the node is overloaded. Used for writes whose
+/// failure would harm a client that did not cause the load.
 pub(crate) async fn retry_on_overload<T, F: Future<Output = Result<T, CallError>>>(
     deadline: Instant,
     mut write: impl FnMut() -> F,
@@ -131,7 +130,8 @@ pub(crate) async fn retry_on_overload<T, F: Future<Output = Result<T, CallError>
     }
 }
 
-/// Creates a lease. It gets a random id if `id` is 0, and lasts long enough to survive an election.
+/// Grants a lease. The ID is random if `id` is 0, and the TTL is at least long enough to survive an
+/// election.
 pub(crate) async fn grant(
     backend: &Backend,
     identity: &Identity,
@@ -190,7 +190,7 @@ impl Lease for LeaseService {
         let service = self.clone();
         let client = caller.client.clone();
         let produce = |responses| service.keep_alive(client, request.into_inner(), responses);
-        // The store checks the rights for the keys of each renewed lease.
+        // The store checks permissions on the keys of each renewed lease.
         Responses::spawn(&self.backend, &caller, |_| true, STREAM_RENEWALS_MAX, produce)
             .map(Response::new)
     }
@@ -213,7 +213,7 @@ impl Lease for LeaseService {
         let header = Some(self.backend.header(revision));
         // A TTL of -1 tells the client that the lease does not exist.
         let mut response = LeaseTimeToLiveResponse { header, id, ttl: -1, ..Default::default() };
-        // Ask the leader: this node's timer is too long if the node has started or caught up since
+        // Query the leader: this node overestimates the TTL if it has started or caught up since
         // the last renewal.
         if let Some(lease) = lease
             && let query = (LeaderQuery { lease: id })
@@ -244,8 +244,8 @@ impl Lease for LeaseService {
     }
 }
 
-/// The keys of a lease. A client in the cluster file gets those that it may read. As in etcd, a user needs the right
-/// for all of them.
+/// The keys attached to a lease. A client listed in the cluster file sees those that it may read.
+/// As in etcd, a user needs read permission on all of them.
 fn readable_keys(
     store: &Store,
     id: i64,
@@ -258,9 +258,9 @@ fn readable_keys(
     }
     store.lease_keys(id).try_for_each(|key| spend(&mut budget, 1, key.len()))?;
     let readable =
-        store.lease_keys(id).filter(|it| rights.allows(KeyRange::new(it, &[]), KeyUse::Read));
+        store.lease_keys(id).filter(|key| rights.allows(KeyRange::new(key, &[]), KeyUse::Read));
     let readable: Vec<&[u8]> = readable.collect();
-    // The allocator returns one large block to the system at once, unlike many small blocks.
+    // The allocator returns one large block to the OS immediately, unlike many small ones.
     let mut all = Bytes::from(readable.concat());
     Ok(readable.iter().map(|key| all.split_to(key.len())).collect())
 }

@@ -1,8 +1,8 @@
-//! etcd's v3 API on a node with the key-value store. All items of this crate are internal to the project.
+//! etcd's v3 API on top of the key-value store. This crate is internal to the project.
 //!
-//! The crate contains what exists only because etcd does it so. It knows no driver and no files of a
-//! node: the server implements [`Node`], and the tests use a node in memory. The store in `raft-kv`
-//! decides all answers.
+//! The crate holds everything that exists only for etcd compatibility. It is independent of the
+//! driver and a node's files: the server implements [`Node`], and the tests use an in-memory node.
+//! The store in `raft-kv` determines all responses.
 
 #![doc(hidden)]
 

@@ -1,4 +1,5 @@
-//! The service `Lock`, and the waiting that it shares with elections.
+//! etcd's `Lock` service (a lease-based distributed mutex), and the wait logic shared with
+//! elections.
 
 mod waiter;
 
@@ -29,28 +30,28 @@ use crate::lease::{UNEXPECTED, grant};
 use crate::watch::Watches;
 use crate::{Backend, Freshness, NodeError};
 
-/// The TTL of the lease that a call without a lease gets, as in etcd.
+/// The TTL of the implicit lease for a call that specifies none, as in etcd.
 const DEFAULT_TTL: i64 = 60;
 
-/// The share of each waiting call in the memory for streams, besides its value. It is more than the
-/// call and its two watchers need, so that waiting calls leave memory for the watches of clients.
+/// What each waiter is charged against the stream budget, excluding its value. This is more than
+/// the call and its two watchers need, so that waiters leave memory for client watches.
 const WAITER_BYTES: usize = 32 << 10;
 
-/// The pause before a waiting call repeats a read or a write.
+/// The delay before a waiter retries a read or write.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The timeout for a read or a write of a waiting call. It is longer than any outage that the call
-/// should outlast, because a write that has timed out can still create the key.
+/// The timeout for a waiter's reads and writes. It exceeds any outage that the call should survive,
+/// because a timed-out write can still create the key.
 const WAITER_TIMEOUT: Duration = Duration::from_hours(24);
 
-/// Implements the services `Lock` and `Election`.
+/// Implements the `Lock` and `Election` services.
 #[derive(Clone, Debug)]
 pub(crate) struct LockService {
     pub(crate) backend: Backend,
     pub(crate) watches: Watches,
     /// A task for each waiting call. It outlives a cancelled call, to remove the key.
     waiters: Arc<Mutex<JoinSet<()>>>,
-    /// The memory for these tasks.
+    /// The memory budget for these tasks.
     memory: Arc<LimitedSemaphore>,
 }
 
@@ -72,15 +73,16 @@ impl LockService {
         }
     }
 
-    /// Puts the client's key with this value, and waits until it holds the lock. The server drops the
-    /// future at the deadline of the call.
+    /// Puts the client's key with this value, and waits until it holds the lock. The server drops
+    /// the future at the call's deadline.
     pub(crate) async fn acquire(
         &self,
         caller: Caller,
         request: LockRequest,
         value: Bytes,
     ) -> Result<HeldLock, Status> {
-        // Cut a name that the store will refuse anyway, because no budget counts the copies below.
+        // Truncate a name that the store will reject anyway, because no budget covers the copies
+        // below.
         let name = &request.name[..request.name.len().min(KEY_BYTES_MAX)];
         let enqueuing = request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
         let suffice = |rights: &Rights| rights.allows_request(&enqueuing);
@@ -107,8 +109,9 @@ impl LockService {
             0 => self.new_lease(identity, &request.name).await?,
             lease => lease,
         };
-        // Wait for a leader here, where a cancelled call still ends at once. After its first write,
-        // the call's task must stay to remove the key, and such tasks would pile up in an outage.
+        // Wait for a leader here, where cancellation is still immediate. After its first write, the
+        // call's task must stay alive to remove the key, and such tasks would pile up during an
+        // outage.
         if self.backend.view().leader.is_err() {
             read_with_retries(&self.backend, |_, _| Ok(())).await?;
         }
@@ -122,7 +125,7 @@ impl LockService {
             value: Bytes::copy_from_slice(&shared_value),
             _memory: memory,
         };
-        // The call must not keep the memory of the whole request.
+        // Do not keep the whole request buffer alive while waiting.
         drop((request, shared_value));
         let (reply, result) = oneshot::channel();
         {
@@ -135,9 +138,9 @@ impl LockService {
         result.await.or(Err(NodeError::Stopped))?.map(Grant::accept)
     }
 
-    /// Grants the lease for a call without one.
+    /// Grants the implicit lease for a call that specifies none.
     async fn new_lease(&self, identity: &Identity, name: &[u8]) -> Result<i64, CallError> {
-        // A call that will be refused must leave no lease behind.
+        // A rejected call must not leave a lease behind.
         let enqueuing = request::Request::Txn(locks::enqueue(name, 1, None));
         enqueuing.check(request::OPERATIONS_MAX)?;
         let auth =
@@ -150,7 +153,7 @@ impl LockService {
     }
 }
 
-/// Appends a transaction to the log, and completes the header of its response.
+/// Appends a transaction to the log, and fills in the response header.
 pub(crate) async fn write_txn(
     backend: &Backend,
     identity: &Identity,
@@ -166,7 +169,7 @@ pub(crate) async fn write_txn(
     }
 }
 
-/// Repeats a linearizable read until it succeeds, so that a waiting call outlasts elections and load.
+/// Retries a linearizable read until it succeeds, so that a waiter survives elections and overload.
 pub(crate) async fn read_with_retries<R: Send + 'static>(
     backend: &Backend,
     read: impl Fn(&Store, ReadBudget) -> Result<R, StoreError> + Clone + Send + 'static,

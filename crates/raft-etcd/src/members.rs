@@ -1,4 +1,4 @@
-//! The service `Cluster`, and the messages with which nodes list and change the members.
+//! etcd's `Cluster` service, and the peer messages for listing and changing the membership.
 
 #[cfg(test)]
 mod tests;
@@ -16,35 +16,35 @@ use tonic::{Code, Request, Response, Status};
 use crate::errors::known;
 use crate::{Backend, Freshness, NodeError};
 
-/// A change of the members, as a node passes it to the leader.
+/// A membership change, as forwarded to the leader.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct MemberChange {
-    /// What changes.
+    /// The type of change.
     #[prost(enumeration = "ChangeKind", tag = "1")]
     pub kind: i32,
-    /// The id of the member, or 0 for a new member.
+    /// The member ID, or 0 for a new member.
     #[prost(uint64, tag = "2")]
     pub id: u64,
-    /// The new data of the member.
+    /// The member's new record.
     #[prost(message, required, tag = "3")]
     pub record: MemberRecord,
 }
 
-/// The kinds of changes.
+/// The type of a membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum ChangeKind {
-    /// A kind that only a later version of the program knows.
+    /// A type introduced by a later version.
     Unknown = 0,
-    /// Adds a learner with these URLs for peers.
+    /// Adds a learner with these peer URLs.
     Add = 1,
-    /// Makes a learner a voter.
+    /// Promotes a learner to voter.
     Promote = 2,
     /// Removes a member.
     Remove = 3,
-    /// Replaces the URLs for peers.
+    /// Replaces the peer URLs.
     Update = 4,
-    /// Stores what a running member says about itself.
+    /// Stores the attributes that a running member publishes.
     Publish = 5,
 }
 
@@ -59,63 +59,63 @@ pub struct ChangedMembers {
     pub members: Vec<Member>,
 }
 
-/// Why the members did not change.
+/// Why a membership change failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, prost::Enumeration)]
 #[repr(i32)]
 pub enum MemberError {
     /// The change may still take effect.
     TimedOut = 0,
-    /// No leader has accepted the change, so the node may repeat it.
+    /// No leader has accepted the change, so it is safe to retry.
     NoLeader = 1,
-    /// The node stops, or is no longer a member.
+    /// The node is shutting down, or is no longer a member.
     Stopped = 2,
     /// A URL is invalid, or the URLs are too long.
     InvalidUrls = 3,
-    /// A URL has another scheme than the peers use. Only older programs give this answer.
+    /// A URL's scheme differs from the one the peers use. Only older versions return this.
     WrongScheme = 4,
-    /// Another member has one of the URLs, or any member serves clients at its address.
+    /// A URL belongs to another member, or matches any member's client address.
     UrlExists = 5,
-    /// No member has this id.
+    /// No member has this ID.
     NotFound = 6,
     /// The member is a voter, or was added as one.
     NotLearner = 7,
-    /// The learner does not answer, or lacks committed entries.
+    /// The learner is unresponsive or is missing committed entries.
     NotInSync = 8,
     /// The cluster has the maximum number of members.
     TooMany = 9,
     /// No voter would remain.
     LastVoter = 10,
-    /// No majority of the new voters answers.
+    /// The new voters would not have a responsive quorum.
     Unhealthy = 11,
 }
 
-/// What a node tells a process that is about to start, or that may have been removed.
+/// The membership, as reported to a process that is about to start or may have been removed.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ClusterMembers {
-    /// The name of the cluster.
+    /// The cluster name.
     #[prost(string, tag = "1")]
     pub cluster: String,
-    /// The cluster's random id, or 0 if the answering node does not know it yet.
+    /// The random cluster ID, or 0 if the responding node does not know it yet.
     #[prost(uint64, tag = "2")]
     pub cluster_id: u64,
-    /// Whether the list is committed, and contains all changes that ended before the request.
+    /// Whether the list is committed and includes all changes that completed before the request.
     #[prost(bool, tag = "3")]
     pub is_current: bool,
     /// The members.
     #[prost(message, repeated, tag = "4")]
     pub members: Vec<ClusterMember>,
-    /// Whether the answering node uses TLS without a section `access`.
+    /// Whether the responding node uses TLS without an `access` section.
     #[prost(bool, tag = "5")]
     pub lacks_access: bool,
 }
 
-/// A member, as the log describes it.
+/// A member, as recorded in the log.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub struct ClusterMember {
-    /// The id of the member.
+    /// The member ID.
     #[prost(uint64, tag = "1")]
     pub id: u64,
-    /// Whether the cluster began with this member.
+    /// Whether this is an initial member.
     #[prost(bool, tag = "2")]
     pub is_initial: bool,
     /// The name and the addresses.
@@ -167,7 +167,7 @@ impl From<MemberError> for Status {
     }
 }
 
-/// Serves the calls about the members.
+/// Serves membership calls.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberService(pub(crate) Backend);
 
@@ -180,15 +180,15 @@ impl MemberService {
         record: MemberRecord,
     ) -> Result<ChangedMembers, Status> {
         let caller = self.0.admit(request).await?;
-        // Check the rights here, because the leader sees only this node, and not the client.
+        // Check permissions here, because the leader only sees this node, not the client.
         self.0.confirm_admin(&caller).await?;
-        // An older program could become the leader, and would drop the names of the members.
+        // A node running an older version could become leader and would drop the member names.
         self.0.require_upgrade(caller.deadline).await?;
         let change = MemberChange::new(kind, id, record);
         Ok(self.0.node().change_members(change, caller.deadline).await?)
     }
 
-    /// etcd has no revision in the responses of this service.
+    /// etcd omits the revision from this service's responses.
     fn header(&self) -> ResponseHeader {
         self.0.header(0)
     }
@@ -232,8 +232,8 @@ impl Cluster for MemberService {
         Ok(Response::new(MemberUpdateResponse { header: Some(self.header()), members }))
     }
 
-    /// This call must also work on a node in trouble, so it needs neither a leader nor version 2 of
-    /// the rules.
+    /// Must work even on an unhealthy node, so it requires neither a leader nor state machine
+    /// version 2.
     async fn member_list(
         &self,
         request: Request<MemberListRequest>,

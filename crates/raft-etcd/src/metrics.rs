@@ -1,4 +1,5 @@
-//! Counts the calls of etcd's API, for the metrics that etcd's alerts use. A call costs a few atomic additions.
+//! gRPC call counters and latency histograms, for the metrics that etcd's alerts use. Each call
+//! costs a few atomic additions.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -19,7 +20,7 @@ use crate::Backend;
 use crate::kv::KvMethod;
 use crate::schema::SCHEMA;
 
-/// The names of gRPC's codes in etcd's metrics, by their numbers.
+/// gRPC status names in etcd's metrics, indexed by code.
 const CODES: [&str; 17] = [
     "OK",
     "Canceled",
@@ -40,42 +41,43 @@ const CODES: [&str; 17] = [
     "Unauthenticated",
 ];
 
-/// The upper limits of the buckets, in microseconds. etcd's alert for slow calls begins at 150 ms.
+/// Histogram bucket upper bounds, in microseconds. The threshold of etcd's slow-request alert is
+/// 150 ms.
 const LIMITS_MICROS: [u64; 12] = [
     1000, 5000, 10_000, 25_000, 50_000, 100_000, 150_000, 250_000, 500_000, 1_000_000, 2_500_000,
     10_000_000,
 ];
 
-/// The calls since the start.
+/// Call counts since startup.
 #[derive(Debug)]
 pub struct CallCounters {
-    /// In the order of the schema.
+    /// In schema order.
     methods: Vec<MethodCounters>,
-    /// The positions of the methods of `KV`.
+    /// The indices of the `KV` methods.
     kv: [usize; KvMethod::ALL.len()],
     failed_writes: AtomicU64,
 }
 
 #[derive(Debug, Default)]
 struct MethodCounters {
-    /// Stays 0 for the methods of `KV`, whose calls are counted only when they end.
+    /// Always 0 for `KV` methods, which are only counted on completion.
     started: AtomicU64,
     codes: [AtomicU64; CODES.len()],
     buckets: [AtomicU64; LIMITS_MICROS.len() + 1],
     sum_micros: AtomicU64,
 }
 
-/// The calls of one method.
+/// The call counts for one method.
 #[derive(Debug)]
 pub struct MethodCounts {
     /// The values of the labels `grpc_type`, `grpc_service` and `grpc_method`.
     pub labels: [&'static str; 3],
-    /// The number of calls that have begun. A call of `KV` counts when it ends.
+    /// The number of calls started. A `KV` call is counted on completion.
     pub started: u64,
     /// The number of calls for `OK`, and for each other code that has occurred.
     pub codes: Vec<(&'static str, u64)>,
-    /// For `KV`: the upper limit and the number of calls of each bucket, and the time of all calls. Other
-    /// methods may wait on purpose.
+    /// The latency histogram: each bucket's upper bound and count, and the total time. `KV` only,
+    /// because other methods may block by design.
     pub times: Option<(Vec<(Duration, u64)>, Duration)>,
 }
 
@@ -83,8 +85,9 @@ impl CallCounters {
     pub(crate) fn new() -> Self {
         let methods = SCHEMA.methods.iter().map(|_| MethodCounters::default()).collect();
         let kv = KvMethod::ALL.map(|method| {
-            let found = SCHEMA.methods.iter().position(|it| KvMethod::of(&it.path) == Some(method));
-            found.expect("the schema has the service KV")
+            let found =
+                SCHEMA.methods.iter().position(|entry| KvMethod::of(&entry.path) == Some(method));
+            found.expect("the schema includes the KV service")
         });
         Self { methods, kv, failed_writes: AtomicU64::new(0) }
     }
@@ -101,7 +104,7 @@ impl CallCounters {
         add(&self.failed_writes, 1);
     }
 
-    /// The number of valid writes that the cluster has refused, or has not answered in time.
+    /// The number of valid writes that were rejected by the cluster or timed out.
     pub fn failed_writes(&self) -> u64 {
         read(&self.failed_writes)
     }
@@ -138,14 +141,14 @@ fn read(counter: &AtomicU64) -> u64 {
     counter.load(Ordering::Relaxed)
 }
 
-/// A service of tonic whose calls are counted.
+/// Middleware that counts a tonic service's calls.
 #[derive(Clone, Debug)]
 pub(crate) struct CountedService<S> {
     pub(crate) service: S,
     pub(crate) backend: Backend,
 }
 
-/// A call in progress. It is counted when this value is dropped.
+/// An in-flight call, counted on drop.
 struct CountedCall {
     backend: Backend,
     method: Option<usize>,

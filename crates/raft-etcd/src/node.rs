@@ -1,4 +1,4 @@
-//! What the services need from the node that runs them.
+//! The interface between the services and their host node.
 
 use std::fmt::Debug;
 use std::net::SocketAddr;
@@ -20,16 +20,16 @@ use crate::{ChangedMembers, LeaderAnswer, LeaderQuery, MemberChange, MemberError
 /// A node of the cluster, with the key-value store as its state machine.
 #[tonic::async_trait]
 pub trait Node: Debug + Send + Sync + 'static {
-    /// Appends a command to the log at the leader, and returns its result. The node repeats the command
-    /// until `deadline`, and the cluster applies it at most once.
+    /// Appends a command to the leader's log, and returns its result. The node retries until
+    /// `deadline`, and the cluster applies the command at most once.
     async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError>;
 
-    /// Appends a command once, if this node leads, and waits until it is applied or refused. This
-    /// is for the leader's own decisions. It needs no session, so it works even if the writes of
-    /// clients occupy all sessions.
+    /// Appends a command once, if this node is the leader, and waits until it is applied or
+    /// rejected. Used for the leader's own decisions. It does not need a session, so it works even
+    /// if client writes occupy all sessions.
     async fn propose(&self, command: Bytes) -> Result<(), NodeError>;
 
-    /// Runs a function on the store of this node. If the result is `Ok`, the function has begun.
+    /// Runs a function on the local store. `Ok` means that the function has started.
     async fn inspect(
         &self,
         freshness: Freshness,
@@ -37,178 +37,181 @@ pub trait Node: Debug + Send + Sync + 'static {
         inspection: Inspection,
     ) -> Result<(), NodeError>;
 
-    /// Waits for a leader, and passes a question to its [`crate::Backend::answer_as_leader`]. `None` if this
-    /// node must answer, because it leads, or because the leader runs an older program.
+    /// Waits for a leader, and forwards a query to its [`crate::Backend::answer_as_leader`]. `None`
+    /// if this node must serve the query itself, because it is the leader or the leader runs an
+    /// older version.
     async fn ask_other_leader(
         &self,
         query: LeaderQuery,
         deadline: Instant,
     ) -> Result<Option<LeaderAnswer>, NodeError>;
 
-    /// Whether the store has all writes that were committed at the node's start.
+    /// Whether the store has all writes that were committed before the node started.
     fn has_caught_up(&self) -> bool;
 
-    /// Whether the node started with the newest users that it had ever applied. If not, the node
-    /// must catch up before it checks any client against its users.
+    /// Whether the node started with the latest auth state that it had ever applied. If not, it
+    /// must catch up before checking any client against that state.
     fn has_kept_users(&self) -> bool;
 
-    /// Keeps the history from this revision on, as far as the memory allows. A call from an
-    /// inspection takes effect before the node applies the next entry.
+    /// Retains the history from this revision onwards, memory permitting. A call from an inspection
+    /// takes effect before the node applies the next entry.
     fn keep_history_from(&self, revision: i64);
 
-    /// The index of the last applied entry. A receiver costs the node a little time for each change.
+    /// The applied index. A receiver adds a small cost to each update.
     fn applied(&self) -> watch::Receiver<u64>;
 
-    /// Measures by how many bytes reads and streams may enlarge the process. 0 if it is short of memory.
+    /// Measures the memory headroom for reads and streams, in bytes. 0 under memory pressure.
     fn free_memory(&self) -> u64;
 
-    /// Whether the node is replacing its store, so that all clones of the store must be dropped.
+    /// Whether the node is replacing its store, in which case all clones must be dropped.
     fn replaces_store(&self) -> bool;
 
-    /// The use of this node's quota.
+    /// This node's quota usage.
     fn quota(&self) -> QuotaUse;
 
-    /// The leader and the term, as far as this node knows.
+    /// This node's view of the leader and term.
     fn view(&self) -> &watch::Receiver<View>;
 
     /// The users and roles of the store. The node publishes a change here before any read can see a
     /// later state of the store.
     fn auth(&self) -> &watch::Receiver<Arc<Auth>>;
 
-    /// Counts and logs a failed login. `user` is `None` for an unknown name, which may be a password.
+    /// Counts and logs a failed login. `user` is `None` for an unknown name, which may be a
+    /// password.
     fn report_failed_login(&self, user: Option<&str>, from: Option<SocketAddr>);
 
-    /// Whether the node with this id is a member, as far as this node knows.
+    /// Whether `id` is a member, in this node's view.
     fn is_member(&self, id: u64) -> bool;
 
-    /// Returns the members that lack the section `access`, if this node has it. A member that does not answer counts
-    /// only if it was in the `earlier` result.
+    /// Returns the members without an `access` section, if this node has one. An unresponsive
+    /// member is only included if it was in the `earlier` result.
     async fn members_without_access(&self, earlier: &[u64]) -> Vec<u64>;
 
-    /// The cluster's random id, or 0 if the node does not know it yet.
+    /// The random cluster ID, or 0 if it is not known yet.
     fn cluster_id(&self) -> u64;
 
-    /// Whether the cluster is so new that its first leader has yet to set the version of the rules.
+    /// Whether the cluster is bootstrapping: its first leader has yet to set the state machine
+    /// version.
     fn is_founding(&self) -> bool;
 
-    /// The node's log and the members.
+    /// The node's log indices and the membership.
     async fn status(&self) -> Result<NodeStatus, NodeError>;
 
-    /// Changes the members at the leader, and waits until the change is committed.
+    /// Submits a membership change to the leader, and waits until it is committed.
     async fn change_members(
         &self,
         change: MemberChange,
         deadline: Instant,
     ) -> Result<ChangedMembers, MemberError>;
 
-    /// Makes another voter the leader. The error is a text for people.
+    /// Transfers leadership to another voter. The error is human-readable.
     async fn transfer_leadership(&self, to: u64) -> Result<(), String>;
 }
 
-/// A function that reads the store. It runs on the thread that also sends heartbeats, so it must end
+/// A function that reads the store. It runs on the thread that sends heartbeats, so it must return
 /// within a millisecond.
 pub type Inspection = Box<dyn FnOnce(&Store) + Send>;
 
-/// Which writes a read must see.
+/// The consistency level of a read: which writes it must see.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Freshness {
-    /// Any state that this node has applied. After a start, it may be that of an old snapshot.
+    /// Any state that this node has applied. After a restart, this may be an old snapshot.
     Applied,
     /// Like `Serializable` while the node has a leader, and otherwise like `Applied`.
     Stale,
-    /// All that clients have read from this node, and all writes that it has answered, even before
-    /// a restart. A node whose store is older waits for a leader.
+    /// Everything that clients have read from this node, and all writes that it has acknowledged,
+    /// even before a restart. A node with an older store waits for a leader.
     Serializable,
-    /// All writes that any node has answered.
+    /// All writes acknowledged by any node.
     Linearizable,
 }
 
-/// The leader and the term, as far as a node knows.
+/// A node's view of the leader and term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct View {
-    /// The id of the leader, or since when the node knows none.
+    /// The leader's ID, or the time at which the node became leaderless.
     pub leader: Result<u64, Instant>,
     /// The current term.
     pub term: u64,
 }
 
-/// The use of a node's quota.
+/// A node's quota usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct QuotaUse {
-    /// The bytes that the quota counts.
+    /// The bytes counted against the quota.
     pub bytes: u64,
-    /// Whether the node refuses writes for its quota if it leads.
+    /// Whether the node, as leader, would reject writes for exceeding its quota.
     pub is_full: bool,
 }
 
-/// A node's log and the members.
+/// A node's log indices and the membership.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeStatus {
     /// The index of the last committed entry.
     pub committed: u64,
     /// The index of the last applied entry.
     pub applied: u64,
-    /// The members, in the order of their ids.
+    /// The members, sorted by ID.
     pub members: Vec<Member>,
 }
 
 /// Why a node did not serve a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeError {
-    /// The time is over. A write may still take effect.
+    /// The request timed out. A write may still take effect.
     TimedOut,
     /// No leader has received the request.
     NoLeader,
-    /// Too many requests are in progress.
+    /// Too many requests are in flight.
     Overloaded,
-    /// The node has no memory for a large read now.
+    /// There is currently not enough memory for a large read.
     ShortOfMemory,
     /// The quota or the disk is full.
     NoSpace,
-    /// The command is larger than the limit.
+    /// The command exceeds the size limit.
     TooLarge,
-    /// The leader follows version 1 of the rules.
+    /// The leader is at state machine version 1.
     NotUpgraded,
-    /// The node stops, or is no longer a member.
+    /// The node is shutting down, or is no longer a member.
     Stopped,
-    /// The client has lost rights since its stream began.
+    /// The client has lost permissions since its stream opened.
     RightsLost,
 }
 
 impl NodeError {
-    /// Whether a read can succeed after an election, or under a lower load.
+    /// Whether a read may succeed after an election or under lighter load.
     pub(crate) fn is_temporary(self) -> bool {
         matches!(self, Self::TimedOut | Self::NoLeader | Self::Overloaded | Self::ShortOfMemory)
     }
 }
 
-/// The settings of the services.
+/// The service configuration.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// The id of this node.
+    /// This node's ID.
     pub member_id: u64,
-    /// The maximum size of a write, and of a fragment of a watch.
+    /// The maximum size of a write or a watch fragment.
     pub request_bytes_max: usize,
     /// The maximum length of each list in a transaction.
     pub operations_max: usize,
-    /// How long a watcher with `progress_notify` stays without a response.
+    /// The notification interval for an idle watcher with `progress_notify`.
     pub progress_interval: Duration,
-    /// The shortest election timeout.
+    /// The minimum election timeout.
     pub election_timeout: Duration,
-    /// The history that the leader's own compactions leave, if it makes any.
+    /// The auto-compaction retention, if enabled.
     pub auto_compaction: Option<Retention>,
-    /// The memory for the calls of `KV` that are in progress.
+    /// The memory budget for in-flight `KV` calls.
     pub call_bytes_max: Limit,
-    /// The memory for the watchers and the unsent responses of all streams.
+    /// The memory budget for the watchers and unsent responses of all streams.
     pub stream_bytes_max: Limit,
-    /// The maximum size of the response to a read, and of all large responses that are not sent yet.
+    /// The maximum size of a read response, and of all unsent large responses combined.
     pub response_bytes_max: Limit,
-    /// The cost of the hashes of new passwords.
+    /// The bcrypt cost for new passwords.
     pub bcrypt_cost: u32,
     /// The key that signs tokens.
     pub token_key: Arc<SigningKey>,
-    /// How long a token lasts.
+    /// The token lifetime.
     pub token_ttl: Duration,
-    /// The file with the password of root, if the node follows one.
+    /// The root password file to poll, if any.
     pub root_password_file: Option<PathBuf>,
 }

@@ -1,7 +1,7 @@
-//! Streams of responses that a task produces.
+//! Response streams fed by a background task through a bounded channel.
 //!
-//! The server polls a stream only while its client reads. If the stream itself ran the requests to
-//! the node, a client that stops reading could hold their sessions and memory indefinitely.
+//! The server only polls a stream while its client is reading. If the stream drove the requests
+//! itself, a client that stopped reading could hold their sessions and memory indefinitely.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -16,10 +16,10 @@ use tonic::Status;
 use crate::Backend;
 use crate::caller::Caller;
 
-/// The memory of an open stream: its task, its queue and tonic's buffers.
+/// The memory overhead of an open stream: its task, its queue and tonic's buffers.
 pub(crate) const STREAM_BYTES: usize = 32 << 10;
 
-/// The responses of a call. Dropping them ends their task.
+/// A call's response stream. Dropping it aborts the task.
 #[derive(Debug)]
 pub(crate) struct Responses<T> {
     receiver: mpsc::Receiver<Result<T, Status>>,
@@ -27,12 +27,13 @@ pub(crate) struct Responses<T> {
     _memory: OwnedSemaphorePermit,
 }
 
-/// The end of [`Responses`] to which the task sends.
+/// The sending half of [`Responses`].
 pub(crate) type ResponseSender<T> = mpsc::Sender<Result<T, Status>>;
 
 impl<T: Send + 'static> Responses<T> {
-    /// Starts a task, which may have `capacity` unsent responses. The stream ends with the result of the
-    /// task, or when the caller is [interrupted](Backend::interrupted). Fails if there is no memory for the stream.
+    /// Spawns a task that can queue `capacity` responses. The stream closes with the task's result,
+    /// or when the caller is [interrupted](Backend::interrupted). Fails if there is not enough
+    /// memory for the stream.
     pub(crate) fn spawn<F: Future<Output = Result<(), Status>> + Send + 'static>(
         backend: &Backend,
         caller: &Caller,

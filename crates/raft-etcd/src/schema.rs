@@ -1,4 +1,4 @@
-//! The methods and messages of etcd's API, as the descriptors of `proto/etcd/` define them.
+//! Protobuf reflection for etcd's API, built from the descriptors of `proto/etcd/`.
 
 use std::sync::LazyLock;
 
@@ -16,7 +16,7 @@ pub(crate) struct Schema {
 /// A method of a service.
 #[derive(Debug)]
 pub(crate) struct MethodType {
-    /// The path of gRPC, as in `/etcdserverpb.KV/Put`.
+    /// The gRPC path, such as `/etcdserverpb.KV/Put`.
     pub(crate) path: String,
     pub(crate) request: MessageType,
     pub(crate) response: MessageType,
@@ -40,14 +40,14 @@ pub(crate) struct Field {
     pub(crate) oneof: Option<i32>,
 }
 
-/// The types of fields that etcd's API has.
+/// The field types used in etcd's API.
 #[derive(Debug)]
 pub(crate) enum FieldKind {
     Bool,
     Int64,
     Uint64,
     Uint32,
-    /// The names and the numbers of the values.
+    /// The name and number of each value.
     Enum(Vec<(String, i32)>),
     String,
     Bytes,
@@ -61,7 +61,9 @@ pub(crate) static SCHEMA: LazyLock<Schema> = LazyLock::new(|| {
         types.add(&format!(".{}", file.package()), &file.message_type, &file.enum_type);
     }
     let mut methods = Vec::new();
-    for (file, service) in set.file.iter().flat_map(|it| it.service.iter().map(move |s| (it, s))) {
+    for (file, service) in
+        set.file.iter().flat_map(|file| file.service.iter().map(move |s| (file, s)))
+    {
         methods.extend(service.method.iter().map(|method| MethodType {
             path: format!("/{}.{}/{}", file.package(), service.name(), method.name()),
             request: types.message(method.input_type()),
@@ -76,7 +78,7 @@ pub(crate) static SCHEMA: LazyLock<Schema> = LazyLock::new(|| {
     Schema { methods, messages: types.messages.iter().map(fields).collect() }
 });
 
-const COMPILED: &str = "the descriptors were compiled together with this program";
+const COMPILED: &str = "the descriptors are compiled into this binary";
 
 impl Schema {
     /// The position of the method with this path in [`Schema::methods`].
@@ -91,7 +93,7 @@ impl MessageType {
     }
 }
 
-/// The descriptors with their full names.
+/// The descriptors with their fully qualified names.
 #[derive(Default)]
 struct NamedTypes<'a> {
     messages: Vec<(String, &'a DescriptorProto)>,
@@ -105,7 +107,9 @@ impl<'a> NamedTypes<'a> {
         messages: &'a [DescriptorProto],
         enums: &'a [EnumDescriptorProto],
     ) {
-        self.enums.extend(enums.iter().map(|it| (format!("{scope}.{}", it.name()), it)));
+        self.enums.extend(
+            enums.iter().map(|descriptor| (format!("{scope}.{}", descriptor.name()), descriptor)),
+        );
         for message in messages {
             let name = format!("{scope}.{}", message.name());
             self.add(&name, &message.nested_type, &message.enum_type);
@@ -130,9 +134,11 @@ impl<'a> NamedTypes<'a> {
                 let found = self.enums.iter().find(|(name, _)| name == field.type_name());
                 let (_, descriptor) = found.expect(COMPILED);
                 let values = descriptor.value.iter();
-                FieldKind::Enum(values.map(|it| (it.name().to_owned(), it.number())).collect())
+                FieldKind::Enum(
+                    values.map(|value| (value.name().to_owned(), value.number())).collect(),
+                )
             }
-            other => panic!("the field {} has the new type {other:?}", field.name()),
+            other => panic!("field {} has unsupported type {other:?}", field.name()),
         };
         Field {
             name: field.name().to_owned(),

@@ -1,4 +1,4 @@
-//! The list of the services, and of their tasks.
+//! Registers the services and spawns their background tasks.
 
 use raft_api::etcd::auth_server::AuthServer;
 use raft_api::etcd::cluster_server::ClusterServer;
@@ -20,11 +20,11 @@ use crate::members::MemberService;
 use crate::metrics::CountedService;
 use crate::watch::{WatchService, Watches};
 
-/// gRPC accepts a message that is this much larger than a request may be, as in etcd.
+/// How far a gRPC message may exceed the request size limit, as in etcd.
 pub(crate) const MESSAGE_SLACK: usize = 512 << 10;
 
-/// Adds the services that tonic serves to `routes`, and starts their tasks in `tasks`. The tasks run
-/// until the set is dropped. Returns the names of all services.
+/// Adds the services that tonic serves to `routes`, and starts their tasks in `tasks`. The tasks
+/// run until the set is dropped. Returns the names of all services.
 pub fn add_services(
     backend: &Backend,
     routes: &mut RoutesBuilder,

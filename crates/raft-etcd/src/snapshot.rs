@@ -10,8 +10,8 @@
 //! authUsers, authRoles: name                           User, Role
 //! ```
 //!
-//! The numbers in this table have eight bytes, big-endian. The other buckets describe members and alarms,
-//! which a new cluster does not take over.
+//! The numbers in this table are 64-bit big-endian. The other buckets describe members and alarms,
+//! which a new cluster does not inherit.
 
 mod bolt;
 mod export;
@@ -39,7 +39,7 @@ const SCHEDULED_COMPACTION: &[u8] = b"scheduledCompactRev";
 /// The length of a SHA-256.
 const CHECKSUM_BYTES: usize = 32;
 
-/// A value in the bucket `lease`.
+/// A value in the `lease` bucket.
 #[derive(prost::Message)]
 struct StoredLease {
     #[prost(int64, tag = "1")]
@@ -48,50 +48,51 @@ struct StoredLease {
     ttl: i64,
 }
 
-/// Why a snapshot cannot be used. Each text follows the name of the file.
+/// Why a snapshot cannot be used. Each message is meant to follow the file name.
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
     /// The disk or the pipe failed.
     #[error("cannot be read: {0}")]
     Unreadable(#[from] io::Error),
     /// The content is not what etcd writes.
-    #[error("is a damaged snapshot of etcd: {0}")]
+    #[error("is a corrupt etcd snapshot: {0}")]
     Damaged(&'static str),
-    /// The file is a database from a data directory, or its end is damaged.
-    #[error("is a database of etcd, but does not end with a checksum")]
+    /// The file is a database from a data directory, or its tail is corrupt.
+    #[error("is an etcd database, but does not end with a checksum")]
     NoChecksum,
-    /// The database has this size, if the file is intact.
-    #[error("describes a database of {}, and the limit is {}", ByteSize(*.0), ByteSize(bolt::FILE_BYTES_MAX))]
+    /// The database is too large. The size is only accurate if the file is intact.
+    #[error("describes a database of {}, but the limit is {}", ByteSize(*.0), ByteSize(bolt::FILE_BYTES_MAX))]
     TooLarge(u64),
-    /// The reader does not accept a part of this size. An intact file has it after very large values.
+    /// Part of the file exceeds the reader's size limit. Very large values can cause this in an
+    /// intact file.
     #[error("has more than {size} {0}", size = ByteSize(bolt::LEAF_BYTES_MAX as u64))]
     PartTooLarge(&'static str),
     /// The users or roles exceed a limit.
-    #[error("has users or roles that this server cannot keep: {0}")]
+    #[error("has users or roles that this server cannot store: {0}")]
     Auth(#[from] AuthError),
-    /// The beginning of a key that is too long, and its length.
-    #[error("has a key of {1} bytes, and the limit is {KEY_BYTES_MAX}: {0}")]
+    /// A key is too long. Holds its prefix and its length.
+    #[error("has a key of {1} bytes, but the limit is {KEY_BYTES_MAX}: {0}")]
     KeyTooLong(String, usize),
-    /// The beginning of a key whose value is too long, and the length of the value.
-    #[error("has a value of {1} bytes, and the limit is {VALUE_BYTES_MAX}: key {0}")]
+    /// A value is too long. Holds the key's prefix and the value's length.
+    #[error("has a value of {1} bytes, but the limit is {VALUE_BYTES_MAX}: key {0}")]
     ValueTooLong(String, usize),
-    /// The keys and leases need more than this number of bytes.
+    /// The keys and leases exceed this many bytes.
     #[error("has more data than the {0} bytes that the node can hold")]
     TooMuchData(u64),
-    /// The deleted keys of the history need more memory than the data may have.
+    /// The tombstones in the history exceed the memory limit for the data.
     #[error("has too many deleted keys in its history")]
     TooManyDeletions,
 }
 
 impl SnapshotError {
-    /// A hint for the operator how to resolve the error.
+    /// A hint for the operator on how to resolve the error.
     pub fn hint(&self) -> Option<&'static str> {
         Some(match self {
             Self::Unreadable(_) => return None,
             Self::Damaged(_) => "use another copy, or run `etcdctl snapshot save` again",
             Self::NoChecksum => {
-                "`etcdctl snapshot save` makes snapshots. For the file member/snap/db of a member that \
-                 has stopped cleanly, add --skip-hash-check"
+                "take a snapshot with `etcdctl snapshot save`. To use member/snap/db from a \
+                 cleanly stopped member, add --skip-hash-check"
             }
             Self::TooLarge(_) | Self::TooManyDeletions => {
                 "run `etcdctl compaction` and `etcdctl defrag`, and save a new snapshot"
@@ -107,8 +108,8 @@ impl SnapshotError {
                 "delete this key in etcd, and save a new snapshot"
             }
             Self::TooMuchData(_) => {
-                "all data must fit in memory. The limit is storage.quota or --quota-backend-bytes, and by \
-                 default a third of the memory"
+                "all data must fit in memory. The limit is storage.quota or \
+                 --quota-backend-bytes, and defaults to a third of the memory"
             }
         })
     }

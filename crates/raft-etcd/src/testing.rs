@@ -1,4 +1,4 @@
-//! A node in memory, for the tests of the services.
+//! An in-memory node for testing the services.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -24,11 +24,11 @@ use crate::{
     add_services,
 };
 
-/// The id of the node, and of its cluster.
+/// The member and cluster IDs.
 pub(crate) const MEMBER_ID: u64 = 1;
 pub(crate) const CLUSTER_ID: u64 = 77;
 
-/// A node that applies each write at once, as long as it knows a leader.
+/// A node that applies each write immediately, as long as it has a leader.
 #[derive(Debug)]
 pub(crate) struct MemoryNode {
     store: Mutex<Store>,
@@ -42,13 +42,14 @@ pub(crate) struct MemoryNode {
     pub(crate) unread_from: AtomicI64,
     /// Whether a read completes without yielding, as it can if the store is on another thread.
     pub(crate) answers_at_once: AtomicBool,
-    /// The errors of the next writes, which have no effect.
+    /// Errors to inject into the next writes, which then have no effect.
     pub(crate) refusals: Mutex<VecDeque<NodeError>>,
-    /// The writes that wait for the disk, while it stalls.
+    /// The writes blocked by a disk stall.
     stalled: Mutex<Option<Vec<StalledWrite>>>,
-    /// The errors of the next reads of clients.
+    /// Errors to inject into the next client reads.
     pub(crate) read_errors: Mutex<VecDeque<NodeError>>,
-    /// What another thread does before the next read of a client, and before the next header of a response.
+    /// Hooks that simulate another thread, before the next client read and the next response
+    /// header.
     pub(crate) before_read: Interleaving,
     pub(crate) before_header: Interleaving,
 }
@@ -125,7 +126,7 @@ impl MemoryNode {
         self.set_leader(None);
     }
 
-    /// Begins a new term with this leader, or without one.
+    /// Starts a new term, with or without a leader.
     pub(crate) fn set_leader(&self, leader: Option<u64>) {
         self.has_caught_up.fetch_or(leader.is_some(), Ordering::Relaxed);
         self.view_sender.send_modify(|view| {
@@ -142,7 +143,8 @@ impl MemoryNode {
         self.stalled.lock().as_ref().map_or(0, Vec::len)
     }
 
-    /// Applies a stalled write as if this time had passed. A caller with an earlier deadline learns no result.
+    /// Applies a stalled write as if `delay` had elapsed. A caller with an earlier deadline
+    /// receives no result.
     pub(crate) fn finish_write(&self, position: usize, delay: Duration) {
         let write = self.stalled.lock().as_mut().unwrap().remove(position);
         let result = self.change(|store| store.apply_bytes(&write.command));
@@ -151,7 +153,7 @@ impl MemoryNode {
         }
     }
 
-    /// Finishes the stalled writes in their order, and ends the stall.
+    /// Completes the stalled writes in order, and clears the stall.
     pub(crate) fn resume_after(&self, delay: Duration) {
         while self.stalled_writes() > 0 {
             self.finish_write(0, delay);
@@ -291,7 +293,7 @@ impl Node for MemoryNode {
     }
 }
 
-/// Lets all tasks of the test's thread run until they wait for a write, a timer or another thread.
+/// Yields until all tasks on the test's thread are blocked on a write, a timer or another thread.
 pub(crate) async fn settle() {
     for _ in 0..50 {
         tokio::task::yield_now().await;
@@ -304,14 +306,14 @@ impl Fixture {
         Self::with(|_| ())
     }
 
-    /// Like [`Fixture::start`], with other settings.
+    /// Like [`Fixture::start`], with custom settings.
     pub(crate) fn with(change: impl FnOnce(&mut Settings)) -> Self {
         let fixture = Self::founding(change);
         fixture.node.change(|store| store.use_rules(RULES_MAX));
         fixture
     }
 
-    /// Starts the services on a node that has applied no entry, and follows version 1 of the rules.
+    /// Starts the services on a node that has applied no entries and is at state machine version 1.
     pub(crate) fn founding(change: impl FnOnce(&mut Settings)) -> Self {
         let mut settings = Settings {
             member_id: MEMBER_ID,
@@ -363,7 +365,7 @@ impl Fixture {
         }
     }
 
-    /// A request of a client with all rights.
+    /// A request from a client with full permissions.
     pub(crate) fn request<T>(&self, message: T) -> tonic::Request<T> {
         self.request_of(Identity::Node, message)
     }

@@ -1,7 +1,7 @@
-//! Runs the watchers of a node. [`raft_kv::watchers`] decides all responses.
+//! Drives a node's watchers. [`raft_kv::watchers`] determines all responses.
 //!
-//! One task lets the watchers advance on the store. The streams of clients, in `service`, and the
-//! [`Subscription`]s of other services add requests and take responses.
+//! A single task advances the watchers over the store. Client streams (`service`) and the
+//! [`Subscription`]s of other services submit requests and consume responses.
 
 mod output;
 mod service;
@@ -30,14 +30,14 @@ pub(crate) use self::service::WatchService;
 use crate::errors::known;
 use crate::{Backend, NodeError, Settings};
 
-/// How long the watchers may use the driver's thread at a time.
+/// The watchers' time slice on the driver thread.
 const SLICE: Duration = Duration::from_millis(1);
 
-/// The pause before a failed inspection of the store is repeated.
+/// The delay before retrying a failed store inspection.
 const PAUSE: Duration = Duration::from_millis(5);
 
-/// The limit of the unsent responses on a node with much memory. It keeps each response within what gRPC
-/// can send.
+/// The cap on unsent responses on a node with plenty of memory. It keeps each response within
+/// gRPC's size limit.
 const UNSENT_BYTES_MAX: usize = 1 << 30;
 
 /// The watchers of a node. It is cheap to clone.
@@ -62,34 +62,34 @@ struct WatchState {
 #[derive(Debug, Default)]
 struct StreamReader {
     waker: Option<Waker>,
-    /// The rest of a response that is partly sent. It is kept here, so that the task can drop it with a
-    /// stalled stream.
+    /// The rest of a partially sent response. It is kept here so that the task can drop it along
+    /// with a stalled stream.
     sending: Option<EncodedResponse>,
-    /// Whether the client's next request waits until responses have been sent.
+    /// Whether backpressure is holding the client's next request until responses have been sent.
     is_throttled: bool,
 }
 
-/// An open stream. It is closed when this value is dropped.
+/// An open stream, closed on drop.
 #[derive(Debug)]
 struct OpenStream {
     watches: Watches,
     id: StreamId,
 }
 
-/// A watcher inside the server.
+/// A server-internal watcher.
 #[derive(Debug)]
 pub(crate) struct Subscription(OpenStream);
 
 /// Why a [`Subscription`] has ended.
 #[derive(Debug)]
 pub(crate) enum SubscriptionEnd {
-    /// The history no longer has the next events. The caller can read the keys and subscribe again.
+    /// The next events have been compacted. The caller can read the keys and resubscribe.
     Compacted,
     /// The watchers have exceeded a limit.
     Failed(Status),
 }
 
-/// The present limits of the watchers.
+/// The current watcher limits.
 fn limits(settings: &Settings) -> WatchLimits {
     let half = settings.stream_bytes_max.get() / 2;
     WatchLimits {
@@ -102,14 +102,14 @@ fn limits(settings: &Settings) -> WatchLimits {
 }
 
 impl Watches {
-    /// Creates the watchers of a node. They work only while [`Watches::run`] runs.
+    /// Creates a node's watchers. They only make progress while [`Watches::run`] is running.
     pub(crate) fn new(backend: &Backend) -> Self {
         let watchers = Watchers::new(limits(backend.settings()));
         let state = Mutex::new(WatchState { watchers, readers: BTreeMap::new() });
         Self(Arc::new(WatchesInner { backend: backend.clone(), state, work: Notify::new() }))
     }
 
-    /// Creates a watcher. The caller must have checked the rights.
+    /// Creates a watcher. The caller must already have checked permissions.
     pub(crate) fn subscribe(&self, request: WatchCreateRequest) -> Result<Subscription, Status> {
         let stream = self.open()?;
         let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(request)) };
@@ -160,7 +160,7 @@ impl Watches {
         }
     }
 
-    /// Works for one slice of time. Returns whether work remains.
+    /// Runs for one time slice. Returns whether work remains.
     fn advance(&self, store: &Store) -> bool {
         let mut state = self.state();
         let start = std::time::Instant::now();
@@ -182,7 +182,7 @@ impl Watches {
         self.publish(&mut state);
     }
 
-    /// Passes the work of the watchers on to their readers and to the node.
+    /// Publishes the watchers' progress to their readers and to the node.
     fn publish(&self, state: &mut WatchState) {
         state.wake_readers();
         self.0.backend.watchers().store(state.watchers.watchers() as u64, Ordering::Relaxed);
@@ -200,7 +200,7 @@ impl Watches {
         self.0.state.lock()
     }
 
-    /// Changes the state, and wakes the task if it has work then.
+    /// Modifies the state, and wakes the task if there is work to do.
     fn change<R>(&self, change: impl FnOnce(&mut WatchState) -> R) -> R {
         let mut state = self.state();
         let result = change(&mut state);
@@ -218,7 +218,7 @@ impl WatchState {
 
     fn wake_readers(&mut self) {
         for id in self.watchers.take_ready() {
-            if let Some(waker) = self.readers.get_mut(&id).and_then(|it| it.waker.take()) {
+            if let Some(waker) = self.readers.get_mut(&id).and_then(|reader| reader.waker.take()) {
                 waker.wake();
             }
             if !self.watchers.is_open(id) {
@@ -227,7 +227,7 @@ impl WatchState {
         }
     }
 
-    /// Wakes this task when the stream has a response, or has ended.
+    /// Wakes this task when the stream has a response or is closed.
     fn register(&mut self, id: StreamId, context: &Context<'_>) -> Result<(), Status> {
         let reader = self.readers.get_mut(&id).ok_or_else(stalled)?;
         reader.waker = Some(context.waker().clone());
@@ -262,7 +262,8 @@ impl Drop for OpenStream {
 }
 
 impl Subscription {
-    /// Returns the events of the next revisions, at least one. If the future is dropped, no event is lost.
+    /// Returns the events of the next revisions, at least one. Cancel safe: dropping the future
+    /// loses no events.
     pub(crate) async fn next(&mut self) -> Result<Vec<Event>, SubscriptionEnd> {
         let OpenStream { watches, id } = &self.0;
         poll_fn(|context| {
@@ -285,7 +286,7 @@ impl Subscription {
     }
 }
 
-/// The end of a stream that [`Watchers::tick`] has closed. After this code, clients resume their watches.
+/// The status of a stream closed by [`Watchers::tick`]. Clients resume their watches on this code.
 fn stalled() -> Status {
-    known(Code::Unavailable, "the client reads no watch responses, and memory is short")
+    known(Code::Unavailable, "the client is not reading watch responses, and memory is low")
 }

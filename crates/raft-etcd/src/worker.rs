@@ -1,4 +1,4 @@
-//! Threads for work that would delay heartbeats.
+//! A thread pool with admission control, for work that would delay heartbeats.
 
 use std::sync::{Arc, mpsc};
 
@@ -12,22 +12,23 @@ use crate::kv::CALL_BYTES;
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// Runs one job at a time on each of its threads. The threads end when the worker is dropped.
+/// Runs one job at a time on each thread. The threads exit when the worker is dropped.
 #[derive(Debug)]
 pub(crate) struct Worker {
-    /// Has at most one job for each thread, because each job contains a permit of `running`.
+    /// Holds at most one job per thread, because each job owns a `running` permit.
     jobs: mpsc::Sender<Job>,
     running: Arc<Semaphore>,
     waiting: LimitedSemaphore,
 }
 
-/// The right to run the next job. A long read clones the store only with this right, because a clone
-/// keeps deleted values in memory.
+/// A permit to run the next job. A long read only clones the store once it holds one, because a
+/// clone keeps deleted values in memory.
 #[derive(Debug)]
 pub(crate) struct JobPermit(OwnedSemaphorePermit);
 
 impl Worker {
-    /// The calls that wait may have `waiting_bytes_max` together. Further calls are refused as overloaded.
+    /// `waiting_bytes_max` bounds the total size of queued calls. Additional calls are rejected as
+    /// overloaded.
     pub(crate) fn start(
         name: &str,
         threads: usize,
@@ -47,13 +48,13 @@ impl Worker {
         Ok(Self { jobs, running, waiting })
     }
 
-    /// Reserves the memory of a call that waits with this number of bytes.
+    /// Reserves memory for a queued call that holds `bytes`.
     pub(crate) fn admit(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
         let bytes = u32::try_from(CALL_BYTES + bytes).or(Err(NodeError::Overloaded))?;
         self.waiting.current().try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
-    /// Waits until all earlier jobs have begun, and a thread is free.
+    /// Waits until all earlier jobs have started and a thread is free.
     pub(crate) async fn permit(&self, deadline: Instant) -> Result<JobPermit, NodeError> {
         let _memory = self.admit(0)?;
         timeout_at(deadline, self.turn()).await.or(Err(NodeError::TimedOut))
@@ -65,7 +66,7 @@ impl Worker {
         JobPermit(permit.expect("the semaphore is never closed"))
     }
 
-    /// Runs a job on a thread, which also drops the data of the job.
+    /// Runs a job on a worker thread, which also drops the job's data.
     pub(crate) async fn run<R: Send + 'static>(
         &self,
         permit: JobPermit,

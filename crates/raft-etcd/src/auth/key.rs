@@ -1,5 +1,5 @@
-//! The keys that sign and check tokens. The key determines the signing method, so a forged token
-//! cannot choose a weaker method in its header.
+//! JWT signing and verification keys. The key determines the signing method, so a forged token
+//! cannot select a weaker one in its header (algorithm confusion).
 
 use std::fmt;
 use std::path::Path;
@@ -16,7 +16,7 @@ use rustls::SignatureScheme as Scheme;
 use rustls::sign::Signer;
 use x509_parser::prelude::{FromDer as _, SubjectPublicKeyInfo, parse_x509_pem};
 
-/// The methods with a key pair: the name, the scheme for signing, and the algorithm for checking.
+/// The asymmetric methods: name, signing scheme and verification algorithm.
 const METHODS: [(&str, Scheme, &dyn VerificationAlgorithm); 9] = [
     ("RS256", Scheme::RSA_PKCS1_SHA256, &signature::RSA_PKCS1_2048_8192_SHA256),
     ("RS384", Scheme::RSA_PKCS1_SHA384, &signature::RSA_PKCS1_2048_8192_SHA384),
@@ -29,14 +29,14 @@ const METHODS: [(&str, Scheme, &dyn VerificationAlgorithm); 9] = [
     ("EdDSA", Scheme::ED25519, &signature::ED25519),
 ];
 
-/// The key with which a node signs and checks tokens.
+/// The key that a node uses to sign and verify tokens.
 pub struct SigningKey {
     method: String,
     kind: KeyKind,
 }
 
 enum KeyKind {
-    /// A key pair that the process generated at its start. The private key exists only in memory.
+    /// A key pair generated at startup. The private key exists only in memory.
     Ephemeral(Ed25519KeyPair),
     /// A configured secret that all nodes share.
     Secret(hmac::Key),
@@ -45,16 +45,16 @@ enum KeyKind {
 }
 
 impl SigningKey {
-    /// Reads the configured key, or generates an ephemeral key if none is configured. The error is
-    /// a sentence for the operator.
+    /// Loads the configured key, or generates an ephemeral one if none is configured. The error is
+    /// a message for the operator.
     pub fn new(config: Option<&JwtConfig>) -> Result<Self, String> {
         let Some(JwtConfig { method, private_key, public_key }) = config else {
             let pair = Ed25519KeyPair::from_seed_unchecked(&rand::random::<[u8; 32]>());
-            let kind = KeyKind::Ephemeral(pair.expect("each seed of 32 bytes is valid"));
+            let kind = KeyKind::Ephemeral(pair.expect("any 32-byte seed is valid"));
             return Ok(Self { method: "EdDSA".to_owned(), kind });
         };
         let secret = |algorithm| {
-            let path = private_key.as_ref().ok_or(format!("{method} needs a private key"))?;
+            let path = private_key.as_ref().ok_or(format!("{method} requires a private key"))?;
             let key = read(path, |bytes| match bytes {
                 [] => Err("the file is empty".to_owned()),
                 _ => Ok(hmac::Key::new(algorithm, bytes)),
@@ -69,7 +69,7 @@ impl SigningKey {
         };
         let key = Self { method: method.clone(), kind };
         if key.sign(b"").is_some_and(|signature| !key.verify(b"", &signature)) {
-            return Err("the public key does not belong to the private key".to_owned());
+            return Err("the public key does not match the private key".to_owned());
         }
         Ok(key)
     }
@@ -121,12 +121,12 @@ impl fmt::Debug for SigningKey {
     }
 }
 
-/// Checks a signature against the ephemeral key of any process.
+/// Verifies a signature against any process's ephemeral key.
 pub(super) fn verify_ephemeral(public_key: &[u8], message: &[u8], signature: &[u8]) -> bool {
     UnparsedPublicKey::new(&signature::ED25519, public_key).verify(message, signature).is_ok()
 }
 
-/// Reads a key pair. Without a file for the public key, derives it from the private key.
+/// Reads a key pair. If there is no public key file, derives the public key from the private key.
 fn read_pair(
     method: &str,
     private: Option<&Path>,
@@ -134,11 +134,14 @@ fn read_pair(
 ) -> Result<KeyKind, String> {
     let Some(&(_, scheme, algorithm)) = METHODS.iter().find(|(name, ..)| *name == method) else {
         let others = METHODS.map(|(name, ..)| name).join(", ");
-        return Err(format!("the method `{method}` is not one of HS256, HS384, HS512, {others}"));
+        return Err(format!(
+            "unsupported signing method `{method}`: expected one of HS256, HS384, HS512, {others}"
+        ));
     };
     let load = |bytes: &[u8]| {
         let key = signing_key(Blocks::read(bytes)?.key()?)?;
-        let signer = key.choose_scheme(&[scheme]).ok_or(format!("the key is not for {method}"))?;
+        let signer =
+            key.choose_scheme(&[scheme]).ok_or(format!("the key cannot be used with {method}"))?;
         Ok((signer, key.public_key().and_then(|info| key_in_info(&info))))
     };
     let (signer, derived_public) = private.map(|path| read(path, load)).transpose()?.unzip();
@@ -146,7 +149,7 @@ fn read_pair(
     let public_key = match public {
         Some(path) => read(path, |bytes| key_in_file(bytes).ok_or_else(no_key))?,
         None => {
-            derived_public.flatten().ok_or(format!("{method} needs a private or a public key"))?
+            derived_public.flatten().ok_or(format!("{method} requires a private or public key"))?
         }
     };
     Ok(KeyKind::Pair(signer, UnparsedPublicKey::new(algorithm, public_key)))
@@ -154,7 +157,7 @@ fn read_pair(
 
 fn read<T>(path: &Path, parse: impl FnOnce(&[u8]) -> Result<T, String>) -> Result<T, String> {
     let content = std::fs::read(path).map_err(|error| name_owner(path, error).to_string());
-    let parsed = content.and_then(|it| parse(&it));
+    let parsed = content.and_then(|bytes| parse(&bytes));
     parsed.map_err(|why| format!("{}: {why}", path.display()))
 }
 
@@ -172,8 +175,8 @@ fn key_in_info(der: &[u8]) -> Option<Vec<u8>> {
     Some(info.subject_public_key.data.to_vec())
 }
 
-/// Converts an ECDSA signature from the form of TLS, a DER sequence of two integers, to the form of
-/// JWT, in which each integer has exactly `width` bytes.
+/// Converts an ECDSA signature from the TLS format, a DER sequence of two integers, to the JWT
+/// format, in which each integer is exactly `width` bytes long.
 fn fixed_width(der: &[u8], width: usize) -> Option<Vec<u8>> {
     // Skip the tag and the length of the sequence.
     let mut rest = der.get(2..)?;

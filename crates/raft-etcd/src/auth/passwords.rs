@@ -1,8 +1,10 @@
-//! Hashes and checks passwords. bcrypt is slow on purpose, so it runs on a dedicated thread.
+//! Password hashing and verification. bcrypt is deliberately slow, so it runs on a dedicated
+//! thread.
 //!
 //! A login waits for the thread without a deadline, until its call is cancelled. Concurrent logins
-//! with the same name and password share one check. Each user name has at most one check in the
-//! thread's queue, so a flood of wrong passwords for one user hardly delays other users.
+//! with the same name and password are coalesced into one check (singleflight). Each user name has
+//! at most one check in the thread's queue, so a flood of wrong passwords for one user barely
+//! delays the others.
 
 mod remembered;
 #[cfg(test)]
@@ -25,21 +27,21 @@ use self::remembered::RememberedPasswords;
 use crate::NodeError;
 use crate::worker::Worker;
 
-/// bcrypt ignores the rest of a longer password.
+/// bcrypt truncates longer passwords.
 pub(super) const PASSWORD_BYTES_MAX: usize = 72;
 
 pub(crate) struct Passwords {
     worker: Arc<Worker>,
     cost: u32,
     remembered: Arc<Mutex<RememberedPasswords>>,
-    /// The checks for which logins wait, by the name of the user.
+    /// Pending checks, by user name.
     queues: Mutex<BTreeMap<String, UserQueue>>,
     /// The random key for [`Fingerprint`]s.
     key: hmac::Key,
 }
 
-/// A keyed hash of a password. No client knows the key, so the time that a comparison of two
-/// fingerprints takes reveals nothing about the password.
+/// An HMAC of a password. The key is secret, so the timing of a fingerprint comparison reveals
+/// nothing about the password.
 type Fingerprint = [u8; 32];
 
 /// A password, and the hash that it should match.
@@ -61,11 +63,11 @@ struct UserQueue {
 
 struct PendingCheck {
     check: Check,
-    /// The number of logins that wait for the check.
+    /// The number of logins waiting for the check.
     logins: usize,
 }
 
-/// A login that waits for a check. Dropping the last login of a check cancels the check.
+/// A login waiting for a check. Dropping the last one cancels the check.
 struct WaitingLogin<'a> {
     passwords: &'a Passwords,
     name: &'a str,
@@ -74,7 +76,7 @@ struct WaitingLogin<'a> {
 }
 
 impl Passwords {
-    /// The calls that wait for the thread may have `waiting_bytes_max` together.
+    /// `waiting_bytes_max` bounds the total size of the calls queued for the thread.
     pub(crate) fn start(cost: u32, waiting_bytes_max: &Limit) -> io::Result<Self> {
         let worker = Arc::new(Worker::start("passwords", 1, waiting_bytes_max)?);
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
@@ -100,7 +102,7 @@ impl Passwords {
         let fingerprint = hmac::sign(&self.key, &significant(password));
         let attempt = Attempt {
             stored: stored.unwrap_or_default(),
-            fingerprint: fingerprint.as_ref().try_into().expect("SHA-256 has this length"),
+            fingerprint: fingerprint.as_ref().try_into().expect("a SHA-256 digest is 32 bytes"),
         };
         // A login that joins a pending check repeats a guess, so `accepts` must not count it again.
         if !self.is_waiting(name, &attempt)
@@ -117,7 +119,7 @@ impl Passwords {
         self.queues.lock().get(name).is_some_and(|queue| queue.checks.contains_key(attempt))
     }
 
-    /// Adds a login to the pending check of this attempt, and creates the check if there is none.
+    /// Adds a login to the pending check for this attempt, creating the check if necessary.
     fn join<'a>(&'a self, name: &'a str, password: &str, attempt: Attempt) -> WaitingLogin<'a> {
         let mut queues = self.queues.lock();
         let UserQueue { turn, checks } = queues.entry(name.to_owned()).or_default();
@@ -155,7 +157,7 @@ impl Passwords {
 
 impl Drop for WaitingLogin<'_> {
     fn drop(&mut self) {
-        const JOINED: &str = "the check stays until its last login leaves";
+        const JOINED: &str = "a check outlives all its logins";
         let mut queues = self.passwords.queues.lock();
         let checks = &mut queues.get_mut(self.name).expect(JOINED).checks;
         let pending = checks.get_mut(&self.attempt).expect(JOINED);
@@ -181,13 +183,14 @@ fn significant(password: &str) -> Vec<u8> {
     password.bytes().take(PASSWORD_BYTES_MAX).collect()
 }
 
-/// Returns the text that etcd would store.
+/// Returns the hash in the format that etcd stores.
 fn hash(password: &[u8], cost: u32) -> Bytes {
     let parts = bcrypt::hash_with_salt(password, cost, rand::random());
     parts.expect("the cost is valid").format_for_version(bcrypt::Version::TwoA).into()
 }
 
-/// Whether the password matches. Takes the time of bcrypt even if `stored` is not a valid hash.
+/// Whether the password matches. Runs bcrypt even if `stored` is not a valid hash, so that it takes
+/// as long.
 fn verify(password: &[u8], stored: &[u8], cost: u32) -> bool {
     let verified = bcrypt::verify(password, str::from_utf8(stored).unwrap_or_default());
     verified.unwrap_or_else(|_invalid_hash| {

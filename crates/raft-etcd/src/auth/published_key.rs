@@ -10,24 +10,24 @@ use tokio::time::{Instant, timeout};
 use crate::Backend;
 use crate::errors::CallError;
 
-/// The timeout for appending the key. An attempt fails earlier only if the node has no leader, or
-/// the leader refuses the entry.
+/// The timeout for appending the key. An attempt only fails earlier if there is no leader or the
+/// leader rejects the entry.
 const PUBLISH_TIME: Duration = Duration::from_hours(1);
 
-/// The signals between the logins and the task that appends the key.
+/// Coordinates logins with the task that appends the key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyPublication {
     /// Asks [`Backend::publish_keys`] to append the node's key.
     is_needed: Notify,
-    /// Whether the task's last attempt failed, for example without a majority or with full disks.
+    /// Whether the last attempt failed, for example because of quorum loss or full disks.
     has_failed: watch::Sender<bool>,
 }
 
 impl Backend {
-    /// Whether a present member has published this key.
+    /// Whether a current member has published this key.
     pub(super) fn is_published(&self, public_key: &[u8]) -> bool {
         let is_of_member =
-            |it: &TokenKey| it.public_key == public_key && self.node().is_member(it.member);
+            |key: &TokenKey| key.public_key == public_key && self.node().is_member(key.member);
         self.auth().token_keys().iter().any(is_of_member)
     }
 
@@ -38,11 +38,11 @@ impl Backend {
         (!self.auth().token_keys().contains(&key)).then_some(key)
     }
 
-    /// Asks for the node's key to be published, and waits for the attempt. Until the store has the
-    /// key, the node's tokens are valid only at this node.
+    /// Triggers publication of the node's key and waits for the attempt. Until the store has the
+    /// key, the node's tokens are only valid on this node.
     ///
-    /// A login must also work in a cluster that accepts no writes. So the wait ends after half of
-    /// the remaining time, or after at most one election timeout if the last attempt failed.
+    /// Logins must work even if the cluster cannot accept writes. The wait is therefore limited to
+    /// half the remaining time, and to one election timeout if the last attempt failed.
     pub(super) async fn await_key(&self, deadline: Instant) {
         let mut attempts = self.key_publication().has_failed.subscribe();
         if self.missing_key().is_some() {
@@ -55,8 +55,8 @@ impl Backend {
         }
     }
 
-    /// Appends the node's key whenever a login asks for it. Runs as a separate task until the node
-    /// stops, so an attempt continues if the client gives up.
+    /// Appends the node's key whenever a login needs it. Runs as a separate task until shutdown, so
+    /// an attempt continues if the client gives up.
     pub(crate) async fn publish_keys(self) {
         loop {
             self.key_publication().is_needed.notified().await;

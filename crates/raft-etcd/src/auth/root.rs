@@ -1,4 +1,4 @@
-//! Sets the password of the user root from a file, and follows changes of the file.
+//! Sets the root password from a file, and polls the file for changes.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -16,34 +16,34 @@ use crate::errors::{CallError, known};
 use crate::kv::CALL_BYTES;
 use crate::{Backend, Freshness};
 
-/// The time between two readings of the file.
+/// The polling interval.
 const INTERVAL: Duration = Duration::from_secs(1);
 
-/// Whether the node has applied its file with the password of root.
+/// Whether the node has applied its root password file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RootState {
-    /// The node has not applied the file since its start.
+    /// The node has not applied the file since startup.
     Awaited,
-    /// The node leaves authentication off, because another member lacks the section `access`. With
-    /// authentication on, that member would refuse the clients that this node lists in `access`.
-    /// Meanwhile, this node admits every certificate, as that member does.
+    /// The node leaves authentication disabled, because another member has no `access` section.
+    /// With authentication enabled, that member would reject the clients listed in this node's
+    /// `access`. Meanwhile, this node accepts every certificate, as that member does.
     Postponed,
     /// The node has applied the file, or has none.
     Settled,
 }
 
-/// Reads the password of root. The error is a sentence for the operator.
+/// Reads the root password. The error is a message for the operator.
 pub fn read_root_password(path: &Path) -> Result<String, String> {
     let password = raft_api::password::read(path)?;
     if password.len() > PASSWORD_BYTES_MAX {
         let path = path.display();
-        return Err(format!("the password in {path} has more than {PASSWORD_BYTES_MAX} bytes"));
+        return Err(format!("the password in {path} is longer than {PASSWORD_BYTES_MAX} bytes"));
     }
     Ok(password)
 }
 
-/// Polls the file until the node stops. The node sets the password only after its start and after a
-/// change of the file, so two nodes with different files do not overwrite each other for ever.
+/// Polls the file until shutdown. The password is only set at startup and when the file changes, so
+/// two nodes with different files do not keep overwriting each other.
 pub(crate) async fn run(backend: Backend, file: PathBuf) {
     let mut applied_password = String::new();
     let mut reported_problem = String::new();
@@ -63,12 +63,13 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
                     backend.root_state().send_replace(RootState::Settled);
                     None
                 }
-                // The users have changed since `set_up` read them, for example through another
+                // The auth state has changed since `set_up` read it, for example through another
                 // node.
                 Err(CallError::Auth(AuthError::OldRevision)) => continue,
                 Err(CallError::Node(error)) if error.is_temporary() => None,
                 Err(error) => {
-                    // A cluster whose rules have no users yet must still serve its clients.
+                    // A cluster whose state machine version predates users must still serve its
+                    // clients.
                     if !backend.auth().is_supported() {
                         backend.root_state().send_replace(RootState::Settled);
                     }
@@ -78,7 +79,7 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
             Err(why) => Some(why),
         };
         if let Some(why) = problem.filter(|why| *why != reported_problem) {
-            tracing::warn!("could not set the password of root: {why}");
+            tracing::warn!("could not set the root password: {why}");
             reported_problem = why;
         }
         sleep(INTERVAL).await;
@@ -86,12 +87,13 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
 }
 
 impl Backend {
-    /// Whether the node has applied its file with the password of root.
+    /// Whether the node has applied its root password file.
     pub fn root(&self) -> RootState {
         *self.root_state().borrow()
     }
 
-    /// Waits until authentication is enabled, or the node no longer [awaits root](RootState::Awaited).
+    /// Waits until authentication is enabled, or the node no longer [awaits
+    /// root](RootState::Awaited).
     pub async fn require_root(&self, deadline: Instant) -> Result<(), Status> {
         let _memory = self.take_memory(CALL_BYTES)?;
         let mut awaited = self.root_state().subscribe();
@@ -105,15 +107,15 @@ impl Backend {
         if timeout_at(deadline, waiting).await.is_ok() {
             return Ok(());
         }
-        Err(known(Code::Unavailable, "the node has not set the password of root yet"))
+        Err(known(Code::Unavailable, "the node has not set the root password yet"))
     }
 }
 
-/// Gives root this password and enables authentication, unless the node must
+/// Sets the root password and enables authentication, unless the node must
 /// [postpone](RootState::Postponed) both.
 ///
-/// `without_access` keeps, between calls, the members that lacked the section `access` when they
-/// last answered.
+/// `without_access` tracks, across calls, the members that had no `access` section when they last
+/// responded.
 async fn set_up(
     backend: &Backend,
     password: &str,
@@ -126,7 +128,7 @@ async fn set_up(
         return Err(AuthError::NotUpgraded.into());
     }
 
-    // A settled node may have refused clients already, and postponing would admit them again.
+    // A settled node may already have rejected clients, and postponing would let them back in.
     let may_postpone = !auth.is_enabled() && backend.root() != RootState::Settled;
     if may_postpone {
         *without_access = backend.node().members_without_access(without_access).await;
@@ -134,8 +136,8 @@ async fn set_up(
     if may_postpone && let Some(member) = without_access.first() {
         if backend.root_state().send_replace(RootState::Postponed) != RootState::Postponed {
             tracing::warn!(
-                "the node enables passwords when n{member} has the section `access`, too. Until then, every \
-                 certificate without an entry there has all rights"
+                "password authentication is postponed until n{member} also has an `access` \
+                 section. Until then, any certificate not listed there has full permissions"
             );
         }
         return Ok(RootState::Postponed);
@@ -151,6 +153,6 @@ async fn set_up(
     let change = AuthChange::new(ChangeKind::SetUpRoot, ROOT, ROOT);
     let change = AuthChange { hash, revision: auth.revision(), ..change };
     backend.change_auth(&Identity::Node, &change, deadline).await?;
-    tracing::info!("gave root the password in its file; clients need credentials");
+    tracing::info!("set the root password from its file; clients must now authenticate");
     Ok(RootState::Settled)
 }

@@ -1,4 +1,4 @@
-//! The service `Auth`.
+//! etcd's `Auth` service.
 
 use std::sync::Arc;
 
@@ -32,18 +32,17 @@ use crate::caller::{Caller, TIME_LIMIT};
 use crate::errors::{CallError, known, status_of, wrong_password};
 use crate::{Backend, Freshness, NodeError};
 
-/// Serves logins, and the calls about users and roles.
+/// Serves logins and user and role management.
 #[derive(Clone, Debug)]
 pub(crate) struct AuthService(pub(crate) Backend);
 
 type Reply<T> = Result<Response<T>, Status>;
 
 impl AuthService {
-    /// No valid request reaches this size. The limit protects a node from clients that have not
-    /// logged in.
+    /// No valid request reaches this size. The limit protects a node from unauthenticated clients.
     pub(crate) const REQUEST_BYTES_MAX: usize = 16 << 10;
 
-    /// Appends a change, and returns the header of its response. The store checks the rights.
+    /// Appends a change and returns the response header. The store checks permissions.
     async fn change<T: Sync>(
         &self,
         request: &Request<T>,
@@ -54,7 +53,7 @@ impl AuthService {
         let (is_supported, revision) =
             self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
         if !is_supported {
-            // A cluster that does not support users has authentication disabled already.
+            // Authentication is already disabled in a cluster that does not support users.
             if change.kind() == ChangeKind::Disable {
                 return Ok(Some(self.0.header(revision)));
             }
@@ -65,12 +64,12 @@ impl AuthService {
         Ok(Some(self.0.header(revision)))
     }
 
-    /// Reads the users and roles. The client needs all rights, unless `is_concerned` says that the
-    /// request is about the client's own user or one of its roles.
+    /// Reads the users and roles. Requires full permissions, unless `is_about_self` reports that
+    /// the request concerns the client's own user or one of its roles.
     async fn read<T: Sync>(
         &self,
         request: &Request<T>,
-        is_concerned: impl FnOnce(&User) -> bool,
+        is_about_self: impl FnOnce(&User) -> bool,
     ) -> Result<(Option<ResponseHeader>, Arc<Auth>), Status> {
         let caller = self.0.admit(request).await?;
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
@@ -78,20 +77,19 @@ impl AuthService {
             self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
         let rights = auth.rights(&caller.client.identity).map_err(status_of)?;
         let user = caller.client.identity.name().and_then(|name| auth.user(name));
-        if !user.is_some_and(is_concerned) {
+        if !user.is_some_and(is_about_self) {
             rights.check_all().map_err(status_of)?;
         }
         Ok((Some(self.0.header(revision)), auth))
     }
 
-    /// Tries to bring the node's users up to date. Returns `false` if that failed, and the node may
-    /// answer from its stale users.
+    /// Tries to bring the node's auth state up to date. Returns `false` if that failed and the node
+    /// may respond from stale state.
     ///
-    /// A node that has not caught up since its start must not do so in two cases, and waits or
-    /// fails instead:
+    /// In two cases, a node that has not caught up since startup waits or fails instead:
     ///
-    /// * Its users may be older than the users that it had before the start.
-    /// * Authentication is off in its state, so it would tell the client to go on without a
+    /// * Its auth state may be older than it was before the restart.
+    /// * Authentication is disabled in its state, so it would tell the client to proceed without a
     ///   password.
     async fn catch_up(&self, deadline: Instant, metadata: &MetadataMap) -> Result<bool, NodeError> {
         if self.0.catch_up(deadline).await.is_ok() {
@@ -103,13 +101,15 @@ impl AuthService {
         self.0.require_users(deadline, is_ours(metadata.as_ref())).await.map(|()| true)
     }
 
-    /// The hash of a new password. The node computes it, so that no password reaches the log.
+    /// Hashes a new password on the receiving node, so that no plaintext password reaches the Raft
+    /// log.
     async fn hash(&self, password: &str, hashed: &str) -> Result<Bytes, Status> {
         if password.is_empty() && !hashed.is_empty() {
             let is_hash = |text: &String| text.parse::<bcrypt::HashParts>().is_ok();
-            let text = BASE64.decode(hashed).ok().and_then(|it| String::from_utf8(it).ok());
-            let wrong =
-                || known(Code::InvalidArgument, "hashedPassword is no bcrypt hash in Base64");
+            let text = BASE64.decode(hashed).ok().and_then(|bytes| String::from_utf8(bytes).ok());
+            let wrong = || {
+                known(Code::InvalidArgument, "hashedPassword is not a Base64-encoded bcrypt hash")
+            };
             return text.filter(is_hash).map(Bytes::from).ok_or_else(wrong);
         }
         if password.len() > PASSWORD_BYTES_MAX {
@@ -155,7 +155,7 @@ impl auth_server::Auth for AuthService {
     ) -> Reply<AuthenticateResponse> {
         let Caller { client, deadline, .. } = self.0.admit(&request).await?;
         let has_deadline = timeout_of(request.metadata().as_ref()).is_some();
-        // A stale node may accept an old password. That does no harm, because the token is invalid
+        // A stale node may accept an old password. This is harmless, because the token is invalid
         // in every state that has the new password.
         self.catch_up(deadline, request.metadata()).await?;
         let AuthenticateRequest { name, password } = request.into_inner();
@@ -171,13 +171,13 @@ impl auth_server::Auth for AuthService {
             return Err(wrong_password());
         }
 
-        // The wait for bcrypt has no time limit. If the client set no timeout, the time for the
-        // rest of the login begins now.
+        // The wait for bcrypt is unbounded. If the client set no timeout, restart the default
+        // timeout for the rest of the login.
         let deadline = if has_deadline { deadline } else { Instant::now() + TIME_LIMIT };
         self.0.await_key(deadline).await;
         let token =
             self.0.tokens().issue(name, auth.revision(), deadline).await?.ok_or_else(|| {
-                known(Code::FailedPrecondition, "this member has no private key that signs tokens")
+                known(Code::FailedPrecondition, "this member has no private key for signing tokens")
             })?;
         Ok(Response::new(AuthenticateResponse { header: Some(self.0.header(0)), token }))
     }
@@ -185,7 +185,7 @@ impl auth_server::Auth for AuthService {
     async fn user_add(&self, request: Request<AuthUserAddRequest>) -> Reply<AuthUserAddResponse> {
         let AuthUserAddRequest { name, password, options, hashed_password } = request.get_ref();
         let mut change = AuthChange::new(ChangeKind::AddUser, name, "");
-        if !options.is_some_and(|it| it.no_password) {
+        if !options.is_some_and(|options| options.no_password) {
             change.hash = Some(self.hash(password, hashed_password).await?);
         }
         Ok(Response::new(AuthUserAddResponse { header: self.change(&request, change).await? }))
@@ -220,7 +220,7 @@ impl auth_server::Auth for AuthService {
         request: Request<AuthUserChangePasswordRequest>,
     ) -> Reply<AuthUserChangePasswordResponse> {
         let AuthUserChangePasswordRequest { name, password, hashed_password } = request.get_ref();
-        // As in etcd, no login matches after a change to the empty password.
+        // As in etcd, setting an empty password makes every login fail.
         let hash = if password.is_empty() && hashed_password.is_empty() {
             Bytes::new()
         } else {

@@ -1,8 +1,8 @@
-//! Follows the rights of a client while its stream is open, or its call waits.
+//! Tracks a client's permissions for the lifetime of a stream or a blocking call.
 //!
-//! Another thread can change the rights at any time, and a stream sees only the latest state, so it
-//! can miss a change in between. Therefore a stream counts as allowed as soon as it passes one
-//! check. From then on, it must end if the latest rights do not cover what it uses.
+//! Another thread can change the permissions at any time. A stream only sees the latest state, so
+//! it can miss intermediate changes. It therefore counts as allowed as soon as it passes one check.
+//! From then on, it must close if the latest permissions do not cover what it uses.
 
 #[cfg(test)]
 mod tests;
@@ -18,8 +18,8 @@ use tokio::sync::watch;
 
 use crate::{Backend, Client};
 
-/// The rights of a stream's client. All clones share one state, and only the stream's own task uses
-/// them.
+/// The permissions of a stream's client. All clones share one state, and only the stream's task
+/// uses them.
 #[derive(Clone, Debug)]
 pub(crate) struct StreamRights(Arc<Mutex<State>>);
 
@@ -28,15 +28,15 @@ struct State {
     auth: watch::Receiver<Arc<Auth>>,
     client: Client,
     rights: Result<Rights, StoreError>,
-    /// Whether `access` takes the present `rights` into account.
+    /// Whether `access` reflects the current `permissions`.
     is_checked: bool,
     access: Access,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Access {
-    /// The rights have not sufficed so far. The node's users may be stale, so the stream stays
-    /// open, and each request is checked by itself.
+    /// No check has passed yet. The node's auth state may be stale, so the stream stays open and
+    /// each request is checked individually.
     Undecided,
     Allowed,
     Lost,
@@ -71,8 +71,8 @@ impl StreamRights {
         })))
     }
 
-    /// Fails unless the client may read the whole range now. After a success, the stream counts as
-    /// allowed, so [`StreamRights::has_lost`] reports a later loss.
+    /// Fails unless the client may currently read the whole range. On success, the stream counts as
+    /// allowed, so [`StreamRights::has_lost`] reports a later revocation.
     pub(crate) fn check_read(&self, range: KeyRange<'_>) -> Result<(), StoreError> {
         let mut state = self.updated();
         state.rights.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
@@ -82,11 +82,11 @@ impl StreamRights {
         Ok(())
     }
 
-    /// Whether the client has lost a right that the stream uses. If not, the stream may send the
-    /// data that it got from the store before this call.
+    /// Whether the client has lost a permission that the stream uses. If not, the stream may send
+    /// any data that it read from the store before this call.
     ///
-    /// `suffice` says whether rights cover all that the stream uses. It does not run again while
-    /// this client's rights stay the same.
+    /// `is_allowed` tests whether the permissions cover everything the stream uses. It only runs
+    /// again when this client's permissions change.
     pub(crate) fn has_lost(&self, suffice: impl FnOnce(&Rights) -> bool) -> bool {
         let mut state = self.updated();
         if !state.is_checked {
@@ -100,7 +100,7 @@ impl StreamRights {
         state.access == Access::Lost
     }
 
-    /// Waits until the rights no longer suffice.
+    /// Waits until the permissions are no longer sufficient.
     pub(crate) async fn loss(self, suffice: impl Fn(&Rights) -> bool) {
         let mut auth = self.0.lock().auth.clone();
         while !self.has_lost(&suffice) {
@@ -110,7 +110,7 @@ impl StreamRights {
         }
     }
 
-    /// Locks the state, and reads the client's rights again if the users have changed.
+    /// Locks the state, and reloads the client's permissions if the auth state has changed.
     fn updated(&self) -> MutexGuard<'_, State> {
         let mut state = self.0.lock();
         if state.auth.has_changed().unwrap_or(true) {

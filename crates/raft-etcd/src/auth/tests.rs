@@ -1,4 +1,4 @@
-//! Passwords and tokens. The tests of raft-server cover the routes, and clusters of several nodes.
+//! Passwords and tokens. The raft-server tests cover routes and multi-node clusters.
 
 use std::process::Command;
 use std::time::Duration;
@@ -21,7 +21,7 @@ use crate::caller::TIME_LIMIT;
 use crate::testing::Fixture;
 
 impl Fixture {
-    /// The user root has the password `pw`.
+    /// The root password is `pw`.
     pub(super) async fn with_root(change: impl FnOnce(&mut Settings)) -> Self {
         let fixture = Self::with(change);
         let mut client = AuthClient::new(fixture.routes.clone());
@@ -46,7 +46,7 @@ impl Fixture {
     pub(super) async fn log_in(&self, name: &str, password: &str) -> Result<String, Code> {
         let request = AuthenticateRequest { name: name.into(), password: password.into() };
         let answer = AuthClient::new(self.routes.clone()).authenticate(request).await;
-        answer.map(|it| it.into_inner().token).map_err(|status| status.code())
+        answer.map(|response| response.into_inner().token).map_err(|status| status.code())
     }
 
     pub(super) async fn accepts(&self, token: &str) -> bool {
@@ -126,7 +126,7 @@ async fn changed_or_incomplete_token_is_invalid() {
     ];
     let changed =
         [r#"{"username":"root","revision":9,"exp":99999999999}"#, r#"{"username":"root"}"#, "[]"];
-    forged.extend(changed.map(|it| format!("{header}.{}.{signature}", BASE64.encode(it))));
+    forged.extend(changed.map(|claims| format!("{header}.{}.{signature}", BASE64.encode(claims))));
     for token in forged {
         assert!(!fixture.accepts(&token).await, "{token}");
     }
@@ -156,7 +156,7 @@ async fn token_from_a_configured_key_is_valid_between_its_times() {
         public_key: None,
     };
     let key = Arc::new(SigningKey::new(Some(&config)).unwrap());
-    let fixture = Fixture::with_root(|it| it.token_key = Arc::clone(&key)).await;
+    let fixture = Fixture::with_root(|settings| settings.token_key = Arc::clone(&key)).await;
     let revision = fixture.backend.auth().revision();
     for (revision, times, is_valid) in [
         (revision, "", true),
@@ -212,13 +212,16 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
         ("EdDSA", "ed"),
         ("HS256", "ed"),
     ] {
-        let signer =
-            Fixture::with_root(|it| it.token_key = key(method, Some(name), None).unwrap()).await;
+        let signer = Fixture::with_root(|settings| {
+            settings.token_key = key(method, Some(name), None).unwrap()
+        })
+        .await;
         let secret = method.starts_with('H').then_some(name);
         let public = format!("{name}.pub");
-        let checker =
-            Fixture::with_root(|it| it.token_key = key(method, secret, Some(&public)).unwrap())
-                .await;
+        let checker = Fixture::with_root(|settings| {
+            settings.token_key = key(method, secret, Some(&public)).unwrap()
+        })
+        .await;
         assert!(checker.accepts(&signer.log_in("root", "pw").await.unwrap()).await, "{method}");
         assert_eq!(checker.log_in("root", "pw").await.is_ok(), secret.is_some(), "{method}");
     }
@@ -232,15 +235,15 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
         key(method, Some(private), Some(public)).unwrap_err();
     }
 
-    let short = |it: &mut Settings| {
-        it.token_key = key("HS256", Some("ed"), None).unwrap();
-        it.token_ttl = Duration::from_secs(1);
+    let short = |settings: &mut Settings| {
+        settings.token_key = key("HS256", Some("ed"), None).unwrap();
+        settings.token_ttl = Duration::from_secs(1);
     };
     let fixture = Fixture::with_root(short).await;
     let token = fixture.log_in("root", "pw").await.unwrap();
     let began = Instant::now();
     while fixture.accepts(&token).await {
-        assert!(began.elapsed() < Duration::from_mins(1), "use has prolonged the token");
+        assert!(began.elapsed() < Duration::from_mins(1), "using the token extended its expiry");
         sleep(Duration::from_millis(50)).await;
     }
 }

@@ -1,11 +1,12 @@
-//! Tokens, which are signed JWTs with etcd's claims. A token names a user, and contains no rights.
+//! Auth tokens: signed JWTs with etcd's claims. A token identifies a user but carries no
+//! permissions.
 //!
-//! Without a configured key, each process generates an ephemeral key, and appends the public half
-//! to the log. So a token is valid at all members and after restarts, a login needs no log entry of
-//! its own, and no file contains a key with which tokens could be forged.
+//! Without a configured key, each process generates an ephemeral key and appends the public half to
+//! the log. As a result, tokens are valid on all members and across restarts, logins do not each
+//! need a log entry, and no key on disk can be used to forge tokens.
 //!
-//! A node caches the tokens whose signatures it has checked. With an ephemeral key, each use
-//! prolongs a cached token at this node, even beyond the expiry in its claims.
+//! A node caches verified tokens. With an ephemeral key, the expiry is sliding: each use extends a
+//! cached token on this node, even beyond its `exp` claim.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -26,41 +27,41 @@ use super::key::{SigningKey, verify_ephemeral};
 use crate::worker::Worker;
 use crate::{NodeError, Settings};
 
-/// The maximum number of tokens in the cache. An evicted token expires as its claims say.
+/// The cache capacity, in tokens. An evicted token expires according to its claims.
 const REMEMBERED_MAX: usize = 16_384;
 
 /// Even a token with the longest user name and the longest signature is shorter than this limit.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
 
-/// What a node knows about the token of a call. The revision is that of the users at the login.
+/// The verification state of a call's token. `revision` is the auth revision at login.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(missing_docs, reason = "the variants describe their fields")]
 pub enum TokenState {
     /// The call has no token.
     Absent,
-    /// The token is unreadable, or not valid at this time.
+    /// The token is malformed, expired or not yet valid.
     Invalid,
-    /// The node has yet to check the signature.
+    /// The signature has not been verified yet.
     Unchecked { revision: u64 },
-    /// No key that the node knows has made the signature.
+    /// The signature does not match any known key.
     Unsigned { revision: u64 },
-    /// The signature is correct.
+    /// The signature is valid.
     Signed { user: Arc<str>, revision: u64, hash: TokenHash },
 }
 
-/// Makes and checks tokens.
+/// Issues and verifies tokens.
 #[derive(Debug)]
 pub struct Tokens {
     key: Arc<SigningKey>,
     ttl: Duration,
-    /// The thread for signatures, which would otherwise delay heartbeats. It is not the thread for
-    /// passwords, so a token never waits for bcrypt.
+    /// Signs and verifies on a dedicated thread, to avoid delaying heartbeats. It is separate from
+    /// the password thread, so a token never waits for bcrypt.
     worker: Worker,
-    /// The tokens with a correct signature, by their hashes.
+    /// Verified tokens, by hash.
     verified: Mutex<BTreeMap<TokenHash, VerifiedToken>>,
 }
 
-/// The SHA-256 of a token, which identifies the token in the cache.
+/// The SHA-256 of a token, used as the cache key.
 pub type TokenHash = [u8; 32];
 
 #[derive(Debug)]
@@ -83,9 +84,9 @@ struct Header {
 #[derive(Deserialize, Serialize)]
 struct Claims {
     username: String,
-    /// The revision of the users at the login.
+    /// The auth revision at login.
     revision: u64,
-    /// The expiry, in seconds since 1970. Older programs accept only a whole number.
+    /// The expiry, in seconds since the Unix epoch. Older versions only accept an integer.
     #[serde(default, deserialize_with = "number")]
     exp: Option<Number>,
     /// The time before which the token is invalid. Only other issuers write this claim.
@@ -94,7 +95,7 @@ struct Claims {
 }
 
 impl Claims {
-    /// How long the token lasts from now. `None` before `nbf`, and from `exp` on (RFC 7519, 4.1.4
+    /// The token's remaining lifetime. `None` before `nbf`, and at or after `exp` (RFC 7519, 4.1.4
     /// and 4.1.5).
     fn time_left(&self) -> Option<Duration> {
         let now = unix_time().as_secs_f64();
@@ -107,7 +108,7 @@ impl Claims {
     }
 }
 
-/// A token that is valid at this time. Its signature may be wrong.
+/// A token within its validity period. Its signature may be invalid.
 struct UnverifiedToken {
     header: Header,
     claims: Claims,
@@ -117,14 +118,14 @@ struct UnverifiedToken {
 }
 
 impl TokenState {
-    /// The user of the token, unless the token is invalid for these users.
+    /// The token's user, unless the token is invalid under `auth`.
     pub fn identity(&self, auth: &Auth) -> Option<Identity> {
         let Self::Signed { user, revision, .. } = self else { return None };
         auth.identify(user, *revision)
     }
 
-    /// Whether `auth` may be too stale to judge the token: the token may come from a later revision
-    /// of the users, or its key may have been published after `auth`.
+    /// Whether `auth` may be too stale to validate the token: the token may come from a later auth
+    /// revision, or its key may have been published after `auth`.
     pub fn may_be_newer(&self, auth: &Auth) -> bool {
         match self {
             Self::Absent | Self::Invalid => false,
@@ -145,8 +146,8 @@ impl Tokens {
         })
     }
 
-    /// The state of a token according to the cache; checks no signature. With an ephemeral key, the
-    /// lookup prolongs the token, because many clients never log in again.
+    /// Looks up a token in the cache, without verifying its signature. With an ephemeral key, the
+    /// lookup extends the token, because many clients never log in again.
     pub fn state_of(&self, token: &HeaderValue) -> TokenState {
         if let Some(signed) = self.use_verified(&hash_of(without_bearer(token))) {
             return signed;
@@ -164,7 +165,7 @@ impl Tokens {
         }
     }
 
-    /// Looks up an unexpired token in the cache, and prolongs it if the node's key is ephemeral.
+    /// Looks up an unexpired token in the cache, and extends it if the node's key is ephemeral.
     fn use_verified(&self, hash: &TokenHash) -> Option<TokenState> {
         let now = Instant::now();
         let mut verified = self.verified.lock();
@@ -179,7 +180,7 @@ impl Tokens {
         })
     }
 
-    /// Checks the signature of a token. `is_published` says whether a member has published an
+    /// Verifies a token's signature. `is_published` tests whether a member has published an
     /// ephemeral key.
     pub(super) async fn verify(
         &self,
@@ -194,12 +195,12 @@ impl Tokens {
         };
         let hash = hash_of(without_bearer(token));
         let permit = self.worker.permit(deadline).await?;
-        // Another call may have verified the same token while this call waited for the thread.
+        // Another call may have verified the same token while this one was queued.
         if let Some(state) = self.use_verified(&hash) {
             return Ok(state);
         }
 
-        // The key in the token's header counts only if a member has published it.
+        // Only trust the key in the token's header if a member has published it.
         let own_key = Arc::clone(&self.key);
         let named_key = BASE64.decode(header.kid).ok();
         let named_key = named_key.filter(|key| own_key.is_ephemeral() && is_published(key));
@@ -214,7 +215,8 @@ impl Tokens {
         Ok(self.use_verified(&hash).unwrap_or(TokenState::Invalid))
     }
 
-    /// Makes a token for a user whose password was correct at this revision. `None` if the node cannot sign.
+    /// Issues a token for a user whose password was correct at this revision. `None` if the node
+    /// cannot sign.
     pub(super) async fn issue(
         &self,
         username: String,
@@ -237,13 +239,13 @@ impl Tokens {
         let now = Instant::now();
         let mut verified = self.verified.lock();
         if verified.len() >= REMEMBERED_MAX {
-            // Evict the quarter of the tokens that expires first, and all expired tokens.
-            let mut ends: Vec<_> = verified.values().map(|it| it.ends).collect();
+            // Evict all expired tokens, and the quarter closest to expiry.
+            let mut ends: Vec<_> = verified.values().map(|token| token.ends).collect();
             let (_earlier, &mut cutoff, _later) = ends.select_nth_unstable(REMEMBERED_MAX / 4);
-            verified.retain(|_, it| it.ends > cutoff.max(now));
+            verified.retain(|_, token| token.ends > cutoff.max(now));
         }
-        // The limit keeps a huge `exp` from overflowing the time. When the entry expires, the node
-        // checks the token again.
+        // The cap keeps a huge `exp` from overflowing `Instant`. When the entry expires, the node
+        // verifies the token again.
         let left = claims.time_left().unwrap_or_default().min(self.ttl);
         let Claims { username, revision, .. } = claims;
         verified.insert(token, VerifiedToken { user: username.into(), revision, ends: now + left });
@@ -252,8 +254,9 @@ impl Tokens {
 
 impl UnverifiedToken {
     fn of(token: &HeaderValue) -> Option<Self> {
-        let token =
-            str::from_utf8(without_bearer(token)).ok().filter(|it| it.len() <= TOKEN_BYTES_MAX)?;
+        let token = str::from_utf8(without_bearer(token))
+            .ok()
+            .filter(|token| token.len() <= TOKEN_BYTES_MAX)?;
         let (signed, signature) = token.rsplit_once('.')?;
         let (header, claims) = signed.split_once('.')?;
         let claims: Claims = serde_json::from_slice(&BASE64.decode(claims).ok()?).ok()?;
@@ -274,11 +277,13 @@ fn without_bearer(token: &HeaderValue) -> &[u8] {
 }
 
 fn hash_of(token: &[u8]) -> TokenHash {
-    digest(&SHA256, token).as_ref().try_into().expect("SHA-256 has this length")
+    digest(&SHA256, token).as_ref().try_into().expect("a SHA-256 digest is 32 bytes")
 }
 
 fn encode_part(value: &impl Serialize) -> String {
-    BASE64.encode(serde_json::to_vec(value).expect("the parts have only texts and numbers"))
+    BASE64.encode(
+        serde_json::to_vec(value).expect("headers and claims contain only strings and numbers"),
+    )
 }
 
 fn unix_time() -> Duration {

@@ -1,4 +1,4 @@
-//! Turns etcd's flags for passwords and tokens into the section `auth`.
+//! Converts etcd's password and token flags to the `auth` section.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ const TTL: &str = "auth-token-ttl";
 const COST: &str = "bcrypt-cost";
 
 impl Flags {
-    /// Returns the section `auth`, or nothing if all settings have their defaults.
+    /// Returns the `auth` section, or an empty string if all settings are at their defaults.
     pub(super) fn auth_section(&self) -> Result<String, Failure> {
         let mut keys = self.token_keys()?;
         if let Some(cost) = self.bcrypt_cost() {
@@ -29,20 +29,20 @@ impl Flags {
             return Ok(String::new());
         }
         let section = Mapping::from_iter([("auth".into(), keys.into())]);
-        Ok(serde_yaml::to_string(&section).expect("all keys are texts"))
+        Ok(serde_yaml::to_string(&section).expect("all keys are strings"))
     }
 
-    /// Warns of invalid numbers. Like etcd, the member uses the defaults in their place.
+    /// Warns about invalid numbers. Like etcd, the member falls back to the defaults.
     pub(super) fn warn_of_auth(&mut self) {
         if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
             let why =
-                format!("the cost is a number from {} to {}", BCRYPT_COST.min, BCRYPT_COST.max);
+                format!("the cost must be between {} and {}", BCRYPT_COST.min, BCRYPT_COST.max);
             self.warn(&format!("--{COST}"), &why);
         }
         if self.value(TTL).is_some() && self.token_seconds().is_none() {
             let min = TOKEN_TTL.min.0.as_secs();
             let max = TOKEN_TTL.max.0.as_secs();
-            let why = format!("the time is a number of seconds, from {min} to {max}");
+            let why = format!("the TTL must be a number of seconds between {min} and {max}");
             self.warn(&format!("--{TTL}"), &why);
         }
     }
@@ -68,8 +68,8 @@ impl Flags {
                 }
                 return Ok(keys);
             }
-            // The error does not repeat the flag's value, which may contain a secret.
-            _ => return Err(Failure::usage(format!("--{TOKEN}: the kind is simple or jwt"))),
+            // Do not echo the flag's value, which may contain a secret.
+            _ => return Err(Failure::usage(format!("--{TOKEN}: the type must be simple or jwt"))),
         }
         let mut jwt = Mapping::new();
         for option in options {
@@ -89,12 +89,12 @@ impl Flags {
                 }
                 _ => {
                     let options = "sign-method=, priv-key=FILE, pub-key=FILE and ttl=";
-                    return Err(Failure::usage(format!("--{TOKEN}: the options are {options}")));
+                    return Err(Failure::usage(format!("--{TOKEN}: valid options are {options}")));
                 }
             };
         }
         if !jwt.contains_key("method") {
-            return Err(Failure::usage(format!("--{TOKEN}: jwt needs sign-method=")));
+            return Err(Failure::usage(format!("--{TOKEN}: jwt requires sign-method=")));
         }
         keys.insert("jwt".into(), jwt.into());
         Ok(keys)

@@ -1,4 +1,4 @@
-//! Turns the flags into the file `cluster.yaml` in the data directory.
+//! Generates `cluster.yaml` in the data directory from the flags.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, DirBuilder};
@@ -27,23 +27,24 @@ const FILE: &str = "cluster.yaml";
 
 const FIRST_LINE: &str = "# raft-server writes this file from etcd's flags at each start.\n";
 
-/// A file without this line comes from an older program, which may have kept the data in its working directory.
+/// A file without this line was written by an older version, which may have kept the data in its
+/// working directory.
 const SECOND_LINE: &str = "# Relative paths begin at the directory of this file.\n";
 
-/// Who a member is, according to its directory or to the cluster that it joins.
+/// A member's identity, according to its data directory or the cluster it is joining.
 #[derive(Debug, PartialEq, Eq)]
 pub struct StoredMember {
-    /// The name of the cluster.
+    /// The cluster name.
     pub cluster: String,
-    /// The id of the member.
+    /// The member ID.
     pub id: NodeId,
-    /// The members, and their addresses for peers.
+    /// The members and their peer addresses.
     pub peers: BTreeMap<NodeId, String>,
 }
 
 impl Flags {
-    /// Writes the cluster file, and returns its content and the id of the member. `stored` is `None` for
-    /// an initial member at its first start.
+    /// Writes the cluster file, and returns its contents and the member ID. `stored` is `None` when
+    /// an initial member first starts.
     pub fn write_cluster_file(
         &self,
         stored: Option<StoredMember>,
@@ -53,7 +54,8 @@ impl Flags {
             Some(mut stored) => {
                 // The running member updated the previous file after each membership change.
                 if let Some(previous) = self.previous_file(&stored) {
-                    stored.peers = previous.nodes.into_iter().map(|it| (it.id, it.peer)).collect();
+                    stored.peers =
+                        previous.nodes.into_iter().map(|node| (node.id, node.peer)).collect();
                 }
                 let names = self.known_names(&stored);
                 (stored, names)
@@ -62,16 +64,17 @@ impl Flags {
         };
         let (config, text) = self.new_file(&member, &names)?;
         match self.replace_file(&text) {
-            // An existing member can run without the file, so it also starts on a full disk.
+            // An existing member can run without the file, so it starts even on a full disk.
             Err(Failure { error, .. }) if is_member => {
-                tracing::warn!(error, "the cluster file keeps the former settings");
+                tracing::warn!(error, "could not update the cluster file");
             }
             written => written?,
         }
         Ok((config, member.id))
     }
 
-    /// Refuses to start empty if an older program has put the member's data into its working directory.
+    /// Fails rather than start empty if an older version put the member's data in its working
+    /// directory.
     pub fn refuse_misplaced_data(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
         let own = self.node_dir();
@@ -83,7 +86,7 @@ impl Flags {
         let is_older = |text: String| text.starts_with(FIRST_LINE) && !text.contains(SECOND_LINE);
         let (place, otherwise) = if is_of_node(&former) {
             let otherwise =
-                "If these are the data of another member, start in another working directory";
+                "If that data belongs to another member, use a different working directory";
             (former.display().to_string(), otherwise.to_owned())
         } else if fs::read_to_string(&file).is_ok_and(is_older) {
             let otherwise = format!("If the member has no data, delete {}", file.display());
@@ -93,18 +96,18 @@ impl Flags {
         };
         let own = own.display();
         let error = format!(
-            "the member has no data in {own}, but an older program may have put them into {place}"
+            "the member has no data in {own}, but an older version may have stored it in {place}"
         );
         Err(Failure::usage(error).hint(format!("move that directory to {own}. {otherwise}")))
     }
 
-    /// Writes the cluster file of the running member `id` again, with the present members.
+    /// Rewrites the cluster file of the running member `id` with the current membership.
     pub fn update_cluster_file(&self, cluster: &ClusterMembers, id: NodeId) -> Result<(), Failure> {
         let member = StoredMember::of(cluster, id);
         let mut names = self.known_names(&member);
         // A member has an empty name until its first start.
-        let started = cluster.members.iter().filter(|it| !it.record.name.is_empty());
-        names.extend(started.map(|it| (NodeId(it.id), it.record.name.clone())));
+        let started = cluster.members.iter().filter(|member| !member.record.name.is_empty());
+        names.extend(started.map(|member| (NodeId(member.id), member.record.name.clone())));
         let (_, text) = self.new_file(&member, &names)?;
         self.replace_file(&text)
     }
@@ -150,21 +153,21 @@ impl Flags {
         (is_own && config.name == member.cluster).then_some(config)
     }
 
-    /// Returns this member of a new cluster, and the names of all members. The ids follow the order
-    /// of the names. The cluster's name is a hash of all names, their addresses and the token, so
-    /// members with different lists refuse each other.
+    /// Returns this member's identity in a new cluster, and all member names. IDs are assigned in
+    /// name order. The cluster name is a hash of all names, their addresses and the token, so
+    /// members with different lists reject each other.
     pub(super) fn new_member(&self) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
         let listed = self.initial_cluster()?;
         let name = self.name();
         let numbered = || (1..).map(NodeId).zip(&listed);
         let Some((id, (_, peer))) = numbered().find(|(_, (listed, _))| *listed == name) else {
-            let error = format!("--initial-cluster has no member with the name `{name}`");
+            let error = format!("--initial-cluster has no member named `{name}`");
             return Err(Failure::usage(error).hint("set --name to the name of this member"));
         };
         let advertised = self.addresses("initial-advertise-peer-urls", PEER_PORT)?;
-        if !advertised.is_empty() && !advertised.iter().any(|it| may_be_same(it, peer)) {
+        if !advertised.is_empty() && !advertised.iter().any(|address| may_be_same(address, peer)) {
             return Err(Failure::usage(format!(
-                "--initial-cluster has {peer} for {name}, but --initial-advertise-peer-urls \
+                "--initial-cluster lists {peer} for {name}, but --initial-advertise-peer-urls \
                  does not"
             )));
         }
@@ -181,7 +184,7 @@ impl Flags {
         Ok((StoredMember { cluster: format!("etcd-{hash:016x}"), id, peers }, names))
     }
 
-    /// The names of the members with their first addresses for peers.
+    /// Each member's first peer address, by name.
     fn initial_cluster(&self) -> Result<BTreeMap<String, String>, Failure> {
         let Some(list) = self.value("initial-cluster") else {
             return Ok([(self.name().to_owned(), self.own_peer_address()?)].into());
@@ -199,22 +202,25 @@ impl Flags {
         Ok(members)
     }
 
-    /// Finds the names of the members in the previous file, or else in `--initial-cluster`. As in etcd,
-    /// a restart needs no valid `--initial-cluster`.
+    /// Looks up member names in the previous file, falling back to `--initial-cluster`. As in etcd,
+    /// a restart does not require a valid `--initial-cluster`.
     fn known_names(&self, member: &StoredMember) -> BTreeMap<NodeId, String> {
         let listed = self.initial_cluster().unwrap_or_default();
         let previous = self.previous_file(member);
         let names = member.peers.iter().filter_map(|(&id, peer)| {
             let name = match &previous {
                 Some(previous) => previous.node_name(id),
-                None => listed.iter().find(|(_, it)| *it == peer).map(|(name, _)| name.clone())?,
+                None => listed
+                    .iter()
+                    .find(|(_, address)| *address == peer)
+                    .map(|(name, _)| name.clone())?,
             };
             Some((id, name))
         });
         names.collect()
     }
 
-    /// The address for peers of a member that knows no cluster.
+    /// This member's peer address when no membership is known.
     fn own_peer_address(&self) -> Result<String, Failure> {
         match self.own_urls().peer_urls.first() {
             Some(url) => address_of("initial-cluster", url, PEER_PORT),
@@ -222,7 +228,7 @@ impl Flags {
         }
     }
 
-    /// Returns the sections `cluster` and `nodes`.
+    /// Returns the `cluster` and `nodes` sections.
     fn nodes(
         &self,
         member: &StoredMember,
@@ -275,16 +281,16 @@ impl Flags {
     }
 }
 
-/// Refuses a directory with a cluster file that must not be replaced.
+/// Rejects a directory whose cluster file must not be overwritten.
 fn refuse_foreign_file(dir: &Path) -> Result<(), Failure> {
-    // The file is not synced, so it can be empty or zeroed after a power loss.
+    // The file is not fsynced, so it can be empty or zeroed after a power loss.
     let text = fs::read(dir.join(FILE)).unwrap_or_default();
     if text.first().is_some_and(|&byte| byte != 0) && !text.starts_with(FIRST_LINE.as_bytes()) {
-        let error = format!("{} was not written from etcd's flags", dir.join(FILE).display());
-        return Err(Failure::usage(error).hint("move this file away, or use another --data-dir"));
+        let error = format!("{} was not generated from etcd's flags", dir.join(FILE).display());
+        return Err(Failure::usage(error).hint("move this file aside, or use another --data-dir"));
     }
-    // `raft-server certs` adds TLS to the file. A new file would switch it off again.
-    let is_edited = |it: ClusterSpec| matches!(it.tls, TlsMode::On(_)) || it.access.is_some();
+    // `raft-server certs` adds TLS to the file. Regenerating it would disable TLS again.
+    let is_edited = |spec: ClusterSpec| matches!(spec.tls, TlsMode::On(_)) || spec.access.is_some();
     if ClusterSpec::load(&dir.join(FILE)).is_ok_and(is_edited) {
         let file = dir.join(FILE);
         let error =

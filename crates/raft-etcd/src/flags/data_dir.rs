@@ -1,4 +1,4 @@
-//! Keeps a second, empty store out of a data directory.
+//! Guards against creating a second, empty store in a data directory.
 
 use std::fs::File;
 use std::io;
@@ -7,14 +7,14 @@ use std::path::{Path, absolute};
 
 use raft_console::exit::Failure;
 
-/// The directory of the node inside etcd's data directory.
+/// The node's subdirectory in etcd's data directory.
 pub(super) const NODE_DIR: &str = "raft";
 
 /// The directory in which etcd keeps its data.
 pub(super) const ETCD_DIR: &str = "member";
 
-/// Puts a symlink in the place of etcd's directory, so that etcd cannot start in `dir`. The link
-/// dangles, because older versions of this program refuse a file or a directory with this name.
+/// Creates a symlink in place of etcd's directory, so that etcd cannot start in `dir`. The link is
+/// dangling because older versions reject a file or directory with this name.
 pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
     let link = dir.join(ETCD_DIR);
     if link.symlink_metadata().is_ok() {
@@ -24,36 +24,37 @@ pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }
 
-/// Refuses a data directory in which the member would not serve the data that is there.
+/// Rejects a data directory whose existing data the member would not serve.
 pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
     let own = dir.join(NODE_DIR);
-    let of_etcd = dir.join(ETCD_DIR);
+    let etcd_dir = dir.join(ETCD_DIR);
     let shown = dir.display();
     let has_node = is_of_node(&own);
-    // After an unfinished restoration, etcd's directory has the only copy.
-    if of_etcd.is_dir() && own.join("IDENTITY").exists() {
+    // After an interrupted restore, etcd's directory holds the only copy.
+    if etcd_dir.is_dir() && own.join("IDENTITY").exists() {
         let own = own.display();
-        let of_etcd = of_etcd.display();
+        let etcd_dir = etcd_dir.display();
         return Err(Failure::usage(format!(
-            "{shown} contains two stores: that of this program in {own}, and that of etcd in {of_etcd}"
+            "{shown} contains two stores: raft-server's in {own}, and etcd's in {etcd_dir}"
         ))
         .hint(format!(
-            "etcd has started there without the data in {own}. To continue with that data, move \
-             {of_etcd} away"
+            "etcd was started there without the data in {own}. To continue with that data, move \
+             {etcd_dir} aside"
         )));
     }
-    if of_etcd.is_dir() {
-        let error = format!("{shown} contains data of etcd, which this program cannot read");
+    if etcd_dir.is_dir() {
+        let error = format!("{shown} contains etcd data, which raft-server cannot read");
         return Err(Failure::usage(error).hint(format!(
-            "move the data into another --data-dir with `etcdctl snapshot save` and `raft-server restore`. \
-             Without a running etcd, restore {}/snap/db: see docs/reference/etcd.md#snapshots",
-            of_etcd.display()
+            "migrate the data to another --data-dir with `etcdctl snapshot save` and `raft-server \
+             restore`. If etcd is not running, restore {}/snap/db: see \
+             docs/reference/etcd.md#snapshots",
+            etcd_dir.display()
         )));
     }
 
     let dir = dir.canonicalize().or_else(|_| absolute(dir)).unwrap_or_default();
-    // Refuse a new store inside the directory of another node. An existing store is accepted there,
-    // because an older program may have created it, and it may have data by now.
+    // Reject a new store inside another node's directory. An existing store is accepted there,
+    // because an older version may have created it and it may now hold data.
     let outer = dir.ancestors().take(2).find(|dir| !has_node && is_of_node(dir));
     let Some(node) = outer else { return Ok(()) };
     let hint = match node.parent() {
@@ -63,13 +64,13 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
         ),
     };
     let error = format!(
-        "--data-dir {shown} would create an empty store inside the directory of a node: {}",
+        "--data-dir {shown} would create an empty store inside a node's data directory: {}",
         node.display()
     );
     Err(Failure::usage(error).hint(hint))
 }
 
-/// Whether a node has its data in this directory, or will have it after a restoration.
+/// Whether this directory holds a node's data, or will once a restore completes.
 pub(super) fn is_of_node(dir: &Path) -> bool {
     ["IDENTITY", "recovery-unfinished"].iter().any(|name| dir.join(name).exists())
 }

@@ -1,4 +1,4 @@
-//! The text of `etcd --help`, with the defaults from their definitions.
+//! The `etcd --help` text, with defaults filled in from their definitions.
 
 use raft_api::cluster::settings::{BCRYPT_COST, OPERATIONS_MAX, PROGRESS_INTERVAL, TOKEN_TTL};
 

@@ -1,5 +1,5 @@
-//! Decides whether a process with an empty directory founds a cluster or joins one, and which URLs
-//! a member advertises.
+//! Decides whether a process with an empty data directory bootstraps a cluster or joins one, and
+//! which URLs a member advertises.
 
 use raft_api::contact::MemberRecord;
 use raft_api::{ClusterSpec, NodeId};
@@ -16,22 +16,23 @@ const ADD: &str = "run `etcdctl member add NAME --peer-urls URL`, and start the 
 /// How a process with an empty directory becomes a member.
 #[derive(Debug, PartialEq, Eq)]
 pub enum FirstStart {
-    /// The process founds the cluster, as one of its initial members.
+    /// The process bootstraps the cluster as an initial member.
     Found,
-    /// The process is an initial member that starts late. Its flags would give the cluster another name.
+    /// The process is an initial member starting late. Its flags would yield a different cluster
+    /// name.
     Late(StoredMember),
-    /// The process waits for the log of a leader.
+    /// The process waits for a leader to replicate the log to it.
     Join(StoredMember),
 }
 
 impl Flags {
-    /// Whether the flags say that the cluster exists.
+    /// Whether the flags specify an existing cluster.
     pub fn expects_cluster(&self) -> Result<bool, Failure> {
         Ok(self.choice("initial-cluster-state", &["new", "existing"])? == "existing")
     }
 
-    /// Refuses the flags for discovery at the first start. If the program ignored them, each member
-    /// would found a cluster of its own. As in etcd, a restart needs no discovery.
+    /// Rejects discovery flags on first start. If they were ignored, each member would bootstrap a
+    /// separate cluster. As in etcd, a restart does not need discovery.
     pub(super) fn refuse_discovery(&self) -> Result<(), Failure> {
         match DISCOVERY.split(' ').find(|flag| self.value(flag).is_some()) {
             Some(flag) if !self.node_dir().join("IDENTITY").exists() => {
@@ -42,8 +43,8 @@ impl Flags {
         }
     }
 
-    /// The provisional settings and id with which the process contacts the other nodes before its
-    /// first start. A running cluster may use other ids.
+    /// The provisional settings and ID used to contact the other nodes before the first start. A
+    /// running cluster may use different IDs.
     pub fn draft(&self) -> Result<(ClusterSpec, NodeId), Failure> {
         let (member, names) = self.new_member()?;
         if self.expects_cluster()? && member.peers.len() == 1 {
@@ -55,8 +56,8 @@ impl Flags {
         Ok((config, member.id))
     }
 
-    /// Decides how the process becomes a member. `answer` is another node's list of the members, or
-    /// the reason why no node has answered.
+    /// Decides how the process becomes a member. `response` is another node's member list, or the
+    /// reason why no node responded.
     pub fn first_start(
         &self,
         answer: Result<ClusterMembers, String>,
@@ -65,7 +66,7 @@ impl Flags {
         let cluster = match answer {
             Ok(cluster) => cluster,
             Err(why) if self.expects_cluster()? => {
-                let error = format!("no other member of --initial-cluster answers: {why}");
+                let error = format!("no other member of --initial-cluster responded: {why}");
                 return Err(Failure::usage(error).hint(
                     "start the other members first. A new cluster needs --initial-cluster-state new",
                 ));
@@ -74,27 +75,27 @@ impl Flags {
         };
         let address = &initial.peers[&initial.id];
         let is_initial_cluster = cluster.cluster == initial.cluster;
-        // `member add` may have had the URLs in another order.
+        // `member add` may have listed the URLs in a different order.
         let urls = self.own_urls().peer_urls;
         let is_own = |peer: &str| {
             peer == address
-                || urls.iter().filter_map(|url| split_url(url)).any(|(_, it)| it == peer)
+                || urls.iter().filter_map(|url| split_url(url)).any(|(_, address)| address == peer)
         };
         let own = cluster.members.iter().find(|member| is_own(&member.record.peer));
 
-        // A member publishes its name when it runs.
+        // A member publishes its name once it is running.
         let has_run = |record: &MemberRecord| !record.name.is_empty();
         match own {
             Some(ClusterMember { id, is_initial: false, record }) if !has_run(record) => {
                 Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
             }
-            // Refuse to start a second cluster: the running one may have the data, for example from
-            // a snapshot.
+            // Prevent split brain: the running cluster may hold the data, for example from a
+            // snapshot.
             _ if !is_initial_cluster && !self.expects_cluster()? => {
-                let error = "a member of --initial-cluster runs already, in a cluster that did not \
-                    begin with this list and this token";
+                let error = "a member of --initial-cluster is already running in a cluster that was not \
+                     bootstrapped with this list and token";
                 Err(Failure::usage(error).hint(format!(
-                    "to join it, {ADD}. A new cluster needs the same flags for all its members"
+                    "to join it, {ADD}. All members of a new cluster need the same flags"
                 )))
             }
             Some(ClusterMember { id, record, .. }) if has_run(record) => {
@@ -107,34 +108,35 @@ impl Flags {
                 )))
             }
             Some(_) if is_initial_cluster => Ok(FirstStart::Found),
-            // Until the process has the log, it takes the present members for the initial ones.
+            // Until the process has the log, it treats the current members as the initial ones.
             Some(own) if cluster.members.iter().all(|member| member.is_initial) => {
                 Ok(FirstStart::Late(StoredMember::of(&cluster, NodeId(own.id))))
             }
             Some(ClusterMember { id, .. }) => {
                 let error = format!("{address} is an initial member that has never started");
                 Err(Failure::usage(error).hint(format!(
-                    "start it with the first --initial-cluster and --initial-cluster-token of the cluster, \
-                     or run `etcdctl member remove {id:x}`. Then {ADD}"
+                    "start it with the cluster's original --initial-cluster and \
+                     --initial-cluster-token, or run `etcdctl member remove {id:x}`. Then {ADD}"
                 )))
             }
             None => {
-                let error = format!("the cluster exists, and has no member at {address}");
+                let error = format!("the existing cluster has no member at {address}");
                 Err(Failure::usage(error).hint(ADD))
             }
         }
     }
 
-    /// The URLs of this member for peers and for clients, as the flags give them.
+    /// This member's peer and client URLs, as specified by the flags.
     pub fn own_urls(&self) -> MemberRecord {
         let all = |flag| items(self.value(flag).unwrap_or_default()).map(str::to_owned);
         let prefix = format!("{}=", self.name());
-        let listed = all("initial-cluster").filter_map(|it| Some(it.strip_prefix(&prefix)?.into()));
+        let listed =
+            all("initial-cluster").filter_map(|item| Some(item.strip_prefix(&prefix)?.into()));
         let mut peer_urls: Vec<String> = listed.collect();
         if peer_urls.is_empty() {
             peer_urls.extend(all("initial-advertise-peer-urls"));
         }
-        // A restart does not check the flags of the first start.
+        // Bootstrap flags are not validated on restart.
         peer_urls.retain(|url| split_url(url).is_some());
         let mut client_urls: Vec<String> = all("advertise-client-urls").collect();
         if client_urls.is_empty() {

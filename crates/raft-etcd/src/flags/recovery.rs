@@ -1,5 +1,5 @@
-//! etcd's two ways to a new cluster with the old data: `--force-new-cluster`, and a data directory that
-//! `etcdutl snapshot restore` has written.
+//! etcd's two disaster recovery methods: `--force-new-cluster`, and a data directory written by
+//! `etcdutl snapshot restore`.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,36 +16,37 @@ use super::urls::{PEER_PORT, address_of};
 use super::{Flags, StoredMember};
 use crate::snapshot::{RestoredMember, index_and_members};
 
-/// This file shows that the last start had `--force-new-cluster`.
+/// A marker file: the previous start used `--force-new-cluster`.
 const FORCED_START_FILE: &str = "force-new-cluster.done";
 
-/// The data with which a member founds a cluster.
+/// The restored data from which a member bootstraps a cluster.
 #[derive(Debug)]
 pub struct Takeover {
     /// etcd's database.
     pub database: PathBuf,
-    /// The other members. They have restored the same snapshot, and join.
+    /// The other members. They have restored the same snapshot and will join.
     pub others: Vec<MemberRecord>,
 }
 
 impl Flags {
-    /// Whether this start asks for a recovery. The flag counts only if the previous start lacked it, so a
-    /// forgotten flag does not split the cluster at a later restart.
+    /// Whether this start requests a recovery. The flag only takes effect if the previous start did
+    /// not use it, so a forgotten flag cannot cause split brain on a later restart.
     pub fn forces_new_cluster(&self) -> bool {
         let is_on = self.value("force-new-cluster").is_some();
         let mark = self.data_dir().join(FORCED_START_FILE);
         let is_repeated = is_on && !matches!(fs::exists(&mark), Ok(false));
         if is_repeated {
             tracing::warn!(
-                "--force-new-cluster has no effect, because the previous start had it too: remove the flag. \
-                 To recover from another loss, first delete {}",
+                "--force-new-cluster has no effect, because the previous start also used it: \
+                 remove the flag. To recover from another quorum loss, first delete {}",
                 mark.display()
             );
         }
         is_on && !is_repeated
     }
 
-    /// Records durably whether this start has `--force-new-cluster`. The data directory must exist.
+    /// Durably records whether this start uses `--force-new-cluster`. The data directory must
+    /// exist.
     pub fn note_forced_start(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
         let is_on = self.value("force-new-cluster").is_some();
@@ -57,8 +58,8 @@ impl Flags {
         changed.and_then(|()| File::open(dir)?.sync_all()).map_err(|error| self.unwritable(error))
     }
 
-    /// The settings of a new cluster whose only member has this id. The cluster's name is random, so that
-    /// former members cannot connect to it.
+    /// The settings for a new cluster with `id` as its only member. The cluster name is random, so
+    /// that former members cannot connect.
     pub fn recovered_cluster(&self, id: NodeId) -> Result<ClusterSpec, Failure> {
         let cluster = format!("etcd-{:016x}", rand::random::<u64>());
         let member = StoredMember { cluster, id, peers: BTreeMap::new() };
@@ -66,8 +67,8 @@ impl Flags {
         Ok(config)
     }
 
-    /// Adopts the members from a directory that `etcdutl snapshot restore` has written. The member whose name
-    /// sorts first gets the database, and the others will join it.
+    /// Adopts the membership from a directory written by `etcdutl snapshot restore`. The member
+    /// whose name sorts first imports the database, and the others join it.
     pub fn take_over(&mut self) -> Result<Option<Takeover>, Failure> {
         let Some((database, mut members)) = self.restored_members() else { return Ok(None) };
         members.sort_by(|one, other| one.name.cmp(&other.name));
@@ -76,15 +77,17 @@ impl Flags {
             let dir = self.data_dir();
             let name = self.name();
             let error =
-                format!("{} was restored for members without the name `{name}`", dir.display());
-            return Err(Failure::usage(error).hint("use the --name of `etcdutl snapshot restore`"));
+                format!("the cluster restored in {} has no member named `{name}`", dir.display());
+            return Err(
+                Failure::usage(error).hint("use the same --name as for `etcdutl snapshot restore`")
+            );
         }
 
         self.is_restored = true;
         if members.len() > 1 {
-            let list = members
-                .iter()
-                .flat_map(|it| it.peer_urls.iter().map(|url| format!("{}={url}", it.name)));
+            let list = members.iter().flat_map(|member| {
+                member.peer_urls.iter().map(|url| format!("{}={url}", member.name))
+            });
             self.values.insert("initial-cluster".to_owned(), list.collect::<Vec<_>>().join(","));
             self.values.insert("initial-cluster-state".to_owned(), "existing".to_owned());
         }
@@ -106,12 +109,12 @@ impl Flags {
         Ok(Some(Takeover { database, others }))
     }
 
-    /// Whether the member takes over a restored directory.
+    /// Whether the member is taking over a restored directory.
     pub fn is_restored(&self) -> bool {
         self.is_restored
     }
 
-    /// Renames etcd's directory after a takeover. The member must have its own directory by now.
+    /// Renames etcd's directory after a takeover. The member's own directory must already exist.
     pub fn set_restored_aside(&self) -> io::Result<()> {
         let dir = self.data_dir();
         let number = rand::random::<u32>();
@@ -122,8 +125,8 @@ impl Flags {
         File::open(dir)?.sync_all()
     }
 
-    /// The database and its members, if no server has run in the data directory since the
-    /// restoration. Once etcd has run, the database may lack writes that are only in etcd's log.
+    /// The database and its members, if no server has run in the data directory since the restore.
+    /// Once etcd has run, the database may be missing writes that are only in etcd's WAL.
     fn restored_members(&self) -> Option<(PathBuf, Vec<RestoredMember>)> {
         let dir = self.data_dir().join(ETCD_DIR).join("snap");
         let database = dir.join("db");
@@ -133,9 +136,9 @@ impl Flags {
         }
         let read_at = |offset, buffer: &mut [u8]| file.read_at(buffer, offset);
         let (index, members) = index_and_members(&read_at).ok()?;
-        // The restored log has an entry of term 1 for each member, and a snapshot of these entries.
-        // A later index shows that etcd has run, because a new leader appends an entry at once.
-        // etcd 3.4 lists no members in the database.
+        // The restored log has one term-1 entry per member, and a snapshot of these entries. A
+        // later index means that etcd has run, because a new leader appends an entry immediately.
+        // etcd 3.4 does not list members in the database.
         let is_complete = index == 1 || index == members.len() as u64;
         let snapshot = dir.join(format!("{:016x}-{index:016x}.snap", 1));
         (is_complete && snapshot.exists()).then_some((database, members))

@@ -1,4 +1,4 @@
-//! Turns etcd's flags for times and limits into the sections `raft`, `storage` and `etcd`.
+//! Converts etcd's timing and limit flags to the `raft`, `storage` and `etcd` sections.
 
 use std::time::Duration;
 
@@ -17,14 +17,14 @@ pub(super) const HEARTBEAT_MS: u64 = 100;
 pub(super) const ELECTION_TIMEOUT_MS: u64 = 1000;
 pub(super) const REQUEST_BYTES: u64 = 3 << 19;
 
-/// A command is longer than its request, by less than this number of bytes.
+/// An upper bound on the bytes that a command adds to its request.
 const COMMAND_OVERHEAD: u64 = 1 << 20;
 const REQUEST_BYTES_MAX: u64 = COMMAND_MAX.max.0 - COMMAND_OVERHEAD;
 
 type Lines = Result<String, Failure>;
 
 impl Flags {
-    /// Returns the text in parts, so that each wrong flag has an error of its own.
+    /// Returns the text in fragments, so that each invalid flag is reported separately.
     pub(super) fn settings(&self) -> [Lines; 6] {
         let operations = self.positive("max-txn-ops", OPERATIONS_MAX.default.0);
         [
@@ -55,7 +55,7 @@ impl Flags {
         ))
     }
 
-    /// Returns the end of the section `raft`, and the beginning of `etcd`.
+    /// Returns the end of the `raft` section and the start of `etcd`.
     fn sizes(&self) -> Lines {
         let request = self.positive("max-request-bytes", REQUEST_BYTES)?.min(REQUEST_BYTES_MAX);
         let command = (request + COMMAND_OVERHEAD).max(COMMAND_MAX.default.0);
@@ -70,7 +70,7 @@ impl Flags {
         const FLAG: &str = "quota-backend-bytes";
         let value = self.value(FLAG).unwrap_or("0");
         let quota = match integer(value).ok_or_else(|| invalid(FLAG, value, "a number"))? {
-            // In etcd, 0 means the default, and a negative number turns the quota off. Here, both
+            // In etcd, 0 means the default and a negative number disables the quota. Here, both
             // mean the default.
             ..=0 => String::new(),
             bytes => format!("  quota: {}\n", bytes.unsigned_abs().clamp(QUOTA.min.0, QUOTA.max.0)),
@@ -78,7 +78,7 @@ impl Flags {
         Ok(format!("storage:\n  dir: {NODE_DIR}\n  history: 1GiB\n  history_saved: 64MiB\n{quota}"))
     }
 
-    /// Returns the line for automatic compaction, if it is on.
+    /// Returns the auto-compaction line, if enabled.
     fn retention(&self) -> Lines {
         const FLAG: &str = "auto-compaction-retention";
         let mode = self.choice("auto-compaction-mode", &["periodic", "revision"])?;
@@ -86,15 +86,15 @@ impl Flags {
         match (mode, value.parse::<u64>()) {
             (_, Ok(0)) => Ok(String::new()),
             ("revision", Ok(count)) => Ok(format!("  keep_revisions: {count}\n")),
-            // etcd keeps a revision for each nanosecond of a duration, so it never compacts.
+            // etcd keeps one revision per nanosecond of the duration, so it never compacts.
             ("revision", Err(_)) => self.duration(FLAG, "", KEEP_AGE.min).map(|_| String::new()),
             (_, Ok(hours)) => Ok(format!("  keep_age: {hours}h\n")),
             (_, Err(_)) => self.duration(FLAG, "keep_age", KEEP_AGE.min),
         }
     }
 
-    /// Returns the line with this key for a flag with a duration, unless the duration is 0. In etcd's file, a
-    /// plain number counts nanoseconds.
+    /// Returns the `key` line for a duration flag, unless the duration is 0. In etcd's
+    /// configuration file, a bare number is in nanoseconds.
     fn duration(&self, flag: &str, key: &str, min: HumanDuration) -> Lines {
         let value = self.value(flag).unwrap_or("0");
         let nanos = integer(value).and_then(|nanos| u64::try_from(nanos).ok());
@@ -106,7 +106,9 @@ impl Flags {
 
     fn positive(&self, flag: &str, default: u64) -> Result<u64, Failure> {
         let Some(value) = self.value(flag) else { return Ok(default) };
-        let number = integer(value).and_then(|it| u64::try_from(it).ok()).filter(|&it| it > 0);
-        number.ok_or_else(|| invalid(flag, value, "a number from 1 on"))
+        let number = integer(value)
+            .and_then(|number| u64::try_from(number).ok())
+            .filter(|&number| number > 0);
+        number.ok_or_else(|| invalid(flag, value, "a positive integer"))
     }
 }

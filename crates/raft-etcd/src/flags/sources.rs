@@ -1,4 +1,4 @@
-//! Reads the command line, the variables and the configuration file in the ways that etcd does.
+//! Parses the command line, environment and configuration file as etcd does.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -10,12 +10,12 @@ use serde_yaml::Value;
 
 use super::{Environment, table};
 
-/// The settings of one source, by the canonical names of their flags.
+/// The settings from one source, by canonical flag name.
 pub(super) type SettingsByName = BTreeMap<String, Setting>;
 
 #[derive(Debug)]
 pub(super) struct Setting {
-    /// The flag, the variable or the key, for messages.
+    /// The flag, variable or key, as shown in messages.
     pub(super) shown: String,
     pub(super) value: String,
 }
@@ -29,7 +29,7 @@ pub(super) fn split(word: &str) -> Option<(&str, Option<&str>)> {
     }
 }
 
-/// Reads the arguments after the name of the program. The last value of a flag counts.
+/// Parses the arguments after the binary name. If a flag is repeated, the last value wins.
 pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Failure> {
     let words: Result<Vec<_>, _> = arguments.iter().map(|word| text(word)).collect();
     let mut words = words?.into_iter();
@@ -37,7 +37,7 @@ pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Fai
     while let Some(word) = words.next() {
         let (name, value) = split(word).ok_or_else(|| {
             Failure::usage(format!("`{}` is not a flag", word.escape_debug())).hint(
-                "with etcd's flags, there are no commands, and a switch is written --name=false",
+                "etcd's flags take no subcommands, and a boolean flag is written --name=false",
             )
         })?;
         let shown = format!("--{}", name.escape_debug());
@@ -53,7 +53,7 @@ pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Fai
     Ok(given)
 }
 
-/// Lists the `ETCD_` variables that are not empty: their names, their flags and their values.
+/// Lists the name, flag and value of each non-empty `ETCD_` variable.
 pub(super) fn variables(environment: &Environment) -> impl Iterator<Item = (&str, String, &OsStr)> {
     environment.iter().filter(|(_, value)| !value.is_empty()).filter_map(|(variable, value)| {
         let variable = variable.to_str()?;
@@ -79,7 +79,7 @@ pub(super) fn environment(
     Ok(given)
 }
 
-/// Reads the file of `--config-file`. Its keys are the names of the flags.
+/// Reads the `--config-file`. Its keys are flag names.
 pub(super) fn file(path: &Path) -> Result<SettingsByName, Failure> {
     let keys: Option<BTreeMap<String, Value>> = Source::read(path)?.parse()?;
     let mut given = SettingsByName::new();
@@ -92,7 +92,7 @@ pub(super) fn file(path: &Path) -> Result<SettingsByName, Failure> {
         }
     };
     for (key, value) in keys.into_iter().flatten() {
-        // etcd reads its file as JSON, whose keys Go compares without regard to case.
+        // etcd decodes its file as JSON, and Go matches JSON keys case-insensitively.
         let name = key.to_ascii_lowercase();
         match (name.strip_suffix("-transport-security"), &value) {
             (Some("client" | "peer"), Value::Null) => (),
@@ -117,7 +117,7 @@ fn flag_in_section(port: &str, key: &str) -> String {
     }
 }
 
-/// Writes a value as on the command line.
+/// Formats a value as it would appear on the command line.
 fn flag_value(value: &Value) -> String {
     let list = |items: Vec<&Value>| {
         let texts = items.into_iter().map(flag_value).filter(|text| !text.is_empty());
@@ -139,10 +139,9 @@ fn flag_value(value: &Value) -> String {
 }
 
 fn unknown(shown: &str) -> Failure {
-    Failure::usage(format!("{shown} is not a flag of etcd that this program knows"))
-        .hint("`etcd --help` lists the flags")
+    Failure::usage(format!("unknown etcd flag {shown}")).hint("`etcd --help` lists the flags")
 }
 
 fn text(word: &OsStr) -> Result<&str, Failure> {
-    word.to_str().ok_or_else(|| Failure::usage(format!("`{}` is not UTF-8", word.display())))
+    word.to_str().ok_or_else(|| Failure::usage(format!("`{}` is not valid UTF-8", word.display())))
 }

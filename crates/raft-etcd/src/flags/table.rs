@@ -1,26 +1,26 @@
-//! The flags of etcd 3.4 to 3.6, each with its treatment.
+//! The flags of etcd 3.4 to 3.6, and how each is handled.
 
-/// The effect of a flag on the start.
+/// How a flag affects startup.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Treatment {
     Used,
-    /// The flag tunes a part that this program does not have, or asks for what it always does.
+    /// The flag tunes a component that this server does not have, or requests what it always does.
     Ignored,
-    /// The program lacks the feature, and warns with this text unless the flag is switched off.
+    /// The feature is not implemented. The server logs this warning unless the flag is disabled.
     Missing(&'static str),
-    /// Without the feature, data or a protection would be lost. The program does not start, and gives this
-    /// hint, unless the flag is switched off.
+    /// Ignoring the flag would lose data or weaken security. Startup fails with this hint unless
+    /// the flag is disabled.
     Refused(&'static str),
 }
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Flag {
     pub(super) treatment: Treatment,
-    /// Whether the flag is true or false, so that the next word is not its value.
+    /// Whether the flag is boolean, and so does not consume the next argument.
     pub(super) is_switch: bool,
 }
 
-/// The flags for TLS that have a value.
+/// The TLS flags that take a value.
 const TLS_WITH_VALUE: &str = "cert-file key-file trusted-ca-file client-cert-allowed-cn \
      client-cert-allowed-hostname \
      peer-cert-file peer-key-file peer-trusted-ca-file peer-client-cert-file peer-client-key-file \
@@ -30,10 +30,10 @@ const TLS_WITH_VALUE: &str = "cert-file key-file trusted-ca-file client-cert-all
 const TLS_SWITCHES: &str = "client-cert-auth peer-client-cert-auth \
      peer-skip-client-san-verification auto-tls peer-auto-tls";
 
-/// The flags with which etcd finds the initial members by itself. The last one is a section of its file.
+/// etcd's member discovery flags. The last one is a section of its configuration file.
 pub(super) const DISCOVERY: &str = "discovery discovery-srv discovery-endpoints discovery-config";
 
-/// Each row has the flags with a value, and then the switches.
+/// Each row lists the flags that take a value, then the switches.
 const FLAGS: &[(Treatment, &str, &str)] = &[
     (
         Treatment::Used,
@@ -71,11 +71,11 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          discovery-insecure-transport discovery-insecure-skip-tls-verify",
     ),
     (Treatment::Used, TLS_WITH_VALUE, TLS_SWITCHES),
-    // With this certificate, etcd's gateway for JSON connects to its own member.
+    // etcd's JSON gateway uses this certificate to connect to its own member.
     (Treatment::Ignored, "client-cert-file client-key-file", ""),
-    (Treatment::Missing("this server refuses all requests from web pages"), "cors", ""),
-    (Treatment::Missing("this server has only the v3 API"), "enable-v2v3", "enable-v2"),
-    (Treatment::Missing("the log is always in the data directory"), "wal-dir", ""),
+    (Treatment::Missing("this server rejects all requests from web pages"), "cors", ""),
+    (Treatment::Missing("this server only supports the v3 API"), "enable-v2v3", "enable-v2"),
+    (Treatment::Missing("the WAL is always in the data directory"), "wal-dir", ""),
     (
         Treatment::Refused(
             "remove the list: web pages can read only /metrics and the health checks",
@@ -84,7 +84,9 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
         "",
     ),
     (
-        Treatment::Refused("this program is no proxy: let the clients connect to the members"),
+        Treatment::Refused(
+            "this server has no proxy mode: connect clients directly to the members",
+        ),
         "proxy",
         "",
     ),
@@ -108,12 +110,13 @@ pub(super) fn is_for_tls(name: &str) -> bool {
         .any(|known| known == name)
 }
 
-/// Whether the flag may ask for a protection: it is for TLS, or it is [`Treatment::Refused`].
+/// Whether the flag may be security-relevant: a TLS flag, or [`Treatment::Refused`].
 pub(super) fn may_protect(name: &str) -> bool {
-    is_for_tls(name) || find(name).is_some_and(|it| matches!(it.treatment, Treatment::Refused(_)))
+    is_for_tls(name)
+        || find(name).is_some_and(|flag| matches!(flag.treatment, Treatment::Refused(_)))
 }
 
-/// Whether this value of a flag asks for nothing.
+/// Whether this value disables the flag.
 pub(super) fn is_off(name: &str, value: &str) -> bool {
     match name {
         "proxy" => value == "off",
@@ -122,7 +125,7 @@ pub(super) fn is_off(name: &str, value: &str) -> bool {
     }
 }
 
-/// Reads a switch, in the spellings of Go and of YAML 1.1.
+/// Parses a boolean in Go or YAML 1.1 syntax.
 pub(super) fn switch(value: &str) -> Option<bool> {
     match value.to_ascii_lowercase().as_str() {
         "1" | "t" | "true" | "y" | "yes" | "on" => Some(true),
@@ -131,7 +134,7 @@ pub(super) fn switch(value: &str) -> Option<bool> {
     }
 }
 
-/// Reads a whole number in the spellings of Go, such as `0x400`, `02000` and `1_024`.
+/// Parses an integer in Go syntax, such as `0x400`, `02000` or `1_024`.
 pub(super) fn integer(value: &str) -> Option<i64> {
     let value = value.replace('_', "").to_ascii_lowercase();
     let bases = [("0x", 16), ("0b", 2), ("0o", 8)];

@@ -1,4 +1,4 @@
-//! Flags, variables and files, and the cluster files that they become.
+//! Flags, variables and configuration files, and the cluster files generated from them.
 
 use std::fs;
 use std::time::Duration;
@@ -145,13 +145,13 @@ fn flag_replaces_variable_and_file_replaces_both() {
     fs::write(&file, text).unwrap();
     let given = flags(&line, "").unwrap();
     assert_eq!((given.data_dir(), given.value("max-txn-ops")), ("c.etcd".into(), Some("9")));
-    let warning = "--cert-file has no effect: --config-file replaces all flags and variables";
+    let warning = "--cert-file has no effect: --config-file overrides all flags and variables";
     assert_eq!(flags(&line, "ETCD_CERT_FILE=f").unwrap().warnings(), [warning]);
     fs::write(&file, format!("{text}nmae: d\nconfig-file: other.yml")).unwrap();
     assert!(flags(&line, "").unwrap().warnings()[0].starts_with("`nmae` in "));
 }
 
-/// The cluster file for a configuration file of etcd.
+/// The cluster file generated from an etcd configuration file.
 fn start_with_file(text: &str) -> ClusterSpec {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("etcd.yml");
@@ -184,9 +184,9 @@ fn one_error_has_all_refusals() {
     let line = "--proxy on --discovery-srv example.com --max-txn-ops many --quota-backend-bytes much \
                 --listen-peer-urls h:1 --listen-client-urls https://h:2";
     let error = flags(line, "").unwrap_err().error;
-    assert!(error.starts_with("6 settings stop the start:\n"), "{error}");
+    assert!(error.starts_with("6 settings prevent startup:\n"), "{error}");
     assert!(
-        line.split(' ').filter(|it| it.starts_with("--")).all(|it| error.contains(it)),
+        line.split(' ').filter(|arg| arg.starts_with("--")).all(|flag| error.contains(flag)),
         "{error}"
     );
 }
@@ -248,7 +248,7 @@ fn flag_that_contradicts_a_protecting_variable_is_refused() {
         ("--client-crl-file", "", "ETCD_CLIENT_CRL_FILE", "revoked.crl"),
     ] {
         let refusal = flags(&format!("{flag}={value}"), &format!("{variable}={protection}"));
-        assert_eq!(refusal.unwrap_err().error, format!("{flag} contradicts {variable}"));
+        assert_eq!(refusal.unwrap_err().error, format!("{flag} conflicts with {variable}"));
     }
     let equal = flags("--trusted-ca-file ca.crt", "ETCD_TRUSTED_CA_FILE=ca.crt").unwrap();
     assert_eq!(equal.value("trusted-ca-file"), Some("ca.crt"));
@@ -262,16 +262,16 @@ fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
         ("--discovery https://h/token", "--discovery is not supported"),
         ("--listen-peer-urls unix://h:1", "a Unix socket is not supported here"),
         ("--initial-cluster-state old", "is not one of"),
-        ("--initial-cluster a=http://h:1", "no member with the name `default`"),
+        ("--initial-cluster a=http://h:1", "no member named `default`"),
         (
             "--initial-cluster default=http://h:1 --initial-advertise-peer-urls http://h:2",
             "does not",
         ),
         ("--election-timeout 200", "less than three times"),
-        ("--max-txn-ops -1", "is not a number"),
+        ("--max-txn-ops -1", "is not a positive integer"),
         ("--log-level loud", "is not one of"),
         ("--pre-vote false", "`false` is not a flag"),
-        ("--nmae a", "--nmae is not a flag"),
+        ("--nmae a", "unknown etcd flag --nmae"),
         ("--name", "--name needs a value"),
     ] {
         let dir = tempfile::tempdir().unwrap();
@@ -293,7 +293,7 @@ fn restart_keeps_the_cluster_and_ignores_the_initial_flags() {
     assert_eq!(second.node_name(NodeId(3)), "c");
 }
 
-/// A cluster with members of these ids, addresses for peers and published names.
+/// A cluster whose members have these IDs, peer addresses and published names.
 fn cluster_of(name: &str, members: &[(u64, &str, &str)]) -> ClusterMembers {
     let member = |&(id, peer, name): &(u64, &str, &str)| {
         let record = MemberRecord { peer: peer.into(), name: name.into(), ..Default::default() };
@@ -314,8 +314,8 @@ fn first_start_follows_the_answer_of_the_cluster() {
         ("existing", Some((ours, (2, "h2:2380", ""))), "Found"),
         ("existing", Some(("other", (2, "h2:2380", ""))), "Late 2"),
         ("new", Some((ours, (2, "h2:2380", "b"))), "member 2 (b) has run before"),
-        ("new", Some(("other", (2, "h2:2380", "b"))), "runs already"),
-        ("new", Some(("other", (3, "h3:2380", "c"))), "runs already"),
+        ("new", Some(("other", (2, "h2:2380", "b"))), "is already running"),
+        ("new", Some(("other", (3, "h3:2380", "c"))), "is already running"),
         ("existing", Some(("other", (255, "h2:2380", "b"))), "member ff (b) has run before"),
         ("existing", Some(("other", (255, "h2:2380", ""))), "Join 255"),
         ("new", Some(("other", (255, "h2:2380", ""))), "Join 255"),
@@ -338,7 +338,9 @@ fn new_member_may_list_its_urls_in_another_order() {
     let list = "a=http://h1:2380,b=http://second:2380,b=http://h2:2380";
     let given = flags(&format!("--name b --initial-cluster {list}"), "").unwrap();
     let answer = cluster_of("other", &[(1, "h1:2380", "a"), (255, "h2:2380", "")]);
-    assert!(matches!(given.first_start(Ok(answer)), Ok(FirstStart::Join(it)) if it.id.0 == 255));
+    assert!(
+        matches!(given.first_start(Ok(answer)), Ok(FirstStart::Join(member)) if member.id.0 == 255)
+    );
 }
 
 #[test]
@@ -350,11 +352,12 @@ fn restart_keeps_the_members_that_the_running_member_has_written() {
     let members = [(2, "moved:1", "b"), (3, "h3:2380", ""), (120, "h4:1", "b"), (130, "h5:1", "e")];
     given.update_cluster_file(&cluster_of(&first.name, &members), id).unwrap();
     let (second, _) = given.write_cluster_file(Some(stored(&first, id))).unwrap();
-    let nodes = second.nodes.iter().map(|it| format!("{} {}", second.node_name(it.id), it.peer));
+    let nodes =
+        second.nodes.iter().map(|node| format!("{} {}", second.node_name(node.id), node.peer));
     assert_eq!(nodes.collect::<Vec<_>>(), ["b moved:1", "c h3:2380", "n120 h4:1", "e h5:1"]);
 }
 
-/// Creates these files, and starts a member with the directory `dir` beside or below them.
+/// Creates these files, and starts a member in `dir`, next to or below them.
 fn start_among(files: &[&str], dir: &str) -> Result<(), String> {
     let temporary = tempfile::tempdir().unwrap();
     let root = temporary.path().canonicalize().unwrap();
@@ -363,7 +366,7 @@ fn start_among(files: &[&str], dir: &str) -> Result<(), String> {
         fs::write(file, "nodes: [{id: 1}]").unwrap();
     }
     let started = start_in(&root.join(dir), "", None);
-    assert!(files.iter().all(|it| fs::read(root.join(it)).unwrap() == b"nodes: [{id: 1}]"));
+    assert!(files.iter().all(|file| fs::read(root.join(file)).unwrap() == b"nodes: [{id: 1}]"));
     started.map(drop).map_err(|Failure { error, hint, .. }| {
         format!("{error}; {}", hint.unwrap()).replace(&format!("{}/", root.display()), "")
     })
@@ -372,9 +375,9 @@ fn start_among(files: &[&str], dir: &str) -> Result<(), String> {
 #[test]
 fn data_of_etcd_and_foreign_cluster_file_are_refused() {
     for (files, expected) in [
-        (&["d/member/wal/0.wal"][..], "d contains data of etcd"),
-        (&["d/member/wal/0.wal", "d/raft/IDENTITY"], "in d/raft, and that of etcd in d/member"),
-        (&["d/cluster.yaml"], "was not written from"),
+        (&["d/member/wal/0.wal"][..], "d contains etcd data"),
+        (&["d/member/wal/0.wal", "d/raft/IDENTITY"], "in d/raft, and etcd's in d/member"),
+        (&["d/cluster.yaml"], "was not generated from"),
     ] {
         let error = start_among(files, "d").unwrap_err();
         assert!(error.contains(expected), "{error}");
@@ -393,11 +396,11 @@ fn no_store_is_created_inside_the_directory_of_a_node() {
         let error = start_among(&[file], dir).unwrap_err();
         assert!(error.contains(expected), "{dir}: {error}");
     }
-    // An older program has created the inner store, which may have data by now.
+    // An older version created the inner store, which may now hold data.
     start_among(&["d/raft/IDENTITY", "d/raft/raft/IDENTITY"], "d/raft").unwrap();
 }
 
-/// No file can replace a directory, so the write fails as on a full disk.
+/// A file cannot replace a directory, so the write fails as it would on a full disk.
 #[test]
 fn restart_needs_no_new_cluster_file() {
     let dir = tempfile::tempdir().unwrap();
@@ -405,7 +408,7 @@ fn restart_needs_no_new_cluster_file() {
     let inode = || std::os::unix::fs::MetadataExt::ino(&first.path.metadata().unwrap());
     let before = inode();
     start_in(dir.path(), "", Some(stored(&first, id))).unwrap();
-    assert_eq!(inode(), before, "the unchanged file stays");
+    assert_eq!(inode(), before, "an unchanged file must not be rewritten");
 
     fs::remove_file(&first.path).unwrap();
     fs::create_dir(&first.path).unwrap();
@@ -433,7 +436,7 @@ fn help_names_only_known_flags() {
         assert!(matches!(table::find(name).unwrap().treatment, Treatment::Used), "{name}");
     }
     let Ok(Invocation::Print(text)) = parse(&words("-version"), &Environment::new()) else {
-        panic!("the version is printed");
+        panic!("expected the version to be printed");
     };
     assert!(text.starts_with("etcd Version: 3.5."), "{text}");
 }

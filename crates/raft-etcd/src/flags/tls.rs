@@ -1,5 +1,5 @@
-//! Turns etcd's flags for TLS into the section `tls`. The start stops if the member would lack a
-//! protection that etcd gives with the same flags.
+//! Converts etcd's TLS flags to the `tls` section. Startup fails if the member would be less secure
+//! than etcd with the same flags.
 
 use std::path::PathBuf;
 
@@ -10,20 +10,20 @@ use super::urls::{LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, is_secure};
 use super::{Flags, invalid};
 use crate::split_url;
 
-/// The flags of a port.
+/// The TLS flags for one port.
 struct PortFlags {
-    /// The key in the section `tls`.
+    /// The key in the `tls` section.
     section: &'static str,
     listen: &'static [&'static str],
-    /// The flags with the URLs at which others reach the port.
+    /// The flags that advertise the port's URLs.
     advertised: &'static [&'static str],
-    /// The flags with the paths of files, by their keys.
+    /// File path flags, by key.
     files: &'static [(&'static str, &'static str)],
-    /// The flags with lists of allowed names, by their keys.
+    /// Allowlist flags, by key.
     lists: [(&'static str, &'static str); 2],
-    /// The switch that requires certificates. As in etcd, an authority requires them too.
+    /// The switch that requires client certificates (mTLS). As in etcd, setting a CA implies it.
     auth: &'static str,
-    /// The switch for a self-signed certificate, which counts only without `cert` and `key`.
+    /// The switch for a self-signed certificate. Ignored if `cert` or `key` is set.
     automatic: &'static str,
     revocations: &'static str,
 }
@@ -64,11 +64,11 @@ const PEERS: PortFlags = PortFlags {
 
 const SKIP_HOST: &str = "peer-skip-client-san-verification";
 
-/// The flags for the versions, with their keys and their defaults.
+/// The TLS version flags, with their keys and defaults.
 const VERSIONS: [(&str, &str, &str); 2] =
     [("tls-min-version", "min_version", "TLS1.2"), ("tls-max-version", "max_version", "TLS1.3")];
 
-/// The parts of the names of cipher suites that etcd offers, and this program never does.
+/// Substrings that identify the cipher suites that etcd offers but this server does not.
 const WEAK_SUITES: [&str; 3] = ["TLS_RSA_WITH_", "_CBC_", "_RC4_"];
 
 impl PortFlags {
@@ -76,7 +76,7 @@ impl PortFlags {
         self.section == PEERS.section
     }
 
-    /// The flag for listening that messages name.
+    /// The listen flag shown in messages.
     fn main_listen_flag(&self) -> &'static str {
         self.listen[0]
     }
@@ -96,7 +96,7 @@ impl PortFlags {
 }
 
 impl Flags {
-    /// Returns the section `tls`, or nothing if no port uses TLS.
+    /// Returns the `tls` section, or an empty string if no port uses TLS.
     pub(super) fn tls_section(&self) -> Result<String, Failure> {
         let mut ports = Mapping::new();
         for port in self.secure_ports() {
@@ -108,7 +108,7 @@ impl Flags {
             return Ok(String::new());
         }
         let section = Mapping::from_iter([("tls".into(), ports.into())]);
-        Ok(serde_yaml::to_string(&section).expect("all keys are texts"))
+        Ok(serde_yaml::to_string(&section).expect("all keys are strings"))
     }
 
     pub(super) fn tls_refusals(&self) -> Vec<Failure> {
@@ -128,7 +128,8 @@ impl Flags {
         refusals
     }
 
-    /// Warns of the flags that protect nothing, as in etcd, and of the URLs that the member does not serve.
+    /// Warns about flags that provide no protection (as in etcd), and about URLs that the member
+    /// does not serve.
     pub(super) fn warn_of_tls(&mut self) {
         let mut warnings = Vec::new();
         for port in [CLIENTS, PEERS] {
@@ -136,33 +137,34 @@ impl Flags {
             let why = if !self.is_secure(&port) {
                 format!("--{} has no https URL", port.main_listen_flag())
             } else if self.is_automatic(&port) {
-                format!("--{} replaces it", port.automatic)
+                format!("--{} overrides it", port.automatic)
             } else {
                 continue;
             };
-            warnings.extend(given.map(|flag| format!("--{flag} protects nothing: {why}")));
+            warnings.extend(given.map(|flag| format!("--{flag} provides no protection: {why}")));
         }
         for port in self.secure_ports() {
             let secure = self.listen_list(&port, is_secure).unwrap_or_default();
             let mut plain = self.listen_list(&port, |url| !is_secure(url)).unwrap_or_default();
             plain.retain(|address| port.is_for_peers() || secure.contains(address));
             warnings.extend(
-                plain
-                    .iter()
-                    .map(|it| format!("{it} accepts only TLS, although it has an http URL")),
+                plain.iter().map(|address| {
+                    format!("{address} accepts only TLS, although it has an http URL")
+                }),
             );
         }
         for url in self.urls(LISTEN_METRICS).filter(|url| is_secure(url)) {
-            let why = "the URLs for clients serve /metrics and /health, with their TLS";
+            let why = "/metrics and /health are served on the client URLs, with their TLS settings";
             warnings.push(format!("{url} in --{LISTEN_METRICS} has no effect: {why}"));
         }
         self.warnings.extend(warnings);
     }
 
-    /// The files for self-signed certificates and their keys, each with the hosts of its port.
+    /// The file for each self-signed certificate and its key, with the hosts of its port.
     pub fn automatic_certificates(&self) -> Vec<(PathBuf, Vec<String>)> {
         let certificate = |port: PortFlags| {
-            // Only the first flag is about this member alone: `--initial-cluster` lists all.
+            // Only the first flag is specific to this member: `--initial-cluster` lists all
+            // members.
             let flags = port.listen.iter().chain(port.advertised.first());
             let addresses = flags.flat_map(|flag| self.urls(flag)).filter_map(split_url);
             let parts = addresses.filter_map(|(_, address)| address.rsplit_once(':'));
@@ -185,7 +187,7 @@ impl Flags {
         self.secure_listen_flag(port).is_some()
     }
 
-    /// The first flag for listening that has an https URL.
+    /// The first listen flag with an https URL.
     fn secure_listen_flag(&self, port: &PortFlags) -> Option<&'static str> {
         port.listen.iter().copied().find(|flag| self.urls(flag).any(is_secure))
     }
@@ -203,7 +205,7 @@ impl Flags {
         Ok(lists.collect::<Result<Vec<_>, _>>()?.concat())
     }
 
-    /// The keys of a port that uses TLS.
+    /// The YAML keys for a TLS port.
     fn port_keys(&self, port: &PortFlags) -> Result<Mapping, Failure> {
         let mut keys = Mapping::new();
         if self.is_automatic(port) {
@@ -215,7 +217,7 @@ impl Flags {
         } else {
             keys = self.file_keys(port)?;
         }
-        // An invalid URL has its own error.
+        // An invalid URL is reported separately.
         let secure = self.listen_list(port, is_secure).unwrap_or_default();
         let mut plain = self.listen_list(port, |url| !is_secure(url)).unwrap_or_default();
         plain.retain(|address| !port.is_for_peers() && !secure.contains(address));
@@ -225,7 +227,7 @@ impl Flags {
         Ok(keys)
     }
 
-    /// The keys for the certificates that the flags name.
+    /// The YAML keys for the certificates specified by the flags.
     fn file_keys(&self, port: &PortFlags) -> Result<Mapping, Failure> {
         let needs = |reason: &str, flag: &str| match self.value(flag) {
             Some(_) => Ok(()),
@@ -240,9 +242,8 @@ impl Flags {
             needs(&https, ca)?;
         }
         if self.value(port.revocations).is_some() {
-            return Err(Failure::usage(format!("--{} is not supported", port.revocations)).hint(
-                "this server reads no revocation lists: list the allowed names, or replace the authority",
-            ));
+            return Err(Failure::usage(format!("--{} is not supported", port.revocations))
+                .hint("this server does not read CRLs: list the allowed names, or rotate the CA"));
         }
         if self.value(port.auth).is_some() {
             needs(&format!("--{}", port.auth), ca)?;
@@ -272,7 +273,7 @@ impl Flags {
         Ok(keys)
     }
 
-    /// The keys that restrict versions or cipher suites at both ports.
+    /// The YAML keys that restrict TLS versions or cipher suites on both ports.
     fn protocols(&self) -> Result<Mapping, Failure> {
         let mut keys = Mapping::new();
         for (flag, key, default) in VERSIONS {
@@ -282,34 +283,33 @@ impl Flags {
         }
         // If both differ from their defaults, the minimum is 1.3 and the maximum is 1.2.
         if keys.len() == VERSIONS.len() {
-            return Err(Failure::usage("--tls-min-version is above --tls-max-version"));
+            return Err(Failure::usage("--tls-min-version is greater than --tls-max-version"));
         }
         if let Some(mut suites) = self.list("cipher-suites")? {
             suites.retain(|suite| !WEAK_SUITES.iter().any(|part| suite.contains(part)));
             if suites.is_empty() {
-                return Err(Failure::usage(
-                    "--cipher-suites has no suite that this program offers",
-                )
-                .hint("add a suite with ECDHE, and with AES-GCM or ChaCha20-Poly1305"));
+                return Err(Failure::usage("--cipher-suites contains no supported suite")
+                    .hint("add an ECDHE suite with AES-GCM or ChaCha20-Poly1305"));
             }
             keys.insert("cipher_suites".into(), suites.into());
         }
         Ok(keys)
     }
 
-    /// The items of a flag that is given. An empty list would allow everything, so it is an error.
+    /// The items of a list flag, if set. An empty list would allow everything, so it is an error.
     fn list(&self, flag: &str) -> Result<Option<Vec<&str>>, Failure> {
         let Some(value) = self.value(flag) else { return Ok(None) };
-        let items: Vec<_> = value.split(',').map(str::trim).filter(|it| !it.is_empty()).collect();
+        let items: Vec<_> =
+            value.split(',').map(str::trim).filter(|item| !item.is_empty()).collect();
         if items.is_empty() { Err(invalid(flag, value, "a list")) } else { Ok(Some(items)) }
     }
 }
 
-/// Makes the path in a flag absolute. A relative path in the cluster file would begin at the file's
-/// directory, and not at the working directory.
+/// Makes a flag's path absolute. In the cluster file, a relative path would resolve against the
+/// file's directory instead of the working directory.
 pub(super) fn absolute(flag: &str, path: &str) -> Result<Value, Failure> {
     let absolute =
-        std::path::absolute(path).ok().and_then(|it| it.into_os_string().into_string().ok());
+        std::path::absolute(path).ok().and_then(|path| path.into_os_string().into_string().ok());
     absolute.map(Value::from).ok_or_else(|| invalid(flag, path, "a usable path"))
 }
 

@@ -10,16 +10,16 @@ use crate::split_url;
 
 pub(super) const CLIENT_PORT: u16 = 2379;
 pub(super) const PEER_PORT: u16 = 2380;
-/// The usual choice. etcd has no default.
+/// The conventional port. etcd has no default.
 const METRICS_PORT: u16 = 2381;
 
-/// The flags with the URLs at which the member listens.
+/// The listen URL flags.
 pub(super) const LISTEN_CLIENTS: [&str; 2] = ["listen-client-urls", "listen-client-http-urls"];
 pub(super) const LISTEN_PEERS: &str = "listen-peer-urls";
 pub(super) const LISTEN_METRICS: &str = "listen-metrics-urls";
 
 impl Flags {
-    /// The URLs in a flag, without the names that `--initial-cluster` has before them.
+    /// The URLs in a flag, without the `NAME=` prefixes of `--initial-cluster`.
     pub(super) fn urls(&self, flag: &str) -> impl Iterator<Item = &str> + use<'_> {
         let has_names = flag == "initial-cluster";
         let items = items(self.value(flag).unwrap_or_default());
@@ -29,7 +29,7 @@ impl Flags {
         })
     }
 
-    /// The addresses at which the member listens for a flag. Only the URLs that `is_wanted` selects count.
+    /// The listen addresses for a flag's URLs, filtered by `is_wanted`.
     pub(super) fn listen_addresses(
         &self,
         flag: &str,
@@ -42,15 +42,15 @@ impl Flags {
         self.urls(flag).filter(|url| is_wanted(url)).map(address).collect()
     }
 
-    /// The addresses in a flag that others can dial with TCP. `port` replaces the port 0.
+    /// The dialable TCP addresses in a flag. Port 0 is replaced with `port`.
     pub(super) fn addresses(&self, flag: &str, port: u16) -> Result<Vec<String>, Failure> {
-        // Skip the Unix sockets for clients. In any other flag, `address_of` refuses them.
+        // Skip client Unix sockets. In any other flag, `address_of` rejects them.
         let is_for_clients = flag == "advertise-client-urls" || LISTEN_CLIENTS.contains(&flag);
         let urls = self.urls(flag).filter(|url| !(is_for_clients && unix_path(url).is_some()));
         urls.map(|url| address_of(flag, url, port)).collect()
     }
 
-    /// The first address of `advertised`, or else an address at which the member listens.
+    /// The first address in `advertised`, falling back to a listen address.
     pub(super) fn own_address(
         &self,
         advertised: &str,
@@ -90,11 +90,12 @@ pub(super) fn unix_path(url: &str) -> Option<&str> {
     url.strip_prefix(UNIX).or(url.strip_prefix("unixs://")).filter(|path| !path.is_empty())
 }
 
-/// The address in a URL. Nobody can dial the port 0, so `port` takes its place, as etcd's default does.
+/// The address in a URL. Port 0 cannot be dialled, so it is replaced with `port`, just as etcd
+/// substitutes its default.
 pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Failure> {
     if unix_path(url).is_some() {
         return Err(Failure::usage(format!("--{flag}: a Unix socket is not supported here")).hint(
-            format!("only clients can use one: write a URL such as http://localhost:{port}"),
+            format!("Unix sockets are for clients only: use a URL such as http://localhost:{port}"),
         ));
     }
     let fixed = url.strip_suffix(":0").map_or(url.to_owned(), |start| format!("{start}:{port}"));
@@ -103,8 +104,8 @@ pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Fai
         .ok_or_else(|| invalid(flag, url, &format!("a URL such as http://10.0.0.1:{port}")))
 }
 
-/// The address at which the member listens for a URL. Unlike [`address_of`], keeps the port 0, with
-/// which the system chooses a free port.
+/// The listen address for a URL. Unlike [`address_of`], keeps port 0, so that the OS picks a free
+/// port.
 fn tcp_listen_address(flag: &str, url: &str) -> Result<String, Failure> {
     let example_port = match flag {
         LISTEN_PEERS => PEER_PORT,
@@ -118,7 +119,7 @@ fn tcp_listen_address(flag: &str, url: &str) -> Result<String, Failure> {
     Ok(format!("{host}:{port}"))
 }
 
-/// The host at which a socket accepts all connections. In etcd, both `0.0.0.0` and `[::]` mean this.
+/// The wildcard host. In etcd, both `0.0.0.0` and `[::]` accept all connections.
 fn all_addresses() -> &'static str {
     if UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok() { "[::]" } else { "0.0.0.0" }
 }
@@ -133,7 +134,7 @@ fn is_unspecified(address: &str) -> bool {
     ip.is_some_and(|ip| ip.is_unspecified())
 }
 
-/// Whether two addresses can be equal after a lookup of their host names.
+/// Whether two addresses could be equal after DNS resolution.
 pub(super) fn may_be_same(one: &str, other: &str) -> bool {
     let (ip, port) = host_and_port(one);
     let (other_ip, other_port) = host_and_port(other);

@@ -1,4 +1,4 @@
-//! Converts the messages of a stream to lines of JSON.
+//! Converts a stream's messages to newline-delimited JSON.
 
 use bytes::Bytes;
 use tonic::Status;
@@ -8,12 +8,12 @@ use super::messages::Messages;
 use super::response::JsonWriter;
 use crate::schema::MessageType;
 
-/// The lines of a stream. A line is a single chunk of HTTP, because some clients parse each chunk. Only a line for which
-/// the node has no memory has several chunks.
+/// A stream's lines. Each line is a single HTTP chunk, because some clients parse chunk by chunk. A
+/// line is only split if it does not fit in memory.
 pub(super) struct Lines {
     kind: MessageType,
     messages: Messages,
-    /// The line of which the client has only the first chunks.
+    /// The partially sent line.
     unfinished: Option<JsonWriter>,
 }
 

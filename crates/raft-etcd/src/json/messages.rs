@@ -1,4 +1,4 @@
-//! Reads the messages in the response of a gRPC service.
+//! Reads length-prefixed messages from a gRPC response.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -13,10 +13,10 @@ use tonic::{Code, Status};
 use super::PART_BYTES;
 use crate::Backend;
 
-/// The size of gRPC's flag and length before a message.
+/// The size of gRPC's message prefix: a flag and a length.
 pub(super) const PREFIX_BYTES: usize = 5;
 
-/// The memory for a message of a stream and its line of JSON, as a multiple of the message.
+/// The memory for a streamed message and its JSON line, as a multiple of the message size.
 const LINE_FACTOR: usize = 4;
 
 /// If a line needs more memory than this, the node first measures its free memory.
@@ -29,7 +29,7 @@ pub(super) struct Messages {
     chunk: Bytes,
     backend: Backend,
     budget: ResponseBudget,
-    /// The memory that the service has reserved itself.
+    /// The memory already reserved by the service.
     reservation: Option<Reservation>,
 }
 
@@ -55,9 +55,9 @@ impl Messages {
         Ok(message)
     }
 
-    /// Returns the `rest` bytes that remain of a stream's message, as soon as the budget allows.
-    /// Returns at most `PART_BYTES` if the node lacks the memory for all, or if earlier parts of
-    /// the message were returned (`is_begun`). The reservation also covers the JSON text.
+    /// Returns the remaining `rest` bytes of a streamed message, as soon as the budget allows.
+    /// Returns at most `CHUNK_BYTES` if they do not all fit in memory, or if earlier chunks have
+    /// already been returned (`is_started`). The reservation also covers the JSON text.
     pub(super) async fn part(
         &mut self,
         rest: usize,
@@ -65,11 +65,11 @@ impl Messages {
     ) -> Result<(Bytes, Reservation), Status> {
         if !is_begun {
             let bytes = rest.saturating_mul(LINE_FACTOR);
-            // A line that exceeds the budget gets all of it.
+            // A line that exceeds the budget reserves all of it.
             let reservation = self.budget.take(bytes).await;
             if bytes <= LARGE_LINE_BYTES || bytes as u64 <= self.backend.node().free_memory() {
                 // Copy, because a slice would keep the chunk alive during the conversion, and the
-                // chunk counts against the limits of the service.
+                // chunk counts against the service's limits.
                 return Ok((self.copy(rest).await?, reservation));
             }
         }
@@ -130,5 +130,5 @@ fn check_status(headers: &HeaderMap) -> Result<(), Status> {
 }
 
 fn cut_short() -> Status {
-    Status::internal("the response ends within a message")
+    Status::internal("truncated response message")
 }

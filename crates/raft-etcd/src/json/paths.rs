@@ -1,8 +1,8 @@
 //! The paths of etcd's JSON gateway.
 
-/// Returns the path of the gRPC method for a path after `/v3/`.
+/// Maps the path after `/v3/` to a gRPC method path.
 pub(super) fn grpc_path(path: &str) -> Option<&'static str> {
-    // Three calls for leases also have an older path.
+    // Three lease calls also have a legacy path.
     let older = ["lease/revoke", "lease/timetolive", "lease/leases"];
     Some(match path.strip_prefix("kv/").filter(|rest| older.contains(rest)).unwrap_or(path) {
         "kv/range" => "/etcdserverpb.KV/Range",

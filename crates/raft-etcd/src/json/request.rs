@@ -1,5 +1,5 @@
-//! Converts a request from JSON to Protobuf. The conversion builds no tree, because a short text could make a
-//! very large one.
+//! Transcodes a request from JSON to Protobuf. The parser is streaming, because a short input could
+//! expand into a very large tree.
 
 use std::fmt;
 
@@ -13,7 +13,7 @@ use tonic::Status;
 
 use crate::schema::{Field, FieldKind, MessageType, MethodType};
 
-/// Protobuf's JSON has base64 in both alphabets, with or without padding.
+/// Protobuf's JSON mapping accepts both base64 alphabets, with or without padding.
 const LENIENT: GeneralPurposeConfig = GeneralPurposeConfig::new()
     .with_decode_padding_mode(DecodePaddingMode::Indifferent)
     .with_decode_allow_trailing_bits(true);
@@ -23,10 +23,10 @@ static BASE64: [GeneralPurpose; 2] =
 /// Above this value, a number with a fraction or an exponent may have been rounded.
 const EXACT_MAX: f64 = 9e15;
 
-/// Returns the body of the gRPC call. A stream of requests is a series of objects, and a missing single request
-/// has only defaults.
+/// Returns the gRPC request body. A request stream is a sequence of objects, and an empty unary
+/// request uses all defaults.
 pub(super) fn to_grpc(method: &MethodType, json: &[u8]) -> Result<Bytes, Status> {
-    let invalid = |error| Status::invalid_argument(format!("the request is not valid: {error}"));
+    let invalid = |error| Status::invalid_argument(format!("invalid request: {error}"));
     let mut body = BytesMut::new();
     let mut add = |json| {
         let mut parser = serde_json::Deserializer::from_slice(json);
@@ -49,7 +49,7 @@ pub(super) fn to_grpc(method: &MethodType, json: &[u8]) -> Result<Bytes, Status>
     Ok(body.freeze())
 }
 
-/// Some encoders of clients insert line breaks, which etcd's releases ignore.
+/// Some client encoders insert line breaks, which etcd's releases ignore.
 fn decode_base64(text: &str) -> Option<Vec<u8>> {
     let decode = |text: &str| BASE64.iter().find_map(|engine| engine.decode(text).ok());
     decode(text).or_else(|| decode(&text.replace(['\r', '\n'], "")))
@@ -61,10 +61,10 @@ struct ObjectSeed<'a> {
     out: &'a mut Vec<u8>,
 }
 
-/// Finds the field with a name.
+/// Looks up a field by name.
 struct NameSeed(&'static [Field]);
 
-/// Appends a field. Its result says whether the field has a value.
+/// Appends a field, and returns whether it has a value.
 struct ValueSeed<'a> {
     field: &'static Field,
     place: Place,
@@ -86,7 +86,7 @@ impl<'de> Visitor<'de> for ObjectSeed<'_> {
         f.write_str("an object")
     }
 
-    /// The usual error would repeat the whole string.
+    /// The default error would echo the whole string.
     fn visit_str<E: Error>(self, _text: &str) -> Result<(), E> {
         Err(E::custom("invalid type: string, expected an object"))
     }
@@ -128,7 +128,7 @@ impl Visitor<'_> for NameSeed {
     type Value = Option<&'static Field>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("the name of a field")
+        f.write_str("a field name")
     }
 
     fn visit_str<E: Error>(self, name: &str) -> Result<Self::Value, E> {
@@ -168,7 +168,7 @@ impl ValueSeed<'_> {
             FieldKind::Uint64 => u64::try_from(integer).ok(),
             FieldKind::Uint32 => u32::try_from(integer).ok().map(u64::from),
             FieldKind::Enum(_) => {
-                i32::try_from(integer).ok().map(|it| i64::from(it).cast_unsigned())
+                i32::try_from(integer).ok().map(|number| i64::from(number).cast_unsigned())
             }
             _ => None,
         });
@@ -191,11 +191,11 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
         f.write_str(match self.kind() {
             None => "a list",
             Some(FieldKind::Bool) => "true or false",
-            Some(FieldKind::Int64) => "an integer of 64 bits",
-            Some(FieldKind::Uint64) => "an unsigned integer of 64 bits",
-            Some(FieldKind::Uint32) => "an unsigned integer of 32 bits",
+            Some(FieldKind::Int64) => "a 64-bit integer",
+            Some(FieldKind::Uint64) => "an unsigned 64-bit integer",
+            Some(FieldKind::Uint32) => "an unsigned 32-bit integer",
             Some(FieldKind::String) => "a string",
-            Some(FieldKind::Bytes) => "a string in base64",
+            Some(FieldKind::Bytes) => "a base64 string",
             Some(FieldKind::Message(_)) => "an object",
             Some(FieldKind::Enum(values)) => {
                 let names: Vec<&str> = values.iter().map(|(name, _)| name.as_str()).collect();

@@ -1,5 +1,5 @@
-//! Converts a response from Protobuf to JSON, in parts. As in etcd, the fields have the names of the proto
-//! files, defaults are left out, and numbers of 64 bits are strings.
+//! Incrementally transcodes a response from Protobuf to JSON. As in etcd, fields keep their proto
+//! names, defaults are omitted, and 64-bit integers are strings.
 
 use std::fmt::{Display, Write as _};
 
@@ -12,16 +12,16 @@ use tonic::Status;
 
 use crate::schema::{Field, FieldKind, MessageType};
 
-/// Converts one message, whose bytes may arrive in parts.
+/// Converts one message, which may arrive in chunks.
 #[derive(Debug)]
 pub(super) struct JsonWriter {
-    /// The objects that are begun, from the outside to the inside.
+    /// The stack of open objects, outermost first.
     open: Vec<OpenObject>,
-    /// The bytes that have arrived, and are not converted yet.
+    /// Bytes received but not yet converted.
     input: Bytes,
     /// The number of bytes that have yet to arrive.
     missing: usize,
-    /// The number of bytes that are left of a value in Base64.
+    /// The remaining bytes of the value being Base64-encoded.
     value_left: usize,
     text: String,
 }
@@ -31,12 +31,12 @@ struct OpenObject {
     message: MessageType,
     /// The number of bytes after the object.
     followed_by: usize,
-    /// The field that was written last. The services encode the elements of a list one after the other.
+    /// The last field written. The services encode list elements consecutively.
     last: Option<&'static Field>,
 }
 
 impl JsonWriter {
-    /// Begins a text that has `prefix` before the object, for a message of this length.
+    /// Creates a writer for a message of `length` bytes. `prefix` precedes the object.
     pub(super) fn new(prefix: &str, message: MessageType, length: usize) -> Self {
         Self {
             open: vec![OpenObject { message, followed_by: 0, last: None }],
@@ -55,7 +55,7 @@ impl JsonWriter {
         self.open.is_empty()
     }
 
-    /// Takes the next bytes of the message, and returns the text that they complete.
+    /// Consumes the next bytes of the message, and returns the JSON that they complete.
     pub(super) fn convert(&mut self, bytes: Bytes) -> Result<String, Status> {
         self.missing -= bytes.len();
         self.input =
@@ -64,12 +64,13 @@ impl JsonWriter {
         if self.missing == 0 && !self.is_done() {
             return Err(Status::internal("the response cannot be written as JSON"));
         }
-        // Copy the few remaining bytes, so that the buffer of the whole part is freed.
+        // Copy the few remaining bytes, so that the chunk's buffer is freed.
         self.input = Bytes::copy_from_slice(&self.input);
         Ok(std::mem::take(&mut self.text))
     }
 
-    /// Writes a value, or begins or ends an object. Changes nothing if the input is incomplete or invalid.
+    /// Writes a value, or opens or closes an object. Does nothing if the input is incomplete or
+    /// invalid.
     fn step(&mut self) -> Option<()> {
         if self.value_left > 0 {
             return self.continue_value();
@@ -77,7 +78,11 @@ impl JsonWriter {
         let object = self.open.last_mut()?;
         let text = &mut self.text;
         if self.input.len() + self.missing == object.followed_by {
-            text.push_str(if object.last.is_some_and(|it| it.is_repeated) { "]}" } else { "}" });
+            text.push_str(if object.last.is_some_and(|field| field.is_repeated) {
+                "]}"
+            } else {
+                "}"
+            });
             self.open.pop();
             return Some(());
         }
@@ -92,13 +97,13 @@ impl JsonWriter {
             _ => return None,
         };
         let followed_by = (rest.len() + self.missing).checked_sub(length);
-        let followed_by = followed_by.filter(|it| *it >= object.followed_by)?;
+        let followed_by = followed_by.filter(|bytes| *bytes >= object.followed_by)?;
         let string = match field.kind {
             FieldKind::String => rest.split_off(..length)?,
             _ => &[],
         };
 
-        // `number` is the value or its length, so 0 is the default of each type.
+        // `number` is the value or its length, so 0 is the default for every type.
         let is_default = number == 0;
         if !is_default || field.is_repeated || matches!(field.kind, FieldKind::Message(_)) {
             object.begin(field, text);
@@ -157,7 +162,7 @@ impl OpenObject {
 }
 
 fn put(text: &mut String, value: impl Display) {
-    write!(text, "{value}").expect("a string takes everything");
+    write!(text, "{value}").expect("writing to a String cannot fail");
 }
 
 fn put_enum(text: &mut String, values: &[(String, i32)], number: i64) {

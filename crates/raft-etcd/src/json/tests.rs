@@ -55,10 +55,10 @@ fn invalid_request_names_its_field() {
     let deep = r#"{"success":[{"request_txn":"#.repeat(100_000);
     let long = format!("\"{}\"", "x".repeat(100_000));
     for (path, json, expected) in [
-        ("kv/put", r#"{"key":"Yg=x"}"#, "`key` must be a string in base64"),
-        ("kv/put", r#"{"lease":9223372036854775808}"#, "`lease` must be an integer"),
-        ("kv/put", r#"{"lease":9007199254740993.0}"#, "`lease` must be an integer"),
-        ("kv/put", r#"{"lease":1.5}"#, "`lease` must be an integer"),
+        ("kv/put", r#"{"key":"Yg=x"}"#, "`key` must be a base64 string"),
+        ("kv/put", r#"{"lease":9223372036854775808}"#, "`lease` must be a 64-bit integer"),
+        ("kv/put", r#"{"lease":9007199254740993.0}"#, "`lease` must be a 64-bit integer"),
+        ("kv/put", r#"{"lease":1.5}"#, "`lease` must be a 64-bit integer"),
         ("kv/put", r#"{"prev_kv":1}"#, "`prev_kv` must be true or false"),
         ("kv/put", r#"{"key":"","key":""}"#, "`key` cannot follow `key`"),
         ("kv/put", "{}{}", "trailing characters"),
@@ -113,7 +113,8 @@ async fn long_conversion_leaves_the_thread_of_the_node() {
     assert_ne!(convert(SHORT_BYTES + 1, thread).await.unwrap(), thread().unwrap());
 }
 
-/// The chunks of the line with the deletion of three large values, at a node with this much free memory.
+/// The chunks of the line that reports the deletion of three large values, given this much free
+/// memory.
 async fn chunks_of_large_deletion(free_memory: u64) -> Vec<Bytes> {
     let fixture = Fixture::start();
     for key in ["a", "b", "c"] {
@@ -149,5 +150,5 @@ async fn line_that_does_not_fit_into_the_memory_arrives_in_parts() {
 
     let parts = chunks_of_large_deletion(1 << 20).await;
     assert!(parts.iter().all(|part| part.len() < 2 * PART_BYTES));
-    assert!(parts.concat() == whole[0], "{} parts differ from the line", parts.len());
+    assert!(parts.concat() == whole[0], "{} chunks differ from the line", parts.len());
 }

@@ -1,4 +1,4 @@
-//! Tests of the calls of `KV` on a node in memory: rights, limits, and the waits for a leader and for memory.
+//! `KV` calls on an in-memory node: permissions, limits, and waiting for a leader or for memory.
 
 use std::time::Duration;
 
@@ -93,7 +93,7 @@ async fn restricted_client_uses_only_its_keys() {
             .await,
         call.send(KvMethod::Txn, &TxnRequest { compare, ..TxnRequest::default() }).await,
     ];
-    assert!(refused.iter().all(|it| *it == Err(DENIED)), "{refused:?}");
+    assert!(refused.iter().all(|result| *result == Err(DENIED)), "{refused:?}");
     assert_eq!(fixture.node.store().revision(), 2, "the secret is the only write");
     assert_eq!(fixture.node.store().compacted(), -1, "the store was never compacted");
     call.send(KvMethod::Range, &prefix("shared/")).await.unwrap();
@@ -104,9 +104,9 @@ async fn restricted_client_uses_only_its_keys() {
 
 #[tokio::test]
 async fn request_beyond_a_limit_is_refused() {
-    let fixture = Fixture::with(|it| {
-        it.request_bytes_max = 100;
-        it.operations_max = 2;
+    let fixture = Fixture::with(|settings| {
+        settings.request_bytes_max = 100;
+        settings.operations_max = 2;
     });
     let call = call(&fixture);
     assert_eq!(put("a", 95).encoded_len(), 100);
@@ -123,7 +123,7 @@ async fn request_beyond_a_limit_is_refused() {
 
 #[tokio::test]
 async fn calls_beyond_their_memory_are_refused() {
-    let fixture = Fixture::with(|it| it.call_bytes_max = 0.into());
+    let fixture = Fixture::with(|settings| settings.call_bytes_max = 0.into());
     fixture.node.set_leader(None);
     let call = call(&fixture);
     let large = put("a", 1 << 20);
@@ -144,7 +144,7 @@ async fn calls_beyond_their_memory_are_refused() {
 
 #[tokio::test]
 async fn long_read_runs_on_its_thread_within_the_budget() {
-    let fixture = Fixture::with(|it| it.response_bytes_max = (1 << 20).into());
+    let fixture = Fixture::with(|settings| settings.response_bytes_max = (1 << 20).into());
     for key in 0..3000 {
         fixture.node.put(&format!("a{key}"), "1");
         fixture.node.put(&format!("b{key}"), &"1".repeat(400));
@@ -188,7 +188,8 @@ async fn medium_read_does_not_wait_for_a_long_read() {
     long.unwrap().unwrap();
 }
 
-/// Unread responses delay a read, and also the response to a write, but the write runs only once.
+/// Unread responses apply backpressure to reads and to write responses, but the write runs only
+/// once.
 #[tokio::test]
 async fn response_waits_for_memory() {
     let fixture = Fixture::start();
@@ -215,7 +216,7 @@ async fn only_serializable_reads_work_without_a_leader() {
     let strict = prefix("a");
     let weak = RangeRequest { serializable: true, ..prefix("a") };
     let txn_of = |ranges: &[&RangeRequest]| {
-        txn(ranges.iter().map(|&it| Op::RequestRange(it.clone())).collect(), vec![])
+        txn(ranges.iter().map(|&range| Op::RequestRange(range.clone())).collect(), vec![])
     };
     call.send(KvMethod::Range, &weak).await.unwrap();
     let read: TxnResponse = decoded(&call.send(KvMethod::Txn, &txn_of(&[&weak])).await.unwrap());
@@ -229,7 +230,7 @@ async fn only_serializable_reads_work_without_a_leader() {
 #[tokio::test]
 async fn call_with_hasleader_outlasts_only_a_short_election() {
     let weak = RangeRequest { serializable: true, ..prefix("a") };
-    let fixture = Fixture::with(|it| it.election_timeout = Duration::from_mins(1));
+    let fixture = Fixture::with(|settings| settings.election_timeout = Duration::from_mins(1));
     let waiting_call = KvCall { requires_leader: true, ..call(&fixture) };
     fixture.node.set_leader(None);
     let mut reading = Box::pin(waiting_call.send(KvMethod::Range, &weak));
@@ -237,7 +238,7 @@ async fn call_with_hasleader_outlasts_only_a_short_election() {
     fixture.node.set_leader(Some(2));
     reading.await.unwrap();
 
-    let fixture = Fixture::with(|it| it.election_timeout = Duration::from_millis(1));
+    let fixture = Fixture::with(|settings| settings.election_timeout = Duration::from_millis(1));
     let call = KvCall { requires_leader: true, ..call(&fixture) };
     fixture.node.set_leader(None);
     assert_eq!(call.send(KvMethod::Range, &weak).await, Err(NodeError::NoLeader.into()));
@@ -255,7 +256,8 @@ async fn call_waits_for_the_rules_only_in_a_new_cluster() {
     writing.await.unwrap();
 
     let fixture = Fixture::founding(|_| ());
-    // The node applies an entry that does not set the rules, so its cluster is no longer new.
+    // The node applies an entry that does not set the state machine version, so its cluster is no
+    // longer new.
     fixture.node.change(|_| ());
     let old = call(&fixture);
     let not_upgraded = Err(StoreError::NotUpgraded.into());
@@ -271,7 +273,7 @@ async fn node_that_is_short_of_memory_refuses_only_large_reads() {
         call.send(KvMethod::Put, &put(key, 200_000)).await.unwrap();
     }
     let short = Err(CallError::Node(NodeError::ShortOfMemory));
-    // The prefix "a" has 400 000 bytes, and a response exists twice while it is encoded.
+    // The prefix "a" holds 400 000 bytes, and encoding a response takes twice its size.
     for (free, expected) in [(0, short), (700_000, short), (900_000, Ok(()))] {
         fixture.node.free_memory.store(free, std::sync::atomic::Ordering::Relaxed);
         assert_eq!(call.send(KvMethod::Range, &prefix("a")).await.map(drop), expected);

@@ -1,4 +1,4 @@
-//! Runs the clock of the leases on every node, and proposes its expiries on the leader.
+//! Lease expiry: every node runs the lease clock, and the leader proposes the revocations.
 
 use std::time::Duration;
 
@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until};
 use super::{PAUSE_MIN, retry_on_overload};
 use crate::{Backend, NodeError};
 
-/// The clock of this node, with the origin of its time.
+/// This node's lease clock and its epoch.
 #[derive(Debug)]
 pub(crate) struct SharedClock {
     clock: Mutex<LeaseClock>,
@@ -24,22 +24,25 @@ impl SharedClock {
         Self { clock: Mutex::default(), origin: Instant::now() }
     }
 
-    /// The time of the next tick. Other regular tasks use it too, so that an idle node wakes only once for all.
+    /// The time of the next tick. Other periodic tasks align with it, to coalesce wakeups on an
+    /// idle node.
     pub(crate) fn next_tick(&self) -> Instant {
         let elapsed = self.origin.elapsed();
         let since_tick = Duration::from_nanos_u128(elapsed.as_nanos() % TICK.as_nanos());
         self.origin + elapsed + TICK - since_tick
     }
 
-    /// The whole seconds that a lease has left. As in etcd, even a new lease has less than its TTL.
+    /// A lease's remaining TTL in whole seconds. As in etcd, even a new lease reports less than its
+    /// full TTL.
     pub(crate) fn remaining_seconds(&self, lease: Lease) -> i64 {
         let remaining = self.clock.lock().remaining(self.origin.elapsed(), lease);
         let seconds = remaining.saturating_sub(Duration::from_nanos(1)).as_secs();
-        seconds.try_into().expect("a lease has no more time than its TTL")
+        seconds.try_into().expect("the remaining time never exceeds the TTL")
     }
 }
 
-/// Runs until the node stops. A timer wakes the task, and not the log, so writes do no extra work.
+/// Runs until shutdown. The task is driven by a timer rather than the log, so writes do no extra
+/// work.
 pub(crate) async fn run(backend: Backend) {
     let mut proposals = JoinSet::new();
     loop {
@@ -71,7 +74,7 @@ pub(crate) async fn run(backend: Backend) {
     }
 }
 
-/// The outcome does not matter, because the clock repeats an expiry until the lease has ended.
+/// The outcome does not matter, because the clock retries an expiry until the lease is revoked.
 async fn propose(backend: Backend, expiry: Revoke) {
     let command = backend.own_command(&Request::Revoke(expiry));
     let deadline = Instant::now() + RETRY;

@@ -1,4 +1,4 @@
-//! The service `Lease` on a node in memory.
+//! The `Lease` service on an in-memory node.
 
 use futures_util::{TryStreamExt as _, stream};
 use raft_api::etcd::PutRequest;
@@ -24,7 +24,7 @@ impl Fixture {
         }
     }
 
-    /// Waits until the store meets a condition.
+    /// Waits until the store satisfies a condition.
     pub(crate) async fn until_store(&self, condition: impl Fn(&Store) -> bool) {
         let mut applied = self.backend.node().applied();
         let met = async {
@@ -35,11 +35,11 @@ impl Fixture {
         tokio::time::timeout(Duration::from_mins(1), met).await.unwrap();
     }
 
-    /// The ids and TTLs in the responses of a stream that renews these leases.
+    /// Renews these leases on one stream, and returns the ID and TTL from each response.
     async fn renewals(&self, rights: Rights, ids: Vec<i64>) -> Result<Vec<(i64, i64)>, Status> {
         let requests = stream::iter(ids.into_iter().map(|id| LeaseKeepAliveRequest { id }));
         let responses = self.leases().lease_keep_alive(self.request_as(rights, requests)).await?;
-        responses.into_inner().map_ok(|it| (it.id, it.ttl)).try_collect().await
+        responses.into_inner().map_ok(|response| (response.id, response.ttl)).try_collect().await
     }
 }
 
@@ -53,7 +53,7 @@ async fn grant_chooses_an_id_and_raises_a_short_ttl() {
     let granted = grant(0, -5).await.unwrap();
     assert!(granted.id > 0);
     assert_eq!((granted.ttl, granted.header.unwrap().cluster_id), (2, CLUSTER_ID));
-    assert_eq!(grant(-7, 30).await.map(|it| (it.id, it.ttl)).unwrap(), (-7, 30));
+    assert_eq!(grant(-7, 30).await.map(|response| (response.id, response.ttl)).unwrap(), (-7, 30));
     assert_eq!(grant(-7, 30).await.unwrap_err().code(), Code::FailedPrecondition);
     assert_eq!(grant(0, i64::MAX).await.unwrap_err().code(), Code::OutOfRange);
 }
@@ -99,7 +99,7 @@ async fn lease_expires_after_its_ttl_although_proposals_fail() {
     fixture.lease_with(1, 1, &["key"]);
     fixture.node.refusals.lock().extend([NodeError::Overloaded, NodeError::TimedOut]);
     fixture.until_store(|store| store.lease(1).is_none() && store.is_empty()).await;
-    assert!(start.elapsed() >= Duration::from_secs(2), "the TTL, and a repetition");
+    assert!(start.elapsed() >= Duration::from_secs(2), "the TTL plus one retry");
 }
 
 #[tokio::test]
@@ -114,7 +114,7 @@ async fn restricted_client_learns_and_deletes_only_its_own_keys() {
     };
     let revoke = async |id| {
         let request = fixture.request_as(web(), LeaseRevokeRequest { id });
-        fixture.leases().lease_revoke(request).await.map(drop).map_err(|it| it.code())
+        fixture.leases().lease_revoke(request).await.map(drop).map_err(|status| status.code())
     };
     let shared = time_to_live(1).await;
     assert_eq!((shared.keys, shared.granted_ttl), (vec![Bytes::from("web/a")], 60));
@@ -139,7 +139,7 @@ async fn reader_grants_renews_and_revokes_nothing() {
         fixture.leases().lease_revoke(revoke).await.unwrap_err(),
         fixture.renewals(reader(), vec![1]).await.unwrap_err(),
     ];
-    assert_eq!(errors.map(|it| it.code()), [Code::PermissionDenied; 3]);
+    assert_eq!(errors.map(|status| status.code()), [Code::PermissionDenied; 3]);
     assert_eq!(fixture.node.store(), before);
 }
 
@@ -149,7 +149,7 @@ async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
     let fixture = Fixture::with(|settings| settings.response_bytes_max = bytes_max.into());
     let list = async || fixture.leases().lease_leases(fixture.request(LeaseLeasesRequest {})).await;
     (1..=1500).for_each(|id| fixture.lease_with(id, 60, &[]));
-    assert!(list().await.unwrap().into_inner().leases.iter().map(|it| it.id).eq(1..=1500));
+    assert!(list().await.unwrap().into_inner().leases.iter().map(|lease| lease.id).eq(1..=1500));
     fixture.lease_with(-1, 60, &[]);
     assert_eq!(list().await.unwrap_err().code(), Code::ResourceExhausted);
 }

@@ -1,4 +1,4 @@
-//! Locks and elections on a node in memory.
+//! Locks and elections on an in-memory node.
 
 use raft_api::etcd::election_client::ElectionClient;
 use raft_api::etcd::lock_client::LockClient;
@@ -25,7 +25,7 @@ fn job(lease: i64) -> LockRequest {
     LockRequest { name: "job".into(), lease }
 }
 
-/// Begins a call. Dropping the result cancels it.
+/// Starts a call. Dropping the result cancels it.
 async fn begin_call(fixture: &Fixture, lease: i64) -> Call {
     let mut client = LockClient::new(fixture.routes.clone());
     let mut call = Call::new();
@@ -35,7 +35,7 @@ async fn begin_call(fixture: &Fixture, lease: i64) -> Call {
     call
 }
 
-/// Begins a call, and waits until it has written its key.
+/// Starts a call, and waits until it has written its key.
 async fn enqueue_call(fixture: &Fixture, lease: i64) -> Call {
     let before = fixture.node.store().revision();
     let call = begin_call(fixture, lease).await;
@@ -48,7 +48,7 @@ async fn result_of(mut call: Call) -> Result<LockResponse, Status> {
     ended.unwrap().unwrap().unwrap().map(Response::into_inner)
 }
 
-/// Waits until the node has this number of watchers. Each waiting call has two.
+/// Waits until the node has `count` watchers. Each waiting call has two.
 async fn until_watchers(fixture: &Fixture, count: u64) {
     let reached = async {
         while fixture.backend.watchers().load(std::sync::atomic::Ordering::Relaxed) != count {
@@ -100,7 +100,9 @@ async fn waiter_outlasts_a_compaction_of_the_deletion() {
 
 #[tokio::test]
 async fn waiters_beyond_the_limit_are_refused() {
-    let fixture = with_leases(Fixture::with(|it| it.stream_bytes_max = (16 * WAITER_BYTES).into()));
+    let fixture = with_leases(Fixture::with(|settings| {
+        settings.stream_bytes_max = (16 * WAITER_BYTES).into()
+    }));
     result_of(enqueue_call(&fixture, 1).await).await.unwrap();
     let mut waiters = Vec::new();
     for _ in 0..16 {
@@ -179,7 +181,7 @@ async fn restricted_client_reaches_no_foreign_lock_or_election() {
         elections.leader(web(fixture, LeaderRequest { name: name.clone() })).await.unwrap_err(),
         elections.observe(web(fixture, LeaderRequest { name })).await.unwrap_err(),
     ];
-    assert_eq!(errors.map(|it| it.code()), [Code::PermissionDenied; 7]);
+    assert_eq!(errors.map(|status| status.code()), [Code::PermissionDenied; 7]);
     assert_eq!(fixture.node.store(), before);
     locks.lock(web(fixture, LockRequest { name: "web/job".into(), lease: 2 })).await.unwrap();
 }

@@ -1,14 +1,17 @@
-//! The task of a call that waits for a lock. It removes the key if the call fails.
+//! The task behind a pending lock call. It removes the key if the call fails.
 //!
-//! All calls with the same lease share one key, also at different members, and no call knows whether another one has
-//! reported the lock as held. These rules let a failed call delete the key without taking the lock from a holder:
+//! All calls with the same lease share one key, even across members, and no call can tell whether
+//! another has reported the lock as held. These rules let a failed call delete the key without
+//! taking the lock from a holder:
 //!
-//! * The call that has created the key deletes it unless another call has written it.
-//! * Any other call writes the key only just before it reports the lock as held. It deletes the key only while an older
-//!   key is before it, because no call can have reported the lock by then.
-//! * A call that still waits creates the key again if a failed call has deleted it.
+//! * The call that created the key deletes it, unless another call has written it.
+//! * Any other call writes the key only right before it reports the lock as held. It deletes the
+//!   key only while an older key is ahead of it, because no call can have reported the lock by
+//!   then.
+//! * A call that is still waiting recreates the key if a failed call has deleted it.
 //!
-//! The rules are also safe beside a member with an older program, whose calls write the key when they begin.
+//! The rules are also safe alongside members running an older version, whose calls write the key
+//! when they start.
 
 use bytes::Bytes;
 use raft_api::etcd::compare::{CompareResult, CompareTarget, TargetUnion};
@@ -31,7 +34,7 @@ use crate::lease::UNEXPECTED;
 use crate::watch::{Subscription, SubscriptionEnd, Watches};
 use crate::{Backend, NodeError};
 
-/// A call that waits for a lock.
+/// A call waiting for a lock.
 pub(super) struct Waiter {
     pub(super) backend: Backend,
     pub(super) watches: Watches,
@@ -42,13 +45,13 @@ pub(super) struct Waiter {
     pub(super) _memory: OwnedSemaphorePermit,
 }
 
-/// A lock on its way to the call. The waiter withdraws the key if the call drops this value.
+/// A lock being handed over to the call. The waiter withdraws the key if the call drops this value.
 pub(super) struct Grant {
     acquired: HeldLock,
     accepted: oneshot::Sender<()>,
 }
 
-/// The key in the queue, as the call has found or created it.
+/// The queued key that the call found or created.
 struct Place {
     claim: Claim,
     header: ResponseHeader,
@@ -56,7 +59,7 @@ struct Place {
     is_creator: bool,
 }
 
-/// How the wait for the lock has ended.
+/// The outcome of waiting for the lock.
 enum WaitOutcome {
     /// The call holds the lock. The header is from the response that proved it.
     Holds(Option<ResponseHeader>),
@@ -66,7 +69,7 @@ enum WaitOutcome {
 
 impl Grant {
     pub(super) fn accept(self) -> HeldLock {
-        // The waiter is gone only if the node stops.
+        // The waiter is only gone if the node is shutting down.
         _ = self.accepted.send(());
         self.acquired
     }
@@ -115,7 +118,7 @@ impl Waiter {
     async fn enqueue(&self) -> Result<Place, CallError> {
         let absent = Claim { key: locks::key(&self.name, self.lease), revision: 0 };
         let mut txn = locks::enqueue(&self.name, self.lease, None);
-        // Both transactions begin with the put of the key, but only this put has the call's value.
+        // Both transactions start by putting the key, but only this put carries the call's value.
         let put = absent.proclaim(self.lease, self.value.clone()).success.remove(0);
         txn.success[0] = put;
         let response = self.write(txn).await?;
@@ -125,9 +128,8 @@ impl Waiter {
         Ok(Place { claim, header, is_first, is_creator: response.succeeded })
     }
 
-    /// Creates the key again after it was deleted later than the revision `seen`. Fails if another
-    /// call had written the key: then the client has held and released the lock, and has abandoned
-    /// this call.
+    /// Recreates a key that was deleted after revision `seen`. Fails if another call had written
+    /// the key: in that case, the client has held and released the lock, and abandoned this call.
     async fn enqueue_again(&self, claim: &Claim, seen: i64) -> Result<Place, Status> {
         let expired = || Status::unknown("mutex: session is expired");
         let deleted = match self.deletions(claim.key.clone(), seen)?.next().await {
@@ -168,7 +170,7 @@ impl Waiter {
         }
     }
 
-    /// Waits until no key is before the call's key, or that key is gone.
+    /// Waits until the call's key is first in the queue, or is gone.
     async fn wait(&self, place: &Place) -> Result<WaitOutcome, Status> {
         let mut seen = place.header.revision;
         loop {
@@ -187,7 +189,7 @@ impl Waiter {
             let deleted = tokio::select! {
                 biased;
                 deleted = own.next() => {
-                    // The history may no longer reach back to the last read.
+                    // The history may have been compacted past the last read.
                     let first = deleted.as_ref().ok().and_then(|events| events.first()?.kv.as_ref());
                     seen = first.map_or(seen, |kv| kv.mod_revision - 1);
                     deleted
@@ -224,7 +226,7 @@ impl Waiter {
         }
     }
 
-    /// Deletes the key if no call can have reported it as held. Only the node's stop ends the attempts.
+    /// Deletes the key if no call can have reported it as held. Retries until shutdown.
     async fn withdraw(&self, place: &Place) {
         let txn = if place.is_creator {
             release_if_unwritten(&place.claim)
@@ -232,7 +234,8 @@ impl Waiter {
             release_if_behind(&place.claim, &self.name)
         };
         loop {
-            // Write as the node: the client may have lost its rights, but its key must still go.
+            // Write as the node: the client may have lost its permissions, but its key must still
+            // be removed.
             let deadline = Instant::now() + WAITER_TIMEOUT;
             match write_txn(&self.backend, &Identity::Node, txn.clone(), deadline).await {
                 Err(CallError::Node(error))

@@ -1,4 +1,4 @@
-//! The rights for changes of the members.
+//! Permissions for membership changes.
 
 use raft_api::etcd::cluster_client::ClusterClient;
 use raft_kv::auth::Rights;
@@ -11,7 +11,7 @@ async fn change_of_members_needs_all_rights() {
     let fixture = Fixture::start();
     let mut client = ClusterClient::new(fixture.routes.clone());
     let all_keys = Rights::limited(&[""], &[""]);
-    // The node in memory refuses every change that reaches it.
+    // The in-memory node rejects every change that reaches it.
     for (rights, code) in [(all_keys, Code::PermissionDenied), (Rights::All, Code::NotFound)] {
         let add = fixture.request_as(rights.clone(), MemberAddRequest::default());
         assert_eq!(client.member_add(add).await.unwrap_err().code(), code);

@@ -1,4 +1,4 @@
-//! Writes the state of a store as a snapshot that is compacted at its revision.
+//! Exports a store as a snapshot that is compacted at the current revision.
 
 use std::io::{self, Write};
 
@@ -11,14 +11,14 @@ use ring::digest::{Context, SHA256};
 use super::bolt::{self, Bucket, Layout};
 use super::{FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users};
 
-/// The content of a snapshot. It copies no key and no value of the store.
+/// The contents of a snapshot. Keys and values are borrowed from the store.
 pub(super) struct Export<'a> {
     store: &'a Store,
     /// Each key with its mod revision, sorted by that revision.
     keys: Vec<(i64, &'a [u8])>,
-    /// The keys that the last revision has deleted. etcd lets a watcher begin at that revision.
+    /// The keys deleted by the last revision. etcd allows a watcher to start at that revision.
     deleted: Vec<&'a [u8]>,
-    /// The leases in the order of their keys in the database.
+    /// The leases, in database key order.
     leases: Vec<Lease>,
 }
 
@@ -38,8 +38,8 @@ impl<'a> Export<'a> {
         let mut deleted: Vec<_> = changed.filter(|key| store.get(key).is_none()).collect();
         deleted.sort_unstable();
         deleted.dedup();
-        // etcdutl takes the store's revision from the last change. If that revision has no change,
-        // add a deletion of the empty key, which no client can see.
+        // etcdutl derives the store's revision from the last change. If that revision has no
+        // change, add a tombstone for the empty key, which no client can see.
         if deleted.is_empty() && keys.last().is_none_or(|(last, _)| *last < revision) {
             deleted.push(&[]);
         }
@@ -63,7 +63,7 @@ impl<'a> Export<'a> {
     }
 
     fn buckets(&self) -> Vec<Bucket<'_>> {
-        // The number after the revision only has to be unique and to ascend.
+        // The sub-revision only has to be unique and increasing.
         let puts = self.keys.iter().enumerate().map(|(at, &(_, key))| {
             let KeyInfo { create_revision, mod_revision, version, lease } =
                 info_of(self.store, key);

@@ -15,19 +15,19 @@ use super::{
     AuthSummary, CHECKSUM_BYTES, FINISHED_COMPACTION, SCHEDULED_COMPACTION, StoredLease, users,
 };
 
-/// The largest accepted revision or version. It leaves so much room that no counter overflows.
+/// The largest accepted revision or version. It leaves enough headroom that no counter overflows.
 const NUMBER_MAX: i64 = 1 << 62;
 
-/// The checksum is computed in parts of this size.
+/// The chunk size for computing the checksum.
 const PART_BYTES: usize = 256 << 10;
 
-/// The memory that a deleted key needs besides its bytes, while the history is read.
+/// The memory overhead per tombstone while the history is being read.
 const DELETION_OVERHEAD: u64 = 64;
 
-/// The deleted keys may have this much memory even if the data may have less.
+/// The minimum memory budget for tombstones, even if the data limit is lower.
 const DELETIONS_BYTES_MIN: u64 = 64 << 20;
 
-/// The number of bytes of a key that an error shows.
+/// How many bytes of a key an error message shows.
 const SHOWN_BYTES: usize = 100;
 
 /// The settings for reading a snapshot.
@@ -35,28 +35,28 @@ const SHOWN_BYTES: usize = 100;
 pub struct Importer {
     /// Whether the checksum may be missing or wrong.
     pub skips_checksum: bool,
-    /// Whether the store gets no users and roles.
+    /// Whether to discard users and roles.
     pub drops_auth: bool,
-    /// The limit for the keys and values, with the overhead of all items.
+    /// The size limit for keys and values, including per-item overhead.
     pub bytes_max: u64,
-    /// The memory that each of [`Store::items`] needs besides its data.
+    /// The memory overhead of each of [`Store::items`].
     pub item_overhead: u64,
 }
 
 /// The content of a snapshot.
 #[derive(Debug)]
 pub struct Imported {
-    /// The present keys and the leases. The store has the revision of the snapshot, and no history.
+    /// The live keys and the leases. The store is at the snapshot's revision, with no history.
     pub store: Store,
-    /// The users and roles of the snapshot, even if the store has not got them.
+    /// The snapshot's users and roles, even if they were discarded.
     pub auth: AuthSummary,
 }
 
 impl Importer {
-    /// Reads and checks a whole snapshot.
+    /// Reads and validates a whole snapshot.
     pub fn read(&self, read_at: ReadAt<'_>) -> Result<Imported, SnapshotError> {
         let mut database = Database::open(read_at)?;
-        // Read the last byte, to refuse a file that is cut short.
+        // Read the last byte to detect a truncated file.
         database.read(database.bytes() - 1, &mut [0])?;
         if !self.skips_checksum {
             verify_checksum(&database, read_at)?;
@@ -66,7 +66,7 @@ impl Importer {
             buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
         };
         let (Some(keys), Some(leases), Some(meta)) = (keys, leases, meta) else {
-            return Err(Damaged("it lacks one of the buckets `key`, `lease` and `meta`"));
+            return Err(Damaged("the `key`, `lease` or `meta` bucket is missing"));
         };
         let (table, auth) = users::read(&mut database, auth_buckets, self.drops_auth)?;
 
@@ -82,13 +82,13 @@ impl Importer {
         Ok(Imported { store, auth })
     }
 
-    /// The size of a store, as the limit counts it.
+    /// The size of a store, as counted against the limit.
     pub fn bytes_of(&self, store: &Store) -> u64 {
         store.item_bytes() + store.items() as u64 * self.item_overhead
     }
 
     fn add_lease(&self, store: &mut Store, item: Item) -> Result<(), SnapshotError> {
-        const WRONG: &str = "a lease is wrong";
+        const WRONG: &str = "invalid lease";
         let lease = StoredLease::decode(item.value).or(Err(Damaged(WRONG)))?;
         if item.key != lease.id.to_be_bytes()[..] {
             return Err(Damaged(WRONG));
@@ -97,8 +97,8 @@ impl Importer {
         self.check_size(store)
     }
 
-    /// Adds the keys whose last change is a put, and returns the revision of the last change. The changes
-    /// are read from the newest on, so older values never take memory, and need not obey any limit.
+    /// Adds the keys whose last change is a put, and returns the latest revision. Changes are read
+    /// newest first, so older values never use memory and are exempt from the limits.
     fn add_keys(
         &self,
         store: &mut Store,
@@ -139,10 +139,10 @@ impl Importer {
     }
 }
 
-/// A member in a database of etcd.
+/// A member in an etcd database.
 #[derive(Debug, serde::Deserialize)]
 pub(crate) struct RestoredMember {
-    /// The member's name in `--initial-cluster` of `etcdutl snapshot restore`.
+    /// The member's name in the `--initial-cluster` passed to `etcdutl snapshot restore`.
     #[serde(default)]
     pub(crate) name: String,
     /// The member's URLs in the same flag.
@@ -150,7 +150,7 @@ pub(crate) struct RestoredMember {
     pub(crate) peer_urls: Vec<String>,
 }
 
-/// Returns the index of the last entry that etcd has applied to a database, and the members.
+/// Returns an etcd database's applied index and members.
 pub(crate) fn index_and_members(
     read_at: ReadAt<'_>,
 ) -> Result<(u64, Vec<RestoredMember>), SnapshotError> {
@@ -158,16 +158,18 @@ pub(crate) fn index_and_members(
     let mut index = 0;
     let mut members = Vec::new();
     let [meta, listed] = buckets(&mut database, ["meta", "members"])?;
-    database.visit_backwards(&meta.ok_or(Damaged("it lacks the bucket `meta`"))?, |mut item| {
-        if item.key == "consistent_index" {
-            index = item.value.try_get_u64().or(Err(Damaged("its index is wrong")))?;
-        }
-        Ok(())
-    })?;
+    database.visit_backwards(
+        &meta.ok_or(Damaged("the `meta` bucket is missing"))?,
+        |mut item| {
+            if item.key == "consistent_index" {
+                index = item.value.try_get_u64().or(Err(Damaged("invalid consistent index")))?;
+            }
+            Ok(())
+        },
+    )?;
     if let Some(listed) = listed {
         database.visit_backwards(&listed, |item| {
-            members
-                .push(serde_json::from_slice(&item.value).or(Err(Damaged("a member is wrong")))?);
+            members.push(serde_json::from_slice(&item.value).or(Err(Damaged("invalid member")))?);
             Ok(())
         })?;
     }
@@ -182,7 +184,7 @@ fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), Snaps
     {
         return Err(Damaged("a key has impossible revisions"));
     }
-    // If the lease is missing, etcd also keeps the key for ever.
+    // etcd also keeps a key permanently if its lease is missing.
     let lease = store.lease(lease).map_or(0, |lease| lease.id);
     let info = KeyInfo { create_revision, mod_revision, version, lease };
     store.import_key(key, value, info).map_err(|error| {
@@ -190,7 +192,7 @@ fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), Snaps
         match error {
             StoreError::KeyTooLong => SnapshotError::KeyTooLong(shown, key.len()),
             StoreError::ValueTooLong => SnapshotError::ValueTooLong(shown, value.len()),
-            _ => Damaged("a key is wrong"),
+            _ => Damaged("invalid key"),
         }
     })
 }
@@ -200,7 +202,7 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
     let mut stored = [0; CHECKSUM_BYTES + 1];
     match read_at(database.bytes(), &mut stored)? {
         CHECKSUM_BYTES => (),
-        1..CHECKSUM_BYTES => return Err(Damaged("it is cut short")),
+        1..CHECKSUM_BYTES => return Err(Damaged("it is truncated")),
         _ => return Err(SnapshotError::NoChecksum),
     }
 
@@ -215,12 +217,12 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
         // Without this limit, hashing a huge sparse file takes minutes.
         zeros = if part == empty { zeros + PART_BYTES } else { 0 };
         if LEAF_BYTES_MAX < zeros {
-            return Err(SnapshotError::PartTooLarge("in a row with only zeros"));
+            return Err(SnapshotError::PartTooLarge("of consecutive zeros"));
         }
         checksum.update(&part);
     }
     if checksum.finish().as_ref() != &stored[..CHECKSUM_BYTES] {
-        return Err(Damaged("its checksum is wrong"));
+        return Err(Damaged("checksum mismatch"));
     }
     Ok(())
 }
@@ -234,7 +236,7 @@ fn buckets<const COUNT: usize>(
     let mut found = [const { None }; COUNT];
     database.visit_backwards(&root, |item| {
         if !item.is_bucket {
-            return Err(Damaged("a key is outside of all buckets"));
+            return Err(Damaged("a key is not in any bucket"));
         }
         if let Some(at) = names.iter().position(|name| item.key == name.as_bytes()) {
             found[at] = Some(item.value);
@@ -259,7 +261,7 @@ fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, Snapsho
 
 /// Returns the revision of a change, and whether it is a deletion.
 fn parse_revision(mut change_key: &[u8]) -> Result<(i64, bool), SnapshotError> {
-    const WRONG: SnapshotError = Damaged("a revision is wrong");
+    const WRONG: SnapshotError = Damaged("invalid revision");
     let revision = change_key.try_get_i64().or(Err(WRONG))?;
     let separator = change_key.try_get_u8().or(Err(WRONG))?;
     let _number = change_key.try_get_u64().or(Err(WRONG))?;

@@ -1,8 +1,8 @@
-//! The call `Maintenance.Snapshot`.
+//! The `Maintenance.Snapshot` RPC.
 //!
-//! A thread writes the file, and a task passes its parts to the client. The thread's clone of the
-//! store keeps replaced values in memory. So a node sends one snapshot at a time, and aborts the
-//! transfer to a slow client.
+//! A thread writes the file, and a task streams its chunks to the client. The thread's
+//! copy-on-write clone of the store keeps overwritten values in memory. A node therefore sends one
+//! snapshot at a time, and aborts the transfer if the client is slow.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -21,34 +21,34 @@ use crate::errors::status_of;
 use crate::responses::{ResponseSender, Responses};
 use crate::{Backend, Freshness, Node, NodeError, check_admin};
 
-/// The size of a part of the file.
+/// The chunk size.
 const PART_BYTES: usize = 256 << 10;
 
-/// The pause after each part. It limits the transfer to 64 MiB/s, so that it does not delay the
-/// writes that the same thread handles.
+/// The pause after each chunk. It throttles the transfer to 64 MiB/s, so that writes handled by the
+/// same thread are not delayed.
 const PART_PAUSE: Duration = Duration::from_millis(4);
 
-/// The time that a client gets for each part, so the client must read 1 MiB/s.
+/// The time allowed per chunk, which requires the client to read 1 MiB/s.
 const PART_TIME: Duration = Duration::from_millis(250);
 
 /// How far a client may fall behind this rate.
 const DELAY_MAX: Duration = Duration::from_mins(1);
 
-/// A client counts as slow when the node has waited this long for it in total. The node then aborts
-/// the transfer if memory is short.
+/// A client counts as slow once the node has waited this long for it in total. The node then aborts
+/// the transfer if memory is low.
 const SLOW_AFTER: Duration = Duration::from_millis(250);
 
-/// The time between two checks of the free memory, while the node waits for the client.
+/// How often free memory is checked while waiting for the client.
 const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(10);
 
-const NO_MEMORY: &str = "the member needs the memory of the old values in this snapshot: read faster, try \
-    again under fewer writes, or use `raft-client backup`";
+const NO_MEMORY: &str = "the member must reclaim the memory that this snapshot holds for old values: read faster, try \
+     again under a lighter write load, or use `raft-client backup`";
 
-/// The error of a node whose state may be that of an old snapshot, or empty.
-const STATE_UNKNOWN: &str = "this member has no leader, and does not know which of its entries are \
-    committed: start a majority of the members, or make a new cluster from its data with `raft-server recover`";
+/// The error for a node whose state may be empty or from an old snapshot.
+const STATE_UNKNOWN: &str = "this member has no leader and does not know which of its entries are committed: start a \
+     quorum of the members, or create a new cluster from its data with `raft-server recover`";
 
-/// The responses of the call.
+/// The response stream.
 pub(crate) type SnapshotParts = Responses<SnapshotResponse>;
 
 /// Sends the snapshots of a node.
@@ -58,11 +58,11 @@ pub(crate) struct SnapshotSender {
     pub(super) delay_max: Duration,
 }
 
-/// Cuts the file into parts.
+/// Splits the file into chunks.
 struct PartWriter {
     parts: mpsc::Sender<SnapshotResponse>,
     part: Vec<u8>,
-    /// The number of bytes of the database that have yet to be written.
+    /// The database bytes still to be written.
     remaining: u64,
 }
 
@@ -71,7 +71,7 @@ impl SnapshotSender {
         Self { running: Arc::new(Semaphore::new(1)), delay_max: DELAY_MAX }
     }
 
-    /// Waits for the end of an earlier snapshot, and begins the next.
+    /// Waits for any earlier snapshot to finish, then starts the next.
     pub(crate) async fn send<T: Sync>(
         &self,
         backend: &Backend,
@@ -87,7 +87,7 @@ impl SnapshotSender {
         let suffice = |rights: &Rights| rights.check_all().is_ok();
         Responses::spawn(backend, &caller, suffice, 1, |responses| async move {
             let (parts, received) = mpsc::channel(1);
-            // The thread ends at its next part if the task has ended.
+            // If the task has exited, the thread exits at its next chunk.
             let writing = spawn_blocking(move || {
                 let written = write(store, parts);
                 drop(permit);
@@ -98,8 +98,8 @@ impl SnapshotSender {
         })
     }
 
-    /// The state for a snapshot. As in etcd, the last member of a broken cluster still gives its data, but
-    /// only if a leader has told it since its start which entries are committed.
+    /// The state to snapshot. As in etcd, the last member of a broken cluster still serves its
+    /// data, but only if it has learnt the commit index from a leader since startup.
     async fn state(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
         if backend.require_leader(deadline).await.is_ok() {
             let deadline = deadline.max(Instant::now() + crate::caller::TIME_LIMIT);
@@ -108,10 +108,12 @@ impl SnapshotSender {
         let has_caught_up = backend.node().has_caught_up();
         let store = backend.peek(Store::clone).await?;
         if !has_caught_up || store.check_upgraded().is_err() {
-            // Not `Unavailable`, because clients would repeat the call.
+            // Not `Unavailable`, because clients would retry.
             return Err(Status::failed_precondition(STATE_UNKNOWN));
         }
-        tracing::warn!("sending a snapshot without a leader: it can lack acknowledged writes");
+        tracing::warn!(
+            "sending a snapshot without a leader: it may be missing acknowledged writes"
+        );
         Ok(store)
     }
 }
@@ -145,7 +147,7 @@ async fn forward(
                 Err(_elapsed) if began.elapsed() < delay_left => (),
                 _ => {
                     return Err(Status::deadline_exceeded(
-                        "the client reads the snapshot too slowly",
+                        "the client is reading the snapshot too slowly",
                     ));
                 }
             }

@@ -1,4 +1,4 @@
-//! Reading and writing snapshots. The tests of `raft-server` pass them to the real etcd.
+//! Reading and writing snapshots. The `raft-server` tests pass them to a real etcd.
 
 use std::cell::Cell;
 use std::time::Duration;
@@ -22,7 +22,7 @@ use raft_kv::auth::Rights;
 use super::*;
 use crate::testing::Fixture;
 
-/// A snapshot of etcd with authentication, inline buckets, a branch, history, and a bumped revision.
+/// An etcd snapshot with authentication, inline buckets, a branch, history, and a bumped revision.
 const REAL: &[u8] = include_bytes!("etcd-3.5.30.db");
 
 const PAGE: usize = 4096;
@@ -32,8 +32,8 @@ const IMPORTER: Importer =
 
 type Pair = (Vec<u8>, Vec<u8>);
 
-/// Reads a file that has `len` bytes, and only zeros between `start` and `end`. Also returns the number of
-/// bytes that were read.
+/// Reads a sparse file of `len` bytes, with only zeros between `start` and `end`. Also returns the
+/// number of bytes read.
 fn read_sparse(
     importer: Importer,
     start: &[u8],
@@ -78,7 +78,7 @@ fn write(store: &Store) -> Vec<u8> {
     [file, checksum.into()].concat()
 }
 
-/// Corrects the three checksums of a changed file.
+/// Recomputes the three checksums of a modified file.
 fn sealed(mut file: Vec<u8>) -> Vec<u8> {
     for meta in [16, PAGE + 16] {
         let sum = bolt::fnv(&file[meta..meta + 56]);
@@ -97,7 +97,7 @@ fn patched(file: &[u8], places: &[usize], bytes: &[u8]) -> Vec<u8> {
     sealed(file)
 }
 
-/// A snapshot with these changes and this content of the bucket `meta`, and without leases.
+/// A snapshot with these changes, this `meta` bucket, and no leases.
 fn with_history(changes: &[Pair], meta: &[Pair]) -> Vec<u8> {
     let buckets = || -> Vec<Bucket<'_>> {
         vec![
@@ -129,10 +129,12 @@ fn deletion(revision: i64, key: &[u8]) -> Pair {
     (change_key(revision, 0, "t"), deletion.encode_to_vec())
 }
 
-/// All that a snapshot must keep.
+/// Everything that a snapshot must preserve.
 fn content(store: &Store) -> impl PartialEq + use<> {
     let keys = store.iter().map(|(key, value)| (key.to_vec(), value.clone(), store.key_info(key)));
-    let leases = store.leases_after(0).map(|it| (it.id, it.ttl, store.lease_keys(it.id).count()));
+    let leases = store
+        .leases_after(0)
+        .map(|lease| (lease.id, lease.ttl, store.lease_keys(lease.id).count()));
     let leases: std::collections::BTreeSet<_> = leases.collect();
     (store.revision(), store.bytes(), keys.collect::<Vec<_>>(), leases)
 }
@@ -203,7 +205,7 @@ fn written_snapshot_has_the_content_of_the_store() {
     }
 }
 
-/// etcd accepts a watcher that begins at the compacted revision.
+/// etcd accepts a watcher that starts at the compacted revision.
 #[test]
 fn written_snapshot_has_the_deletions_of_its_last_revision() {
     let mut store = random_store(1, 20);
@@ -213,7 +215,7 @@ fn written_snapshot_has_the_deletions_of_its_last_revision() {
     let file = write(&store);
     let (_, deletion) = deletion(0, &key);
     let expected = [change_key(store.revision(), store.len(), "t"), deletion].concat();
-    assert!(file.windows(expected.len()).any(|it| it == expected));
+    assert!(file.windows(expected.len()).any(|window| window == expected));
 }
 
 #[test]
@@ -256,7 +258,7 @@ fn changed_or_truncated_file_is_refused() {
         let mut file = REAL.to_vec();
         file[at] ^= 1;
         damage(&file);
-        assert_eq!(damage(&REAL[..at]), "it is cut short", "{at}");
+        assert_eq!(damage(&REAL[..at]), "it is truncated", "{at}");
     }
 }
 
@@ -270,13 +272,13 @@ fn database_without_checksum_needs_consent() {
         assert_eq!(read(skipping, file).unwrap().len(), 54);
     }
     let refused = read(skipping, &database[..database.len() - 1]);
-    assert!(matches!(refused, Err(SnapshotError::Damaged("it is cut short"))));
+    assert!(matches!(refused, Err(SnapshotError::Damaged("it is truncated"))));
 }
 
 #[test]
 fn wrong_tree_with_correct_checksums_is_refused() {
     let changes = [2, 3, 4].map(|revision| put(revision, b"a", &[1; 3000], 0));
-    // The leaves have the pages 3 to 5, and their branch has page 6.
+    // The leaves are on pages 3 to 5, and their branch is on page 6.
     let file = with_history(&changes, &[]);
     let leaf = 3 * PAGE;
     let branch = 6 * PAGE;
@@ -284,15 +286,15 @@ fn wrong_tree_with_correct_checksums_is_refused() {
     for (at, bytes, expected) in [
         (child(0), &[6][..], "a page is used twice"),
         (child(0), &[4], "a page is used twice"),
-        (child(0), &[99], "a page is outside of the database"),
-        (child(0), &[2], "a node has a wrong head"),
+        (child(0), &[99], "page out of bounds"),
+        (child(0), &[2], "invalid node header"),
         (branch + 10, &[0], "a branch is empty"),
-        (leaf, &[4], "a page has a wrong number"),
-        (leaf + 10, &[255, 255], "a node has a wrong head"),
+        (leaf, &[4], "page ID mismatch"),
+        (leaf + 10, &[255, 255], "invalid node header"),
         (leaf + 12, &[1], "a page is used twice"),
         (leaf + 12, &[255; 4], "a node has too many pages"),
-        (leaf + 20, &[0], "a key or value is not at its place"),
-        (leaf + 28, &[255; 4], "a key or value is not at its place"),
+        (leaf + 20, &[0], "invalid key or value offset"),
+        (leaf + 28, &[255; 4], "invalid key or value offset"),
         (leaf + 39, &[9], "its keys are out of order"),
         (5 * PAGE + 39, &[9], "a key has impossible revisions"),
     ] {
@@ -306,8 +308,8 @@ fn huge_sparse_file_is_refused_early() {
     for (start, bytes, read_max, expected) in [
         (REAL.to_vec(), 1 << 40, PAGE, "does not end with a checksum"),
         (claiming(1 << 40), 1 << 40, PAGE, "describes a database of 1TiB"),
-        (claiming(100 << 30), 1 << 30, PAGE, "it is cut short"),
-        (claiming(100 << 30), 100 << 30, 65 << 20, "only zeros"),
+        (claiming(100 << 30), 1 << 30, PAGE, "it is truncated"),
+        (claiming(100 << 30), 100 << 30, 65 << 20, "consecutive zeros"),
     ] {
         let (result, count) = read_sparse(IMPORTER, &start, &[1; 32], bytes + CHECKSUM_BYTES);
         let error = result.unwrap_err().to_string();
@@ -315,11 +317,11 @@ fn huge_sparse_file_is_refused_early() {
     }
 }
 
-/// etcd keeps up to four values in a leaf, whatever their size, and also after their deletion.
+/// etcd keeps up to four values in a leaf regardless of their size, even after they are deleted.
 #[test]
 fn intact_file_with_huge_old_values_is_not_called_damaged() {
     let file = with_history(&[put(2, b"a", &vec![0; 65 << 20], 0), deletion(3, b"a")], &[]);
-    // The search for zeros comes first, and belongs to the checksum.
+    // The scan for zeros runs first, as part of checksum verification.
     for skips_checksum in [false, true] {
         let error = read(Importer { skips_checksum, ..IMPORTER }, &file).map(drop).unwrap_err();
         assert!(error.hint().unwrap().contains("etcdctl compaction"), "{error}");
@@ -351,8 +353,9 @@ fn mutated(file: &[u8], rng: &mut StdRng) -> Vec<u8> {
     sealed(file)
 }
 
-/// The reader neither panics nor reads a page more than three times, and each store that it accepts
-/// survives a snapshot of the node and one for etcd. `RAFT_ETCD_SEEDS=N` runs N times as many cases.
+/// Fuzzes the reader. It must not panic or read a page more than three times, and every accepted
+/// store must round-trip through both native and etcd snapshots. `RAFT_ETCD_SEEDS=N` runs N times
+/// as many cases.
 #[test]
 fn mutated_file_with_correct_checksums_is_refused_or_usable() {
     let rounds = std::env::var("RAFT_ETCD_SEEDS").map_or(1, |count| count.parse().unwrap());

@@ -1,4 +1,4 @@
-//! The buckets `auth`, `authUsers` and `authRoles`.
+//! The `auth`, `authUsers` and `authRoles` buckets.
 
 use bytes::{Buf as _, Bytes};
 use prost::Message as _;
@@ -13,7 +13,7 @@ pub(super) const BUCKETS: [&str; 3] = ["auth", "authUsers", "authRoles"];
 const ENABLED: &str = "authEnabled";
 const REVISION: &str = "authRevision";
 
-/// The largest accepted revision. It leaves so much room that the counter never overflows.
+/// The largest accepted revision. It leaves enough headroom that the counter never overflows.
 const REVISION_MAX: u64 = 1 << 62;
 
 /// The number of users and roles in a snapshot, and whether authentication is enabled.
@@ -41,8 +41,8 @@ pub(super) fn read(
                 summary.is_enabled = true;
             }
             if item.key == REVISION {
-                let number = item.value.try_get_u64().ok().filter(|&it| it <= REVISION_MAX);
-                revision = number.ok_or(Damaged("the revision of its users is wrong"))?;
+                let number = item.value.try_get_u64().ok().filter(|&number| number <= REVISION_MAX);
+                revision = number.ok_or(Damaged("invalid auth revision"))?;
             }
             Ok(())
         })?;
@@ -68,21 +68,22 @@ pub(super) fn read(
 }
 
 fn add_user(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
-    const WRONG: SnapshotError = Damaged("a user is wrong");
+    const WRONG: SnapshotError = Damaged("invalid user");
     let messages::User { name, password, roles, options } =
         messages::User::decode(stored).or(Err(WRONG))?;
     let name = String::from_utf8(name.into()).or(Err(WRONG))?;
-    let hash = if options.is_some_and(|it| it.no_password) { None } else { Some(password) };
+    let hash =
+        if options.is_some_and(|options| options.no_password) { None } else { Some(password) };
     Ok(auth.put_user(User { name, hash, roles, serial: auth.revision() })?)
 }
 
 fn add_role(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
-    const WRONG: SnapshotError = Damaged("a role is wrong");
+    const WRONG: SnapshotError = Damaged("invalid role");
     let Role { name, key_permission } = Role::decode(stored).or(Err(WRONG))?;
     Ok(auth.put_role(str::from_utf8(&name).or(Err(WRONG))?, key_permission)?)
 }
 
-/// The content of the [`BUCKETS`]. The public keys for tokens are not exported.
+/// The contents of the [`BUCKETS`]. Token public keys are not exported.
 pub(super) fn buckets(auth: &Auth) -> [Bucket<'_>; 3] {
     let state = [
         (ENABLED.into(), vec![auth.is_enabled().into()]),

@@ -1,7 +1,7 @@
-//! Cuts the responses of a stream into chunks for HTTP/2.
+//! Splits a stream's responses into chunks for HTTP/2.
 //!
-//! A chunk has many small responses, or a part of a large one. A response counts as unsent until the
-//! connection drops its last chunk, so the limits of the watchers also cover the buffers of HTTP/2.
+//! A chunk holds many small responses or part of a large one. A response counts as unsent until the
+//! connection drops its last chunk, so the watcher limits also cover the HTTP/2 buffers.
 
 use std::task::{Context, Poll};
 
@@ -29,7 +29,8 @@ struct Chunk {
 }
 
 impl OpenStream {
-    /// Returns the next part of the body. Fails if the stream was ended as stalled, or its client has lost a right.
+    /// Returns the next body chunk. Fails if the stream was closed as stalled, or its client has
+    /// lost a permission.
     pub(super) fn poll_chunk(
         &self,
         rights: &StreamRights,
@@ -37,7 +38,7 @@ impl OpenStream {
     ) -> Poll<Result<Bytes, Status>> {
         let header = self.watches.0.backend.header(0);
         let mut state = self.watches.state();
-        // The state stays locked, so no event from after this check of the rights enters the chunk.
+        // The state stays locked, so no event from after this permission check can enter the chunk.
         if rights.has_lost(|rights| state.is_allowed(self.id, rights))
             && !state.is_inside_response(self.id)
         {
@@ -60,17 +61,17 @@ impl OpenStream {
 }
 
 impl WatchState {
-    /// Whether these rights allow all events that a stream may still get.
+    /// Whether these permissions cover all events that a stream may still receive.
     pub(super) fn is_allowed(&self, id: StreamId, rights: &Rights) -> bool {
         self.watchers.ranges(id).all(|range| rights.allows(range, KeyUse::Read))
     }
 
     fn is_inside_response(&self, id: StreamId) -> bool {
-        self.readers.get(&id).is_some_and(|it| it.sending.is_some())
+        self.readers.get(&id).is_some_and(|reader| reader.sending.is_some())
     }
 
-    /// Returns the data and the cost of a chunk. The rest of a large response gets chunks of its own, so
-    /// that the stream can end after it.
+    /// Returns a chunk's data and cost. The rest of a large response is sent in separate chunks, so
+    /// that the stream can close right after it.
     fn fill_chunk(&mut self, id: StreamId, header: ResponseHeader) -> (Vec<u8>, usize) {
         let mut data = Vec::new();
         let mut cost = 0;
@@ -78,7 +79,10 @@ impl WatchState {
         if let Some(response) = &mut reader.sending {
             data.reserve(CHUNK_BYTES);
             put_events(response, &mut data);
-            cost = reader.sending.take_if(|it| !it.has_events()).map_or(0, |it| it.cost());
+            cost = reader
+                .sending
+                .take_if(|response| !response.has_events())
+                .map_or(0, |response| response.cost());
             return (data, cost);
         }
         while data.len() < CHUNK_BYTES
@@ -101,12 +105,13 @@ fn put_head(response: &mut EncodedResponse, header: ResponseHeader, data: &mut V
     const PREFIX_BYTES: usize = 5;
     let events_len = response.events_len();
     let head = &mut response.head;
-    head.header = head.header.map(|it| ResponseHeader { revision: it.revision, ..header });
+    head.header =
+        head.header.map(|partial| ResponseHeader { revision: partial.revision, ..header });
     let len = head.encoded_len() + events_len;
     data.reserve(PREFIX_BYTES + len.min(CHUNK_BYTES));
     data.put_u8(0);
-    data.put_u32(u32::try_from(len).expect("a response has at most 2 GiB"));
-    head.encode(data).expect("a vector grows");
+    data.put_u32(u32::try_from(len).expect("a response is at most 2 GiB"));
+    head.encode(data).expect("a Vec grows as needed");
 }
 
 /// Moves bytes from the events to the chunk, until it is full.
@@ -128,7 +133,7 @@ impl Drop for Chunk {
     fn drop(&mut self) {
         self.watches.change(|state| {
             state.watchers.sent(self.stream, self.cost);
-            let reader = state.readers.get_mut(&self.stream).filter(|it| it.is_throttled);
+            let reader = state.readers.get_mut(&self.stream).filter(|reader| reader.is_throttled);
             if let Some(waker) = reader.and_then(|reader| reader.waker.take()) {
                 waker.wake();
             }

@@ -1,5 +1,5 @@
-//! The service `Watch`. It has its own response body instead of tonic's, which would encode each event
-//! again for each watcher, and keep a buffer as large as the largest response.
+//! etcd's `Watch` service. It uses a custom response body, because tonic's would re-encode each
+//! event for every watcher and retain a buffer as large as the largest response.
 
 use std::convert::Infallible;
 use std::future::{pending, poll_fn};
@@ -40,13 +40,13 @@ const PATH: &str = "/etcdserverpb.Watch/Watch";
 /// The maximum size of a request. A valid request has two keys and a few numbers.
 const REQUEST_BYTES_MAX: usize = 16 << 10;
 
-/// The first size of a stream's buffer for requests.
+/// The initial size of a stream's request buffer.
 const BUFFER_BYTES: usize = 256;
 
-/// The size up to which requests wait together for a fresh store.
+/// The size limit for a batch of requests that share one wait for a fresh store.
 const BATCH_BYTES: usize = 8 << 10;
 
-/// Serves the watch streams of clients.
+/// Serves client watch streams.
 #[derive(Clone, Debug)]
 pub(crate) struct WatchService(pub(crate) Watches);
 
@@ -58,9 +58,9 @@ struct WatchBody {
 }
 
 enum BodyState {
-    /// The future passes on the requests, and returns the error that ends the stream.
+    /// The future forwards requests, and returns the error that closes the stream.
     Open(BoxFuture<'static, Status>),
-    /// The stream ends after the response that is partly sent.
+    /// The stream closes after the partially sent response.
     Ending(Status),
     Ended,
 }
@@ -89,16 +89,17 @@ async fn begin(
     request: Request<tonic::body::Body>,
 ) -> Result<Response<tonic::body::Body>, Status> {
     if request.uri().path() != PATH {
-        return Err(Status::unimplemented("the service has only the method Watch"));
+        return Err(Status::unimplemented("this service only implements Watch"));
     }
     let encoding = match request.headers().get("grpc-encoding").map(AsRef::<[u8]>::as_ref) {
         None | Some(b"identity") => None,
         Some(b"gzip") => Some(CompressionEncoding::Gzip),
         Some(_) => return Err(Status::unimplemented("the only supported compression is gzip")),
     };
-    // The watchers limit their responses themselves. With a reservation, even an empty one, the connection
-    // does not end the stream when its own budget is used up.
-    let reservation = request.extensions().get::<ResponseBudget>().and_then(|it| it.try_take(0));
+    // The watchers enforce their own response limits. A reservation, even an empty one, keeps the
+    // connection from closing the stream when the connection's budget is exhausted.
+    let reservation =
+        request.extensions().get::<ResponseBudget>().and_then(|budget| budget.try_take(0));
     let (head, body) = request.into_parts();
     let request = tonic::Request::from_http(Request::from_parts(head, ()));
     let caller = watches.0.backend.admit(&request).await?;
@@ -122,7 +123,7 @@ async fn begin(
 }
 
 impl OpenStream {
-    /// Passes on the requests until the stream must end. It stays open after the last request.
+    /// Forwards requests until the stream must close. It stays open after the last request.
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
@@ -151,9 +152,9 @@ impl OpenStream {
     ) -> Result<(), Status> {
         while let Some(batch) = next_batch(&mut requests).await? {
             self.watches.0.backend.tokens().prolong(caller.client.token.as_ref());
-            // The box keeps the memory of an idle stream small.
+            // Boxing keeps an idle stream's footprint small.
             Box::pin(self.await_fresh_store()).await?;
-            // This node may not know a new right yet.
+            // This node may not have applied a recent grant yet.
             if batch.iter().any(|request| check(rights, request).is_err()) {
                 let deadline = Instant::now() + TIME_LIMIT;
                 Box::pin(self.watches.0.backend.catch_up(deadline)).await.unwrap_or_default();
@@ -167,7 +168,7 @@ impl OpenStream {
     }
 
     fn pass_on(&self, rights: &StreamRights, request: WatchRequest) {
-        // Clients compare the texts of these reasons.
+        // Clients match on these exact strings.
         let reason = match check(rights, &request) {
             Ok(()) => {
                 self.watches.change(|state| state.watchers.request(self.id, request));
@@ -185,10 +186,11 @@ impl OpenStream {
         self.watches.change(|state| state.watchers.refuse(self.id, reason));
     }
 
-    /// Waits until the store has the writes that this node has answered. Otherwise a new watcher could get
-    /// the event of an earlier write, and a progress answer could lie before this write.
+    /// Waits until the store has all writes that this node has acknowledged. Otherwise, a new
+    /// watcher could receive the event for an earlier write, and a progress response could predate
+    /// that write.
     ///
-    /// Retries through any outage, because after most errors clients give up all watchers of the
+    /// Retries through any outage, because most errors make clients abandon all watchers on the
     /// stream.
     async fn await_fresh_store(&self) -> Result<(), NodeError> {
         loop {
@@ -200,7 +202,7 @@ impl OpenStream {
         }
     }
 
-    /// Ready when the stream accepts a request.
+    /// Ready when the stream can accept a request.
     fn poll_space(&self, context: &Context<'_>) -> Poll<Result<(), Status>> {
         let mut state = self.watches.state();
         let is_throttled = !state.watchers.accepts_requests(self.id);
@@ -215,14 +217,14 @@ impl OpenStream {
     }
 }
 
-/// Checks that the client may read the range of a new watcher. A later loss of this right ends the
+/// Checks that the client may read a new watcher's range. Losing this permission later closes the
 /// stream.
 fn check(rights: &StreamRights, request: &WatchRequest) -> Result<(), StoreError> {
     let Some(RequestUnion::CreateRequest(create)) = &request.request_union else { return Ok(()) };
     rights.check_read(KeyRange::new(&create.key, &create.range_end))
 }
 
-/// Waits for a request, and adds those that have arrived with it.
+/// Waits for a request, and batches it with any others that have already arrived.
 async fn next_batch(
     requests: &mut Fuse<Streaming<WatchRequest>>,
 ) -> Result<Option<Vec<WatchRequest>>, Status> {

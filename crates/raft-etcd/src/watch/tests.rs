@@ -1,4 +1,4 @@
-//! The service on a node in memory. `raft-kv` tests which responses the watchers get.
+//! The `Watch` service on an in-memory node. `raft-kv` tests which responses watchers receive.
 
 use futures_util::stream;
 use raft_api::etcd::watch_client::WatchClient;
@@ -23,7 +23,7 @@ fn create(request: WatchCreateRequest) -> WatchRequest {
     WatchRequest { request_union: Some(RequestUnion::CreateRequest(request)) }
 }
 
-/// Sends the requests with `hasleader`, and closes the client's half of the stream.
+/// Sends the requests with `hasleader`, and half-closes the stream.
 async fn open(
     fixture: &Fixture,
     rights: Rights,
@@ -210,7 +210,7 @@ async fn subscription_gets_events_until_its_revision_is_compacted() {
         assert_eq!(fixture.backend.watchers().load(Ordering::Relaxed), 0);
     };
     tokio::select! {
-        () = watches.clone().run() => panic!("the task has ended"),
+        () = watches.clone().run() => panic!("the task exited"),
         done = timeout(TIME_LIMIT, checks) => done.unwrap(),
     }
 }

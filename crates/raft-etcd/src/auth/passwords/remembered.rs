@@ -1,10 +1,10 @@
-//! A cache of the passwords that bcrypt has accepted. etcd's client logs in again for each stream,
-//! and the cache answers these logins without bcrypt.
+//! A cache of verified passwords, rate-limited by a leaky bucket. The etcd client logs in again for
+//! each stream, and the cache serves these logins without bcrypt.
 //!
-//! The cache alone would let a client guess quickly: a login that is not answered at once has a
-//! wrong password, so the client need not wait for bcrypt. Each wrong password therefore adds the
-//! time of one check to the user's backlog, which drains in real time. While the backlog is full,
-//! all logins of the user go through bcrypt.
+//! On its own, the cache would speed up brute-force attacks: a login that does not succeed
+//! immediately has a wrong password, so the client need not wait for bcrypt. Each wrong password
+//! therefore adds the duration of one check to the user's backlog, which drains in real time. While
+//! the backlog is full, all of the user's logins go through bcrypt.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -14,8 +14,8 @@ use raft_kv::auth::NAMES_MAX;
 
 use super::{Attempt, Fingerprint};
 
-/// The number of checks in a full backlog. A client that waits for its answers has at most one
-/// check in the backlog.
+/// The backlog capacity, in checks. A client that waits for each response has at most one check in
+/// the backlog.
 pub(super) const GUESSES_MAX: u32 = 1024;
 
 /// The last correct password for each stored hash.
@@ -24,7 +24,7 @@ pub(super) struct RememberedPasswords(BTreeMap<Bytes, RememberedPassword>);
 
 struct RememberedPassword {
     fingerprint: Fingerprint,
-    /// The shortest time that a check of this hash has taken.
+    /// The duration of the fastest check against this hash.
     check_time: Duration,
     /// When bcrypt would have checked all wrong passwords so far.
     backlog_ends: Option<Instant>,
@@ -47,8 +47,8 @@ impl RememberedPasswords {
         is_correct
     }
 
-    /// Records the result of bcrypt. A correct password does not clear the backlog, because it may
-    /// come from another client than the guesses.
+    /// Records a bcrypt result. A correct password does not clear the backlog, because the guesses
+    /// may come from a different client.
     pub(super) fn record(&mut self, attempt: Attempt, is_match: bool, check_time: Duration) {
         let Attempt { stored, fingerprint } = attempt;
         if let Some(known) = self.0.get_mut(&stored) {

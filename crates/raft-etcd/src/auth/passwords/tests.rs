@@ -1,5 +1,5 @@
-//! Which logins wait for bcrypt, and in which order. While a test holds the permit of the thread,
-//! no check can begin.
+//! Which logins wait for bcrypt, and in what order. No check can start while a test holds the
+//! worker's permit.
 
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ impl Users {
         tokio::task::unconstrained(login).boxed()
     }
 
-    /// Begins a login that has to wait.
+    /// Starts a login that is expected to block.
     fn waiting(&self, name: &'static str, password: &str) -> Login<'_> {
         let mut login = self.log_in(name, password);
         assert_eq!((&mut login).now_or_never(), None);
@@ -85,7 +85,8 @@ async fn wrong_passwords_do_not_delay_the_remembered_one() {
     assert_eq!(users.log_in("app", "old").await, Ok(false));
     let _busy = users.passwords.worker.turn().await;
     let _equal: Vec<_> = (0..2000).map(|_| users.waiting("app", "old")).collect();
-    let _different: Vec<_> = (0..1000).map(|it| users.waiting("app", &it.to_string())).collect();
+    let _different: Vec<_> =
+        (0..1000).map(|guess| users.waiting("app", &guess.to_string())).collect();
     assert_eq!(users.log_in("app", "pw").now_or_never(), Some(Ok(true)));
 }
 
@@ -93,7 +94,8 @@ async fn wrong_passwords_do_not_delay_the_remembered_one() {
 async fn first_login_waits_for_one_wrong_password_of_another_user() {
     let users = Users::new(64 << 20);
     let busy = users.passwords.worker.turn().await;
-    let mut guesses: Vec<_> = (0..100).map(|it| users.waiting("other", &it.to_string())).collect();
+    let mut guesses: Vec<_> =
+        (0..100).map(|guess| users.waiting("other", &guess.to_string())).collect();
     let login = users.waiting("app", "pw");
     drop(busy);
     assert_eq!(guesses.remove(0).await, Ok(false));

@@ -1,4 +1,4 @@
-//! Rights that change on another thread, while the task of a stream is in the middle of its work.
+//! Races between a stream's task and permission changes on another thread.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -62,11 +62,14 @@ async fn watch(fixture: &Fixture) -> Streaming<WatchResponse> {
     WatchClient::new(fixture.routes.clone()).watch(request).await.unwrap().into_inner()
 }
 
-/// Reads until the stream ends because of the lost right. Fails if a response has the secret.
+/// Reads until the revocation closes the stream. Fails if a response leaks the secret.
 async fn assert_ends<T>(mut stream: Streaming<T>, is_secret: fn(T) -> bool) {
     loop {
-        match timeout(Duration::from_secs(20), stream.message()).await.expect("the stream ends") {
-            Ok(response) => assert!(!is_secret(response.unwrap()), "the client got the secret"),
+        match timeout(Duration::from_secs(20), stream.message())
+            .await
+            .expect("the stream should close")
+        {
+            Ok(response) => assert!(!is_secret(response.unwrap()), "the secret was leaked"),
             Err(end) => {
                 assert_eq!(end.message(), Status::from(NodeError::RightsLost).message());
                 return;
@@ -75,7 +78,8 @@ async fn assert_ends<T>(mut stream: Streaming<T>, is_secret: fn(T) -> bool) {
     }
 }
 
-/// Grants the role before the next read. Then revokes it and writes a secret, before the next response.
+/// Grants the role before the next read. Then revokes it and writes a secret, before the next
+/// response.
 fn grant_briefly(fixture: &Fixture) {
     let node = Arc::clone(&fixture.node);
     fixture.node.before_read.set(move || {

@@ -1,4 +1,4 @@
-//! A flag for TLS protects what it protects in etcd.
+//! Each TLS flag provides the same protection as in etcd.
 
 use std::fs;
 
@@ -22,14 +22,17 @@ fn ports(line: &str) -> TlsPorts {
 #[test]
 fn flag_that_protects_nothing_in_etcd_is_a_warning() {
     for (line, warning) in [
-        ("--cert-file /c", "--cert-file protects nothing: --listen-client-urls has no https URL"),
-        ("--client-cert-auth", "--client-cert-auth protects nothing"),
-        ("--peer-crl-file /r", "--peer-crl-file protects nothing"),
-        ("CLIENTS --peer-cert-allowed-cn a", "--peer-cert-allowed-cn protects nothing"),
-        ("PEERS --trusted-ca-file /a", "--trusted-ca-file protects nothing"),
+        (
+            "--cert-file /c",
+            "--cert-file provides no protection: --listen-client-urls has no https URL",
+        ),
+        ("--client-cert-auth", "--client-cert-auth provides no protection"),
+        ("--peer-crl-file /r", "--peer-crl-file provides no protection"),
+        ("CLIENTS --peer-cert-allowed-cn a", "--peer-cert-allowed-cn provides no protection"),
+        ("PEERS --trusted-ca-file /a", "--trusted-ca-file provides no protection"),
         (
             "--listen-client-urls https://h:1 --auto-tls --trusted-ca-file /a",
-            "--auto-tls replaces it",
+            "--auto-tls overrides it",
         ),
         ("CLIENTS --listen-client-urls https://h:1,http://h:1", "h:1 accepts only TLS"),
         ("PEERS --listen-peer-urls https://h:2,http://h:3", "h:3 accepts only TLS"),
@@ -66,8 +69,8 @@ fn protection_that_cannot_take_effect_stops_the_start() {
         ("CLIENTS --client-cert-auth=maybe", "is not true or false"),
         ("CLIENTS --client-cert-allowed-hostname a", "needs --trusted-ca-file"),
         ("CLIENTS --tls-min-version TLS1.1", "is not one of"),
-        ("CLIENTS --tls-min-version TLS1.3 --tls-max-version TLS1.2", "is above"),
-        ("CLIENTS --cipher-suites TLS_RSA_WITH_AES_128_GCM_SHA256", "has no suite"),
+        ("CLIENTS --tls-min-version TLS1.3 --tls-max-version TLS1.2", "is greater than"),
+        ("CLIENTS --cipher-suites TLS_RSA_WITH_AES_128_GCM_SHA256", "no supported suite"),
         ("CLIENTS --client-crl-file /r", "is not supported"),
         ("PEERS --peer-trusted-ca-file=", "needs --peer-trusted-ca-file"),
         ("PEERS --peer-client-key-file /k", "needs --peer-client-cert-file"),
@@ -91,7 +94,7 @@ fn each_flag_reaches_the_settings_of_its_port() {
          --peer-client-key-file /y --experimental-peer-skip-client-san-verification \
          --tls-max-version TLS1.2 --cipher-suites TLS_RSA_WITH_RC4_128_SHA,TLS_OTHER",
     ) else {
-        panic!("both ports use TLS");
+        panic!("expected TLS on both ports");
     };
     assert_eq!(clients.ca, Some(std::env::current_dir().unwrap().join("it's.crt")));
     assert_eq!([clients.plain, clients.allowed_hosts].concat(), ["[::1]:1", "a", "b"]);

@@ -33,7 +33,7 @@ async fn cancel(call: Call) {
 
 #[tokio::test]
 async fn cancelled_calls_leave_no_key_in_any_order() {
-    // The calls are numbered as they begin, and cancelled in this order.
+    // The calls are numbered as they start, and cancelled in this order.
     for order in [&[0][..], &[0, 1], &[1, 0], &[1, 2, 0]] {
         let fixture = with_held_lock().await;
         let mut calls = Vec::new();
@@ -48,7 +48,7 @@ async fn cancelled_calls_leave_no_key_in_any_order() {
     }
 }
 
-/// The member of the first call has crashed.
+/// The member that served the first call has crashed.
 #[tokio::test]
 async fn failed_repetition_removes_a_key_that_still_waits() {
     let fixture = with_held_lock().await;
@@ -57,7 +57,8 @@ async fn failed_repetition_removes_a_key_that_still_waits() {
     assert_eq!(key(&fixture), None);
 }
 
-/// A stalled member can begin a call after the client has repeated it, so either call can be the cancelled one.
+/// A stalled member can start a call after the client has retried it, so either call can be the
+/// cancelled one.
 #[tokio::test]
 async fn call_that_still_waits_gets_the_lock() {
     for cancelled in 0..2 {
@@ -84,13 +85,13 @@ async fn late_call_keeps_the_key_of_its_repetition() {
     assert!(key(&fixture).is_some());
 }
 
-/// The member of the first call is cut off while the repetition gets the lock and releases it.
+/// The first call's member is partitioned while the retry acquires and releases the lock.
 #[tokio::test]
 async fn abandoned_call_does_not_take_a_released_lock_again() {
     let fixture = with_held_lock().await;
     let abandoned = begin_call(&fixture, 2).await;
     revoke(&fixture, 1);
-    // Do what the repetition does: write the key to take the lock, and delete it to unlock.
+    // Simulate the retry: write the key to take the lock, and delete it to unlock.
     let claim = Claim { key: "job/2".into(), revision: key(&fixture).unwrap().create_revision };
     fixture.node.apply(&request::Request::Txn(claim.proclaim(2, Bytes::new()))).unwrap();
     delete(&fixture, "job/2");
@@ -142,7 +143,7 @@ enum Step {
     Unlock,
 }
 
-/// A run begins with this number of random steps. Its later steps only end calls and writes.
+/// A run starts with this many random steps. Later steps only cancel calls and complete writes.
 const RANDOM_STEPS: usize = 12;
 
 fn choose_step(number: usize, random: &mut StdRng) -> Step {
@@ -165,7 +166,8 @@ fn choose_step(number: usize, random: &mut StdRng) -> Step {
     }
 }
 
-/// Calls with one lease begin and are cancelled while the holder unlocks, and their writes take effect in any order.
+/// Calls sharing a lease start and are cancelled while the holder unlocks, and their writes take
+/// effect in any order.
 #[tokio::test]
 async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
     let mut held = 0;
@@ -195,7 +197,7 @@ async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
             let is_first = fixture.node.store().get(b"job/1").is_none();
             let key = key(&fixture);
             // A call that did not create the key writes it just before it reports the lock as held.
-            let is_rewritten = key.as_ref().is_some_and(|it| it.version > 1);
+            let is_rewritten = key.as_ref().is_some_and(|kv| kv.version > 1);
             if is_first && is_rewritten {
                 has_taken_lock = true;
             }
@@ -205,11 +207,11 @@ async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
             }
             calls.retain(|call| !call.is_empty());
             assert!(
-                held_revision.is_none() || held_revision == key.map(|it| it.create_revision),
+                held_revision.is_none() || held_revision == key.map(|kv| kv.create_revision),
                 "seed {seed}"
             );
         }
-        // A client can always give up while its call takes the free lock.
+        // A client can always give up just as its call is taking the free lock.
         assert!(
             key(&fixture).is_none() || held_revision.is_some() || has_taken_lock,
             "seed {seed}"

@@ -1,7 +1,7 @@
-//! Reads a database that may be damaged.
+//! Reads a potentially corrupt bbolt database.
 //!
-//! The reader visits each page at most once, and the elements of a node must not overlap. So its work
-//! is limited by the size of the file. It keeps only the nodes on one path from the root in memory.
+//! The reader visits each page at most once, and a node's elements must not overlap, so its work is
+//! bounded by the file size. Only the nodes on the current path from the root are kept in memory.
 
 use std::io;
 
@@ -12,15 +12,15 @@ use super::{
 };
 use crate::snapshot::SnapshotError::{self, Damaged};
 
-/// Reads at an offset of a file. It fills the buffer, except at the end of the file.
+/// A positioned read. It fills the buffer, except at the end of the file.
 pub type ReadAt<'a> = &'a dyn Fn(u64, &mut [u8]) -> io::Result<usize>;
 
 type Visitor<'a> = &'a mut dyn FnMut(Item) -> Result<(), SnapshotError>;
 
-/// The size of the largest page and of the largest branch.
+/// The maximum size of a page or branch.
 const PAGE_BYTES_MAX: usize = 64 << 10;
 
-/// Limits the recursion in a damaged file. An intact tree in the largest file has six levels.
+/// Bounds recursion in a corrupt file. An intact tree in the largest file has six levels.
 const DEPTH_MAX: usize = 32;
 
 /// A key and its value.
@@ -34,11 +34,11 @@ pub(in crate::snapshot) struct Item {
 pub(in crate::snapshot) struct Database<'a> {
     read_at: ReadAt<'a>,
     meta: Meta,
-    /// One bit for each page that has been read.
+    /// A bitmap of the pages read so far.
     visited: Vec<u64>,
 }
 
-/// The content of one of the first two pages.
+/// The contents of one of the two meta pages.
 #[derive(Clone, Copy)]
 struct Meta {
     page_bytes: usize,
@@ -47,7 +47,7 @@ struct Meta {
     transaction: u64,
 }
 
-/// Whether the file is a database of bbolt. The second page counts too, in case the first is damaged.
+/// Whether the file is a bbolt database. Checks the second page too, in case the first is corrupt.
 pub fn is_database(read_at: ReadAt<'_>) -> bool {
     [0, PAGE_BYTES].into_iter().any(|page| {
         let mut magic = [0; MAGIC.len()];
@@ -72,7 +72,7 @@ impl Meta {
             || number(CHECKSUM_AT) != fnv(&bytes[..CHECKSUM_AT])
             || !is_size
         {
-            return Err(Damaged("its header is wrong"));
+            return Err(Damaged("invalid header"));
         }
         Ok(Self {
             page_bytes,
@@ -84,7 +84,8 @@ impl Meta {
 }
 
 impl<'a> Database<'a> {
-    /// Reads the first two pages. bbolt would accept one intact page, but it may describe an older state.
+    /// Reads both meta pages. bbolt would accept a single intact one, but it may describe an older
+    /// state.
     pub(in crate::snapshot) fn open(read_at: ReadAt<'a>) -> Result<Self, SnapshotError> {
         let first = Meta::read(read_at, 0)?;
         let second = Meta::read(read_at, first.page_bytes)?;
@@ -94,9 +95,9 @@ impl<'a> Database<'a> {
             return Err(SnapshotError::TooLarge(bytes));
         }
         if meta.pages <= meta.root {
-            return Err(Damaged("its header is wrong"));
+            return Err(Damaged("invalid header"));
         }
-        let words = usize::try_from(meta.pages.div_ceil(64)).expect("the size has a limit");
+        let words = usize::try_from(meta.pages.div_ceil(64)).expect("the file size is bounded");
         Ok(Self { read_at, meta, visited: vec![0; words] })
     }
 
@@ -105,7 +106,7 @@ impl<'a> Database<'a> {
         self.meta.pages * self.meta.page_bytes as u64
     }
 
-    /// Reads a part of the pages.
+    /// Reads a byte range from the pages.
     pub(in crate::snapshot) fn read(
         &self,
         offset: u64,
@@ -137,7 +138,7 @@ impl<'a> Database<'a> {
         }
         let root_page = u64_at(bucket, 0);
         match root_page {
-            // The bucket contains its only leaf.
+            // An inline bucket.
             0 => visit_leaf(&bucket.slice(HEAD_BYTES..), self.meta.page_bytes, &mut in_order),
             page => self.visit_tree(page, 0, &mut in_order),
         }
@@ -165,11 +166,11 @@ impl<'a> Database<'a> {
         pages.try_for_each(|child| self.visit_tree(child, depth + 1, visit))
     }
 
-    /// Returns the kind of a node, and all its pages.
+    /// Returns a node's type and all its pages.
     fn read_node(&mut self, page: u64) -> Result<(u16, Bytes), SnapshotError> {
         let Meta { page_bytes, pages, .. } = self.meta;
         if !(2..pages).contains(&page) {
-            return Err(Damaged("a page is outside of the database"));
+            return Err(Damaged("page out of bounds"));
         }
 
         let offset = page * page_bytes as u64;
@@ -181,7 +182,7 @@ impl<'a> Database<'a> {
         let _elements = head.get_u16_le();
         let further_pages = head.get_u32_le();
         if number != page {
-            return Err(Damaged("a page has a wrong number"));
+            return Err(Damaged("page ID mismatch"));
         }
         let last = page + u64::from(further_pages);
         let bytes = (further_pages as usize).saturating_mul(page_bytes);
@@ -193,7 +194,7 @@ impl<'a> Database<'a> {
         }
 
         for page in page..=last {
-            let word = usize::try_from(page / 64).expect("the size has a limit");
+            let word = usize::try_from(page / 64).expect("the file size is bounded");
             if self.visited[word] & (1 << (page % 64)) != 0 {
                 return Err(Damaged("a page is used twice"));
             }
@@ -215,12 +216,12 @@ fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(),
     for (at, element) in elements.iter().enumerate().rev() {
         let mut element = &element[..];
         let is_bucket = element.get_u32_le() & IS_BUCKET != 0;
-        // The element has the offset of the key, and the lengths of the key and the value.
+        // The element holds the key offset, key length and value length.
         let key = (HEAD_BYTES * (1 + at)).saturating_add(element.get_u32_le() as usize);
         let value = key.saturating_add(element.get_u32_le() as usize);
         let end = value.saturating_add(element.get_u32_le() as usize);
         if key < table_end || limit < end || unused_max < limit - end {
-            return Err(Damaged("a key or value is not at its place"));
+            return Err(Damaged("invalid key or value offset"));
         }
         limit = key;
         visit(Item { key: node.slice(key..value), value: node.slice(value..end), is_bucket })?;
@@ -231,9 +232,9 @@ fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(),
     Ok(())
 }
 
-/// The elements of a node, which must be of this kind.
+/// The elements of a node, which must be of this type.
 fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEAD_BYTES]], SnapshotError> {
-    const WRONG: SnapshotError = Damaged("a node has a wrong head");
+    const WRONG: SnapshotError = Damaged("invalid node header");
     let (chunks, _) = node.as_chunks::<HEAD_BYTES>();
     let (head, rest) = chunks.split_first().ok_or(WRONG)?;
     let mut head = &head[..];
@@ -251,7 +252,7 @@ fn u64_at(bytes: &[u8], at: usize) -> u64 {
 
 fn read_exact(read_at: ReadAt<'_>, offset: u64, buffer: &mut [u8]) -> Result<(), SnapshotError> {
     if read_at(offset, buffer)? < buffer.len() {
-        return Err(Damaged("it is cut short"));
+        return Err(Damaged("it is truncated"));
     }
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Writes a database from its first page to its last, with one leaf in memory.
+//! Bulk-loads a database sequentially, keeping only one leaf in memory.
 
 use std::io::{self, Write};
 
@@ -9,13 +9,13 @@ use super::{BRANCH, FREE_LIST, HEAD_BYTES, IS_BUCKET, LEAF, MAGIC, META, PAGE_BY
 /// The page of the empty free list. The trees follow it.
 const FREE_LIST_PAGE: u64 = 2;
 
-/// This many children fit into a page, if their keys have up to 24 bytes.
+/// This many children fit in a page if their keys are at most 24 bytes long.
 const CHILDREN_MAX: usize = 100;
 
 /// A key and its value.
 type Pair = (Vec<u8>, Vec<u8>);
 
-/// A written node, as its parent refers to it.
+/// A parent's reference to a written node.
 struct Child {
     first_key: Vec<u8>,
     page: u64,
@@ -24,7 +24,7 @@ struct Child {
 /// The name of a bucket, and its keys and values in ascending order.
 pub(in crate::snapshot) type Bucket<'a> = (&'static str, Box<dyn Iterator<Item = Pair> + 'a>);
 
-/// What the first pages of a database say about its trees.
+/// The tree layout recorded in the meta pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::snapshot) struct Layout {
     root: u64,
@@ -33,7 +33,7 @@ pub(in crate::snapshot) struct Layout {
 
 struct PageWriter<'a> {
     out: &'a mut dyn Write,
-    /// The number of the next page.
+    /// The next page ID.
     next: u64,
 }
 
@@ -44,7 +44,7 @@ impl Layout {
     }
 }
 
-/// Writes the pages before the trees. The layout comes from a trial run of [`write_trees`].
+/// Writes the pages before the trees. The layout comes from a dry run of [`write_trees`].
 pub(in crate::snapshot) fn write_head(layout: Layout, out: &mut dyn Write) -> io::Result<()> {
     let mut writer = PageWriter { out, next: 0 };
     for transaction in [0, 1] {
@@ -60,7 +60,7 @@ pub(in crate::snapshot) fn write_head(layout: Layout, out: &mut dyn Write) -> io
     writer.node(FREE_LIST, 0, &[]).map(drop)
 }
 
-/// Writes the buckets, which must be in the order of their names.
+/// Writes the buckets, which must be sorted by name.
 pub(in crate::snapshot) fn write_trees(
     buckets: Vec<Bucket<'_>>,
     out: &mut dyn Write,
@@ -76,7 +76,7 @@ pub(in crate::snapshot) fn write_trees(
 }
 
 impl PageWriter<'_> {
-    /// Writes a tree whose elements have these flags, and returns the page of its root.
+    /// Writes a tree whose elements have these flags, and returns its root page.
     fn tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
         let mut level = Vec::new();
         let mut leaf = Vec::new();
@@ -93,7 +93,7 @@ impl PageWriter<'_> {
         level.push(self.leaf(&leaf, flags)?);
 
         while level.len() > 1 {
-            // The branches get equal shares, because bbolt needs two children in each.
+            // Distribute the children evenly, because bbolt requires at least two per branch.
             let children = level.len();
             let branches = level.len().div_ceil(CHILDREN_MAX);
             let share = |at: usize| at * children / branches..(at + 1) * children / branches;
@@ -133,14 +133,16 @@ impl PageWriter<'_> {
         Ok(Child { first_key, page: self.node(BRANCH, children.len(), &[&table, &keys])? })
     }
 
-    /// Writes a node with this content after its head, and returns its first page.
+    /// Writes a node header followed by `content`, and returns the node's first page.
     fn node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
         let used = HEAD_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
         let page = self.next;
         let pages = used.div_ceil(PAGE_BYTES);
         let mut head = page.to_le_bytes().to_vec();
         head.put_u16_le(kind);
-        head.put_u16_le(elements.try_into().expect("only the first element begins a further page"));
+        head.put_u16_le(
+            elements.try_into().expect("only the first element can start an overflow page"),
+        );
         head.put_u32_le(to_u32(pages - 1));
         self.out.write_all(&head)?;
         content.iter().try_for_each(|part| self.out.write_all(part))?;
