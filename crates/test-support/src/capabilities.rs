@@ -1,4 +1,4 @@
-//! Probes for what an ordinary machine may lack. Each probe [skips](skip) the test if it fails.
+//! Probes for optional tools and capabilities. A failed probe [skips](skip) the test.
 
 use std::fmt::Display;
 use std::io::Write as _;
@@ -13,13 +13,15 @@ use nix::unistd::geteuid;
 
 use crate::{finish, text};
 
-/// Says that the test, or a part of it, cannot run on this machine. If `RAFT_TEST_NO_SKIP` is set,
-/// the test fails instead. Call it on the test's own thread, which has the name of the test.
+/// Reports that all or part of the test cannot run on this machine.
+///
+/// If `RAFT_TEST_NO_SKIP` is set, the test fails instead. Call this on the test's own thread, which
+/// is named after the test.
 pub fn skip(why: impl Display) {
     assert!(env::var_os("RAFT_TEST_NO_SKIP").is_none(), "every test must run, but {why}");
     let thread = thread::current();
-    let test = thread.name().expect("only the thread of a test skips it");
-    // The test runner hides what `eprintln` prints in a test that passes.
+    let test = thread.name().expect("skip must be called on the test's thread");
+    // libtest hides `eprintln` output from passing tests.
     io::stderr().write_all(format!("SKIPPED {test}: {why}\n").as_bytes()).unwrap();
 }
 
@@ -48,21 +50,21 @@ pub fn has_ipv6() -> bool {
     bound.map_err(|error| skip(format_args!("IPv6 is unavailable: {error}"))).is_ok()
 }
 
-/// Whether this process may give a file to another user.
+/// Whether this process may change a file's owner.
 pub fn can_chown() -> bool {
     let file = tempfile::NamedTempFile::new().unwrap();
     let changed = chown(&file, Some(geteuid().as_raw() + 1), None);
     changed.map_err(|error| skip(format_args!("chown needs root: {error}"))).is_ok()
 }
 
-/// Finds a browser that starts. In a container, its sandbox may be unavailable.
+/// Finds a working browser. In a container, its sandbox may be unavailable.
 pub fn chromium() -> Option<PathBuf> {
     static PROBE: LazyLock<Result<PathBuf, String>> = LazyLock::new(|| {
         let browser = find_any(&["chromium", "chromium-browser", "google-chrome"])?;
         let dir = tempfile::tempdir().unwrap();
         let mut command = Command::new(&browser);
         probe(command.args(chromium_flags(dir.path())).args(["--dump-dom", "about:blank"]))?;
-        // A browser from a snap has a private /tmp, and could not open the pages of the tests.
+        // A browser installed as a snap has a private /tmp, and could not open the test pages.
         if dir.path().read_dir().unwrap().next().is_none() {
             return Err(format!("{} has no access to temporary files", browser.display()));
         }
@@ -71,8 +73,8 @@ pub fn chromium() -> Option<PathBuf> {
     PROBE.clone().map_err(skip).ok()
 }
 
-/// The flags for a headless browser with this profile directory. It sends no request to another
-/// machine.
+/// The flags for a headless browser that uses this profile directory and makes no external
+/// requests.
 pub fn chromium_flags(profile: &Path) -> Vec<String> {
     const FLAGS: [&str; 11] = [
         "--headless",
@@ -104,7 +106,7 @@ fn find_any(names: &[&str]) -> Result<PathBuf, String> {
         .ok_or_else(|| format!("{} is not installed", names[0]))
 }
 
-/// Runs a command. Describes its failure in one line.
+/// Runs a command, and summarises any failure in one line.
 fn probe(command: &mut Command) -> Result<(), String> {
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
     let failure = match command.spawn().map(finish) {
@@ -113,5 +115,5 @@ fn probe(command: &mut Command) -> Result<(), String> {
         Err(error) => error.to_string(),
     };
     let words: Vec<&str> = failure.split_whitespace().collect();
-    Err(format!("{} fails: {:.200}", command.get_program().display(), words.join(" ")))
+    Err(format!("{} failed: {:.200}", command.get_program().display(), words.join(" ")))
 }

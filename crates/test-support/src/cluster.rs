@@ -17,18 +17,19 @@ pub use self::grpc::{connect, is_gone};
 use crate::process::{kill_all, pid_of};
 use crate::{KillOnDrop, cluster_yaml, free_ports, processes_in, server, until, wait_for};
 
-/// With the default timeout of 300 ms, a busy machine would depose leaders. The followers of a
-/// killed leader do not wait for it. A test about timing sets its own.
+/// With the default election timeout of 300 ms, a busy machine would depose leaders. The followers
+/// of a killed leader do not wait for the timeout. Timing tests set their own.
 const TIMING: &str = "heartbeat: 100ms, election_timeout: 1000-1300ms";
 
-/// With the default size, each cluster would write 200 MB of zeros, and stall the syncs of others.
+/// With the default size, each cluster would write 200 MB of zeros and stall other clusters'
+/// fsyncs.
 const SEGMENT: &str = "segment: 1MiB";
 
-/// A test that fails shows this many lines of each node's log.
+/// A failing test shows this many lines of each node's logs.
 const LINES_SHOWN: usize = 20;
 
-/// A cluster file, a directory for the data, and the running nodes. The nodes are killed when this
-/// value is dropped. The directory is kept if the test fails.
+/// A cluster file, a data directory, and the running nodes. The nodes are killed on drop. The
+/// directory is kept if the test fails.
 pub struct Cluster {
     /// The directory with the cluster file, the logs and the data.
     pub dir: TempDir,
@@ -51,14 +52,14 @@ impl Drop for Cluster {
         }
         kill_all(processes_in(self.dir.path()).into_iter().map(|(pid, _)| pid));
         for id in self.ids().filter(|&id| self.log_path(id).exists()) {
-            println!("log of n{id}:\n{}", excerpt(&self.log(id)));
+            println!("n{id} logs:\n{}", excerpt(&self.log(id)));
         }
         self.dir.disable_cleanup(true);
-        println!("the files of the test are in {}", self.dir.path().display());
+        println!("the test's files are in {}", self.dir.path().display());
     }
 }
 
-/// The lines of a log from its first panic on, or else its last lines.
+/// The log lines starting at the first panic, or the tail if there is none.
 fn excerpt(log: &str) -> String {
     let lines: Vec<&str> = log.lines().collect();
     let panic = lines.iter().position(|line| line.contains("panicked"));
@@ -68,12 +69,12 @@ fn excerpt(log: &str) -> String {
 
 /// Files and addresses.
 impl Cluster {
-    /// Creates a cluster of the nodes 1 to `size` without starting them.
+    /// Creates a cluster of nodes 1 to `size` without starting them.
     pub fn new(size: usize) -> Self {
         Self::with(size, "")
     }
 
-    /// Creates a cluster, and starts its nodes. Does not wait until they serve.
+    /// Creates a cluster and starts its nodes. Does not wait until they are ready.
     pub fn started(size: usize) -> Self {
         let mut cluster = Self::new(size);
         cluster.start_all();
@@ -97,8 +98,8 @@ impl Cluster {
         cluster
     }
 
-    /// Creates a cluster of the nodes 1 to `size`, and prepares further nodes that join later. A
-    /// separate cluster file contains all nodes.
+    /// Creates a cluster of nodes 1 to `size`, and prepares additional nodes to join later. A
+    /// separate cluster file lists all nodes.
     pub fn with_newcomers(size: usize, newcomers: usize) -> Self {
         let mut cluster = Self::new(size + newcomers);
         cluster.founders = size;
@@ -107,7 +108,8 @@ impl Cluster {
         cluster
     }
 
-    /// Creates a cluster of three nodes for `chaos-ctl` to start. It keeps its data in `.raft/test`.
+    /// Creates a cluster of three nodes for `chaos-ctl` to start. It keeps its data in
+    /// `.raft/test`.
     pub fn supervised() -> Self {
         let cluster = Self::new(3);
         let nodes = cluster_yaml("test", &cluster.ports);
@@ -118,12 +120,12 @@ impl Cluster {
     }
 
     /// Returns the text of a cluster file for all nodes. Indented lines at the start of `more`
-    /// continue the section `storage`. A section `raft` must have the form `raft: {…}`.
+    /// continue the `storage` section. A `raft` section must use flow style: `raft: {…}`.
     pub fn yaml(&self, name: &str, more: &str) -> String {
         self.yaml_of_first(self.nodes.len(), name, more)
     }
 
-    /// Like [`Cluster::yaml`], for the nodes 1 to `count`.
+    /// Like [`Cluster::yaml`], for nodes 1 to `count`.
     pub fn yaml_of_first(&self, count: usize, name: &str, more: &str) -> String {
         let nodes = cluster_yaml(name, &self.ports[..3 * count]);
         let yaml = format!("{nodes}storage:\n  dir: data/n{{id}}\n  {SEGMENT}\n{more}");
@@ -136,7 +138,7 @@ impl Cluster {
         }
     }
 
-    /// The ids of all nodes, whether they run or not.
+    /// The IDs of all nodes, running or not.
     pub fn ids(&self) -> impl Iterator<Item = u64> + use<> {
         1..=u64::try_from(self.nodes.len()).unwrap()
     }
@@ -165,12 +167,12 @@ impl Cluster {
         self.path("recordings")
     }
 
-    /// What all processes of a node have written to standard error.
+    /// A node's standard error output, across restarts.
     pub fn log(&self, id: u64) -> String {
         fs::read_to_string(self.log_path(id)).unwrap_or_default()
     }
 
-    /// Empties the log of a node.
+    /// Clears a node's logs.
     pub fn clear_log(&self, id: u64) {
         fs::write(self.log_path(id), "").unwrap();
     }
@@ -195,7 +197,7 @@ impl Cluster {
     }
 }
 
-/// Processes. No method that starts a node waits until the node serves.
+/// Processes. Starting a node never waits until it is ready.
 impl Cluster {
     /// Starts a node.
     pub fn start(&mut self, id: u64) {
@@ -219,7 +221,7 @@ impl Cluster {
         self.join_from(id, &self.newcomers_config());
     }
 
-    /// Starts a joining node with the usual cluster file.
+    /// Starts a joining node with the default cluster file.
     pub fn start_joining(&mut self, id: u64) {
         self.founders = 0;
         self.join_from(id, &self.config());
@@ -239,7 +241,7 @@ impl Cluster {
         self.run(id, command);
     }
 
-    /// Starts a node with this limit of open files.
+    /// Starts a node with this open file limit.
     pub fn start_with_descriptors(&mut self, id: u64, count: u32) {
         let server = server(&self.config(), id);
         let mut shell = Command::new("bash");
@@ -251,8 +253,8 @@ impl Cluster {
 
     /// Starts a node with this command.
     pub fn run(&mut self, id: u64, mut command: Command) {
-        // Only node 2 gets connection threads, so that each test with several nodes covers both
-        // ways to serve connections.
+        // Only node 2 uses connection threads, so that every multi-node test covers both threading
+        // modes.
         if id == 2 {
             command.env("RAFT_CONNECTION_THREADS", "2");
         }
@@ -290,7 +292,7 @@ impl Cluster {
         kill(self.pid(id), signal).unwrap();
     }
 
-    /// The process id of a node.
+    /// A node's process ID.
     pub fn pid(&self, id: u64) -> Pid {
         pid_of(&self.nodes[index_of(id)].as_ref().unwrap().0)
     }
@@ -300,7 +302,7 @@ impl Cluster {
         until(&format!("n{id} to exit"), async || self.has_ended(id)).await
     }
 
-    /// Returns the exit status of a node, or `None` if it still runs.
+    /// Returns a node's exit status, or `None` if it is still running.
     pub fn has_ended(&mut self, id: u64) -> Option<ExitStatus> {
         self.nodes[index_of(id)].as_mut().unwrap().0.try_wait().unwrap()
     }

@@ -1,7 +1,7 @@
 //! Internal: the test harness.
 //!
-//! Linking this crate gives a test binary a clean environment, its number of threads, and a timeout
-//! for each test. A binary that needs nothing else has `use test_support as _`.
+//! Linking this crate gives a test binary a clean environment, a thread count, and a per-test
+//! timeout. If a binary needs nothing else, add `use test_support as _`.
 
 #![expect(clippy::unwrap_used, reason = "only tests use this crate")]
 
@@ -34,7 +34,7 @@ pub fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").canonicalize().unwrap()
 }
 
-/// The commands after a prompt in a page of the manual, each on one line.
+/// The commands after a `$` prompt on a manual page, with continuation lines joined.
 pub fn console_commands(page: &str) -> Vec<String> {
     let joined = page.replace("\\\n", "");
     joined
@@ -44,7 +44,7 @@ pub fn console_commands(page: &str) -> Vec<String> {
         .collect()
 }
 
-/// The code blocks of one language in a page of the manual.
+/// The code blocks in the given language on a manual page.
 pub fn code_blocks<'a>(page: &'a str, language: &str) -> Vec<&'a str> {
     page.split("```").filter_map(|block| block.strip_prefix(language)?.strip_prefix('\n')).collect()
 }

@@ -1,4 +1,4 @@
-//! Limits how many tests of a binary use a scarce resource at the same time.
+//! Semaphores that limit how many tests in a binary use a scarce resource concurrently.
 
 use std::sync::{Condvar, Mutex};
 
@@ -15,7 +15,7 @@ struct Semaphore {
 
 impl Permit {
     /// For a test that keeps a cluster under load. Unoptimized nodes then need a whole core. With
-    /// more loads than cores, their messages would be delayed beyond the election timeout.
+    /// more workloads than cores, their messages would be delayed beyond the election timeout.
     pub fn load() -> Self {
         static LOADS: Semaphore = Semaphore::new();
         LOADS.acquire(cores())

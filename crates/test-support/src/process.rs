@@ -35,7 +35,7 @@ pub fn finish(child: Child) -> Output {
     let pid = pid_of(&child);
     let (sender, receiver) = mpsc::sync_channel(1);
     thread::spawn(move || sender.send(child.wait_with_output().unwrap()));
-    // A command may have `TIME_LIMIT` as its own timeout, and then it has the better explanation.
+    // A command may use `TIME_LIMIT` as its own timeout, and its error is then more informative.
     if let Ok(output) = receiver.recv_timeout(2 * TIME_LIMIT) {
         return output;
     }
@@ -44,7 +44,7 @@ pub fn finish(child: Child) -> Output {
 }
 
 /// A pipe for a child's standard error. libtest shows its content only if the test fails.
-#[expect(clippy::print_stderr, reason = "libtest captures it, also on this thread")]
+#[expect(clippy::print_stderr, reason = "libtest captures it, even on this thread")]
 pub fn captured_stderr() -> Stdio {
     let (reader, writer) = io::pipe().unwrap();
     thread::spawn(move || {
@@ -65,7 +65,7 @@ pub fn text(bytes: &[u8]) -> String {
     String::from_utf8_lossy(bytes).into_owned()
 }
 
-/// The processes that run in this directory or name it, with their command lines.
+/// The processes whose working directory or arguments refer to `dir`, with their command lines.
 pub fn processes_in(dir: &Path) -> Vec<(Pid, String)> {
     let dir = dir.canonicalize().unwrap();
     let found = all_processes().filter_map(|(pid, proc_dir)| {
@@ -95,7 +95,7 @@ pub(crate) fn descendants(parent: Pid) -> Vec<Pid> {
 
 pub(crate) fn kill_all(pids: impl IntoIterator<Item = Pid>) {
     for pid in pids {
-        // The process may have exited by itself.
+        // The process may have already exited.
         kill(pid, Signal::SIGKILL).unwrap_or_default();
     }
 }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use crate::watchdog;
 
-/// The path of a binary of this workspace. Builds it first if it may be out of date.
+/// The path of a workspace binary. Builds it first if it may be out of date.
 pub fn built(name: &str) -> PathBuf {
     // Cargo builds the binaries of the tested package, but no others.
     if env::var_os("CARGO_PKG_NAME").is_none_or(|package| package != name) {
@@ -34,14 +34,14 @@ fn build_once(targets: &str) {
     once.get_or_init(|| build(targets));
 }
 
-/// Builds the workspace and these further targets.
+/// Builds the workspace and these additional targets.
 fn build(targets: &str) {
     let _paused = watchdog::PAUSE.lock();
     let dir = build_dir();
     let profile = dir.file_name().filter(|name| *name != "debug").unwrap_or("test".as_ref());
     let mut cargo = Command::new(env!("CARGO"));
     cargo.args(["build", "--quiet", "--locked", "--workspace"]);
-    // With other targets than `cargo test` has, cargo would compile many dependencies again.
+    // Select the same targets as `cargo test`, or cargo would rebuild many dependencies.
     cargo.args(["--bins", "--tests"]).args(targets.split_whitespace());
     cargo.arg("--profile").arg(profile).arg("--target-dir").arg(dir.parent().unwrap());
     // Cargo sets these variables for the test. A build script that reads them would run again.
@@ -51,5 +51,8 @@ fn build(targets: &str) {
             cargo.env_remove(name);
         }
     }
-    assert!(cargo.current_dir(crate::root()).status().unwrap().success(), "the workspace compiles");
+    assert!(
+        cargo.current_dir(crate::root()).status().unwrap().success(),
+        "the workspace build failed"
+    );
 }

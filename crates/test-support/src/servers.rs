@@ -16,8 +16,7 @@ pub fn server(config: &Path, id: u64) -> Command {
     command
 }
 
-/// Returns the beginning of a cluster file. Each node has three of the ports: for peers, for
-/// clients and for HTTP.
+/// Returns the start of a cluster file. Each node uses three ports: peer, client and HTTP.
 pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
     let mut yaml = format!("version: 1\ncluster: {{name: {name}}}\nnodes:\n");
     for (id, ports) in (1..).zip(ports.chunks(3)) {
@@ -27,7 +26,7 @@ pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
     yaml
 }
 
-/// Finds unused ports below the range that the system uses for outgoing connections.
+/// Finds unused ports below the ephemeral port range.
 ///
 /// Each port is reserved as long as its UDP socket exists. Several test processes can run at the
 /// same time, and must not take the port of a node that is down. The nodes use only TCP, so the

@@ -24,7 +24,7 @@ const USER_SETTINGS: [&str; 9] = [
     "ALL_PROXY",
 ];
 
-/// The variables among them that configure the tests.
+/// The subset that configures the tests themselves.
 const TEST_SETTINGS: [&str; 6] = [
     "RAFT_CONNECTION_THREADS",
     "RAFT_ETCD_SEEDS",
@@ -37,7 +37,7 @@ const TEST_SETTINGS: [&str; 6] = [
 /// Most tests wait for processes and timeouts, so one thread per core would leave the machine idle.
 const THREADS_PER_CORE: usize = 5;
 
-/// All tests of a binary share its file descriptors, of which it may have only 1024.
+/// All tests in a binary share its file descriptor limit, which may be as low as 1024.
 const THREADS_MAX: usize = 16;
 
 // SAFETY: `prepare` has the signature of a constructor, and needs nothing that `main` initializes.
@@ -55,7 +55,7 @@ extern "C" fn prepare() {
 
     let defaults = [
         ("RUST_TEST_THREADS", (THREADS_PER_CORE * cores()).min(THREADS_MAX)),
-        // By default, a node chooses this number from the cores and the memory.
+        // By default, a node derives this number from its cores and memory.
         ("RAFT_CONNECTION_THREADS", 0),
         // For the nodes whose cluster file does not come from the harness.
         ("RAFT_TEST_SMALL_SEGMENTS", 1),

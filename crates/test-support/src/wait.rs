@@ -1,4 +1,4 @@
-//! Waits with a deadline.
+//! Polling with backoff and a deadline.
 
 use std::fmt::Debug;
 use std::time::{Duration, Instant};
@@ -46,7 +46,7 @@ impl<T, E: Debug> Attempt for Result<T, E> {
     }
 }
 
-/// Polls until an attempt succeeds, and blocks the thread meanwhile.
+/// Polls until an attempt succeeds, blocking the thread.
 #[track_caller]
 #[expect(clippy::disallowed_methods, reason = "this is the wait with a deadline")]
 pub fn wait_for<A: Attempt>(what: &str, mut attempt: impl FnMut() -> A) -> A::Value {
@@ -64,7 +64,7 @@ pub async fn until<A: Attempt>(what: &str, mut attempt: impl AsyncFnMut() -> A) 
     let start = Instant::now();
     loop {
         let Ok(outcome) = tokio::time::timeout(TIME_LIMIT, attempt()).await else {
-            panic!("timed out waiting for {what}: an attempt hangs");
+            panic!("timed out waiting for {what}: an attempt hung");
         };
         match outcome.into_result() {
             Ok(value) => return value,

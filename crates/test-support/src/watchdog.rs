@@ -1,4 +1,4 @@
-//! Ends a test binary in which a test hangs, whatever the test waits for.
+//! A watchdog that terminates the test binary if a test hangs for any reason.
 //!
 //! libtest runs each test on a new thread, so the watchdog limits the age of the threads that
 //! `/proc` lists.
@@ -18,10 +18,10 @@ pub(crate) const TIMEOUT_VARIABLE: &str = "RAFT_TEST_TIMEOUT";
 
 const TIMEOUT_SECONDS: u64 = 15 * 60;
 
-/// The exit code of libtest after a failed test.
+/// libtest's exit code on test failure.
 const FAILED: i32 = 101;
 
-/// Time does not count while a thread holds this lock.
+/// The watchdog is paused while a thread holds this lock.
 pub(crate) static PAUSE: Mutex<()> = Mutex::new(());
 
 pub(crate) fn start() {
@@ -62,7 +62,7 @@ fn time_out(thread: &Path, seconds: u64) -> ! {
     // Linux keeps only the first 15 bytes of a thread's name.
     let name = fs::read_to_string(thread.join("comm")).unwrap_or_default();
     fail(&format!(
-        "test {}… timed out after {seconds} s\nhint: {TIMEOUT_VARIABLE} sets another timeout",
+        "test {}… timed out after {seconds} s\nhint: set {TIMEOUT_VARIABLE} to change the timeout",
         name.trim_end()
     ))
 }

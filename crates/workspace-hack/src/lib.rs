@@ -1,5 +1,7 @@
-//! Internal. This crate has no code: its manifest makes cargo compile each dependency of
-//! `raft-server`, `raft-client` and `chaos-ctl` with the same features, whether it builds one of
-//! these programs or all three.
+//! Internal: feature unification.
+//!
+//! This crate has no code. Its manifest makes cargo compile each dependency of `raft-server`,
+//! `raft-client` and `chaos-ctl` with the same features, whether it builds one of these binaries or
+//! all three.
 
 #![no_std]

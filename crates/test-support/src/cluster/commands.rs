@@ -14,7 +14,7 @@ impl Cluster {
         client
     }
 
-    /// Runs [`Cluster::client`] to its end.
+    /// Runs [`Cluster::client`] to completion.
     #[track_caller]
     pub fn run_client(&self, args: &[&str]) -> Output {
         output(&mut self.client(args))
@@ -36,7 +36,7 @@ impl Cluster {
         command
     }
 
-    /// Runs [`Cluster::chaos_ctl`] to its end.
+    /// Runs [`Cluster::chaos_ctl`] to completion.
     #[track_caller]
     pub fn run_chaos_ctl(&self, args: &[&str]) -> Output {
         output(&mut self.chaos_ctl(args))
@@ -54,7 +54,7 @@ impl Cluster {
     }
 }
 
-/// On a busy machine, a cluster may need longer to start than the client waits by default.
+/// On a busy machine, cluster startup may take longer than the client's default timeout.
 fn client_timeout() -> String {
     format!("{}s", TIME_LIMIT.as_secs())
 }

@@ -14,8 +14,9 @@ use crate::until;
 
 const MESSAGE_BYTES_MAX: usize = 64 << 20;
 
-/// The client of the last successful put or get. Finding the leader takes a connection to every
-/// node, which costs much more than the request. A test that starts or signals a node discards it.
+/// Caches the client from the last successful put or get. Finding the leader requires connecting to
+/// every node, which costs much more than the request. Starting or signalling a node invalidates
+/// the cache.
 #[derive(Default)]
 pub(super) struct LeaderClient(Mutex<Option<KvClient<Channel>>>);
 
@@ -42,19 +43,19 @@ impl Cluster {
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
     }
 
-    /// Asks a node for its status.
+    /// Queries a node's status.
     pub async fn status(&self, id: u64) -> pb::StatusResponse {
         let mut client = self.management(id).await;
         client.status(pb::StatusRequest::default()).await.unwrap().into_inner()
     }
 
-    /// Asks a node for its identity.
+    /// Queries a node's identity.
     pub async fn identity(&self, id: u64) -> pb::GetIdentityResponse {
         let mut client = ClusterRpcClient::new(connect(&self.client_address(id)).await);
         client.get_identity(pb::GetIdentityRequest {}).await.unwrap().into_inner()
     }
 
-    /// Asks a node for its memory usage.
+    /// Queries a node's memory usage.
     pub async fn memory(&self, id: u64) -> pb::GetMemoryResponse {
         let mut client = ClusterRpcClient::new(connect(&self.client_address(id)).await);
         client.get_memory(pb::GetMemoryRequest {}).await.unwrap().into_inner()
@@ -71,13 +72,13 @@ impl Cluster {
         }
     }
 
-    /// Returns the leader that a node knows, or 0.
+    /// Returns the leader according to this node, or 0.
     pub async fn leader_by(&self, id: u64) -> u64 {
         let mut client = self.management(id).await;
         client.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner().leader_id
     }
 
-    /// Waits until a running node leads, and the other running nodes know it as their leader.
+    /// Waits until all running nodes agree on a running leader.
     pub async fn leader(&self) -> u64 {
         until("a leader", async || self.agreed_leader().await).await
     }
@@ -147,7 +148,7 @@ fn check_header(header: Option<pb::Header>) -> Result<(), Status> {
     }
 }
 
-/// Connects to an address. Retries until a server listens there.
+/// Connects to an address, retrying until a server is listening.
 pub async fn connect(address: &str) -> Channel {
     let endpoint = Endpoint::from_shared(format!("http://{address}")).unwrap();
     until(&format!("a connection to {address}"), async || endpoint.connect().await).await
