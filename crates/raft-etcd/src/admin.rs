@@ -14,7 +14,7 @@ use tonic::{Code, Request, Response, Status};
 use crate::backend::LONG_READ_STEPS;
 use crate::caller::Caller;
 use crate::errors::known;
-use crate::snapshot::SnapshotParts;
+use crate::snapshot::SnapshotChunks;
 use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin, until_of};
 
 /// The etcd version whose API the services implement. Clients use it for feature detection.
@@ -61,8 +61,8 @@ impl AdminService {
             let now = Instant::now();
             let wait =
                 self.0.settings().election_timeout.min(deadline.saturating_duration_since(now) / 2);
-            if let Ok(answer) = self.0.ask_leader(LeaderQuery::default(), now + wait).await {
-                is_full = answer.is_full;
+            if let Ok(response) = self.0.query_leader(LeaderQuery::default(), now + wait).await {
+                is_full = response.is_full;
             }
         }
         let alarm = AlarmType::Nospace.into();
@@ -98,7 +98,7 @@ impl AdminService {
 
 #[tonic::async_trait]
 impl Maintenance for AdminService {
-    type SnapshotStream = SnapshotParts;
+    type SnapshotStream = SnapshotChunks;
 
     async fn alarm(
         &self,
@@ -173,7 +173,7 @@ impl Maintenance for AdminService {
     async fn snapshot(
         &self,
         request: Request<SnapshotRequest>,
-    ) -> Result<Response<SnapshotParts>, Status> {
+    ) -> Result<Response<SnapshotChunks>, Status> {
         self.0.snapshots().send(&self.0, &request).await.map(Response::new)
     }
 

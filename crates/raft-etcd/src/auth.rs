@@ -30,7 +30,7 @@ pub use self::key::SigningKey;
 pub(crate) use self::passwords::Passwords;
 pub(crate) use self::published_key::KeyPublication;
 pub(crate) use self::service::AuthService;
-pub(crate) use self::stream_rights::StreamRights;
+pub(crate) use self::stream_rights::StreamPermissions;
 pub use self::tokens::{TokenHash, TokenState, Tokens};
 use crate::caller::Caller;
 use crate::errors::CallError;
@@ -133,5 +133,5 @@ impl Backend {
 
 /// Fails unless the client has full permissions in this state.
 pub fn check_admin(store: &Store, identity: &Identity) -> Result<(), StoreError> {
-    store.rights(identity).and_then(|rights: Rights| rights.check_all())
+    store.rights(identity).and_then(|permissions: Rights| permissions.check_all())
 }

@@ -18,8 +18,8 @@ use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 
 use crate::auth::root::RootState;
-use crate::auth::{KeyPublication, Passwords, StreamRights, Tokens};
-use crate::caller::{Caller, TIME_LIMIT, requires_leader};
+use crate::auth::{KeyPublication, Passwords, StreamPermissions, Tokens};
+use crate::caller::{Caller, DEFAULT_TIMEOUT, requires_leader};
 use crate::errors::{CallError, no_memory_for_stream};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::lease::expiry::SharedClock;
@@ -61,7 +61,7 @@ struct BackendState {
     snapshots: SnapshotSender,
     lease_clock: SharedClock,
     /// Cancels pending lock calls.
-    locks_end: CancellationToken,
+    locks_shutdown: CancellationToken,
     /// Tracks the tasks of pending lock calls.
     lock_waiters: TaskTracker,
     /// The memory budget for `KV` calls.
@@ -111,7 +111,7 @@ impl Backend {
             root_state,
             snapshots: SnapshotSender::new(),
             lease_clock: SharedClock::new(),
-            locks_end: CancellationToken::new(),
+            locks_shutdown: CancellationToken::new(),
             lock_waiters: TaskTracker::new(),
             calls,
             streams,
@@ -139,19 +139,19 @@ impl Backend {
         &self,
         function: impl FnOnce(&Store) -> R + Send + 'static,
     ) -> Result<R, NodeError> {
-        self.run(Freshness::Applied, Instant::now() + TIME_LIMIT, function).await
+        self.run(Freshness::Applied, Instant::now() + DEFAULT_TIMEOUT, function).await
     }
 
     /// Cancels all pending lock calls, and waits until their keys are deleted. A node calls this
     /// during graceful shutdown, while it can still write.
     pub async fn withdraw_from_locks(&self) {
-        self.0.locks_end.cancel();
+        self.0.locks_shutdown.cancel();
         self.0.lock_waiters.close();
         self.0.lock_waiters.wait().await;
     }
 
-    pub(crate) fn locks_end(&self) -> &CancellationToken {
-        &self.0.locks_end
+    pub(crate) fn locks_shutdown(&self) -> &CancellationToken {
+        &self.0.locks_shutdown
     }
 
     pub(crate) fn lock_waiters(&self) -> &TaskTracker {
@@ -270,9 +270,9 @@ impl Backend {
     pub(crate) fn interrupted<F: Fn(&Rights) -> bool>(
         &self,
         caller: &Caller,
-        suffice: F,
+        is_allowed: F,
     ) -> impl Future<Output = NodeError> + use<F> {
-        self.interrupted_with(caller, StreamRights::new(self, &caller.client), suffice)
+        self.interrupted_with(caller, StreamPermissions::new(self, &caller.client), is_allowed)
     }
 
     /// Like [`Backend::interrupted`], for a stream that also checks its requests against these
@@ -280,8 +280,8 @@ impl Backend {
     pub(crate) fn interrupted_with<F: Fn(&Rights) -> bool>(
         &self,
         caller: &Caller,
-        rights: StreamRights,
-        suffice: F,
+        permissions: StreamPermissions,
+        is_allowed: F,
     ) -> impl Future<Output = NodeError> + use<F> {
         let backend = self.clone();
         let stop = caller.client.stop.clone();
@@ -290,7 +290,7 @@ impl Backend {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => NodeError::Stopped,
-                () = rights.loss(suffice) => NodeError::RightsLost,
+                () = permissions.loss(is_allowed) => NodeError::RightsLost,
                 error = backend.leader_lost(), if requires_leader => error,
             }
         }
@@ -316,8 +316,8 @@ impl Backend {
         deadline: Instant,
     ) -> Result<Bytes, CallError> {
         request.check(self.settings().operations_max)?;
-        if let Identity::Listed(rights) = identity
-            && !(rights.allows_some_write() && rights.allows_request(request))
+        if let Identity::Listed(permissions) = identity
+            && !(permissions.allows_some_write() && permissions.allows_request(request))
         {
             return Err(StoreError::PermissionDenied.into());
         }

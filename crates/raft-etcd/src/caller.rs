@@ -14,7 +14,7 @@ use crate::TokenHash;
 /// The default request timeout. It is long enough for a disk stall and the subsequent election.
 /// Without it, the client of a partitioned member would never try another member. etcd waits 5 s
 /// plus two election timeouts.
-pub(crate) const TIME_LIMIT: Duration = Duration::from_secs(30);
+pub(crate) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The cap on request timeouts.
 const TIMEOUT_MAX: Duration = Duration::from_hours(1);
@@ -88,7 +88,7 @@ pub fn until_of<T>(request: &tonic::Request<T>) -> Instant {
 
 /// The server-side timeout of a call with these headers.
 pub fn time_limit(headers: &HeaderMap) -> Duration {
-    let Some(timeout) = timeout_of(headers) else { return TIME_LIMIT };
+    let Some(timeout) = timeout_of(headers) else { return DEFAULT_TIMEOUT };
     let timeout = timeout.min(TIMEOUT_MAX);
     timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
 }

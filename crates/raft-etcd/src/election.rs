@@ -80,10 +80,10 @@ impl Election for LockService {
         let watches = self.watches.clone();
         let memory = backend.take_stream_memory(0)?;
         let observed = holder.clone();
-        let suffice = move |rights: &Rights| observed.check(rights).is_ok();
+        let is_allowed = move |permissions: &Rights| observed.check(permissions).is_ok();
         let produce =
             |responses| Observer { backend, watches, holder, responses, memory, last: None }.run();
-        Responses::spawn(&self.backend, &caller, suffice, 1, produce).map(Response::new)
+        Responses::spawn(&self.backend, &caller, is_allowed, 1, produce).map(Response::new)
     }
 
     async fn resign(
@@ -167,8 +167,10 @@ impl Observer {
     async fn send(&mut self, revision: i64, kv: KeyValue) -> Result<(), Status> {
         // The client may have lost its permissions before this event, even though the stream is
         // still open.
-        let rights = self.backend.auth().rights(&self.holder.identity);
-        rights.and_then(|rights| self.holder.check(&rights)).or(Err(NodeError::RightsLost))?;
+        let permissions = self.backend.auth().rights(&self.holder.identity);
+        permissions
+            .and_then(|permissions| self.holder.check(&permissions))
+            .or(Err(NodeError::RightsLost))?;
         let version = Some((Bytes::copy_from_slice(&kv.key), kv.mod_revision));
         if self.last == version {
             return Ok(());
@@ -198,15 +200,15 @@ impl HolderQuery {
         let holder = Self { identity: caller.client.identity.clone(), range: locks::holder(name) };
         // Permissions from the cluster file can be checked without the store, so the call fails
         // before its stream opens.
-        if let Identity::Listed(rights) = &caller.client.identity {
-            holder.check(rights)?;
+        if let Identity::Listed(permissions) = &caller.client.identity {
+            holder.check(permissions)?;
         }
         Ok(holder)
     }
 
     /// Requires read permission on all of the election's keys.
-    fn check(&self, rights: &Rights) -> Result<(), StoreError> {
-        rights.check(KeyRange::new(&self.range.key, &self.range.range_end), KeyUse::Read)
+    fn check(&self, permissions: &Rights) -> Result<(), StoreError> {
+        permissions.check(KeyRange::new(&self.range.key, &self.range.range_end), KeyUse::Read)
     }
 
     fn read(&self, store: &Store, budget: ReadBudget) -> Result<RangeResponse, StoreError> {

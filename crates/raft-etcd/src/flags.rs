@@ -62,13 +62,13 @@ pub struct Flags {
 /// `arguments` starts with the binary name. `ETCD_` variables alone select this mode only if the
 /// process could not start otherwise, because Kubernetes injects variables such as `ETCD_PORT`.
 pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
-    let Some((program, arguments)) = arguments.split_first() else { return false };
-    if Path::new(program).file_name().is_some_and(|name| name == "etcd") {
+    let Some((binary, arguments)) = arguments.split_first() else { return false };
+    if Path::new(binary).file_name().is_some_and(|name| name == "etcd") {
         return true;
     }
     // Each argument's flag name, or `None` if it is not a flag.
     let names: Vec<_> =
-        arguments.iter().map(|word| sources::split(word.to_str()?).map(|(name, _)| name)).collect();
+        arguments.iter().map(|arg| sources::split(arg.to_str()?).map(|(name, _)| name)).collect();
     match names.first() {
         None => {
             environment.get(&OsString::from("RAFT_ID")).is_none_or(|id| id.is_empty())
@@ -80,10 +80,10 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
             let mut names = names.iter().flatten();
             let has_own_flag =
                 names.clone().any(|name| ["id", "dev", "config", "f"].contains(name));
-            let is_only_of_etcd = |name: &&str| {
+            let is_etcd_only = |name: &&str| {
                 !["log-level", "log-format"].contains(name) && table::find(name).is_some()
             };
-            !has_own_flag && names.any(is_only_of_etcd)
+            !has_own_flag && names.any(is_etcd_only)
         }
     }
 }
@@ -123,7 +123,7 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
         given.insert(name, flag);
     }
 
-    let mut refusals = flags.add(given);
+    let mut errors = flags.add(given);
     if let Some(path) = flags.values.remove("config-file") {
         // As in etcd, the file overrides all other sources.
         for (name, value) in std::mem::take(&mut flags.values) {
@@ -133,31 +133,31 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
                 flags.ignored.push(format!("--{name} (because of --config-file)"));
             }
         }
-        refusals = flags.add(sources::file(Path::new(&path))?);
+        errors = flags.add(sources::file(Path::new(&path))?);
         flags.ignored.extend(flags.values.remove_entry("config-file").map(|(key, _)| key));
     }
 
-    refusals.extend(flags.check());
-    flags.warn_of_tls();
-    flags.warn_of_auth();
-    match joined(refusals) {
+    errors.extend(flags.check());
+    flags.warn_about_tls();
+    flags.warn_about_auth();
+    match joined(errors) {
         Some(failure) => Err(failure),
         None => Ok(Invocation::Start(flags)),
     }
 }
 
 /// Combines all errors into one, so that the operator can fix all settings in one pass.
-fn joined(mut refusals: Vec<Failure>) -> Option<Failure> {
-    if refusals.len() < 2 {
-        return refusals.pop();
+fn joined(mut errors: Vec<Failure>) -> Option<Failure> {
+    if errors.len() < 2 {
+        return errors.pop();
     }
-    let lines = refusals.iter().map(|Failure { error, hint, .. }| match hint {
+    let lines = errors.iter().map(|Failure { error, hint, .. }| match hint {
         Some(hint) => format!("\n  {error}: {hint}"),
         None => format!("\n  {error}"),
     });
     Some(Failure::usage(format!(
         "{} settings prevent startup:{}",
-        refusals.len(),
+        errors.len(),
         lines.collect::<String>()
     )))
 }
@@ -194,7 +194,7 @@ impl Flags {
 
     /// Adds the settings from one source, and returns any errors.
     fn add(&mut self, given: sources::SettingsByName) -> Vec<Failure> {
-        let mut refusals = Vec::new();
+        let mut errors = Vec::new();
         for (name, sources::Setting { shown, value }) in given {
             // Only a configuration file can have an unknown key here. etcd ignores it too.
             let Some(flag) = table::find(&name) else {
@@ -206,16 +206,16 @@ impl Flags {
                 Treatment::Ignored => self.ignored.push(shown),
                 _ if table::is_off(&name, &value) => (),
                 _ if flag.is_switch && table::switch(&value).is_none() => {
-                    refusals.push(invalid(&name, &value, "true or false"));
+                    errors.push(invalid(&name, &value, "true or false"));
                 }
                 Treatment::Used => drop(self.values.insert(name, value)),
                 Treatment::Missing(why) => self.warn(&shown, why),
-                Treatment::Refused(hint) => {
-                    refusals.push(Failure::usage(format!("{shown} is not supported")).hint(hint));
+                Treatment::Rejected(hint) => {
+                    errors.push(Failure::usage(format!("{shown} is not supported")).hint(hint));
                 }
             }
         }
-        refusals
+        errors
     }
 
     /// Finds the errors that do not depend on the other members.
@@ -224,11 +224,11 @@ impl Flags {
             self.choice("log-level", &LOG_LEVELS).err(),
             self.choice("log-format", &["console", "json"]).err(),
             self.expects_cluster().err(),
-            self.refuse_discovery().err(),
+            self.reject_discovery().err(),
             self.auth_section().err(),
         ];
         let settings = self.settings().into_iter().filter_map(Result::err);
-        let others = self.url_refusals().into_iter().chain(self.tls_refusals());
+        let others = self.url_errors().into_iter().chain(self.tls_errors());
         choices.into_iter().flatten().chain(settings).chain(others).collect()
     }
 

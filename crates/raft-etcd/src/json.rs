@@ -34,7 +34,7 @@ use self::lines::Lines;
 use self::messages::{Messages, PREFIX_BYTES};
 use self::response::JsonWriter;
 use crate::admin::VERSION;
-use crate::caller::TIME_LIMIT;
+use crate::caller::DEFAULT_TIMEOUT;
 use crate::kv::KvMethod;
 use crate::schema::{MessageType, MethodType, SCHEMA};
 use crate::services::MESSAGE_SLACK;
@@ -44,7 +44,7 @@ use crate::{Backend, Client, NodeError};
 const SHORT_BYTES: usize = 4 << 10;
 
 /// The chunk size for converting large responses.
-const PART_BYTES: usize = 128 << 10;
+const CHUNK_BYTES: usize = 128 << 10;
 
 /// The maximum body size for all requests of a stream combined.
 const STREAM_BODY_MAX: usize = 256 << 10;
@@ -80,7 +80,7 @@ impl Backend {
 
         let received = Instant::now();
         let timeout = timeout_of(&head.headers);
-        let body_deadline = received + timeout.unwrap_or(TIME_LIMIT).min(BODY_TIME_MAX);
+        let body_deadline = received + timeout.unwrap_or(DEFAULT_TIMEOUT).min(BODY_TIME_MAX);
         let (method, mut call) = match admit(handler, &head).await {
             Ok(admitted) => admitted,
             Err(status) => {
@@ -125,9 +125,9 @@ impl Backend {
     ) -> Result<Body, Status> {
         if let Some(kv) = KvMethod::of(&method.path) {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
-            let answer = self.kv_call(kv, call.headers(), &client.identity);
-            let answer = answer.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
-            return object(method.response, answer.slice(PREFIX_BYTES..));
+            let response = self.kv_call(kv, call.headers(), &client.identity);
+            let response = response.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
+            return object(method.response, response.slice(PREFIX_BYTES..));
         }
         let Ok(response) = routes.call(call.map(Full::new)).await;
         let messages = Messages::of(response, self.clone(), budget)?;
@@ -148,7 +148,7 @@ impl Backend {
                 Err(status) => Some((Ok(error_line(&status).into()), None)),
             }
         });
-        Ok(in_parts(stream::iter(first).map(Ok).chain(rest)))
+        Ok(chunked(stream::iter(first).map(Ok).chain(rest)))
     }
 }
 
@@ -247,14 +247,14 @@ fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
     if message.len() <= SHORT_BYTES {
         return Ok(whole(with_reservation(writer.convert(message.clone())?, message)));
     }
-    let parts = stream::try_unfold((writer, message.clone()), async |(mut writer, mut rest)| {
+    let chunks = stream::try_unfold((writer, message.clone()), async |(mut writer, mut rest)| {
         if writer.is_done() {
             return Ok(None);
         }
-        let part = rest.split_to(rest.len().min(PART_BYTES));
-        convert(PART_BYTES, move || Ok(Some((writer.convert(part)?, (writer, rest))))).await
+        let chunk = rest.split_to(rest.len().min(CHUNK_BYTES));
+        convert(CHUNK_BYTES, move || Ok(Some((writer.convert(chunk)?, (writer, rest))))).await
     });
-    Ok(in_parts(parts.and_then(move |part| ready(Ok(with_reservation(part, message.clone()))))))
+    Ok(chunked(chunks.and_then(move |chunk| ready(Ok(with_reservation(chunk, message.clone()))))))
 }
 
 /// Ties `message` to its JSON text, so that the message's memory stays reserved until the text is
@@ -276,8 +276,8 @@ fn whole(text: impl Into<Bytes>) -> Body {
     Body::new(Full::new(text.into()))
 }
 
-fn in_parts(parts: impl Stream<Item = Result<Bytes, Status>> + Send + 'static) -> Body {
-    Body::new(StreamBody::new(parts.map_ok(Frame::data)))
+fn chunked(chunks: impl Stream<Item = Result<Bytes, Status>> + Send + 'static) -> Body {
+    Body::new(StreamBody::new(chunks.map_ok(Frame::data)))
 }
 
 fn respond(status: StatusCode, body: Body) -> Response<Body> {

@@ -47,11 +47,11 @@ pub(crate) enum KvMethod {
 
 /// A `KV` call whose headers have arrived.
 #[derive(Debug)]
-pub(crate) struct BegunCall {
+pub(crate) struct StartedCall {
     backend: Backend,
     method: KvMethod,
     identity: Identity,
-    began: Instant,
+    started_at: Instant,
     deadline: Instant,
     requires_leader: bool,
     /// The meaning of `serializable` for this client.
@@ -115,24 +115,24 @@ impl Backend {
         method: KvMethod,
         headers: &HeaderMap,
         identity: &Identity,
-    ) -> BegunCall {
-        let began = Instant::now();
+    ) -> StartedCall {
+        let started_at = Instant::now();
         // Native clients use `serializable` for stale reads, which do not require a leader.
         let serializable_freshness =
             if is_ours(headers) { Freshness::Stale } else { Freshness::Serializable };
-        BegunCall {
+        StartedCall {
             backend: self.clone(),
             method,
             identity: identity.clone(),
-            began,
-            deadline: began + time_limit(headers),
+            started_at,
+            deadline: started_at + time_limit(headers),
             requires_leader: requires_leader(headers),
             serializable_freshness,
         }
     }
 }
 
-impl BegunCall {
+impl StartedCall {
     /// Returns the response with gRPC's prefix.
     pub(crate) async fn serve(
         self,
@@ -143,17 +143,17 @@ impl BegunCall {
             backend,
             method,
             identity,
-            began,
+            started_at,
             deadline,
             requires_leader,
             serializable_freshness,
         } = self;
         let encoder = Encoder { backend, connection, reserved: None };
         let call = KvCall { encoder, identity, deadline, requires_leader, serializable_freshness };
-        let answer = call.serve(method, message).await.map_err(Status::from);
-        let code = answer.as_ref().map_or_else(Status::code, |_| Code::Ok);
-        call.encoder.backend.counters().count_kv(method, code, began.elapsed());
-        answer
+        let response = call.serve(method, message).await.map_err(Status::from);
+        let code = response.as_ref().map_or_else(Status::code, |_| Code::Ok);
+        call.encoder.backend.counters().count_kv(method, code, started_at.elapsed());
+        response
     }
 }
 
@@ -186,8 +186,8 @@ impl KvCall {
     async fn range(&self, range: RangeRequest) -> Result<Bytes, CallError> {
         check_range(&range)?;
         let is_serializable = range.serializable;
-        let read = move |store: &Store, rights: &Rights, budget, encoder: &Encoder| {
-            rights.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
+        let read = move |store: &Store, permissions: &Rights, budget, encoder: &Encoder| {
+            permissions.check(KeyRange::new(&range.key, &range.range_end), KeyUse::Read)?;
             let mut view = store.view_range(&range, budget)?;
             view.header = encoder.backend.header(view.header.revision);
             Ok(encoder.encode(view.encoded_len(), |out| view.encode(out)))
@@ -198,11 +198,11 @@ impl KvCall {
     async fn read_txn(&self, txn: TxnRequest) -> Result<Bytes, CallError> {
         check_txn(&txn, self.encoder.backend.settings().operations_max)?;
         let is_serializable = is_serializable(&txn);
-        let read = move |store: &Store, rights: &Rights, budget, encoder: &Encoder| {
-            if *rights != Rights::All {
+        let read = move |store: &Store, permissions: &Rights, budget, encoder: &Encoder| {
+            if *permissions != Rights::All {
                 keys_of_txn(&txn)
                     .into_iter()
-                    .try_for_each(|(range, key_use)| rights.check(range, key_use))?;
+                    .try_for_each(|(range, key_use)| permissions.check(range, key_use))?;
             }
             let mut response = store.read_txn(&txn, budget)?;
             encoder.backend.fill(&mut response.header);

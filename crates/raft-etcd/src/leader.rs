@@ -32,28 +32,28 @@ impl Backend {
         query: LeaderQuery,
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
-        let leads = || self.view().leader == Ok(self.settings().member_id);
-        if !leads() {
+        let is_leader = || self.view().leader == Ok(self.settings().member_id);
+        if !is_leader() {
             return Err(NodeError::NoLeader);
         }
-        let answer = self.serve_query(query, deadline).await?;
-        if leads() { Ok(answer) } else { Err(NodeError::NoLeader) }
+        let response = self.serve_query(query, deadline).await?;
+        if is_leader() { Ok(response) } else { Err(NodeError::NoLeader) }
     }
 
     /// Queries the leader, which may be this node.
-    pub(crate) async fn ask_leader(
+    pub(crate) async fn query_leader(
         &self,
         query: LeaderQuery,
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         loop {
             let view = self.view();
-            if let Some(answer) = self.node().ask_other_leader(query, deadline).await? {
-                return Ok(answer);
+            if let Some(response) = self.node().ask_other_leader(query, deadline).await? {
+                return Ok(response);
             }
-            let answer = self.serve_query(query, deadline).await?;
+            let response = self.serve_query(query, deadline).await?;
             if self.view() == view {
-                return Ok(answer);
+                return Ok(response);
             }
         }
     }

@@ -21,7 +21,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status, Streaming};
 
-use crate::caller::TIME_LIMIT;
+use crate::caller::DEFAULT_TIMEOUT;
 use crate::errors::CallError;
 use crate::responses::{ResponseSender, Responses};
 use crate::{Backend, Client, Freshness, LeaderQuery, NodeError, check_admin};
@@ -33,8 +33,8 @@ const STREAM_RENEWALS_MAX: usize = 128;
 const RENEWALS_MAX: usize = 4096;
 
 /// The backoff range for retrying a write after an overload.
-const PAUSE_MIN: Duration = Duration::from_millis(2);
-const PAUSE_MAX: Duration = Duration::from_millis(50);
+const BACKOFF_MIN: Duration = Duration::from_millis(2);
+const BACKOFF_MAX: Duration = Duration::from_millis(50);
 
 /// An upper bound on the memory per listed key or lease, excluding the key's bytes.
 const ITEM_OVERHEAD: u64 = 48;
@@ -88,7 +88,7 @@ impl LeaseService {
     ) -> Result<LeaseKeepAliveResponse, CallError> {
         let _permit = self.renewals.acquire().await.expect("the semaphore is never closed");
         let backend = &self.backend;
-        let deadline = Instant::now() + TIME_LIMIT;
+        let deadline = Instant::now() + DEFAULT_TIMEOUT;
         let request = request::Request::Renew(LeaseKeepAliveRequest { id });
         let mut response =
             match retry_on_overload(deadline, || backend.write(identity, &request, deadline)).await
@@ -119,14 +119,16 @@ pub(crate) async fn retry_on_overload<T, F: Future<Output = Result<T, CallError>
     deadline: Instant,
     mut write: impl FnMut() -> F,
 ) -> Result<T, CallError> {
-    let mut pause = PAUSE_MIN;
+    let mut backoff = BACKOFF_MIN;
     loop {
         match write().await {
-            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + pause < deadline => (),
-            ended => return ended,
+            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + backoff < deadline => {
+                ()
+            }
+            result => return result,
         }
-        sleep(pause).await;
-        pause = PAUSE_MAX.min(pause * 2);
+        sleep(backoff).await;
+        backoff = BACKOFF_MAX.min(backoff * 2);
     }
 }
 
@@ -217,7 +219,8 @@ impl Lease for LeaseService {
         // the last renewal.
         if let Some(lease) = lease
             && let query = (LeaderQuery { lease: id })
-            && let Some(ttl) = self.backend.ask_leader(query, caller.deadline).await?.lease_seconds
+            && let Some(ttl) =
+                self.backend.query_leader(query, caller.deadline).await?.lease_seconds
         {
             response.ttl = ttl;
             response.granted_ttl = lease.ttl;
@@ -252,13 +255,14 @@ fn readable_keys(
     identity: &Identity,
     mut budget: ReadBudget,
 ) -> Result<Vec<Bytes>, StoreError> {
-    let rights = store.rights(identity)?;
-    if !identity.is_listed() && !store.allows_lease(&rights, id, KeyUse::Read) {
+    let permissions = store.rights(identity)?;
+    if !identity.is_listed() && !store.allows_lease(&permissions, id, KeyUse::Read) {
         return Err(StoreError::PermissionDenied);
     }
     store.lease_keys(id).try_for_each(|key| spend(&mut budget, 1, key.len()))?;
-    let readable =
-        store.lease_keys(id).filter(|key| rights.allows(KeyRange::new(key, &[]), KeyUse::Read));
+    let readable = store
+        .lease_keys(id)
+        .filter(|key| permissions.allows(KeyRange::new(key, &[]), KeyUse::Read));
     let readable: Vec<&[u8]> = readable.collect();
     // The allocator returns one large block to the OS immediately, unlike many small ones.
     let mut all = Bytes::from(readable.concat());

@@ -38,7 +38,7 @@ const DEFAULT_TTL: i64 = 60;
 const WAITER_BYTES: usize = 32 << 10;
 
 /// The delay before a waiter retries a read or write.
-const PAUSE: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The timeout for a waiter's reads and writes. It exceeds any outage that the call should survive,
 /// because a timed-out write can still create the key.
@@ -85,11 +85,11 @@ impl LockService {
         // below.
         let name = &request.name[..request.name.len().min(KEY_BYTES_MAX)];
         let enqueuing = request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
-        let suffice = |rights: &Rights| rights.allows_request(&enqueuing);
+        let is_allowed = |permissions: &Rights| permissions.allows_request(&enqueuing);
         tokio::select! {
             biased;
-            () = self.backend.locks_end().cancelled() => Err(NodeError::Stopped.into()),
-            error = self.backend.interrupted(&caller, suffice) => Err(error.into()),
+            () = self.backend.locks_shutdown().cancelled() => Err(NodeError::Stopped.into()),
+            error = self.backend.interrupted(&caller, is_allowed) => Err(error.into()),
             acquired = self.contend(&caller.client.identity, request, value) => acquired,
         }
     }
@@ -180,7 +180,7 @@ pub(crate) async fn read_with_retries<R: Send + 'static>(
             Err(CallError::Node(error)) if error.is_temporary() => (),
             ended => return ended,
         }
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
 }
 

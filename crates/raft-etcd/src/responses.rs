@@ -37,7 +37,7 @@ impl<T: Send + 'static> Responses<T> {
     pub(crate) fn spawn<F: Future<Output = Result<(), Status>> + Send + 'static>(
         backend: &Backend,
         caller: &Caller,
-        suffice: impl Fn(&Rights) -> bool + Send + Sync + 'static,
+        is_allowed: impl Fn(&Rights) -> bool + Send + Sync + 'static,
         capacity: usize,
         produce: impl FnOnce(ResponseSender<T>) -> F,
     ) -> Result<Self, Status> {
@@ -45,14 +45,14 @@ impl<T: Send + 'static> Responses<T> {
         let (sender, receiver) = mpsc::channel(capacity);
         let mut task = JoinSet::new();
         let producing = Box::pin(produce(sender.clone()));
-        let interrupted = backend.interrupted(caller, suffice);
+        let interrupted = backend.interrupted(caller, is_allowed);
         task.spawn(with_batched_wakeups(async move {
-            let ended = tokio::select! {
+            let result = tokio::select! {
                 biased;
                 error = interrupted => Err(error.into()),
-                ended = producing => ended,
+                result = producing => result,
             };
-            if let Err(status) = ended {
+            if let Err(status) = result {
                 drop(sender.send(Err(status)).await);
             }
         }));

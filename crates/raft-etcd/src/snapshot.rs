@@ -30,7 +30,7 @@ use raft_kv::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
 pub use self::bolt::{ReadAt, is_database};
 pub use self::import::{Imported, Importer};
 pub(crate) use self::import::{RestoredMember, index_and_members};
-pub(crate) use self::service::{SnapshotParts, SnapshotSender};
+pub(crate) use self::service::{SnapshotChunks, SnapshotSender};
 pub use self::users::AuthSummary;
 
 const FINISHED_COMPACTION: &[u8] = b"finishedCompactRev";

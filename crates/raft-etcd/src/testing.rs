@@ -41,9 +41,9 @@ pub(crate) struct MemoryNode {
     pub(crate) free_memory: AtomicU64,
     pub(crate) unread_from: AtomicI64,
     /// Whether a read completes without yielding, as it can if the store is on another thread.
-    pub(crate) answers_at_once: AtomicBool,
+    pub(crate) responds_immediately: AtomicBool,
     /// Errors to inject into the next writes, which then have no effect.
-    pub(crate) refusals: Mutex<VecDeque<NodeError>>,
+    pub(crate) write_errors: Mutex<VecDeque<NodeError>>,
     /// The writes blocked by a disk stall.
     stalled: Mutex<Option<Vec<StalledWrite>>>,
     /// Errors to inject into the next client reads.
@@ -172,8 +172,8 @@ impl MemoryNode {
 impl Node for MemoryNode {
     async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
         self.leader(deadline).await?;
-        if let Some(refusal) = self.refusals.lock().pop_front() {
-            return Err(refusal);
+        if let Some(rejection) = self.write_errors.lock().pop_front() {
+            return Err(rejection);
         }
         let (result, finished) = oneshot::channel();
         if let Some(stalled) = &mut *self.stalled.lock() {
@@ -204,7 +204,7 @@ impl Node for MemoryNode {
         if freshness == Freshness::Linearizable || is_behind {
             self.leader(deadline).await?;
         }
-        if freshness == Freshness::Applied || !self.answers_at_once.load(Ordering::Relaxed) {
+        if freshness == Freshness::Applied || !self.responds_immediately.load(Ordering::Relaxed) {
             tokio::task::yield_now().await;
         }
         inspection(&self.store.lock());
@@ -308,13 +308,13 @@ impl Fixture {
 
     /// Like [`Fixture::start`], with custom settings.
     pub(crate) fn with(change: impl FnOnce(&mut Settings)) -> Self {
-        let fixture = Self::founding(change);
+        let fixture = Self::bootstrapping(change);
         fixture.node.change(|store| store.use_rules(RULES_MAX));
         fixture
     }
 
     /// Starts the services on a node that has applied no entries and is at state machine version 1.
-    pub(crate) fn founding(change: impl FnOnce(&mut Settings)) -> Self {
+    pub(crate) fn bootstrapping(change: impl FnOnce(&mut Settings)) -> Self {
         let mut settings = Settings {
             member_id: MEMBER_ID,
             request_bytes_max: 3 << 19,
@@ -344,8 +344,8 @@ impl Fixture {
             has_caught_up: AtomicBool::new(true),
             free_memory: AtomicU64::new(u64::MAX),
             unread_from: AtomicI64::new(i64::MAX),
-            answers_at_once: AtomicBool::new(false),
-            refusals: Mutex::default(),
+            responds_immediately: AtomicBool::new(false),
+            write_errors: Mutex::default(),
             stalled: Mutex::default(),
             read_errors: Mutex::default(),
             before_read: Interleaving::default(),
@@ -370,8 +370,8 @@ impl Fixture {
         self.request_of(Identity::Node, message)
     }
 
-    pub(crate) fn request_as<T>(&self, rights: Rights, message: T) -> tonic::Request<T> {
-        self.request_of(Identity::Listed(rights), message)
+    pub(crate) fn request_as<T>(&self, permissions: Rights, message: T) -> tonic::Request<T> {
+        self.request_of(Identity::Listed(permissions), message)
     }
 
     pub(crate) fn request_of<T>(&self, identity: Identity, message: T) -> tonic::Request<T> {

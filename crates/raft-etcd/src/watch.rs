@@ -34,7 +34,7 @@ use crate::{Backend, NodeError, Settings};
 const SLICE: Duration = Duration::from_millis(1);
 
 /// The delay before retrying a failed store inspection.
-const PAUSE: Duration = Duration::from_millis(5);
+const RETRY_DELAY: Duration = Duration::from_millis(5);
 
 /// The cap on unsent responses on a node with plenty of memory. It keeps each response within
 /// gRPC's size limit.
@@ -138,7 +138,7 @@ impl Watches {
                     Ok(_) => (),
                     Err(NodeError::Stopped) => return,
                     Err(_busy) => {
-                        sleep(PAUSE).await;
+                        sleep(RETRY_DELAY).await;
                         continue;
                     }
                 }

@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 use raft_rpc::Limit;
 use ring::hmac;
 
-use self::remembered::RememberedPasswords;
+use self::remembered::PasswordCache;
 use crate::NodeError;
 use crate::worker::Worker;
 
@@ -33,7 +33,7 @@ pub(super) const PASSWORD_BYTES_MAX: usize = 72;
 pub(crate) struct Passwords {
     worker: Arc<Worker>,
     cost: u32,
-    remembered: Arc<Mutex<RememberedPasswords>>,
+    remembered: Arc<Mutex<PasswordCache>>,
     /// Pending checks, by user name.
     queues: Mutex<BTreeMap<String, UserQueue>>,
     /// The random key for [`Fingerprint`]s.
@@ -142,9 +142,9 @@ impl Passwords {
         let cost = self.cost;
         // The job itself records the result, so clients that have given up find it when they retry.
         let job = move || {
-            let began = Instant::now();
+            let started_at = Instant::now();
             let is_match = verify(&password, &attempt.stored, cost);
-            remembered.lock().record(attempt, is_match, began.elapsed());
+            remembered.lock().record(attempt, is_match, started_at.elapsed());
             is_match
         };
         let check = async move {

@@ -26,9 +26,9 @@ pub(crate) struct KeyPublication {
 impl Backend {
     /// Whether a current member has published this key.
     pub(super) fn is_published(&self, public_key: &[u8]) -> bool {
-        let is_of_member =
+        let is_member_key =
             |key: &TokenKey| key.public_key == public_key && self.node().is_member(key.member);
-        self.auth().token_keys().iter().any(is_of_member)
+        self.auth().token_keys().iter().any(is_member_key)
     }
 
     /// This process's ephemeral public key, if the store does not have it yet.
@@ -86,7 +86,7 @@ mod tests {
     use crate::testing::Fixture;
 
     #[tokio::test]
-    async fn node_outlasts_a_long_sync_of_its_key() {
+    async fn node_survives_a_long_sync_of_its_key() {
         let fixture = Fixture::with_root(|_| ()).await;
         fixture.node.stall();
         let resuming = async {

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use tonic::{Code, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
-use crate::caller::TIME_LIMIT;
+use crate::caller::DEFAULT_TIMEOUT;
 use crate::errors::{CallError, known};
 use crate::kv::CALL_BYTES;
 use crate::{Backend, Freshness};
@@ -121,7 +121,7 @@ async fn set_up(
     password: &str,
     without_access: &mut Vec<u64>,
 ) -> Result<RootState, CallError> {
-    let deadline = Instant::now() + TIME_LIMIT;
+    let deadline = Instant::now() + DEFAULT_TIMEOUT;
     let read = |store: &Store| Arc::clone(store.auth());
     let auth = backend.inspect(Freshness::Linearizable, deadline, read).await?;
     if !auth.is_supported() {

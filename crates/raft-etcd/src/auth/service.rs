@@ -28,7 +28,7 @@ use tonic::metadata::MetadataMap;
 use tonic::{Code, Request, Response, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
-use crate::caller::{Caller, TIME_LIMIT};
+use crate::caller::{Caller, DEFAULT_TIMEOUT};
 use crate::errors::{CallError, known, status_of, wrong_password};
 use crate::{Backend, Freshness, NodeError};
 
@@ -75,10 +75,10 @@ impl AuthService {
         let read = |store: &Store| (store.revision(), Arc::clone(store.auth()));
         let (revision, auth) =
             self.0.inspect(Freshness::Linearizable, caller.deadline, read).await?;
-        let rights = auth.rights(&caller.client.identity).map_err(status_of)?;
+        let permissions = auth.rights(&caller.client.identity).map_err(status_of)?;
         let user = caller.client.identity.name().and_then(|name| auth.user(name));
         if !user.is_some_and(is_about_self) {
-            rights.check_all().map_err(status_of)?;
+            permissions.check_all().map_err(status_of)?;
         }
         Ok((Some(self.0.header(revision)), auth))
     }
@@ -173,7 +173,7 @@ impl auth_server::Auth for AuthService {
 
         // The wait for bcrypt is unbounded. If the client set no timeout, restart the default
         // timeout for the rest of the login.
-        let deadline = if has_deadline { deadline } else { Instant::now() + TIME_LIMIT };
+        let deadline = if has_deadline { deadline } else { Instant::now() + DEFAULT_TIMEOUT };
         self.0.await_key(deadline).await;
         let token =
             self.0.tokens().issue(name, auth.revision(), deadline).await?.ok_or_else(|| {

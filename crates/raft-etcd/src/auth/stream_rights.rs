@@ -21,13 +21,13 @@ use crate::{Backend, Client};
 /// The permissions of a stream's client. All clones share one state, and only the stream's task
 /// uses them.
 #[derive(Clone, Debug)]
-pub(crate) struct StreamRights(Arc<Mutex<State>>);
+pub(crate) struct StreamPermissions(Arc<Mutex<State>>);
 
 #[derive(Debug)]
 struct State {
     auth: watch::Receiver<Arc<Auth>>,
     client: Client,
-    rights: Result<Rights, StoreError>,
+    permissions: Result<Rights, StoreError>,
     /// Whether `access` reflects the current `permissions`.
     is_checked: bool,
     access: Access,
@@ -58,24 +58,24 @@ impl Backend {
     }
 }
 
-impl StreamRights {
+impl StreamPermissions {
     pub(crate) fn new(backend: &Backend, client: &Client) -> Self {
         let mut auth = backend.node().auth().clone();
         auth.mark_changed();
         Self(Arc::new(Mutex::new(State {
             auth,
             client: client.clone(),
-            rights: Err(StoreError::NoCredentials),
+            permissions: Err(StoreError::NoCredentials),
             is_checked: false,
             access: Access::Undecided,
         })))
     }
 
     /// Fails unless the client may currently read the whole range. On success, the stream counts as
-    /// allowed, so [`StreamRights::has_lost`] reports a later revocation.
+    /// allowed, so [`StreamPermissions::has_lost`] reports a later revocation.
     pub(crate) fn check_read(&self, range: KeyRange<'_>) -> Result<(), StoreError> {
         let mut state = self.updated();
-        state.rights.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
+        state.permissions.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
         if state.access == Access::Undecided {
             state.access = Access::Allowed;
         }
@@ -87,11 +87,11 @@ impl StreamRights {
     ///
     /// `is_allowed` tests whether the permissions cover everything the stream uses. It only runs
     /// again when this client's permissions change.
-    pub(crate) fn has_lost(&self, suffice: impl FnOnce(&Rights) -> bool) -> bool {
+    pub(crate) fn has_lost(&self, is_allowed: impl FnOnce(&Rights) -> bool) -> bool {
         let mut state = self.updated();
         if !state.is_checked {
             state.is_checked = true;
-            state.access = match (state.access, state.rights.as_ref().is_ok_and(suffice)) {
+            state.access = match (state.access, state.permissions.as_ref().is_ok_and(is_allowed)) {
                 (Access::Undecided, false) => Access::Undecided,
                 (Access::Undecided | Access::Allowed, true) => Access::Allowed,
                 (Access::Allowed, false) | (Access::Lost, _) => Access::Lost,
@@ -101,9 +101,9 @@ impl StreamRights {
     }
 
     /// Waits until the permissions are no longer sufficient.
-    pub(crate) async fn loss(self, suffice: impl Fn(&Rights) -> bool) {
+    pub(crate) async fn loss(self, is_allowed: impl Fn(&Rights) -> bool) {
         let mut auth = self.0.lock().auth.clone();
-        while !self.has_lost(&suffice) {
+        while !self.has_lost(&is_allowed) {
             if auth.changed().await.is_err() {
                 pending::<()>().await;
             }
@@ -116,12 +116,11 @@ impl StreamRights {
         if state.auth.has_changed().unwrap_or(true) {
             let auth = Arc::clone(&state.auth.borrow_and_update());
             let current = auth.rights(state.client.identity_in(&auth));
-            let is_unchanged =
-                matches!((&state.rights, &current), (Ok(old), Ok(new)) if old.is_identical(new));
+            let is_unchanged = matches!((&state.permissions, &current), (Ok(old), Ok(new)) if old.is_identical(new));
             if !is_unchanged {
                 state.is_checked = false;
             }
-            state.rights = current;
+            state.permissions = current;
         }
         state
     }

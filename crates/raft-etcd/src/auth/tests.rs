@@ -17,7 +17,7 @@ use tonic::{Code, Status};
 
 use super::*;
 use crate::Settings;
-use crate::caller::TIME_LIMIT;
+use crate::caller::DEFAULT_TIMEOUT;
 use crate::testing::Fixture;
 
 impl Fixture {
@@ -45,19 +45,19 @@ impl Fixture {
 
     pub(super) async fn log_in(&self, name: &str, password: &str) -> Result<String, Code> {
         let request = AuthenticateRequest { name: name.into(), password: password.into() };
-        let answer = AuthClient::new(self.routes.clone()).authenticate(request).await;
-        answer.map(|response| response.into_inner().token).map_err(|status| status.code())
+        let response = AuthClient::new(self.routes.clone()).authenticate(request).await;
+        response.map(|response| response.into_inner().token).map_err(|status| status.code())
     }
 
     pub(super) async fn accepts(&self, token: &str) -> bool {
         let token = token.parse().unwrap();
-        let state = self.backend.verify(&token, Instant::now() + TIME_LIMIT).await.unwrap();
+        let state = self.backend.verify(&token, Instant::now() + DEFAULT_TIMEOUT).await.unwrap();
         state.identity(&self.backend.auth()).is_some()
     }
 }
 
 #[tokio::test]
-async fn only_the_present_password_logs_in() {
+async fn only_the_current_password_logs_in() {
     let fixture = Fixture::with_root(|_| ()).await;
     let options = Some(UserAddOptions { no_password: true });
     let request = AuthUserAddRequest {
@@ -147,7 +147,7 @@ async fn queue_full_of_wrong_passwords_does_not_stop_the_right_one() {
 }
 
 #[tokio::test]
-async fn token_from_a_configured_key_is_valid_between_its_times() {
+async fn token_from_a_configured_key_is_valid_between_nbf_and_exp() {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, "a secret of more than thirty-two bytes").unwrap();
     let config = JwtConfig {
@@ -178,15 +178,14 @@ async fn token_from_a_configured_key_is_valid_between_its_times() {
 }
 
 /// Runs `openssl` in a directory.
-fn openssl(program: &std::path::Path, dir: &std::path::Path, arguments: &str) {
-    let output =
-        Command::new(program).current_dir(dir).args(arguments.split(' ')).output().unwrap();
+fn openssl(binary: &std::path::Path, dir: &std::path::Path, arguments: &str) {
+    let output = Command::new(binary).current_dir(dir).args(arguments.split(' ')).output().unwrap();
     assert!(output.status.success(), "{arguments}: {output:?}");
 }
 
 #[tokio::test]
 async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_expire() {
-    let Some(program) = test_support::installed("openssl") else { return };
+    let Some(binary) = test_support::installed("openssl") else { return };
     let dir = tempfile::tempdir().unwrap();
     let key = |method: &str, private: Option<&str>, public: Option<&str>| {
         let private_key = private.map(|name| dir.path().join(name));
@@ -200,8 +199,8 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
         ("p384", "EC -pkeyopt ec_paramgen_curve:P-384"),
         ("ed", "ed25519"),
     ] {
-        openssl(&program, dir.path(), &format!("genpkey -out {name} -algorithm {kind}"));
-        openssl(&program, dir.path(), &format!("pkey -in {name} -pubout -out {name}.pub"));
+        openssl(&binary, dir.path(), &format!("genpkey -out {name} -algorithm {kind}"));
+        openssl(&binary, dir.path(), &format!("pkey -in {name} -pubout -out {name}.pub"));
     }
 
     for (method, name) in [
@@ -213,13 +212,13 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
         ("HS256", "ed"),
     ] {
         let signer = Fixture::with_root(|settings| {
-            settings.token_key = key(method, Some(name), None).unwrap()
+            settings.token_key = key(method, Some(name), None).unwrap();
         })
         .await;
         let secret = method.starts_with('H').then_some(name);
         let public = format!("{name}.pub");
         let checker = Fixture::with_root(|settings| {
-            settings.token_key = key(method, secret, Some(&public)).unwrap()
+            settings.token_key = key(method, secret, Some(&public)).unwrap();
         })
         .await;
         assert!(checker.accepts(&signer.log_in("root", "pw").await.unwrap()).await, "{method}");
@@ -241,9 +240,12 @@ async fn nodes_with_the_configured_key_accept_each_other_s_tokens_until_they_exp
     };
     let fixture = Fixture::with_root(short).await;
     let token = fixture.log_in("root", "pw").await.unwrap();
-    let began = Instant::now();
+    let started_at = Instant::now();
     while fixture.accepts(&token).await {
-        assert!(began.elapsed() < Duration::from_mins(1), "using the token extended its expiry");
+        assert!(
+            started_at.elapsed() < Duration::from_mins(1),
+            "using the token extended its expiry"
+        );
         sleep(Duration::from_millis(50)).await;
     }
 }

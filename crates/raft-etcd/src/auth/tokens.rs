@@ -28,7 +28,7 @@ use crate::worker::Worker;
 use crate::{NodeError, Settings};
 
 /// The cache capacity, in tokens. An evicted token expires according to its claims.
-const REMEMBERED_MAX: usize = 16_384;
+const CACHED_TOKENS_MAX: usize = 16_384;
 
 /// Even a token with the longest user name and the longest signature is shorter than this limit.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
@@ -68,7 +68,7 @@ pub type TokenHash = [u8; 32];
 struct VerifiedToken {
     user: Arc<str>,
     revision: u64,
-    ends: Instant,
+    expiry: Instant,
 }
 
 #[derive(Default, Deserialize, Serialize)]
@@ -99,12 +99,12 @@ impl Claims {
     /// and 4.1.5).
     fn time_left(&self) -> Option<Duration> {
         let now = unix_time().as_secs_f64();
-        let begins = self.nbf.as_ref().map_or(Some(now), Number::as_f64)?;
-        let ends = self.exp.as_ref().map_or(Some(f64::INFINITY), Number::as_f64)?;
-        if !(begins..ends).contains(&now) {
+        let not_before = self.nbf.as_ref().map_or(Some(now), Number::as_f64)?;
+        let expiry = self.exp.as_ref().map_or(Some(f64::INFINITY), Number::as_f64)?;
+        if !(not_before..expiry).contains(&now) {
             return None;
         }
-        Some(Duration::try_from_secs_f64(ends - now).unwrap_or(Duration::MAX))
+        Some(Duration::try_from_secs_f64(expiry - now).unwrap_or(Duration::MAX))
     }
 }
 
@@ -169,9 +169,9 @@ impl Tokens {
     fn use_verified(&self, hash: &TokenHash) -> Option<TokenState> {
         let now = Instant::now();
         let mut verified = self.verified.lock();
-        let known = verified.get_mut(hash).filter(|known| now < known.ends)?;
+        let known = verified.get_mut(hash).filter(|known| now < known.expiry)?;
         if self.key.is_ephemeral() {
-            known.ends = now + self.ttl;
+            known.expiry = now + self.ttl;
         }
         Some(TokenState::Signed {
             user: Arc::clone(&known.user),
@@ -211,7 +211,7 @@ impl Tokens {
         if !self.worker.run(permit, check).await? {
             return Ok(TokenState::Unsigned { revision: claims.revision });
         }
-        self.remember(hash, claims);
+        self.cache(hash, claims);
         Ok(self.use_verified(&hash).unwrap_or(TokenState::Invalid))
     }
 
@@ -232,23 +232,24 @@ impl Tokens {
         let sign =
             move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
         let token = self.worker.run(self.worker.permit(deadline).await?, sign).await?;
-        Ok(token.inspect(|token| self.remember(hash_of(token.as_bytes()), claims)))
+        Ok(token.inspect(|token| self.cache(hash_of(token.as_bytes()), claims)))
     }
 
-    fn remember(&self, token: TokenHash, claims: Claims) {
+    fn cache(&self, token: TokenHash, claims: Claims) {
         let now = Instant::now();
         let mut verified = self.verified.lock();
-        if verified.len() >= REMEMBERED_MAX {
+        if verified.len() >= CACHED_TOKENS_MAX {
             // Evict all expired tokens, and the quarter closest to expiry.
-            let mut ends: Vec<_> = verified.values().map(|token| token.ends).collect();
-            let (_earlier, &mut cutoff, _later) = ends.select_nth_unstable(REMEMBERED_MAX / 4);
-            verified.retain(|_, token| token.ends > cutoff.max(now));
+            let mut expiry: Vec<_> = verified.values().map(|token| token.expiry).collect();
+            let (_earlier, &mut cutoff, _later) = expiry.select_nth_unstable(CACHED_TOKENS_MAX / 4);
+            verified.retain(|_, token| token.expiry > cutoff.max(now));
         }
         // The cap keeps a huge `exp` from overflowing `Instant`. When the entry expires, the node
         // verifies the token again.
         let left = claims.time_left().unwrap_or_default().min(self.ttl);
         let Claims { username, revision, .. } = claims;
-        verified.insert(token, VerifiedToken { user: username.into(), revision, ends: now + left });
+        verified
+            .insert(token, VerifiedToken { user: username.into(), revision, expiry: now + left });
     }
 }
 
@@ -296,12 +297,12 @@ mod tests {
     use crate::testing::Fixture;
 
     #[tokio::test]
-    async fn use_prolongs_a_token_and_a_pause_ends_it() {
+    async fn token_is_extended_by_use_and_expires_when_idle() {
         let fixture = Fixture::with_root(|_| ()).await;
         let token = fixture.log_in("root", "pw").await.unwrap().parse().unwrap();
         for (minutes, is_valid) in [(4, true), (4, true), (4, true), (6, false)] {
             for verified in fixture.backend.tokens().verified.lock().values_mut() {
-                verified.ends -= Duration::from_mins(minutes);
+                verified.expiry -= Duration::from_mins(minutes);
             }
             let state = fixture.backend.tokens().state_of(&token);
             assert_eq!(matches!(state, TokenState::Signed { .. }), is_valid);
@@ -309,15 +310,15 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn node_forgets_the_oldest_tokens_and_checks_them_again() {
+    async fn node_evicts_the_oldest_tokens_and_verifies_them_again() {
         let fixture = Fixture::with_root(|_| ()).await;
         let first = fixture.log_in("root", "pw").await.unwrap();
         let tokens = fixture.backend.tokens();
-        for number in 0..REMEMBERED_MAX {
+        for number in 0..CACHED_TOKENS_MAX {
             let claims = Claims { username: String::new(), revision: 1, exp: None, nbf: None };
-            tokens.remember(hash_of(&number.to_le_bytes()), claims);
+            tokens.cache(hash_of(&number.to_le_bytes()), claims);
         }
-        assert!(tokens.verified.lock().len() <= REMEMBERED_MAX);
+        assert!(tokens.verified.lock().len() <= CACHED_TOKENS_MAX);
         assert!(matches!(tokens.state_of(&first.parse().unwrap()), TokenState::Unchecked { .. }));
         assert!(fixture.accepts(&first).await);
     }

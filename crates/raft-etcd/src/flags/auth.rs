@@ -33,7 +33,7 @@ impl Flags {
     }
 
     /// Warns about invalid numbers. Like etcd, the member falls back to the defaults.
-    pub(super) fn warn_of_auth(&mut self) {
+    pub(super) fn warn_about_auth(&mut self) {
         if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
             let why =
                 format!("the cost must be between {} and {}", BCRYPT_COST.min, BCRYPT_COST.max);

@@ -15,7 +15,7 @@ use raft_console::files::write_whole;
 use raft_console::owners::name_owner;
 use serde_json::json;
 
-use super::data_dir::{NODE_DIR, is_of_node, refuse_other_stores};
+use super::data_dir::{NODE_DIR, is_node_dir, reject_other_stores};
 use super::urls::{
     CLIENT_PORT, LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, PEER_PORT, address_of, is_secure,
     items, may_be_same,
@@ -78,13 +78,13 @@ impl Flags {
     pub fn refuse_misplaced_data(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
         let own = self.node_dir();
-        let Some(working) = former_base_directory(&dir).filter(|_| !is_of_node(&own)) else {
+        let Some(working) = former_base_directory(&dir).filter(|_| !is_node_dir(&own)) else {
             return Ok(());
         };
         let former = working.join(NODE_DIR);
         let file = dir.join(FILE);
         let is_older = |text: String| text.starts_with(FIRST_LINE) && !text.contains(SECOND_LINE);
-        let (place, otherwise) = if is_of_node(&former) {
+        let (place, otherwise) = if is_node_dir(&former) {
             let otherwise =
                 "If that data belongs to another member, use a different working directory";
             (former.display().to_string(), otherwise.to_owned())
@@ -121,9 +121,9 @@ impl Flags {
     ) -> Result<(ClusterSpec, String), Failure> {
         let dir = self.data_dir();
         if !self.is_restored {
-            refuse_other_stores(&dir)?;
+            reject_other_stores(&dir)?;
         }
-        refuse_foreign_file(&dir)?;
+        reject_foreign_file(&dir)?;
         let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
         let security = self.auth_section()? + &self.tls_section()?;
         let nodes = self.nodes(member, names)?;
@@ -282,7 +282,7 @@ impl Flags {
 }
 
 /// Rejects a directory whose cluster file must not be overwritten.
-fn refuse_foreign_file(dir: &Path) -> Result<(), Failure> {
+fn reject_foreign_file(dir: &Path) -> Result<(), Failure> {
     // The file is not fsynced, so it can be empty or zeroed after a power loss.
     let text = fs::read(dir.join(FILE)).unwrap_or_default();
     if text.first().is_some_and(|&byte| byte != 0) && !text.starts_with(FIRST_LINE.as_bytes()) {

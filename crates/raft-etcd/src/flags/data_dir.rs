@@ -25,11 +25,11 @@ pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
 }
 
 /// Rejects a data directory whose existing data the member would not serve.
-pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
+pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
     let own = dir.join(NODE_DIR);
     let etcd_dir = dir.join(ETCD_DIR);
     let shown = dir.display();
-    let has_node = is_of_node(&own);
+    let has_node = is_node_dir(&own);
     // After an interrupted restore, etcd's directory holds the only copy.
     if etcd_dir.is_dir() && own.join("IDENTITY").exists() {
         let own = own.display();
@@ -55,7 +55,7 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
     let dir = dir.canonicalize().or_else(|_| absolute(dir)).unwrap_or_default();
     // Reject a new store inside another node's directory. An existing store is accepted there,
     // because an older version may have created it and it may now hold data.
-    let outer = dir.ancestors().take(2).find(|dir| !has_node && is_of_node(dir));
+    let outer = dir.ancestors().take(2).find(|dir| !has_node && is_node_dir(dir));
     let Some(node) = outer else { return Ok(()) };
     let hint = match node.parent() {
         Some(parent) if node.ends_with(NODE_DIR) => format!("use --data-dir {}", parent.display()),
@@ -71,6 +71,6 @@ pub(super) fn refuse_other_stores(dir: &Path) -> Result<(), Failure> {
 }
 
 /// Whether this directory holds a node's data, or will once a restore completes.
-pub(super) fn is_of_node(dir: &Path) -> bool {
+pub(super) fn is_node_dir(dir: &Path) -> bool {
     ["IDENTITY", "recovery-unfinished"].iter().any(|name| dir.join(name).exists())
 }

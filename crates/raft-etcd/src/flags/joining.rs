@@ -33,7 +33,7 @@ impl Flags {
 
     /// Rejects discovery flags on first start. If they were ignored, each member would bootstrap a
     /// separate cluster. As in etcd, a restart does not need discovery.
-    pub(super) fn refuse_discovery(&self) -> Result<(), Failure> {
+    pub(super) fn reject_discovery(&self) -> Result<(), Failure> {
         match DISCOVERY.split(' ').find(|flag| self.value(flag).is_some()) {
             Some(flag) if !self.node_dir().join("IDENTITY").exists() => {
                 let error = format!("--{flag} is not supported");
@@ -60,10 +60,10 @@ impl Flags {
     /// reason why no node responded.
     pub fn first_start(
         &self,
-        answer: Result<ClusterMembers, String>,
+        response: Result<ClusterMembers, String>,
     ) -> Result<FirstStart, Failure> {
         let (initial, _names) = self.new_member()?;
-        let cluster = match answer {
+        let cluster = match response {
             Ok(cluster) => cluster,
             Err(why) if self.expects_cluster()? => {
                 let error = format!("no other member of --initial-cluster responded: {why}");

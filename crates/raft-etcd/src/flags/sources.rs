@@ -21,8 +21,8 @@ pub(super) struct Setting {
 }
 
 /// Splits `-name`, `--name` or `--name=value`.
-pub(super) fn split(word: &str) -> Option<(&str, Option<&str>)> {
-    let flag = word.strip_prefix("--").or_else(|| word.strip_prefix('-'))?;
+pub(super) fn split(arg: &str) -> Option<(&str, Option<&str>)> {
+    let flag = arg.strip_prefix("--").or_else(|| arg.strip_prefix('-'))?;
     match flag.split_once('=') {
         Some((name, value)) => Some((name, Some(value))),
         None => Some((flag, None)),
@@ -31,12 +31,12 @@ pub(super) fn split(word: &str) -> Option<(&str, Option<&str>)> {
 
 /// Parses the arguments after the binary name. If a flag is repeated, the last value wins.
 pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Failure> {
-    let words: Result<Vec<_>, _> = arguments.iter().map(|word| text(word)).collect();
-    let mut words = words?.into_iter();
+    let args: Result<Vec<_>, _> = arguments.iter().map(|arg| text(arg)).collect();
+    let mut args = args?.into_iter();
     let mut given = SettingsByName::new();
-    while let Some(word) = words.next() {
-        let (name, value) = split(word).ok_or_else(|| {
-            Failure::usage(format!("`{}` is not a flag", word.escape_debug())).hint(
+    while let Some(arg) = args.next() {
+        let (name, value) = split(arg).ok_or_else(|| {
+            Failure::usage(format!("`{}` is not a flag", arg.escape_debug())).hint(
                 "etcd's flags take no subcommands, and a boolean flag is written --name=false",
             )
         })?;
@@ -46,7 +46,7 @@ pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Fai
         let value = match value {
             Some(value) => value,
             None if is_switch => "true",
-            None => words.next().ok_or_else(|| Failure::usage(format!("{shown} needs a value")))?,
+            None => args.next().ok_or_else(|| Failure::usage(format!("{shown} needs a value")))?,
         };
         given.insert(table::canonical(name).to_owned(), Setting { shown, value: value.to_owned() });
     }
@@ -142,6 +142,6 @@ fn unknown(shown: &str) -> Failure {
     Failure::usage(format!("unknown etcd flag {shown}")).hint("`etcd --help` lists the flags")
 }
 
-fn text(word: &OsStr) -> Result<&str, Failure> {
-    word.to_str().ok_or_else(|| Failure::usage(format!("`{}` is not valid UTF-8", word.display())))
+fn text(arg: &OsStr) -> Result<&str, Failure> {
+    arg.to_str().ok_or_else(|| Failure::usage(format!("`{}` is not valid UTF-8", arg.display())))
 }

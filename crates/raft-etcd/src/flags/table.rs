@@ -10,7 +10,7 @@ pub(super) enum Treatment {
     Missing(&'static str),
     /// Ignoring the flag would lose data or weaken security. Startup fails with this hint unless
     /// the flag is disabled.
-    Refused(&'static str),
+    Rejected(&'static str),
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -77,14 +77,14 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
     (Treatment::Missing("this server only supports the v3 API"), "enable-v2v3", "enable-v2"),
     (Treatment::Missing("the WAL is always in the data directory"), "wal-dir", ""),
     (
-        Treatment::Refused(
+        Treatment::Rejected(
             "remove the list: web pages can read only /metrics and the health checks",
         ),
         "host-whitelist",
         "",
     ),
     (
-        Treatment::Refused(
+        Treatment::Rejected(
             "this server has no proxy mode: connect clients directly to the members",
         ),
         "proxy",
@@ -110,10 +110,10 @@ pub(super) fn is_for_tls(name: &str) -> bool {
         .any(|known| known == name)
 }
 
-/// Whether the flag may be security-relevant: a TLS flag, or [`Treatment::Refused`].
+/// Whether the flag may be security-relevant: a TLS flag, or [`Treatment::Rejected`].
 pub(super) fn may_protect(name: &str) -> bool {
     is_for_tls(name)
-        || find(name).is_some_and(|flag| matches!(flag.treatment, Treatment::Refused(_)))
+        || find(name).is_some_and(|flag| matches!(flag.treatment, Treatment::Rejected(_)))
 }
 
 /// Whether this value disables the flag.

@@ -12,7 +12,7 @@ use crate::{ClusterMember, ClusterMembers};
 
 const THREE: &str = "--initial-cluster c=http://h3:2380,a=http://h1:2380,b=http://h2:2380";
 
-fn words(line: &str) -> Vec<OsString> {
+fn args(line: &str) -> Vec<OsString> {
     line.split_whitespace().map(OsString::from).collect()
 }
 
@@ -22,7 +22,7 @@ fn variables(line: &str) -> Environment {
 }
 
 pub(super) fn flags(line: &str, environment: &str) -> Result<Flags, Failure> {
-    match parse(&words(line), &variables(environment))? {
+    match parse(&args(line), &variables(environment))? {
         Invocation::Start(flags) => Ok(flags),
         Invocation::Print(text) => panic!("{text}"),
     }
@@ -69,12 +69,12 @@ fn only_the_name_a_flag_or_a_needed_variable_selects_etcd() {
         ("raft-server --id 1 --name a", "", false),
         ("raft-server restore --name a", "ETCD_NAME=a", false),
     ] {
-        assert_eq!(is_selected(&words(line), &variables(environment)), is_etcd, "{line}");
+        assert_eq!(is_selected(&args(line), &variables(environment)), is_etcd, "{line}");
     }
 }
 
 #[test]
-fn member_without_flags_has_the_defaults_of_etcd() {
+fn member_without_flags_has_etcd_defaults() {
     assert_eq!(flags("", "").unwrap().node_dir(), Path::new("default.etcd/raft"));
     let (config, id) = start("").unwrap();
     let node = config.node(id).unwrap();
@@ -180,7 +180,7 @@ fn values_of_the_file_mean_what_they_mean_in_etcd() {
 }
 
 #[test]
-fn one_error_has_all_refusals() {
+fn one_error_has_all_failures() {
     let line = "--proxy on --discovery-srv example.com --max-txn-ops many --quota-backend-bytes much \
                 --listen-peer-urls h:1 --listen-client-urls https://h:2";
     let error = flags(line, "").unwrap_err().error;
@@ -240,22 +240,22 @@ fn member_listens_at_unix_sockets_and_free_ports() {
 }
 
 #[test]
-fn flag_that_contradicts_a_protecting_variable_is_refused() {
+fn flag_that_contradicts_a_protecting_variable_is_rejected() {
     for (flag, value, variable, protection) in [
         ("--trusted-ca-file", "", "ETCD_TRUSTED_CA_FILE", "ca.crt"),
         ("--peer-trusted-ca-file", "other.crt", "ETCD_PEER_TRUSTED_CA_FILE", "ca.crt"),
         ("--client-cert-auth", "false", "ETCD_CLIENT_CERT_AUTH", "true"),
         ("--client-crl-file", "", "ETCD_CLIENT_CRL_FILE", "revoked.crl"),
     ] {
-        let refusal = flags(&format!("{flag}={value}"), &format!("{variable}={protection}"));
-        assert_eq!(refusal.unwrap_err().error, format!("{flag} conflicts with {variable}"));
+        let rejection = flags(&format!("{flag}={value}"), &format!("{variable}={protection}"));
+        assert_eq!(rejection.unwrap_err().error, format!("{flag} conflicts with {variable}"));
     }
     let equal = flags("--trusted-ca-file ca.crt", "ETCD_TRUSTED_CA_FILE=ca.crt").unwrap();
     assert_eq!(equal.value("trusted-ca-file"), Some("ca.crt"));
 }
 
 #[test]
-fn protections_and_invalid_values_are_refused_before_a_file_is_written() {
+fn protections_and_invalid_values_are_rejected_before_a_file_is_written() {
     for (line, error) in [
         ("--host-whitelist h", "--host-whitelist is not supported"),
         ("--proxy on", "--proxy is not supported"),
@@ -304,10 +304,10 @@ fn cluster_of(name: &str, members: &[(u64, &str, &str)]) -> ClusterMembers {
 }
 
 #[test]
-fn first_start_follows_the_answer_of_the_cluster() {
+fn first_start_follows_the_cluster_response() {
     let ours = start(&format!("--name b {THREE}")).unwrap().0.name;
     let ours = ours.as_str();
-    for (state, answer, expected) in [
+    for (state, response, expected) in [
         ("new", None, "Found"),
         ("existing", None, "no other member"),
         ("new", Some((ours, (2, "h2:2380", ""))), "Found"),
@@ -322,8 +322,9 @@ fn first_start_follows_the_answer_of_the_cluster() {
         ("new", Some((ours, (3, "h3:2380", "c"))), "has no member at h2:2380"),
     ] {
         let given = flags(&format!("--name b {THREE} --initial-cluster-state {state}"), "");
-        let answer = answer.map(|(name, member)| cluster_of(name, &[(1, "h1:2380", "a"), member]));
-        let found = match given.unwrap().first_start(answer.ok_or_else(String::new)) {
+        let response =
+            response.map(|(name, member)| cluster_of(name, &[(1, "h1:2380", "a"), member]));
+        let found = match given.unwrap().first_start(response.ok_or_else(String::new)) {
             Ok(FirstStart::Found) => "Found".to_owned(),
             Ok(FirstStart::Late(member)) => format!("Late {}", member.id.0),
             Ok(FirstStart::Join(member)) => format!("Join {}", member.id.0),
@@ -337,9 +338,9 @@ fn first_start_follows_the_answer_of_the_cluster() {
 fn new_member_may_list_its_urls_in_another_order() {
     let list = "a=http://h1:2380,b=http://second:2380,b=http://h2:2380";
     let given = flags(&format!("--name b --initial-cluster {list}"), "").unwrap();
-    let answer = cluster_of("other", &[(1, "h1:2380", "a"), (255, "h2:2380", "")]);
+    let response = cluster_of("other", &[(1, "h1:2380", "a"), (255, "h2:2380", "")]);
     assert!(
-        matches!(given.first_start(Ok(answer)), Ok(FirstStart::Join(member)) if member.id.0 == 255)
+        matches!(given.first_start(Ok(response)), Ok(FirstStart::Join(member)) if member.id.0 == 255)
     );
 }
 
@@ -373,7 +374,7 @@ fn start_among(files: &[&str], dir: &str) -> Result<(), String> {
 }
 
 #[test]
-fn data_of_etcd_and_foreign_cluster_file_are_refused() {
+fn etcd_data_and_foreign_cluster_file_are_rejected() {
     for (files, expected) in [
         (&["d/member/wal/0.wal"][..], "d contains etcd data"),
         (&["d/member/wal/0.wal", "d/raft/IDENTITY"], "in d/raft, and etcd's in d/member"),
@@ -385,7 +386,7 @@ fn data_of_etcd_and_foreign_cluster_file_are_refused() {
 }
 
 #[test]
-fn no_store_is_created_inside_the_directory_of_a_node() {
+fn no_store_is_created_inside_a_node_directory() {
     for (file, dir, expected) in [
         ("d/raft/IDENTITY", "d/raft", "use --data-dir d"),
         ("d/raft/IDENTITY", "d/raft/wal", "use --data-dir d"),
@@ -418,7 +419,7 @@ fn restart_needs_no_new_cluster_file() {
 }
 
 #[test]
-fn restart_does_not_switch_tls_off() {
+fn restart_does_not_disable_tls() {
     let dir = tempfile::tempdir().unwrap();
     let (config, id) = start_in(dir.path(), "", None).unwrap();
     let with_tls = fs::read_to_string(&config.path).unwrap() + "tls: {dir: certs}\n";
@@ -429,13 +430,13 @@ fn restart_does_not_switch_tls_off() {
 }
 
 #[test]
-fn help_names_only_known_flags() {
+fn help_lists_only_known_flags() {
     let help = help::text();
     let named = help.lines().filter_map(|line| line.strip_prefix("  --")?.split(' ').next());
     for name in named {
         assert!(matches!(table::find(name).unwrap().treatment, Treatment::Used), "{name}");
     }
-    let Ok(Invocation::Print(text)) = parse(&words("-version"), &Environment::new()) else {
+    let Ok(Invocation::Print(text)) = parse(&args("-version"), &Environment::new()) else {
         panic!("expected the version to be printed");
     };
     assert!(text.starts_with("etcd Version: 3.5."), "{text}");

@@ -111,11 +111,11 @@ impl Flags {
         Ok(serde_yaml::to_string(&section).expect("all keys are strings"))
     }
 
-    pub(super) fn tls_refusals(&self) -> Vec<Failure> {
+    pub(super) fn tls_errors(&self) -> Vec<Failure> {
         let ports = self.secure_ports().filter_map(|port| self.port_keys(&port).err());
-        let mut refusals: Vec<_> = ports.collect();
+        let mut errors: Vec<_> = ports.collect();
         if self.secure_ports().next().is_some() {
-            refusals.extend(self.protocols().err());
+            errors.extend(self.protocols().err());
         }
         // etcd would use TLS for its connections to these URLs.
         let advertised = PEERS.advertised.iter().find(|flag| self.urls(flag).any(is_secure));
@@ -123,14 +123,14 @@ impl Flags {
             && !self.is_secure(&PEERS)
         {
             let error = format!("--{flag} has an https URL, but --{LISTEN_PEERS} has none");
-            refusals.push(Failure::usage(error));
+            errors.push(Failure::usage(error));
         }
-        refusals
+        errors
     }
 
     /// Warns about flags that provide no protection (as in etcd), and about URLs that the member
     /// does not serve.
-    pub(super) fn warn_of_tls(&mut self) {
+    pub(super) fn warn_about_tls(&mut self) {
         let mut warnings = Vec::new();
         for port in [CLIENTS, PEERS] {
             let given = port.for_files().filter(|flag| self.value(flag).is_some());

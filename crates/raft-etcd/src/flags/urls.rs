@@ -70,7 +70,7 @@ impl Flags {
         })
     }
 
-    pub(super) fn url_refusals(&self) -> Vec<Failure> {
+    pub(super) fn url_errors(&self) -> Vec<Failure> {
         let listen = LISTEN_CLIENTS.into_iter().chain([LISTEN_PEERS, LISTEN_METRICS]);
         let listen = listen.map(|flag| self.listen_addresses(flag, |_| true));
         let all = listen.chain([self.addresses("advertise-client-urls", CLIENT_PORT)]);

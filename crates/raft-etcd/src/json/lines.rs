@@ -28,7 +28,7 @@ impl Lines {
 
     /// Returns the next chunk. It keeps its memory reserved until it is sent.
     pub(super) async fn next_chunk(&mut self) -> Result<Option<Bytes>, Status> {
-        let is_begun = self.is_inside_line();
+        let is_started = self.is_inside_line();
         let mut writer = if let Some(writer) = self.unfinished.take() {
             writer
         } else if let Some(length) = self.messages.length().await? {
@@ -36,7 +36,7 @@ impl Lines {
         } else {
             return Ok(None);
         };
-        let (part, reservation) = self.messages.part(writer.missing(), is_begun).await?;
+        let (part, reservation) = self.messages.part(writer.missing(), is_started).await?;
         let (chunk, writer) = convert(part.len(), move || {
             let mut text = writer.convert(part)?;
             if writer.is_done() {

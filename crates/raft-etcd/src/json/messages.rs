@@ -10,7 +10,7 @@ use tonic::body::Body;
 use tonic::codegen::http::{HeaderMap, Response};
 use tonic::{Code, Status};
 
-use super::PART_BYTES;
+use super::CHUNK_BYTES;
 use crate::Backend;
 
 /// The size of gRPC's message prefix: a flag and a length.
@@ -47,7 +47,7 @@ impl Messages {
 
     /// Returns the message of a unary call.
     pub(super) async fn only(mut self) -> Result<Bytes, Status> {
-        let length = self.length().await?.ok_or_else(cut_short)?;
+        let length = self.length().await?.ok_or_else(truncated)?;
         let reservation = self.reservation.take().or_else(|| self.budget.try_take(length));
         let full = || Status::resource_exhausted("the client has not read its earlier responses");
         let message = reservation.ok_or_else(full)?.hold(self.read(length).await?);
@@ -61,9 +61,9 @@ impl Messages {
     pub(super) async fn part(
         &mut self,
         rest: usize,
-        is_begun: bool,
+        is_started: bool,
     ) -> Result<(Bytes, Reservation), Status> {
-        if !is_begun {
+        if !is_started {
             let bytes = rest.saturating_mul(LINE_FACTOR);
             // A line that exceeds the budget reserves all of it.
             let reservation = self.budget.take(bytes).await;
@@ -73,7 +73,7 @@ impl Messages {
                 return Ok((self.copy(rest).await?, reservation));
             }
         }
-        let length = rest.min(PART_BYTES);
+        let length = rest.min(CHUNK_BYTES);
         let reservation = self.budget.take(length * LINE_FACTOR).await;
         Ok((self.copy(length).await?, reservation))
     }
@@ -97,7 +97,7 @@ impl Messages {
         let mut whole = BytesMut::with_capacity(length);
         while whole.len() < length {
             if !self.fill().await? {
-                return Err(cut_short());
+                return Err(truncated());
             }
             let count = self.chunk.len().min(length - whole.len());
             whole.extend_from_slice(&self.chunk.split_to(count));
@@ -129,6 +129,6 @@ fn check_status(headers: &HeaderMap) -> Result<(), Status> {
     }
 }
 
-fn cut_short() -> Status {
+fn truncated() -> Status {
     Status::internal("truncated response message")
 }

@@ -67,12 +67,12 @@ struct NameSeed(&'static [Field]);
 /// Appends a field, and returns whether it has a value.
 struct ValueSeed<'a> {
     field: &'static Field,
-    place: Place,
+    position: Position,
     out: &'a mut Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Place {
+enum Position {
     Single,
     List,
     /// An element of a list.
@@ -98,8 +98,8 @@ impl<'de> Visitor<'de> for ObjectSeed<'_> {
                 map.next_value::<IgnoredAny>()?;
                 continue;
             };
-            let place = if field.is_repeated { Place::List } else { Place::Single };
-            if !map.next_value_seed(ValueSeed { field, place, out: self.out })? {
+            let position = if field.is_repeated { Position::List } else { Position::Single };
+            if !map.next_value_seed(ValueSeed { field, position, out: self.out })? {
                 continue;
             }
             let conflicts = |other: &&&Field| {
@@ -147,16 +147,16 @@ impl<'de> DeserializeSeed<'de> for ValueSeed<'_> {
 impl ValueSeed<'_> {
     /// The type of the value, unless it must be a list.
     fn kind(&self) -> Option<&'static FieldKind> {
-        (self.place != Place::List).then_some(&self.field.kind)
+        (self.position != Position::List).then_some(&self.field.kind)
     }
 
-    fn refuse<E: Error>(&self) -> E {
+    fn type_error<E: Error>(&self) -> E {
         let expected: &dyn serde::de::Expected = self;
         E::custom(format_args!("`{}` must be {expected}", self.field.name))
     }
 
     fn put_number<E: Error>(self, number: Option<u64>) -> Result<bool, E> {
-        let number = number.ok_or_else(|| self.refuse::<E>())?;
+        let number = number.ok_or_else(|| self.type_error::<E>())?;
         encode_key(self.field.tag, WireType::Varint, self.out);
         encode_varint(number, self.out);
         Ok(true)
@@ -176,7 +176,7 @@ impl ValueSeed<'_> {
     }
 
     fn put_bytes<E: Error>(self, bytes: Option<&[u8]>) -> Result<bool, E> {
-        let bytes = bytes.ok_or_else(|| self.refuse::<E>())?;
+        let bytes = bytes.ok_or_else(|| self.type_error::<E>())?;
         encode_key(self.field.tag, WireType::LengthDelimited, self.out);
         encode_varint(bytes.len() as u64, self.out);
         self.out.extend_from_slice(bytes);
@@ -205,7 +205,7 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
     }
 
     fn visit_unit<E: Error>(self) -> Result<bool, E> {
-        if self.place == Place::Element { Err(self.refuse()) } else { Ok(false) }
+        if self.position == Position::Element { Err(self.type_error()) } else { Ok(false) }
     }
 
     fn visit_bool<E: Error>(self, value: bool) -> Result<bool, E> {
@@ -240,17 +240,17 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<bool, A::Error> {
-        if self.place != Place::List {
-            return Err(self.refuse());
+        if self.position != Position::List {
+            return Err(self.type_error());
         }
         let field = self.field;
-        let place = Place::Element;
-        while list.next_element_seed(ValueSeed { field, place, out: self.out })?.is_some() {}
+        let position = Position::Element;
+        while list.next_element_seed(ValueSeed { field, position, out: self.out })?.is_some() {}
         Ok(true)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<bool, A::Error> {
-        let Some(&FieldKind::Message(message)) = self.kind() else { return Err(self.refuse()) };
+        let Some(&FieldKind::Message(message)) = self.kind() else { return Err(self.type_error()) };
         let mut nested = Vec::new();
         ObjectSeed { message, out: &mut nested }.visit_map(map)?;
         self.put_bytes(Some(&nested))

@@ -76,7 +76,7 @@ fn invalid_request_names_its_field() {
 }
 
 #[test]
-fn response_is_the_same_in_parts_of_any_size() {
+fn response_is_the_same_in_chunks_of_any_size() {
     let kv = KeyValue { key: "a".into(), lease: -1, ..KeyValue::default() };
     let header = ResponseHeader { cluster_id: u64::MAX, ..ResponseHeader::default() };
     let kvs = vec![kv, KeyValue::default()];
@@ -107,7 +107,7 @@ fn assert_converts(path: &str, encoded: &[u8], expected: &Value) {
 }
 
 #[tokio::test]
-async fn long_conversion_leaves_the_thread_of_the_node() {
+async fn long_conversion_leaves_the_node_thread() {
     let thread = || Ok(std::thread::current().id());
     assert_eq!(convert(SHORT_BYTES, thread).await.unwrap(), thread().unwrap());
     assert_ne!(convert(SHORT_BYTES + 1, thread).await.unwrap(), thread().unwrap());
@@ -142,13 +142,13 @@ async fn chunks_of_large_deletion(free_memory: u64) -> Vec<Bytes> {
 }
 
 #[tokio::test]
-async fn line_that_does_not_fit_into_the_memory_arrives_in_parts() {
+async fn line_that_does_not_fit_into_the_memory_arrives_in_chunks() {
     let whole = chunks_of_large_deletion(u64::MAX).await;
     assert_eq!(whole.len(), 1);
     let line: Value = serde_json::from_slice(&whole[0]).unwrap();
     assert_eq!(line["result"]["events"].as_array().unwrap().len(), 3);
 
     let parts = chunks_of_large_deletion(1 << 20).await;
-    assert!(parts.iter().all(|part| part.len() < 2 * PART_BYTES));
+    assert!(parts.iter().all(|part| part.len() < 2 * CHUNK_BYTES));
     assert!(parts.concat() == whole[0], "{} chunks differ from the line", parts.len());
 }

@@ -70,8 +70,8 @@ async fn responses_have_complete_headers() {
 async fn restricted_client_uses_only_its_keys() {
     let fixture = Fixture::start();
     fixture.node.put("secret", "1");
-    let rights = Rights::limited(&["web/", "shared/"], &["web/", "inbox/"]);
-    let call = KvCall { identity: Identity::Listed(rights), ..call(&fixture) };
+    let permissions = Rights::limited(&["web/", "shared/"], &["web/", "inbox/"]);
+    let call = KvCall { identity: Identity::Listed(permissions), ..call(&fixture) };
     let read = |key| Op::RequestRange(prefix(key));
     let write = |key| Op::RequestPut(put(key, 1));
     let compare = vec![Compare { key: "secret".into(), ..Compare::default() }];
@@ -80,7 +80,7 @@ async fn restricted_client_uses_only_its_keys() {
         range_end: range_end.into(),
         prev_kv: false,
     };
-    let refused = [
+    let rejected = [
         call.send(KvMethod::Range, &prefix("web")).await,
         call.send(KvMethod::Range, &prefix("inbox/")).await,
         call.send(KvMethod::Put, &put("shared/a", 1)).await,
@@ -93,7 +93,7 @@ async fn restricted_client_uses_only_its_keys() {
             .await,
         call.send(KvMethod::Txn, &TxnRequest { compare, ..TxnRequest::default() }).await,
     ];
-    assert!(refused.iter().all(|result| *result == Err(DENIED)), "{refused:?}");
+    assert!(rejected.iter().all(|result| *result == Err(DENIED)), "{rejected:?}");
     assert_eq!(fixture.node.store().revision(), 2, "the secret is the only write");
     assert_eq!(fixture.node.store().compacted(), -1, "the store was never compacted");
     call.send(KvMethod::Range, &prefix("shared/")).await.unwrap();
@@ -103,7 +103,7 @@ async fn restricted_client_uses_only_its_keys() {
 }
 
 #[tokio::test]
-async fn request_beyond_a_limit_is_refused() {
+async fn request_beyond_a_limit_is_rejected() {
     let fixture = Fixture::with(|settings| {
         settings.request_bytes_max = 100;
         settings.operations_max = 2;
@@ -114,21 +114,21 @@ async fn request_beyond_a_limit_is_refused() {
     assert_eq!(call.send(KvMethod::Put, &put("a", 96)).await, Err(NodeError::TooLarge.into()));
     for op in [Op::RequestRange(prefix("a")), Op::RequestDeleteRange(DeleteRangeRequest::default())]
     {
-        let refused = call.send(KvMethod::Txn, &txn(vec![op; 3], vec![])).await;
-        assert_eq!(refused, Err(StoreError::TooManyOperations.into()));
+        let rejected = call.send(KvMethod::Txn, &txn(vec![op; 3], vec![])).await;
+        assert_eq!(rejected, Err(StoreError::TooManyOperations.into()));
     }
     let malformed = call.serve(KvMethod::Txn, Bytes::from_static(b"\x12\x7f")).await;
     assert_eq!(malformed, Err(StoreError::Malformed.into()));
 }
 
 #[tokio::test]
-async fn calls_beyond_their_memory_are_refused() {
+async fn calls_beyond_their_memory_are_rejected() {
     let fixture = Fixture::with(|settings| settings.call_bytes_max = 0.into());
     fixture.node.set_leader(None);
     let call = call(&fixture);
     let large = put("a", 1 << 20);
     let mut waiting = Vec::new();
-    let refusal = loop {
+    let rejection = loop {
         let mut next = Box::pin(call.send(KvMethod::Put, &large));
         match (&mut next).now_or_never() {
             Some(result) => break result,
@@ -136,7 +136,7 @@ async fn calls_beyond_their_memory_are_refused() {
         }
         assert!(waiting.len() < 10);
     };
-    assert_eq!(refusal, Err(NodeError::Overloaded.into()));
+    assert_eq!(rejection, Err(NodeError::Overloaded.into()));
     fixture.node.set_leader(Some(MEMBER_ID));
     waiting.remove(0).await.unwrap();
     call.send(KvMethod::Put, &large).await.unwrap();
@@ -152,8 +152,8 @@ async fn long_read_runs_on_its_thread_within_the_budget() {
     let call = call(&fixture);
     let read: RangeResponse = decoded(&call.send(KvMethod::Range, &prefix("a")).await.unwrap());
     assert_eq!(read.kvs.len(), 3000);
-    let refused = call.send(KvMethod::Range, &prefix("b")).await;
-    assert_eq!(refused, Err(StoreError::ReadsTooMuch.into()));
+    let rejected = call.send(KvMethod::Range, &prefix("b")).await;
+    assert_eq!(rejected, Err(StoreError::ReadsTooMuch.into()));
 
     for (key, is_long) in [("a1234", false), ("a", true)] {
         let read = move |store: &Store, budget| {
@@ -228,7 +228,7 @@ async fn only_serializable_reads_work_without_a_leader() {
 }
 
 #[tokio::test]
-async fn call_with_hasleader_outlasts_only_a_short_election() {
+async fn call_with_hasleader_survives_only_a_short_election() {
     let weak = RangeRequest { serializable: true, ..prefix("a") };
     let fixture = Fixture::with(|settings| settings.election_timeout = Duration::from_mins(1));
     let waiting_call = KvCall { requires_leader: true, ..call(&fixture) };
@@ -246,8 +246,8 @@ async fn call_with_hasleader_outlasts_only_a_short_election() {
 }
 
 #[tokio::test]
-async fn call_waits_for_the_rules_only_in_a_new_cluster() {
-    let fixture = Fixture::founding(|_| ());
+async fn call_waits_for_the_state_machine_version_only_in_a_new_cluster() {
+    let fixture = Fixture::bootstrapping(|_| ());
     let new = call(&fixture);
     let put = put("a", 1);
     let mut writing = Box::pin(new.send(KvMethod::Put, &put));
@@ -255,7 +255,7 @@ async fn call_waits_for_the_rules_only_in_a_new_cluster() {
     fixture.node.change(|store| store.use_rules(RULES_MAX));
     writing.await.unwrap();
 
-    let fixture = Fixture::founding(|_| ());
+    let fixture = Fixture::bootstrapping(|_| ());
     // The node applies an entry that does not set the state machine version, so its cluster is no
     // longer new.
     fixture.node.change(|_| ());
@@ -266,7 +266,7 @@ async fn call_waits_for_the_rules_only_in_a_new_cluster() {
 }
 
 #[tokio::test]
-async fn node_that_is_short_of_memory_refuses_only_large_reads() {
+async fn node_low_on_memory_rejects_only_large_reads() {
     let fixture = Fixture::start();
     let call = call(&fixture);
     for key in ["a", "aa", "b"] {

@@ -9,7 +9,7 @@ use raft_kv::{Lease, Store};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
-use super::{PAUSE_MIN, retry_on_overload};
+use super::{BACKOFF_MIN, retry_on_overload};
 use crate::{Backend, NodeError};
 
 /// This node's lease clock and its epoch.
@@ -46,18 +46,18 @@ impl SharedClock {
 pub(crate) async fn run(backend: Backend) {
     let mut proposals = JoinSet::new();
     loop {
-        while let Some(ended) = proposals.try_join_next() {
-            ended.expect("a proposal does not panic");
+        while let Some(result) = proposals.try_join_next() {
+            result.expect("a proposal does not panic");
         }
         let view = backend.view();
-        let leads = view.leader == Ok(backend.settings().member_id);
-        let room = if leads { EXPIRIES_MAX - proposals.len() } else { 0 };
+        let is_leader = view.leader == Ok(backend.settings().member_id);
+        let capacity = if is_leader { EXPIRIES_MAX - proposals.len() } else { 0 };
         let shared = backend.clone();
         let term = view.leader.ok().map(|_| view.term);
         // Read the time inside the inspection, so that it is later than all applied renewals.
         let tick = move |store: &Store| {
             let SharedClock { clock, origin } = shared.lease_clock();
-            clock.lock().tick(origin.elapsed(), store, term, room)
+            clock.lock().tick(origin.elapsed(), store, term, capacity)
         };
         let is_behind = match backend.peek(tick).await {
             Ok(expiries) => {
@@ -70,7 +70,7 @@ pub(crate) async fn run(backend: Backend) {
             Err(error) => error == NodeError::Overloaded,
         };
         let next = backend.lease_clock().next_tick();
-        sleep_until(if is_behind { Instant::now() + PAUSE_MIN } else { next }).await;
+        sleep_until(if is_behind { Instant::now() + BACKOFF_MIN } else { next }).await;
     }
 }
 

@@ -36,9 +36,14 @@ impl Fixture {
     }
 
     /// Renews these leases on one stream, and returns the ID and TTL from each response.
-    async fn renewals(&self, rights: Rights, ids: Vec<i64>) -> Result<Vec<(i64, i64)>, Status> {
+    async fn renewals(
+        &self,
+        permissions: Rights,
+        ids: Vec<i64>,
+    ) -> Result<Vec<(i64, i64)>, Status> {
         let requests = stream::iter(ids.into_iter().map(|id| LeaseKeepAliveRequest { id }));
-        let responses = self.leases().lease_keep_alive(self.request_as(rights, requests)).await?;
+        let responses =
+            self.leases().lease_keep_alive(self.request_as(permissions, requests)).await?;
         responses.into_inner().map_ok(|response| (response.id, response.ttl)).try_collect().await
     }
 }
@@ -59,10 +64,10 @@ async fn grant_chooses_an_id_and_raises_a_short_ttl() {
 }
 
 #[tokio::test]
-async fn keep_alive_answers_in_order_in_spite_of_overload() {
+async fn keep_alive_responds_in_order_despite_overload() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
-    fixture.node.refusals.lock().extend([NodeError::Overloaded; 5]);
+    fixture.node.write_errors.lock().extend([NodeError::Overloaded; 5]);
     let renewed = fixture.renewals(Rights::All, [1, 2].repeat(200)).await.unwrap();
     assert_eq!(renewed, [(1, 60), (2, 0)].repeat(200));
     assert_eq!(fixture.node.store().lease(1).unwrap().serial, 201);
@@ -72,8 +77,8 @@ async fn keep_alive_answers_in_order_in_spite_of_overload() {
 async fn renewal_with_unknown_outcome_is_not_confirmed() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
-    for refusal in [NodeError::TimedOut, NodeError::NoLeader] {
-        fixture.node.refusals.lock().push_back(refusal);
+    for rejection in [NodeError::TimedOut, NodeError::NoLeader] {
+        fixture.node.write_errors.lock().push_back(rejection);
         let error = fixture.renewals(Rights::All, vec![1]).await.unwrap_err();
         assert_eq!(error.code(), Code::Unavailable);
         assert_eq!(error.message(), "etcdserver: request timed out");
@@ -81,7 +86,7 @@ async fn renewal_with_unknown_outcome_is_not_confirmed() {
 }
 
 #[tokio::test]
-async fn unread_keep_alive_stream_finishes_its_renewals_and_begins_no_more() {
+async fn unread_keep_alive_stream_finishes_its_renewals_and_starts_no_more() {
     let fixture = Fixture::start();
     fixture.lease_with(1, 60, &[]);
     let requests = stream::repeat(LeaseKeepAliveRequest { id: 1 }).take(1000);
@@ -97,7 +102,7 @@ async fn lease_expires_after_its_ttl_although_proposals_fail() {
     let fixture = Fixture::start();
     let start = Instant::now();
     fixture.lease_with(1, 1, &["key"]);
-    fixture.node.refusals.lock().extend([NodeError::Overloaded, NodeError::TimedOut]);
+    fixture.node.write_errors.lock().extend([NodeError::Overloaded, NodeError::TimedOut]);
     fixture.until_store(|store| store.lease(1).is_none() && store.is_empty()).await;
     assert!(start.elapsed() >= Duration::from_secs(2), "the TTL plus one retry");
 }
@@ -144,7 +149,7 @@ async fn reader_grants_renews_and_revokes_nothing() {
 }
 
 #[tokio::test]
-async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
+async fn list_of_leases_is_rejected_beyond_the_response_limit() {
     let bytes_max = usize::try_from(1500 * ITEM_OVERHEAD).unwrap();
     let fixture = Fixture::with(|settings| settings.response_bytes_max = bytes_max.into());
     let list = async || fixture.leases().lease_leases(fixture.request(LeaseLeasesRequest {})).await;
@@ -155,7 +160,7 @@ async fn list_of_leases_is_refused_beyond_the_limit_for_responses() {
 }
 
 #[tokio::test]
-async fn idle_keep_alive_streams_count_in_the_memory_for_streams() {
+async fn idle_keep_alive_streams_count_against_the_stream_budget() {
     let fixture = Fixture::with(|settings| settings.stream_bytes_max = (1 << 20).into());
     let open = async || fixture.leases().lease_keep_alive(fixture.request(stream::pending())).await;
     let mut streams = Vec::new();

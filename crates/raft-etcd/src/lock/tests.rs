@@ -26,7 +26,7 @@ fn job(lease: i64) -> LockRequest {
 }
 
 /// Starts a call. Dropping the result cancels it.
-async fn begin_call(fixture: &Fixture, lease: i64) -> Call {
+async fn start_call(fixture: &Fixture, lease: i64) -> Call {
     let mut client = LockClient::new(fixture.routes.clone());
     let mut call = Call::new();
     let request = fixture.request(job(lease));
@@ -38,7 +38,7 @@ async fn begin_call(fixture: &Fixture, lease: i64) -> Call {
 /// Starts a call, and waits until it has written its key.
 async fn enqueue_call(fixture: &Fixture, lease: i64) -> Call {
     let before = fixture.node.store().revision();
-    let call = begin_call(fixture, lease).await;
+    let call = start_call(fixture, lease).await;
     fixture.until_store(|store| store.revision() > before).await;
     call
 }
@@ -87,7 +87,7 @@ async fn waiter_whose_lease_ends_with_that_of_the_holder_never_gets_the_lock() {
 }
 
 #[tokio::test]
-async fn waiter_outlasts_a_compaction_of_the_deletion() {
+async fn waiter_survives_a_compaction_of_the_deletion() {
     let fixture = with_leases(Fixture::start());
     result_of(enqueue_call(&fixture, 1).await).await.unwrap();
     let second = enqueue_call(&fixture, 2).await;
@@ -99,9 +99,9 @@ async fn waiter_outlasts_a_compaction_of_the_deletion() {
 }
 
 #[tokio::test]
-async fn waiters_beyond_the_limit_are_refused() {
+async fn waiters_beyond_the_limit_are_rejected() {
     let fixture = with_leases(Fixture::with(|settings| {
-        settings.stream_bytes_max = (16 * WAITER_BYTES).into()
+        settings.stream_bytes_max = (16 * WAITER_BYTES).into();
     }));
     result_of(enqueue_call(&fixture, 1).await).await.unwrap();
     let mut waiters = Vec::new();
@@ -109,13 +109,13 @@ async fn waiters_beyond_the_limit_are_refused() {
         // The node grants a lease to a call without one.
         waiters.push(enqueue_call(&fixture, 0).await);
     }
-    let refused = LockClient::new(fixture.routes.clone()).lock(fixture.request(job(2))).await;
-    assert_eq!(refused.unwrap_err().code(), Code::ResourceExhausted);
+    let rejected = LockClient::new(fixture.routes.clone()).lock(fixture.request(job(2))).await;
+    assert_eq!(rejected.unwrap_err().code(), Code::ResourceExhausted);
     assert_eq!((fixture.node.store().len(), fixture.node.store().lease_count()), (17, 19));
 }
 
 #[tokio::test]
-async fn repeated_campaign_wins_with_its_own_value() {
+async fn retried_campaign_wins_with_its_own_value() {
     let fixture = with_leases(Fixture::start());
     let mut client = ElectionClient::new(fixture.routes.clone());
     for value in ["a", "b"] {

@@ -28,7 +28,7 @@ use tokio::sync::{OwnedSemaphorePermit, oneshot};
 use tokio::time::{Instant, sleep};
 use tonic::Status;
 
-use super::{HeldLock, PAUSE, WAITER_TIMEOUT, read_with_retries, write_txn};
+use super::{HeldLock, RETRY_DELAY, WAITER_TIMEOUT, read_with_retries, write_txn};
 use crate::errors::CallError;
 use crate::lease::UNEXPECTED;
 use crate::watch::{Subscription, SubscriptionEnd, Watches};
@@ -52,7 +52,7 @@ pub(super) struct Grant {
 }
 
 /// The queued key that the call found or created.
-struct Place {
+struct QueueEntry {
     claim: Claim,
     header: ResponseHeader,
     is_first: bool,
@@ -82,8 +82,8 @@ impl Waiter {
         // A cancellation must not interrupt this write, because the key might then appear later.
         let mut enqueued = self.enqueue().await.map_err(Status::from);
         loop {
-            let place = match enqueued {
-                Ok(place) => place,
+            let entry = match enqueued {
+                Ok(entry) => entry,
                 Err(status) => {
                     drop(reply.send(Err(status)));
                     return;
@@ -92,11 +92,11 @@ impl Waiter {
             let outcome = tokio::select! {
                 biased;
                 () = reply.closed() => Err(Status::cancelled("the client has cancelled the call")),
-                outcome = self.acquire(&place) => outcome,
+                outcome = self.acquire(&entry) => outcome,
             };
             let header = match outcome {
                 Ok(WaitOutcome::Lost(seen)) => {
-                    enqueued = self.enqueue_again(&place.claim, seen).await;
+                    enqueued = self.enqueue_again(&entry.claim, seen).await;
                     continue;
                 }
                 Ok(WaitOutcome::Holds(header)) => Ok(header),
@@ -104,18 +104,18 @@ impl Waiter {
             };
 
             let (accepted, acceptance) = oneshot::channel();
-            let claim = place.claim.clone();
+            let claim = entry.claim.clone();
             let acquired = header.map(|header| HeldLock { header, claim, lease: self.lease });
             drop(reply.send(acquired.map(move |acquired| Grant { acquired, accepted })));
             if acceptance.await.is_err() {
-                self.withdraw(&place).await;
+                self.withdraw(&entry).await;
             }
             return;
         }
     }
 
     /// Creates the key, unless it exists.
-    async fn enqueue(&self) -> Result<Place, CallError> {
+    async fn enqueue(&self) -> Result<QueueEntry, CallError> {
         let absent = Claim { key: locks::key(&self.name, self.lease), revision: 0 };
         let mut txn = locks::enqueue(&self.name, self.lease, None);
         // Both transactions start by putting the key, but only this put carries the call's value.
@@ -125,12 +125,12 @@ impl Waiter {
         let (claim, is_first) =
             Claim::from_response(&self.name, self.lease, &response).ok_or(UNEXPECTED)?;
         let header = response.header.ok_or(UNEXPECTED)?;
-        Ok(Place { claim, header, is_first, is_creator: response.succeeded })
+        Ok(QueueEntry { claim, header, is_first, is_creator: response.succeeded })
     }
 
     /// Recreates a key that was deleted after revision `seen`. Fails if another call had written
     /// the key: in that case, the client has held and released the lock, and abandoned this call.
-    async fn enqueue_again(&self, claim: &Claim, seen: i64) -> Result<Place, Status> {
+    async fn enqueue_again(&self, claim: &Claim, seen: i64) -> Result<QueueEntry, Status> {
         let expired = || Status::unknown("mutex: session is expired");
         let deleted = match self.deletions(claim.key.clone(), seen)?.next().await {
             Ok(events) => events.into_iter().next().and_then(|event| event.prev_kv),
@@ -148,17 +148,17 @@ impl Waiter {
     }
 
     /// Waits until the call may report the lock as held, or the key is gone.
-    async fn acquire(&self, place: &Place) -> Result<WaitOutcome, Status> {
-        let outcome = if place.is_first {
-            WaitOutcome::Holds(Some(place.header))
+    async fn acquire(&self, entry: &QueueEntry) -> Result<WaitOutcome, Status> {
+        let outcome = if entry.is_first {
+            WaitOutcome::Holds(Some(entry.header))
         } else {
-            self.wait(place).await?
+            self.wait(entry).await?
         };
         match outcome {
-            WaitOutcome::Holds(header) if !place.is_creator => {
+            WaitOutcome::Holds(header) if !entry.is_creator => {
                 // After this write, the creator's withdrawal has no effect.
                 let written =
-                    self.write(place.claim.proclaim(self.lease, self.value.clone())).await?;
+                    self.write(entry.claim.proclaim(self.lease, self.value.clone())).await?;
                 let seen = header.ok_or(UNEXPECTED)?.revision;
                 Ok(if written.succeeded {
                     WaitOutcome::Holds(written.header)
@@ -171,10 +171,10 @@ impl Waiter {
     }
 
     /// Waits until the call's key is first in the queue, or is gone.
-    async fn wait(&self, place: &Place) -> Result<WaitOutcome, Status> {
-        let mut seen = place.header.revision;
+    async fn wait(&self, entry: &QueueEntry) -> Result<WaitOutcome, Status> {
+        let mut seen = entry.header.revision;
         loop {
-            let check = place.claim.check(&self.name);
+            let check = entry.claim.check(&self.name);
             let read = move |store: &Store, budget| store.read_txn(&check, budget);
             let mut response = read_with_retries(&self.backend, read).await?;
             self.backend.fill(&mut response.header);
@@ -185,7 +185,7 @@ impl Waiter {
             };
             seen = revision;
             let mut predecessor = self.deletions(key, seen)?;
-            let mut own = self.deletions(place.claim.key.clone(), seen)?;
+            let mut own = self.deletions(entry.claim.key.clone(), seen)?;
             let deleted = tokio::select! {
                 biased;
                 deleted = own.next() => {
@@ -219,19 +219,19 @@ impl Waiter {
             let deadline = Instant::now() + WAITER_TIMEOUT;
             match write_txn(&self.backend, &self.identity, txn.clone(), deadline).await {
                 Err(CallError::Node(NodeError::TimedOut | NodeError::NoLeader)) => {
-                    sleep(PAUSE).await;
+                    sleep(RETRY_DELAY).await;
                 }
-                ended => return ended,
+                result => return result,
             }
         }
     }
 
     /// Deletes the key if no call can have reported it as held. Retries until shutdown.
-    async fn withdraw(&self, place: &Place) {
-        let txn = if place.is_creator {
-            release_if_unwritten(&place.claim)
+    async fn withdraw(&self, entry: &QueueEntry) {
+        let txn = if entry.is_creator {
+            release_if_unwritten(&entry.claim)
         } else {
-            release_if_behind(&place.claim, &self.name)
+            release_if_behind(&entry.claim, &self.name)
         };
         loop {
             // Write as the node: the client may have lost its permissions, but its key must still
@@ -241,7 +241,7 @@ impl Waiter {
                 Err(CallError::Node(error))
                     if error.is_temporary() || error == NodeError::NoSpace =>
                 {
-                    sleep(PAUSE).await;
+                    sleep(RETRY_DELAY).await;
                 }
                 _ => return,
             }

@@ -7,21 +7,21 @@ use super::*;
 use crate::testing::Fixture;
 
 #[tokio::test]
-async fn change_of_members_needs_all_rights() {
+async fn membership_change_needs_full_permissions() {
     let fixture = Fixture::start();
     let mut client = ClusterClient::new(fixture.routes.clone());
     let all_keys = Rights::limited(&[""], &[""]);
     // The in-memory node rejects every change that reaches it.
-    for (rights, code) in [(all_keys, Code::PermissionDenied), (Rights::All, Code::NotFound)] {
-        let add = fixture.request_as(rights.clone(), MemberAddRequest::default());
+    for (permissions, code) in [(all_keys, Code::PermissionDenied), (Rights::All, Code::NotFound)] {
+        let add = fixture.request_as(permissions.clone(), MemberAddRequest::default());
         assert_eq!(client.member_add(add).await.unwrap_err().code(), code);
-        let remove = fixture.request_as(rights.clone(), MemberRemoveRequest::default());
+        let remove = fixture.request_as(permissions.clone(), MemberRemoveRequest::default());
         assert_eq!(client.member_remove(remove).await.unwrap_err().code(), code);
-        let update = fixture.request_as(rights.clone(), MemberUpdateRequest::default());
+        let update = fixture.request_as(permissions.clone(), MemberUpdateRequest::default());
         assert_eq!(client.member_update(update).await.unwrap_err().code(), code);
-        let promote = fixture.request_as(rights.clone(), MemberPromoteRequest::default());
+        let promote = fixture.request_as(permissions.clone(), MemberPromoteRequest::default());
         assert_eq!(client.member_promote(promote).await.unwrap_err().code(), code);
-        let list = fixture.request_as(rights, MemberListRequest::default());
+        let list = fixture.request_as(permissions, MemberListRequest::default());
         assert_eq!(client.member_list(list).await.unwrap().into_inner().members.len(), 1);
     }
 }

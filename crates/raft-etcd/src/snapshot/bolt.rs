@@ -34,7 +34,7 @@ pub(super) const LEAF_BYTES_MAX: usize = 64 << 20;
 const PAGE_BYTES: usize = 4096;
 
 /// The size of a node header, an element, or a bucket without its inline leaf.
-const HEAD_BYTES: usize = 16;
+const HEADER_BYTES: usize = 16;
 
 /// The magic number and the version.
 const MAGIC: [u8; 8] = [0xed, 0xda, 0x0c, 0xed, 2, 0, 0, 0];

@@ -19,7 +19,7 @@ use super::{
 const NUMBER_MAX: i64 = 1 << 62;
 
 /// The chunk size for computing the checksum.
-const PART_BYTES: usize = 256 << 10;
+const CHUNK_BYTES: usize = 256 << 10;
 
 /// The memory overhead per tombstone while the history is being read.
 const DELETION_OVERHEAD: u64 = 64;
@@ -88,12 +88,12 @@ impl Importer {
     }
 
     fn add_lease(&self, store: &mut Store, item: Item) -> Result<(), SnapshotError> {
-        const WRONG: &str = "invalid lease";
-        let lease = StoredLease::decode(item.value).or(Err(Damaged(WRONG)))?;
+        const INVALID: &str = "invalid lease";
+        let lease = StoredLease::decode(item.value).or(Err(Damaged(INVALID)))?;
         if item.key != lease.id.to_be_bytes()[..] {
-            return Err(Damaged(WRONG));
+            return Err(Damaged(INVALID));
         }
-        store.import_lease(lease.id, lease.ttl.max(1)).or(Err(Damaged(WRONG)))?;
+        store.import_lease(lease.id, lease.ttl.max(1)).or(Err(Damaged(INVALID)))?;
         self.check_size(store)
     }
 
@@ -206,20 +206,20 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
         _ => return Err(SnapshotError::NoChecksum),
     }
 
-    let mut part = vec![0; PART_BYTES];
-    let empty = vec![0; PART_BYTES];
+    let mut chunk = vec![0; CHUNK_BYTES];
+    let empty = vec![0; CHUNK_BYTES];
     let mut checksum = Context::new(&SHA256);
     let mut zeros = 0;
-    for offset in (0..database.bytes()).step_by(PART_BYTES) {
-        part.truncate(usize::try_from(database.bytes() - offset).unwrap_or(usize::MAX));
-        database.read(offset, &mut part)?;
+    for offset in (0..database.bytes()).step_by(CHUNK_BYTES) {
+        chunk.truncate(usize::try_from(database.bytes() - offset).unwrap_or(usize::MAX));
+        database.read(offset, &mut chunk)?;
         // Even a free page was once part of a node, so a run of zeros is no longer than a leaf.
         // Without this limit, hashing a huge sparse file takes minutes.
-        zeros = if part == empty { zeros + PART_BYTES } else { 0 };
+        zeros = if chunk == empty { zeros + CHUNK_BYTES } else { 0 };
         if LEAF_BYTES_MAX < zeros {
             return Err(SnapshotError::PartTooLarge("of consecutive zeros"));
         }
-        checksum.update(&part);
+        checksum.update(&chunk);
     }
     if checksum.finish().as_ref() != &stored[..CHECKSUM_BYTES] {
         return Err(Damaged("checksum mismatch"));
@@ -261,17 +261,17 @@ fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, Snapsho
 
 /// Returns the revision of a change, and whether it is a deletion.
 fn parse_revision(mut change_key: &[u8]) -> Result<(i64, bool), SnapshotError> {
-    const WRONG: SnapshotError = Damaged("invalid revision");
-    let revision = change_key.try_get_i64().or(Err(WRONG))?;
-    let separator = change_key.try_get_u8().or(Err(WRONG))?;
-    let _number = change_key.try_get_u64().or(Err(WRONG))?;
+    const INVALID: SnapshotError = Damaged("invalid revision");
+    let revision = change_key.try_get_i64().or(Err(INVALID))?;
+    let separator = change_key.try_get_u8().or(Err(INVALID))?;
+    let _number = change_key.try_get_u64().or(Err(INVALID))?;
     let is_deletion = match change_key {
         b"" => false,
         b"t" => true,
-        _ => return Err(WRONG),
+        _ => return Err(INVALID),
     };
     if separator != b'_' || !(0..=NUMBER_MAX).contains(&revision) {
-        return Err(WRONG);
+        return Err(INVALID);
     }
     Ok((revision, is_deletion))
 }

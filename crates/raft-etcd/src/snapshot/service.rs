@@ -22,14 +22,14 @@ use crate::responses::{ResponseSender, Responses};
 use crate::{Backend, Freshness, Node, NodeError, check_admin};
 
 /// The chunk size.
-const PART_BYTES: usize = 256 << 10;
+const CHUNK_BYTES: usize = 256 << 10;
 
 /// The pause after each chunk. It throttles the transfer to 64 MiB/s, so that writes handled by the
 /// same thread are not delayed.
-const PART_PAUSE: Duration = Duration::from_millis(4);
+const CHUNK_PAUSE: Duration = Duration::from_millis(4);
 
 /// The time allowed per chunk, which requires the client to read 1 MiB/s.
-const PART_TIME: Duration = Duration::from_millis(250);
+const CHUNK_TIME: Duration = Duration::from_millis(250);
 
 /// How far a client may fall behind this rate.
 const DELAY_MAX: Duration = Duration::from_mins(1);
@@ -49,7 +49,7 @@ const STATE_UNKNOWN: &str = "this member has no leader and does not know which o
      quorum of the members, or create a new cluster from its data with `raft-server recover`";
 
 /// The response stream.
-pub(crate) type SnapshotParts = Responses<SnapshotResponse>;
+pub(crate) type SnapshotChunks = Responses<SnapshotResponse>;
 
 /// Sends the snapshots of a node.
 #[derive(Debug)]
@@ -59,9 +59,9 @@ pub(crate) struct SnapshotSender {
 }
 
 /// Splits the file into chunks.
-struct PartWriter {
-    parts: mpsc::Sender<SnapshotResponse>,
-    part: Vec<u8>,
+struct ChunkWriter {
+    chunks: mpsc::Sender<SnapshotResponse>,
+    chunk: Vec<u8>,
     /// The database bytes still to be written.
     remaining: u64,
 }
@@ -76,7 +76,7 @@ impl SnapshotSender {
         &self,
         backend: &Backend,
         request: &tonic::Request<T>,
-    ) -> Result<SnapshotParts, Status> {
+    ) -> Result<SnapshotChunks, Status> {
         let caller = backend.admit(request).await?;
         let permit = Arc::clone(&self.running).acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
@@ -84,12 +84,12 @@ impl SnapshotSender {
         check_admin(&store, &caller.client.identity).map_err(status_of)?;
         let shared = backend.clone();
         let delay_max = self.delay_max;
-        let suffice = |rights: &Rights| rights.check_all().is_ok();
-        Responses::spawn(backend, &caller, suffice, 1, |responses| async move {
-            let (parts, received) = mpsc::channel(1);
+        let is_allowed = |permissions: &Rights| permissions.check_all().is_ok();
+        Responses::spawn(backend, &caller, is_allowed, 1, |responses| async move {
+            let (chunks, received) = mpsc::channel(1);
             // If the task has exited, the thread exits at its next chunk.
             let writing = spawn_blocking(move || {
-                let written = write(store, parts);
+                let written = write(store, chunks);
                 drop(permit);
                 written
             });
@@ -102,7 +102,7 @@ impl SnapshotSender {
     /// data, but only if it has learnt the commit index from a leader since startup.
     async fn state(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
         if backend.require_leader(deadline).await.is_ok() {
-            let deadline = deadline.max(Instant::now() + crate::caller::TIME_LIMIT);
+            let deadline = deadline.max(Instant::now() + crate::caller::DEFAULT_TIMEOUT);
             return Ok(backend.inspect(Freshness::Linearizable, deadline, Store::clone).await?);
         }
         let has_caught_up = backend.node().has_caught_up();
@@ -118,33 +118,33 @@ impl SnapshotSender {
     }
 }
 
-fn write(mut store: Store, parts: mpsc::Sender<SnapshotResponse>) -> io::Result<()> {
+fn write(mut store: Store, chunks: mpsc::Sender<SnapshotResponse>) -> io::Result<()> {
     store.drop_older_history();
     let export = Export::of(&store);
     let layout = export.layout();
-    let mut out = PartWriter { parts, part: Vec::new(), remaining: layout.bytes() };
+    let mut out = ChunkWriter { chunks, chunk: Vec::new(), remaining: layout.bytes() };
     let checksum = export.write(layout, &mut out)?;
     out.send(checksum)
 }
 
 async fn forward(
     node: &dyn Node,
-    mut parts: mpsc::Receiver<SnapshotResponse>,
+    mut chunks: mpsc::Receiver<SnapshotResponse>,
     responses: ResponseSender<SnapshotResponse>,
     delay_max: Duration,
 ) -> Result<(), Status> {
     let mut delay_left = delay_max;
     let mut waited = Duration::ZERO;
-    while let Some(part) = parts.recv().await {
-        let began = Instant::now();
+    while let Some(chunk) = chunks.recv().await {
+        let started_at = Instant::now();
         let slot = loop {
-            let is_slow = SLOW_AFTER <= waited + began.elapsed();
+            let is_slow = SLOW_AFTER <= waited + started_at.elapsed();
             if node.replaces_store() || (is_slow && node.free_memory() == 0) {
                 return Err(Status::resource_exhausted(NO_MEMORY));
             }
             match timeout(MEMORY_CHECK_INTERVAL, responses.reserve()).await {
                 Ok(Ok(slot)) => break slot,
-                Err(_elapsed) if began.elapsed() < delay_left => (),
+                Err(_elapsed) if started_at.elapsed() < delay_left => (),
                 _ => {
                     return Err(Status::deadline_exceeded(
                         "the client is reading the snapshot too slowly",
@@ -152,34 +152,34 @@ async fn forward(
                 }
             }
         };
-        slot.send(Ok(part));
-        waited += began.elapsed();
-        delay_left = (delay_left.saturating_sub(began.elapsed()) + PART_TIME).min(delay_max);
-        sleep(PART_PAUSE).await;
+        slot.send(Ok(chunk));
+        waited += started_at.elapsed();
+        delay_left = (delay_left.saturating_sub(started_at.elapsed()) + CHUNK_TIME).min(delay_max);
+        sleep(CHUNK_PAUSE).await;
     }
     Ok(())
 }
 
-impl PartWriter {
+impl ChunkWriter {
     fn send(&self, blob: bytes::Bytes) -> io::Result<()> {
-        let part = SnapshotResponse { header: None, remaining_bytes: self.remaining, blob };
-        self.parts.blocking_send(part).or(Err(io::ErrorKind::BrokenPipe.into()))
+        let chunk = SnapshotResponse { header: None, remaining_bytes: self.remaining, blob };
+        self.chunks.blocking_send(chunk).or(Err(io::ErrorKind::BrokenPipe.into()))
     }
 }
 
-impl Write for PartWriter {
+impl Write for ChunkWriter {
     fn write(&mut self, data: &[u8]) -> io::Result<usize> {
-        if self.part.len() == PART_BYTES {
+        if self.chunk.len() == CHUNK_BYTES {
             self.flush()?;
         }
-        let count = data.len().min(PART_BYTES - self.part.len());
-        self.part.extend_from_slice(&data[..count]);
+        let count = data.len().min(CHUNK_BYTES - self.chunk.len());
+        self.chunk.extend_from_slice(&data[..count]);
         self.remaining -= count as u64;
         Ok(count)
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        let part = std::mem::replace(&mut self.part, Vec::with_capacity(PART_BYTES));
-        self.send(part.into())
+        let chunk = std::mem::replace(&mut self.chunk, Vec::with_capacity(CHUNK_BYTES));
+        self.send(chunk.into())
     }
 }

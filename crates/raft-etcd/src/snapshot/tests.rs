@@ -63,7 +63,7 @@ fn read(importer: Importer, file: &[u8]) -> Result<Store, SnapshotError> {
     result.map(|imported| imported.store)
 }
 
-fn damage(file: &[u8]) -> &'static str {
+fn corruption(file: &[u8]) -> &'static str {
     match read(IMPORTER, file) {
         Err(SnapshotError::Damaged(how)) => how,
         other => panic!("{:?}", other.map(drop)),
@@ -160,7 +160,7 @@ fn random_store(seed: u64, commands: usize) -> Store {
 }
 
 #[test]
-fn snapshot_of_etcd_gives_its_present_keys_and_leases() {
+fn etcd_snapshot_yields_its_live_keys_and_leases() {
     let store = read(IMPORTER, REAL).unwrap();
     assert_eq!((store.revision(), store.compacted()), (1012, 1012));
     assert_eq!((store.len(), store.lease_count(), store.get(b"k/10")), (54, 2, None));
@@ -234,7 +234,7 @@ fn key_of_a_missing_lease_stays_without_it() {
 }
 
 #[test]
-fn limits_of_the_store_apply_only_to_present_keys() {
+fn limits_of_the_store_apply_only_to_live_keys() {
     let key = vec![b'k'; KEY_BYTES_MAX + 1];
     let value = vec![1; VALUE_BYTES_MAX + 1];
     let read = |bytes_max, changes: Vec<Pair>| {
@@ -242,28 +242,28 @@ fn limits_of_the_store_apply_only_to_present_keys() {
     };
     let long_key = put(2, &key, b"", 0);
     let long_value = put(3, b"a", &value, 0);
-    let refused = read(u64::MAX, vec![long_key.clone()]);
-    assert!(matches!(refused, Err(SnapshotError::KeyTooLong(_, 4097))));
-    let refused = read(u64::MAX, vec![long_value.clone()]);
-    assert!(matches!(refused, Err(SnapshotError::ValueTooLong(key, _)) if key == "`a`"));
+    let rejected = read(u64::MAX, vec![long_key.clone()]);
+    assert!(matches!(rejected, Err(SnapshotError::KeyTooLong(_, 4097))));
+    let rejected = read(u64::MAX, vec![long_value.clone()]);
+    assert!(matches!(rejected, Err(SnapshotError::ValueTooLong(key, _)) if key == "`a`"));
     let changes = vec![long_key, long_value, deletion(4, &key), put(5, b"a", b"v", 0)];
     assert_eq!(read(162, changes).unwrap().len(), 1);
-    let refused = read(161, vec![put(5, b"a", b"v", 0)]);
-    assert!(matches!(refused, Err(SnapshotError::TooMuchData(161))));
+    let rejected = read(161, vec![put(5, b"a", b"v", 0)]);
+    assert!(matches!(rejected, Err(SnapshotError::TooMuchData(161))));
 }
 
 #[test]
-fn changed_or_truncated_file_is_refused() {
+fn changed_or_truncated_file_is_rejected() {
     for at in (0..REAL.len()).step_by(509).chain([REAL.len() - 1]) {
         let mut file = REAL.to_vec();
         file[at] ^= 1;
-        damage(&file);
-        assert_eq!(damage(&REAL[..at]), "it is truncated", "{at}");
+        corruption(&file);
+        assert_eq!(corruption(&REAL[..at]), "it is truncated", "{at}");
     }
 }
 
 #[test]
-fn database_without_checksum_needs_consent() {
+fn database_without_checksum_needs_opt_in() {
     let database = &REAL[..REAL.len() - CHECKSUM_BYTES];
     let skipping = Importer { skips_checksum: true, ..IMPORTER };
     // In a data directory, the file is longer than its pages.
@@ -271,12 +271,12 @@ fn database_without_checksum_needs_consent() {
         assert!(matches!(read(IMPORTER, file), Err(SnapshotError::NoChecksum)));
         assert_eq!(read(skipping, file).unwrap().len(), 54);
     }
-    let refused = read(skipping, &database[..database.len() - 1]);
-    assert!(matches!(refused, Err(SnapshotError::Damaged("it is truncated"))));
+    let rejected = read(skipping, &database[..database.len() - 1]);
+    assert!(matches!(rejected, Err(SnapshotError::Damaged("it is truncated"))));
 }
 
 #[test]
-fn wrong_tree_with_correct_checksums_is_refused() {
+fn invalid_tree_with_correct_checksums_is_rejected() {
     let changes = [2, 3, 4].map(|revision| put(revision, b"a", &[1; 3000], 0));
     // The leaves are on pages 3 to 5, and their branch is on page 6.
     let file = with_history(&changes, &[]);
@@ -298,12 +298,12 @@ fn wrong_tree_with_correct_checksums_is_refused() {
         (leaf + 39, &[9], "its keys are out of order"),
         (5 * PAGE + 39, &[9], "a key has impossible revisions"),
     ] {
-        assert_eq!(damage(&patched(&file, &[at], bytes)), expected, "{at}");
+        assert_eq!(corruption(&patched(&file, &[at], bytes)), expected, "{at}");
     }
 }
 
 #[test]
-fn huge_sparse_file_is_refused_early() {
+fn huge_sparse_file_is_rejected_early() {
     let claiming = |bytes: usize| patched(REAL, &[56, PAGE + 56], &(bytes / PAGE).to_le_bytes());
     for (start, bytes, read_max, expected) in [
         (REAL.to_vec(), 1 << 40, PAGE, "does not end with a checksum"),
@@ -319,7 +319,7 @@ fn huge_sparse_file_is_refused_early() {
 
 /// etcd keeps up to four values in a leaf regardless of their size, even after they are deleted.
 #[test]
-fn intact_file_with_huge_old_values_is_not_called_damaged() {
+fn intact_file_with_huge_old_values_is_not_reported_as_corrupt() {
     let file = with_history(&[put(2, b"a", &vec![0; 65 << 20], 0), deletion(3, b"a")], &[]);
     // The scan for zeros runs first, as part of checksum verification.
     for skips_checksum in [false, true] {
@@ -357,7 +357,7 @@ fn mutated(file: &[u8], rng: &mut StdRng) -> Vec<u8> {
 /// store must round-trip through both native and etcd snapshots. `RAFT_ETCD_SEEDS=N` runs N times
 /// as many cases.
 #[test]
-fn mutated_file_with_correct_checksums_is_refused_or_usable() {
+fn mutated_file_with_correct_checksums_is_rejected_or_usable() {
     let rounds = std::env::var("RAFT_ETCD_SEEDS").map_or(1, |count| count.parse().unwrap());
     let files = [REAL.to_vec(), write(&random_store(5, 12))];
     let mut accepted = 0;
@@ -384,7 +384,7 @@ fn mutated_file_with_correct_checksums_is_refused_or_usable() {
 }
 
 #[test]
-fn only_files_of_bbolt_are_recognised() {
+fn only_bbolt_files_are_recognised() {
     let recognises = |file: &[u8]| {
         let read_at = |offset, buffer: &mut [u8]| {
             io::Read::read(&mut file.get(usize::try_from(offset).unwrap()..).unwrap_or(&[]), buffer)
@@ -416,34 +416,34 @@ async fn call_sends_the_state_at_its_beginning_even_without_a_leader() {
 }
 
 #[tokio::test]
-async fn call_without_a_leader_is_refused_until_the_node_has_learnt_what_is_committed() {
-    let fixture = Fixture::founding(|settings| settings.election_timeout = Duration::ZERO);
+async fn call_without_a_leader_is_rejected_until_the_node_has_learnt_what_is_committed() {
+    let fixture = Fixture::bootstrapping(|settings| settings.election_timeout = Duration::ZERO);
     let backend = &fixture.backend;
     let request = fixture.request(());
-    let is_refused = async |sender: &SnapshotSender| {
+    let is_rejected = async |sender: &SnapshotSender| {
         let Err(error) = sender.send(backend, &request).await else { return false };
         assert_eq!(error.code(), Code::FailedPrecondition);
         error.message().contains("`raft-server recover`")
     };
     fixture.node.set_leader(None);
-    assert!(is_refused(backend.snapshots()).await, "the node has applied nothing");
+    assert!(is_rejected(backend.snapshots()).await, "the node has applied nothing");
 
     fixture.node.change(|store| *store = random_store(6, 5));
     fixture.node.restart();
     let restarted = SnapshotSender::new();
-    assert!(is_refused(&restarted).await, "the node has only its old snapshot");
+    assert!(is_rejected(&restarted).await, "the node has only its old snapshot");
     for leader in [Some(2), None] {
         fixture.node.set_leader(leader);
-        assert!(!is_refused(&restarted).await);
+        assert!(!is_rejected(&restarted).await);
     }
 }
 
 #[tokio::test]
-async fn call_needs_all_rights() {
+async fn call_needs_full_permissions() {
     let fixture = Fixture::start();
     let request = fixture.request_as(Rights::limited(&[""], &[""]), SnapshotRequest {});
-    let refused = MaintenanceClient::new(fixture.routes.clone()).snapshot(request).await;
-    assert_eq!(refused.unwrap_err().code(), Code::PermissionDenied);
+    let rejected = MaintenanceClient::new(fixture.routes.clone()).snapshot(request).await;
+    assert_eq!(rejected.unwrap_err().code(), Code::PermissionDenied);
 }
 
 #[tokio::test]
@@ -471,8 +471,8 @@ async fn slow_client_loses_its_snapshot_when_memory_is_short() {
         |bytes| fixture.node.free_memory.store(bytes, std::sync::atomic::Ordering::Relaxed);
     let unread = backend.snapshots().send(backend, &request).await.unwrap();
     set_free(0);
-    let refused = backend.snapshots().send(backend, &request).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Unavailable);
+    let rejected = backend.snapshots().send(backend, &request).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::Unavailable);
     let last = unread.collect::<Vec<_>>().await.pop().unwrap();
     assert_eq!(last.unwrap_err().code(), Code::ResourceExhausted);
 }

@@ -68,19 +68,19 @@ pub(super) fn read(
 }
 
 fn add_user(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
-    const WRONG: SnapshotError = Damaged("invalid user");
+    const INVALID: SnapshotError = Damaged("invalid user");
     let messages::User { name, password, roles, options } =
-        messages::User::decode(stored).or(Err(WRONG))?;
-    let name = String::from_utf8(name.into()).or(Err(WRONG))?;
+        messages::User::decode(stored).or(Err(INVALID))?;
+    let name = String::from_utf8(name.into()).or(Err(INVALID))?;
     let hash =
         if options.is_some_and(|options| options.no_password) { None } else { Some(password) };
     Ok(auth.put_user(User { name, hash, roles, serial: auth.revision() })?)
 }
 
 fn add_role(auth: &mut Auth, stored: &[u8]) -> Result<(), SnapshotError> {
-    const WRONG: SnapshotError = Damaged("invalid role");
-    let Role { name, key_permission } = Role::decode(stored).or(Err(WRONG))?;
-    Ok(auth.put_role(str::from_utf8(&name).or(Err(WRONG))?, key_permission)?)
+    const INVALID: SnapshotError = Damaged("invalid role");
+    let Role { name, key_permission } = Role::decode(stored).or(Err(INVALID))?;
+    Ok(auth.put_role(str::from_utf8(&name).or(Err(INVALID))?, key_permission)?)
 }
 
 /// The contents of the [`BUCKETS`]. Token public keys are not exported.

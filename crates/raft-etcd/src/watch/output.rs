@@ -15,7 +15,7 @@ use tonic::Status;
 
 use super::{OpenStream, WatchState, Watches};
 use crate::NodeError;
-use crate::auth::StreamRights;
+use crate::auth::StreamPermissions;
 
 /// The size at which a chunk is full.
 const CHUNK_BYTES: usize = 32 << 10;
@@ -33,13 +33,13 @@ impl OpenStream {
     /// lost a permission.
     pub(super) fn poll_chunk(
         &self,
-        rights: &StreamRights,
+        permissions: &StreamPermissions,
         context: &Context<'_>,
     ) -> Poll<Result<Bytes, Status>> {
         let header = self.watches.0.backend.header(0);
         let mut state = self.watches.state();
         // The state stays locked, so no event from after this permission check can enter the chunk.
-        if rights.has_lost(|rights| state.is_allowed(self.id, rights))
+        if permissions.has_lost(|permissions| state.is_allowed(self.id, permissions))
             && !state.is_inside_response(self.id)
         {
             return Poll::Ready(Err(NodeError::RightsLost.into()));
@@ -62,8 +62,8 @@ impl OpenStream {
 
 impl WatchState {
     /// Whether these permissions cover all events that a stream may still receive.
-    pub(super) fn is_allowed(&self, id: StreamId, rights: &Rights) -> bool {
-        self.watchers.ranges(id).all(|range| rights.allows(range, KeyUse::Read))
+    pub(super) fn is_allowed(&self, id: StreamId, permissions: &Rights) -> bool {
+        self.watchers.ranges(id).all(|range| permissions.allows(range, KeyUse::Read))
     }
 
     fn is_inside_response(&self, id: StreamId) -> bool {

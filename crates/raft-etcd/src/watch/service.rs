@@ -29,9 +29,9 @@ use tonic::server::NamedService;
 use tonic::{Status, Streaming};
 use tonic_prost::ProstCodec;
 
-use super::{OpenStream, PAUSE, Watches};
-use crate::auth::StreamRights;
-use crate::caller::{Caller, TIME_LIMIT};
+use super::{OpenStream, RETRY_DELAY, Watches};
+use crate::auth::StreamPermissions;
+use crate::caller::{Caller, DEFAULT_TIMEOUT};
 use crate::errors::no_memory_for_stream;
 use crate::{Freshness, NodeError, count_denial};
 
@@ -53,7 +53,7 @@ pub(crate) struct WatchService(pub(crate) Watches);
 /// The responses of a stream, and its status.
 struct WatchBody {
     stream: Arc<OpenStream>,
-    rights: StreamRights,
+    permissions: StreamPermissions,
     state: BodyState,
 }
 
@@ -111,10 +111,11 @@ async fn begin(
     let buffer = BufferSettings::new(BUFFER_BYTES, BUFFER_BYTES);
     let decoder = ProstCodec::<WatchResponse, WatchRequest>::raw_decoder(buffer);
     let requests = Streaming::new_request(decoder, body, encoding, Some(REQUEST_BYTES_MAX));
-    let rights = StreamRights::new(&watches.0.backend, &caller.client);
-    let serving = Arc::clone(&stream).serve(caller, rights.clone(), requests);
+    let permissions = StreamPermissions::new(&watches.0.backend, &caller.client);
+    let serving = Arc::clone(&stream).serve(caller, permissions.clone(), requests);
     let state = BodyState::Open(Box::pin(serving));
-    let mut response = Response::new(tonic::body::Body::new(WatchBody { stream, rights, state }));
+    let mut response =
+        Response::new(tonic::body::Body::new(WatchBody { stream, permissions, state }));
     response.headers_mut().insert(CONTENT_TYPE, GRPC_CONTENT_TYPE);
     if let Some(reservation) = reservation {
         response.extensions_mut().insert(reservation);
@@ -127,19 +128,20 @@ impl OpenStream {
     async fn serve(
         self: Arc<Self>,
         caller: Caller,
-        rights: StreamRights,
+        permissions: StreamPermissions,
         requests: Streaming<WatchRequest>,
     ) -> Status {
         let reading = async {
-            match self.read(&caller, &rights, requests.fuse()).await {
+            match self.read(&caller, &permissions, requests.fuse()).await {
                 Ok(()) => pending().await,
                 Err(status) => status,
             }
         };
-        let suffice = |rights: &Rights| self.watches.state().is_allowed(self.id, rights);
+        let is_allowed =
+            |permissions: &Rights| self.watches.state().is_allowed(self.id, permissions);
         tokio::select! {
             biased;
-            error = self.watches.0.backend.interrupted_with(&caller, rights.clone(), suffice) => error.into(),
+            error = self.watches.0.backend.interrupted_with(&caller, permissions.clone(), is_allowed) => error.into(),
             status = reading => status,
         }
     }
@@ -147,7 +149,7 @@ impl OpenStream {
     async fn read(
         &self,
         caller: &Caller,
-        rights: &StreamRights,
+        permissions: &StreamPermissions,
         mut requests: Fuse<Streaming<WatchRequest>>,
     ) -> Result<(), Status> {
         while let Some(batch) = next_batch(&mut requests).await? {
@@ -155,21 +157,21 @@ impl OpenStream {
             // Boxing keeps an idle stream's footprint small.
             Box::pin(self.await_fresh_store()).await?;
             // This node may not have applied a recent grant yet.
-            if batch.iter().any(|request| check(rights, request).is_err()) {
-                let deadline = Instant::now() + TIME_LIMIT;
+            if batch.iter().any(|request| check(permissions, request).is_err()) {
+                let deadline = Instant::now() + DEFAULT_TIMEOUT;
                 Box::pin(self.watches.0.backend.catch_up(deadline)).await.unwrap_or_default();
             }
             for request in batch {
                 poll_fn(|context| self.poll_space(context)).await?;
-                self.pass_on(rights, request);
+                self.pass_on(permissions, request);
             }
         }
         Ok(())
     }
 
-    fn pass_on(&self, rights: &StreamRights, request: WatchRequest) {
+    fn pass_on(&self, permissions: &StreamPermissions, request: WatchRequest) {
         // Clients match on these exact strings.
-        let reason = match check(rights, &request) {
+        let reason = match check(permissions, &request) {
             Ok(()) => {
                 self.watches.change(|state| state.watchers.request(self.id, request));
                 return;
@@ -194,9 +196,9 @@ impl OpenStream {
     /// stream.
     async fn await_fresh_store(&self) -> Result<(), NodeError> {
         loop {
-            let deadline = Instant::now() + TIME_LIMIT;
+            let deadline = Instant::now() + DEFAULT_TIMEOUT;
             match self.watches.0.backend.inspect(Freshness::Serializable, deadline, |_| ()).await {
-                Err(error) if error.is_temporary() => sleep(PAUSE).await,
+                Err(error) if error.is_temporary() => sleep(RETRY_DELAY).await,
                 result => return result,
             }
         }
@@ -219,9 +221,9 @@ impl OpenStream {
 
 /// Checks that the client may read a new watcher's range. Losing this permission later closes the
 /// stream.
-fn check(rights: &StreamRights, request: &WatchRequest) -> Result<(), StoreError> {
+fn check(permissions: &StreamPermissions, request: &WatchRequest) -> Result<(), StoreError> {
     let Some(RequestUnion::CreateRequest(create)) = &request.request_union else { return Ok(()) };
-    rights.check_read(KeyRange::new(&create.key, &create.range_end))
+    permissions.check_read(KeyRange::new(&create.key, &create.range_end))
 }
 
 /// Waits for a request, and batches it with any others that have already arrived.
@@ -264,7 +266,7 @@ impl Body for WatchBody {
             BodyState::Ended => return Poll::Ready(None),
             BodyState::Ending(status) if !self.stream.is_inside_response() => status.clone(),
             BodyState::Open(_) | BodyState::Ending(_) => {
-                match ready!(self.stream.poll_chunk(&self.rights, context)) {
+                match ready!(self.stream.poll_chunk(&self.permissions, context)) {
                     Ok(chunk) => return Poll::Ready(Some(Ok(Frame::data(chunk)))),
                     Err(status) => status,
                 }

@@ -12,7 +12,7 @@ use tonic::Streaming;
 use super::*;
 use crate::testing::{CLUSTER_ID, Fixture, MEMBER_ID};
 
-const TIME_LIMIT: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 fn prefix(prefix: &'static str, start_revision: i64) -> WatchCreateRequest {
     let range_end = prefix_end(prefix.as_bytes());
@@ -26,10 +26,10 @@ fn create(request: WatchCreateRequest) -> WatchRequest {
 /// Sends the requests with `hasleader`, and half-closes the stream.
 async fn open(
     fixture: &Fixture,
-    rights: Rights,
+    permissions: Rights,
     requests: Vec<WatchRequest>,
 ) -> Result<Streaming<WatchResponse>, Status> {
-    let mut request = fixture.request_as(rights, stream::iter(requests));
+    let mut request = fixture.request_as(permissions, stream::iter(requests));
     request.metadata_mut().insert("hasleader", "true".parse().unwrap());
     Ok(WatchClient::new(fixture.routes.clone()).watch(request).await?.into_inner())
 }
@@ -41,7 +41,7 @@ async fn watching(fixture: &Fixture, request: WatchCreateRequest) -> Streaming<W
 }
 
 async fn next(stream: &mut Streaming<WatchResponse>) -> Result<WatchResponse, Status> {
-    Ok(timeout(TIME_LIMIT, stream.message()).await.unwrap()?.expect("only errors end a stream"))
+    Ok(timeout(TIMEOUT, stream.message()).await.unwrap()?.expect("only errors end a stream"))
 }
 
 fn revisions(events: &[Event]) -> Vec<i64> {
@@ -82,16 +82,16 @@ async fn deletion_that_exceeds_the_memory_for_watches_arrives_in_one_response() 
 }
 
 #[tokio::test]
-async fn node_that_is_short_of_memory_refuses_new_streams_and_ends_stalled_ones() {
+async fn node_low_on_memory_rejects_new_streams_and_ends_stalled_ones() {
     let fixture = Fixture::start();
     let mut stalled = watching(&fixture, prefix("a", 0)).await;
     let mut idle = watching(&fixture, prefix("b", 0)).await;
     fixture.node.free_memory.store(0, Ordering::Relaxed);
-    let refused = open(&fixture, Rights::All, Vec::new()).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Unavailable);
+    let rejected = open(&fixture, Rights::All, Vec::new()).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::Unavailable);
     fixture.node.put("a", "");
     while fixture.backend.watchers().load(Ordering::Relaxed) > 1 {
-        sleep(PAUSE).await;
+        sleep(RETRY_DELAY).await;
     }
     assert_eq!(next(&mut stalled).await.unwrap_err().code(), Code::Unavailable);
     let revision = fixture.node.put("b", "");
@@ -99,7 +99,7 @@ async fn node_that_is_short_of_memory_refuses_new_streams_and_ends_stalled_ones(
 }
 
 #[tokio::test]
-async fn new_watcher_outlasts_an_outage() {
+async fn new_watcher_survives_an_outage() {
     let fixture = Fixture::start();
     let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::Overloaded];
     fixture.node.read_errors.lock().extend(errors);
@@ -109,7 +109,7 @@ async fn new_watcher_outlasts_an_outage() {
 }
 
 #[tokio::test]
-async fn flood_of_requests_is_answered_in_order_with_little_memory() {
+async fn flood_of_requests_is_served_in_order_with_little_memory() {
     let fixture = Fixture::with(|settings| settings.stream_bytes_max = 200_000.into());
     let mut requests = vec![create(prefix("a", 0)); 500];
     let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
@@ -128,18 +128,18 @@ async fn flood_of_requests_is_answered_in_order_with_little_memory() {
     assert!((100..200).contains(&created), "{created}");
     let progress = next(&mut stream).await.unwrap();
     assert_eq!((progress.watch_id, progress.created), (-1, false));
-    let refusal = open(&fixture, Rights::All, Vec::new()).await.unwrap_err();
-    assert_eq!(refusal.code(), Code::ResourceExhausted);
+    let rejection = open(&fixture, Rights::All, Vec::new()).await.unwrap_err();
+    assert_eq!(rejection.code(), Code::ResourceExhausted);
 }
 
 #[tokio::test]
-async fn watcher_needs_the_right_to_read_its_whole_range() {
+async fn watcher_needs_permission_to_read_its_whole_range() {
     let fixture = Fixture::start();
     let open_ended = WatchCreateRequest { range_end: "\0".into(), ..prefix("a/", 0) };
     let empty = WatchCreateRequest::default();
     let requests = [prefix("a", 0), prefix("b/", 0), open_ended, empty, prefix("a/x", 0)];
-    let rights = Rights::limited(&["a/"], &["b/"]);
-    let mut stream = open(&fixture, rights, requests.map(create).into()).await.unwrap();
+    let permissions = Rights::limited(&["a/"], &["b/"]);
+    let mut stream = open(&fixture, permissions, requests.map(create).into()).await.unwrap();
     for _ in 0..4 {
         let response = next(&mut stream).await.unwrap();
         assert!(response.canceled && response.cancel_reason.ends_with("permission denied"));
@@ -211,6 +211,6 @@ async fn subscription_gets_events_until_its_revision_is_compacted() {
     };
     tokio::select! {
         () = watches.clone().run() => panic!("the task exited"),
-        done = timeout(TIME_LIMIT, checks) => done.unwrap(),
+        done = timeout(TIMEOUT, checks) => done.unwrap(),
     }
 }

@@ -20,29 +20,29 @@ pub(super) const GUESSES_MAX: u32 = 1024;
 
 /// The last correct password for each stored hash.
 #[derive(Default)]
-pub(super) struct RememberedPasswords(BTreeMap<Bytes, RememberedPassword>);
+pub(super) struct PasswordCache(BTreeMap<Bytes, CachedPassword>);
 
-struct RememberedPassword {
+struct CachedPassword {
     fingerprint: Fingerprint,
     /// The duration of the fastest check against this hash.
     check_time: Duration,
     /// When bcrypt would have checked all wrong passwords so far.
-    backlog_ends: Option<Instant>,
+    backlog_drains_at: Option<Instant>,
 }
 
-impl RememberedPasswords {
+impl PasswordCache {
     /// Whether the cache confirms the password. If not, bcrypt must decide. A wrong password adds
     /// to the backlog.
     pub(super) fn accepts(&mut self, attempt: &Attempt, now: Instant) -> bool {
         let Some(known) = self.0.get_mut(&attempt.stored) else { return false };
         let backlog =
-            known.backlog_ends.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
+            known.backlog_drains_at.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
         if backlog >= known.check_time * GUESSES_MAX {
             return false;
         }
         let is_correct = known.fingerprint == attempt.fingerprint;
         if !is_correct {
-            known.backlog_ends = Some(now + backlog + known.check_time);
+            known.backlog_drains_at = Some(now + backlog + known.check_time);
         }
         is_correct
     }
@@ -57,8 +57,10 @@ impl RememberedPasswords {
             if self.0.len() >= NAMES_MAX {
                 self.0.pop_first();
             }
-            self.0
-                .insert(stored, RememberedPassword { fingerprint, check_time, backlog_ends: None });
+            self.0.insert(
+                stored,
+                CachedPassword { fingerprint, check_time, backlog_drains_at: None },
+            );
         }
     }
 }

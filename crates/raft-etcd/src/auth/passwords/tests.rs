@@ -46,7 +46,7 @@ impl Users {
 }
 
 #[tokio::test]
-async fn equal_logins_share_a_check_that_outlasts_the_first_of_them() {
+async fn identical_logins_share_a_check_that_outlives_the_first() {
     let users = Users::new(64 << 20);
     let busy = users.passwords.worker.turn().await;
     let first = users.waiting("app", "pw");
@@ -71,7 +71,7 @@ async fn check_without_logins_is_dropped_and_frees_its_memory() {
 }
 
 #[tokio::test]
-async fn cancelled_check_that_has_begun_serves_the_next_login() {
+async fn cancelled_check_that_has_started_serves_the_next_login() {
     let users = Users::new(1 << 20);
     users.log_in("app", "pw").now_or_never();
     users.passwords.hash("the next job").await.unwrap();
@@ -79,7 +79,7 @@ async fn cancelled_check_that_has_begun_serves_the_next_login() {
 }
 
 #[tokio::test]
-async fn wrong_passwords_do_not_delay_the_remembered_one() {
+async fn wrong_passwords_do_not_delay_the_cached_one() {
     let users = Users::new(64 << 20);
     assert_eq!(users.log_in("app", "pw").await, Ok(true));
     assert_eq!(users.log_in("app", "old").await, Ok(false));
@@ -104,10 +104,10 @@ async fn first_login_waits_for_one_wrong_password_of_another_user() {
 }
 
 #[test]
-fn remembered_password_answers_one_guess_in_the_time_of_a_check() {
+fn cache_allows_one_guess_per_check_time() {
     const CHECK_TIME: Duration = Duration::from_millis(50);
     let attempt = |number| Attempt { stored: "hash".into(), fingerprint: [number; 32] };
-    let mut remembered = RememberedPasswords::default();
+    let mut remembered = PasswordCache::default();
     let mut now = Instant::now();
     remembered.record(attempt(1), true, 9 * CHECK_TIME);
     remembered.record(attempt(2), false, CHECK_TIME);

@@ -109,18 +109,18 @@ async fn watcher_gets_no_event_that_follows_the_revocation() {
 }
 
 #[tokio::test]
-async fn watcher_ends_with_a_right_that_lasted_only_for_its_creation() {
+async fn watcher_ends_with_a_permission_that_lasted_only_for_its_creation() {
     let fixture = with_user().await;
     let stream = watch(&fixture).await;
-    fixture.node.answers_at_once.store(true, Ordering::Relaxed);
+    fixture.node.responds_immediately.store(true, Ordering::Relaxed);
     grant_briefly(&fixture);
     assert_ends(stream, |response| !response.events.is_empty()).await;
 }
 
 #[tokio::test]
-async fn observer_ends_with_a_right_that_lasted_only_for_its_first_read() {
+async fn observer_ends_with_a_permission_that_lasted_only_for_its_first_read() {
     let fixture = with_user().await;
-    fixture.node.answers_at_once.store(true, Ordering::Relaxed);
+    fixture.node.responds_immediately.store(true, Ordering::Relaxed);
     grant_briefly(&fixture);
     let request = as_user(&fixture, LeaderRequest { name: "a".into() });
     let stream = ElectionClient::new(fixture.routes.clone()).observe(request).await.unwrap();

@@ -59,7 +59,7 @@ fn certificate_is_automatic_only_without_files() {
 }
 
 #[test]
-fn protection_that_cannot_take_effect_stops_the_start() {
+fn protection_that_cannot_take_effect_prevents_startup() {
     for (line, error) in [
         ("--listen-client-urls https://h:1", "needs --cert-file"),
         ("--listen-client-http-urls https://h:1", "--listen-client-http-urls needs --cert-file"),
@@ -126,12 +126,12 @@ fn sections_of_the_config_file_equal_the_flags() {
 }
 
 #[test]
-fn restart_does_not_drop_the_rights_of_clients() {
+fn restart_does_not_drop_client_permissions() {
     let dir = tempfile::tempdir().unwrap();
     let line = expanded("CLIENTS PEERS --trusted-ca-file /a");
     let (config, _) = start_in(dir.path(), &line, None).unwrap();
-    let with_rights = fs::read_to_string(&config.path).unwrap() + "access: {admin: all}\n";
-    fs::write(&config.path, &with_rights).unwrap();
+    let with_access = fs::read_to_string(&config.path).unwrap() + "access: {admin: all}\n";
+    fs::write(&config.path, &with_access).unwrap();
     assert!(start_in(dir.path(), &line, None).unwrap_err().error.contains("`access`"));
-    assert_eq!(fs::read_to_string(&config.path).unwrap(), with_rights);
+    assert_eq!(fs::read_to_string(&config.path).unwrap(), with_access);
 }

@@ -38,7 +38,7 @@ async fn cancelled_calls_leave_no_key_in_any_order() {
         let fixture = with_held_lock().await;
         let mut calls = Vec::new();
         for _ in order {
-            calls.push(Some(begin_call(&fixture, 2).await));
+            calls.push(Some(start_call(&fixture, 2).await));
         }
         for &number in order {
             assert!(key(&fixture).is_some(), "{order:?}");
@@ -50,10 +50,10 @@ async fn cancelled_calls_leave_no_key_in_any_order() {
 
 /// The member that served the first call has crashed.
 #[tokio::test]
-async fn failed_repetition_removes_a_key_that_still_waits() {
+async fn failed_retry_removes_a_key_that_still_waits() {
     let fixture = with_held_lock().await;
     fixture.node.apply(&request::Request::Txn(locks::enqueue(b"job", 2, None))).unwrap();
-    cancel(begin_call(&fixture, 2).await).await;
+    cancel(start_call(&fixture, 2).await).await;
     assert_eq!(key(&fixture), None);
 }
 
@@ -63,7 +63,7 @@ async fn failed_repetition_removes_a_key_that_still_waits() {
 async fn call_that_still_waits_gets_the_lock() {
     for cancelled in 0..2 {
         let fixture = with_held_lock().await;
-        let mut calls = vec![begin_call(&fixture, 2).await, begin_call(&fixture, 2).await];
+        let mut calls = vec![start_call(&fixture, 2).await, start_call(&fixture, 2).await];
         cancel(calls.remove(cancelled)).await;
         revoke(&fixture, 1);
         assert_eq!(result_of(calls.remove(0)).await.unwrap().key, "job/2");
@@ -72,10 +72,10 @@ async fn call_that_still_waits_gets_the_lock() {
 }
 
 #[tokio::test]
-async fn late_call_keeps_the_key_of_its_repetition() {
+async fn late_call_keeps_the_key_of_its_retry() {
     let fixture = with_held_lock().await;
-    let repeated = begin_call(&fixture, 2).await;
-    let late = begin_call(&fixture, 2).await;
+    let repeated = start_call(&fixture, 2).await;
+    let late = start_call(&fixture, 2).await;
     fixture.node.stall();
     cancel(late).await;
     revoke(&fixture, 1);
@@ -89,7 +89,7 @@ async fn late_call_keeps_the_key_of_its_repetition() {
 #[tokio::test]
 async fn abandoned_call_does_not_take_a_released_lock_again() {
     let fixture = with_held_lock().await;
-    let abandoned = begin_call(&fixture, 2).await;
+    let abandoned = start_call(&fixture, 2).await;
     revoke(&fixture, 1);
     // Simulate the retry: write the key to take the lock, and delete it to unlock.
     let claim = Claim { key: "job/2".into(), revision: key(&fixture).unwrap().create_revision };
@@ -105,7 +105,7 @@ async fn calls_that_fail_during_a_long_stall_leave_a_free_lock_free() {
         let fixture = with_leases(Fixture::start());
         fixture.node.stall();
         for _ in 0..calls {
-            cancel(begin_call(&fixture, 2).await).await;
+            cancel(start_call(&fixture, 2).await).await;
         }
         fixture.node.resume_after(LONG_STALL);
         settle().await;
@@ -114,11 +114,11 @@ async fn calls_that_fail_during_a_long_stall_leave_a_free_lock_free() {
 }
 
 #[tokio::test]
-async fn withdrawal_outlasts_an_outage_in_which_the_lock_becomes_free() {
+async fn withdrawal_survives_an_outage_in_which_the_lock_becomes_free() {
     let fixture = with_held_lock().await;
-    let call = begin_call(&fixture, 2).await;
+    let call = start_call(&fixture, 2).await;
     let errors = [NodeError::NoLeader, NodeError::TimedOut, NodeError::NoSpace];
-    fixture.node.refusals.lock().extend(errors);
+    fixture.node.write_errors.lock().extend(errors);
     cancel(call).await;
     revoke(&fixture, 1);
     fixture.until_store(|store| store.get(b"job/2").is_none()).await;
@@ -129,7 +129,7 @@ async fn calls_that_fail_without_a_leader_write_nothing() {
     let fixture = with_held_lock().await;
     let revision = fixture.node.store().revision();
     fixture.node.set_leader(None);
-    cancel(begin_call(&fixture, 2).await).await;
+    cancel(start_call(&fixture, 2).await).await;
     fixture.node.set_leader(Some(1));
     settle().await;
     assert_eq!(fixture.node.store().revision(), revision);
@@ -137,7 +137,7 @@ async fn calls_that_fail_without_a_leader_write_nothing() {
 
 #[derive(Clone, Copy)]
 enum Step {
-    BeginCall,
+    StartCall,
     CancelCall,
     FinishWrite,
     Unlock,
@@ -147,11 +147,11 @@ enum Step {
 const RANDOM_STEPS: usize = 12;
 
 fn choose_step(number: usize, random: &mut StdRng) -> Step {
-    use Step::{BeginCall, CancelCall, FinishWrite, Unlock};
+    use Step::{CancelCall, FinishWrite, StartCall, Unlock};
     if number < RANDOM_STEPS {
         let steps = [
-            BeginCall,
-            BeginCall,
+            StartCall,
+            StartCall,
             CancelCall,
             CancelCall,
             FinishWrite,
@@ -182,7 +182,7 @@ async fn random_calls_keep_a_reported_lock_and_leave_no_other_key() {
         for step in 0.. {
             let writes = fixture.node.stalled_writes();
             match choose_step(step, &mut random) {
-                Step::BeginCall => calls.push(begin_call(&fixture, 2).await),
+                Step::StartCall => calls.push(start_call(&fixture, 2).await),
                 Step::CancelCall if !calls.is_empty() => {
                     drop(calls.remove(random.random_range(..calls.len())));
                 }

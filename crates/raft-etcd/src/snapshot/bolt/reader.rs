@@ -8,7 +8,7 @@ use std::io;
 use bytes::{Buf as _, Bytes};
 
 use super::{
-    BRANCH, FILE_BYTES_MAX, HEAD_BYTES, IS_BUCKET, LEAF, LEAF_BYTES_MAX, MAGIC, PAGE_BYTES, fnv,
+    BRANCH, FILE_BYTES_MAX, HEADER_BYTES, IS_BUCKET, LEAF, LEAF_BYTES_MAX, MAGIC, PAGE_BYTES, fnv,
 };
 use crate::snapshot::SnapshotError::{self, Damaged};
 
@@ -51,7 +51,7 @@ struct Meta {
 pub fn is_database(read_at: ReadAt<'_>) -> bool {
     [0, PAGE_BYTES].into_iter().any(|page| {
         let mut magic = [0; MAGIC.len()];
-        read_at((page + HEAD_BYTES) as u64, &mut magic).is_ok() && magic == MAGIC
+        read_at((page + HEADER_BYTES) as u64, &mut magic).is_ok() && magic == MAGIC
     })
 }
 
@@ -64,7 +64,7 @@ impl Meta {
         const CHECKSUM_AT: usize = 56;
 
         let mut bytes = [0; CHECKSUM_AT + size_of::<u64>()];
-        read_exact(read_at, (offset + HEAD_BYTES) as u64, &mut bytes)?;
+        read_exact(read_at, (offset + HEADER_BYTES) as u64, &mut bytes)?;
         let page_bytes = (&bytes[PAGE_SIZE_AT..]).get_u32_le() as usize;
         let number = |at| u64_at(&bytes, at);
         let is_size = (PAGE_BYTES..=PAGE_BYTES_MAX).contains(&page_bytes);
@@ -133,13 +133,13 @@ impl<'a> Database<'a> {
             }
             visit(item)
         };
-        if bucket.len() < HEAD_BYTES {
+        if bucket.len() < HEADER_BYTES {
             return Err(Damaged("a bucket is too short"));
         }
         let root_page = u64_at(bucket, 0);
         match root_page {
             // An inline bucket.
-            0 => visit_leaf(&bucket.slice(HEAD_BYTES..), self.meta.page_bytes, &mut in_order),
+            0 => visit_leaf(&bucket.slice(HEADER_BYTES..), self.meta.page_bytes, &mut in_order),
             page => self.visit_tree(page, 0, &mut in_order),
         }
     }
@@ -180,12 +180,12 @@ impl<'a> Database<'a> {
         let number = head.get_u64_le();
         let kind = head.get_u16_le();
         let _elements = head.get_u16_le();
-        let further_pages = head.get_u32_le();
+        let overflow_pages = head.get_u32_le();
         if number != page {
             return Err(Damaged("page ID mismatch"));
         }
-        let last = page + u64::from(further_pages);
-        let bytes = (further_pages as usize).saturating_mul(page_bytes);
+        let last = page + u64::from(overflow_pages);
+        let bytes = (overflow_pages as usize).saturating_mul(page_bytes);
         if pages <= last || (kind != LEAF && PAGE_BYTES_MAX <= bytes) {
             return Err(Damaged("a node has too many pages"));
         }
@@ -200,7 +200,7 @@ impl<'a> Database<'a> {
             }
             self.visited[word] |= 1 << (page % 64);
         }
-        if further_pages > 0 {
+        if overflow_pages > 0 {
             node = vec![0; page_bytes + bytes];
             self.read(offset, &mut node)?;
         }
@@ -211,13 +211,13 @@ impl<'a> Database<'a> {
 /// Visits the items of a leaf backwards. At most `unused_max` bytes may follow its last value.
 fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(), SnapshotError> {
     let elements = elements(node, LEAF)?;
-    let table_end = HEAD_BYTES * (1 + elements.len());
+    let table_end = HEADER_BYTES * (1 + elements.len());
     let mut limit = node.len();
     for (at, element) in elements.iter().enumerate().rev() {
         let mut element = &element[..];
         let is_bucket = element.get_u32_le() & IS_BUCKET != 0;
         // The element holds the key offset, key length and value length.
-        let key = (HEAD_BYTES * (1 + at)).saturating_add(element.get_u32_le() as usize);
+        let key = (HEADER_BYTES * (1 + at)).saturating_add(element.get_u32_le() as usize);
         let value = key.saturating_add(element.get_u32_le() as usize);
         let end = value.saturating_add(element.get_u32_le() as usize);
         if key < table_end || limit < end || unused_max < limit - end {
@@ -233,17 +233,17 @@ fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(),
 }
 
 /// The elements of a node, which must be of this type.
-fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEAD_BYTES]], SnapshotError> {
-    const WRONG: SnapshotError = Damaged("invalid node header");
-    let (chunks, _) = node.as_chunks::<HEAD_BYTES>();
-    let (head, rest) = chunks.split_first().ok_or(WRONG)?;
+fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEADER_BYTES]], SnapshotError> {
+    const INVALID: SnapshotError = Damaged("invalid node header");
+    let (chunks, _) = node.as_chunks::<HEADER_BYTES>();
+    let (head, rest) = chunks.split_first().ok_or(INVALID)?;
     let mut head = &head[..];
     let _page = head.get_u64_le();
     if head.get_u16_le() != kind {
-        return Err(WRONG);
+        return Err(INVALID);
     }
     let count = usize::from(head.get_u16_le());
-    rest.get(..count).ok_or(WRONG)
+    rest.get(..count).ok_or(INVALID)
 }
 
 fn u64_at(bytes: &[u8], at: usize) -> u64 {

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use bytes::BufMut as _;
 
-use super::{BRANCH, FREE_LIST, HEAD_BYTES, IS_BUCKET, LEAF, MAGIC, META, PAGE_BYTES, fnv};
+use super::{BRANCH, FREE_LIST, HEADER_BYTES, IS_BUCKET, LEAF, MAGIC, META, PAGE_BYTES, fnv};
 
 /// The page of the empty free list. The trees follow it.
 const FREE_LIST_PAGE: u64 = 2;
@@ -80,12 +80,12 @@ impl PageWriter<'_> {
     fn tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
         let mut level = Vec::new();
         let mut leaf = Vec::new();
-        let mut used = HEAD_BYTES;
+        let mut used = HEADER_BYTES;
         for (key, value) in pairs {
-            let bytes = HEAD_BYTES + key.len() + value.len();
+            let bytes = HEADER_BYTES + key.len() + value.len();
             if !leaf.is_empty() && used.next_multiple_of(PAGE_BYTES) < used + bytes {
                 level.push(self.leaf(&std::mem::take(&mut leaf), flags)?);
-                used = HEAD_BYTES;
+                used = HEADER_BYTES;
             }
             used += bytes;
             leaf.push((key, value));
@@ -106,7 +106,7 @@ impl PageWriter<'_> {
     fn leaf(&mut self, pairs: &[Pair], flags: u32) -> io::Result<Child> {
         let mut table = Vec::new();
         let mut data = Vec::new();
-        let mut end = HEAD_BYTES * pairs.len();
+        let mut end = HEADER_BYTES * pairs.len();
         for (key, value) in pairs {
             for number in [flags, to_u32(end - table.len()), to_u32(key.len()), to_u32(value.len())]
             {
@@ -124,7 +124,7 @@ impl PageWriter<'_> {
         let mut table = Vec::new();
         let mut keys = Vec::new();
         for Child { first_key: key, page } in children {
-            table.put_u32_le(to_u32(HEAD_BYTES * children.len() + keys.len() - table.len()));
+            table.put_u32_le(to_u32(HEADER_BYTES * children.len() + keys.len() - table.len()));
             table.put_u32_le(to_u32(key.len()));
             table.put_u64_le(*page);
             keys.extend_from_slice(key);
@@ -135,7 +135,7 @@ impl PageWriter<'_> {
 
     /// Writes a node header followed by `content`, and returns the node's first page.
     fn node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
-        let used = HEAD_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
+        let used = HEADER_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
         let page = self.next;
         let pages = used.div_ceil(PAGE_BYTES);
         let mut head = page.to_le_bytes().to_vec();
