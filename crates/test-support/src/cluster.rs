@@ -35,7 +35,7 @@ pub struct Cluster {
     pub dir: TempDir,
     ports: Vec<u16>,
     /// The number of initial members. They always know a leader when there is one.
-    founders: usize,
+    initial_members: usize,
     nodes: Vec<Option<KillOnDrop>>,
     /// Reserves the ports, so that other test processes do not use them.
     _reservations: Vec<UdpSocket>,
@@ -89,7 +89,7 @@ impl Cluster {
         let cluster = Self {
             dir,
             ports,
-            founders: size,
+            initial_members: size,
             nodes,
             _reservations: reservations,
             leader_client: LeaderClient::default(),
@@ -102,7 +102,7 @@ impl Cluster {
     /// separate cluster file lists all nodes.
     pub fn with_newcomers(size: usize, newcomers: usize) -> Self {
         let mut cluster = Self::new(size + newcomers);
-        cluster.founders = size;
+        cluster.initial_members = size;
         fs::rename(cluster.config(), cluster.newcomers_config()).unwrap();
         fs::write(cluster.config(), cluster.yaml_of_first(size, "test", "")).unwrap();
         cluster
@@ -223,7 +223,7 @@ impl Cluster {
 
     /// Starts a joining node with the default cluster file.
     pub fn start_joining(&mut self, id: u64) {
-        self.founders = 0;
+        self.initial_members = 0;
         self.join_from(id, &self.config());
     }
 

@@ -20,7 +20,7 @@ pub fn server(config: &Path, id: u64) -> Command {
 pub fn cluster_yaml(name: &str, ports: &[u16]) -> String {
     let mut yaml = format!("version: 1\ncluster: {{name: {name}}}\nnodes:\n");
     for (id, ports) in (1..).zip(ports.chunks(3)) {
-        let [peer, client, http] = [0, 1, 2].map(|place| format!("127.0.0.1:{}", ports[place]));
+        let [peer, client, http] = [0, 1, 2].map(|index| format!("127.0.0.1:{}", ports[index]));
         writeln!(yaml, "  - {{id: {id}, peer: {peer}, client: {client}, http: {http}}}").unwrap();
     }
     yaml

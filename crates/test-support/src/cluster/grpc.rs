@@ -88,7 +88,7 @@ impl Cluster {
         for id in self.running() {
             let leader = self.leader_by(id).await;
             // A joining node need not be a member yet.
-            if leader == 0 && index_of(id) >= self.founders {
+            if leader == 0 && index_of(id) >= self.initial_members {
                 continue;
             }
             let leader_runs = self.running().any(|id| id == leader);
