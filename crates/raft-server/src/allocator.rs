@@ -1,48 +1,49 @@
-//! The allocators of the program, and their settings, for a store of gigabytes.
+//! The global allocator, tuned for a multi-gigabyte store.
 //!
-//! **Small blocks** come from mimalloc. While a snapshot is written, overwritten and removed values
-//! stay in memory. At the end, the snapshot thread frees them: hundreds of megabytes in blocks of a
-//! few kilobytes. The system's allocator takes a lock for each block, for which the replica's thread
-//! waits. mimalloc needs no lock to return a block to the thread that allocated it.
+//! **Small blocks** come from mimalloc. Overwritten and deleted values stay in memory while a
+//! snapshot is being written. The snapshot thread then frees them: hundreds of megabytes in blocks
+//! of a few kilobytes. The system allocator takes a lock for each block, which stalls the replica
+//! thread. In mimalloc, cross-thread frees are lock-free.
 //!
-//! **Large blocks** come from the system's allocator, because they are few, and because mimalloc
-//! rounds their size up by as much as a quarter. A command with a value of 64 KiB is a little longer
-//! than 64 KiB, so it would occupy 80 KiB. With such values, a server needs half of the memory.
+//! **Large blocks** come from the system allocator, because there are few of them, and because
+//! mimalloc rounds their size up by as much as a quarter. A command with a 64 KiB value is slightly
+//! larger than 64 KiB, so it would occupy 80 KiB. With such values, the system allocator halves the
+//! server's memory usage.
 //!
-//! **Both keep freed memory.** By default they would return it to the kernel, all at once and from
-//! any thread, which causes pauses and then page faults. The node returns it only when the process comes
-//! near its limit.
+//! **Both retain freed memory.** By default they would return it to the kernel in bulk and from any
+//! thread, causing pauses and then page faults. The node releases it only when the process
+//! approaches its memory limit.
 //!
-//! mimalloc also uses huge pages. They save many page faults for a large state. But a small process
-//! only becomes larger, by two megabytes for each kind of allocation, and the thread that first
-//! touches a huge page waits until the kernel has zeroed it. So the first part of the memory uses
-//! small pages, and the rest huge pages.
+//! mimalloc also uses huge pages, which save many page faults for a large state. But they inflate a
+//! small process by two megabytes per size class, and the first thread to touch a huge page blocks
+//! while the kernel zeroes it. The start of the heap therefore uses small pages, and the rest huge
+//! pages.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 
 use mimalloc::MiMalloc;
 use rustix::mm::{Advice, madvise};
 
-/// Uses mimalloc for small blocks and the system's allocator for large blocks.
+/// Uses mimalloc for small blocks and the system allocator for large ones.
 #[derive(Debug)]
 pub struct Allocator;
 
-/// Blocks with more bytes than this are large.
+/// The maximum size of a small block.
 const SMALL_MAX: usize = 32 << 10;
 
 #[expect(unsafe_code, reason = "an allocator has no safe interface")]
-// SAFETY: each block goes back to the allocator that it came from, because the layout of a block does
-// not change.
+// SAFETY: each block goes back to the allocator that it came from, because the layout of a block
+// does not change.
 unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller fulfils the same conditions.
+        // SAFETY: the caller upholds the same contract.
         unsafe { if is_small(layout) { MiMalloc.alloc(layout) } else { System.alloc(layout) } }
     }
 
     #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller fulfils the same conditions.
+        // SAFETY: the caller upholds the same contract.
         unsafe {
             if is_small(layout) {
                 MiMalloc.alloc_zeroed(layout)
@@ -94,34 +95,35 @@ fn is_small(layout: Layout) -> bool {
 /// The position of `mi_option_purge_delay` among mimalloc's options, in versions 2 and 3.
 const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
 
-/// The system's allocator requests blocks of at least this size from the kernel, and returns them
-/// when they are freed. This is the highest possible number.
+/// The system allocator's mmap threshold: blocks of at least this size are returned to the kernel
+/// when freed. This is the maximum value.
 #[cfg(target_env = "gnu")]
 const MAPPED_MIN: libc::c_int = 32 << 20;
 
-/// Number of bytes with small pages, from the start of the allocator's memory.
+/// How many bytes at the start of the heap use small pages.
 const SMALL_PAGES: usize = 256 << 20;
 
-/// The size of a huge page. Huge pages begin at multiples of it.
+/// The size and alignment of a huge page.
 const HUGE_PAGE: usize = 2 << 20;
 
-/// The time for which mimalloc keeps freed memory: 24 days. With an unlimited time, it would not note
-/// which memory it can return on request.
+/// How long mimalloc retains freed memory: 24 days. With an infinite delay, it would not track
+/// which memory it can release on demand.
 const KEPT_MS: libc::c_long = i32::MAX as libc::c_long;
 
-/// Applies the settings. [`Allocator`] must be the global allocator, and no other thread may run yet.
+/// Applies the settings. [`Allocator`] must be the global allocator, and the process must still be
+/// single-threaded.
 pub(crate) fn configure() {
     keep_freed_memory();
     begin_with_small_pages();
 }
 
-/// Keeps freed memory for later allocations. All threads share the large blocks.
-#[expect(unsafe_code, reason = "the options of allocators have no safe interface")]
+/// Retains freed memory for reuse. All threads share one arena for large blocks.
+#[expect(unsafe_code, reason = "allocator options have no safe interface")]
 fn keep_freed_memory() {
-    // SAFETY: the function accepts any number and only stores it, and no other thread runs yet.
+    // SAFETY: the function accepts any number and only stores it, and no other thread exists yet.
     unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, KEPT_MS) };
     #[cfg(target_env = "gnu")]
-    // SAFETY: the function accepts any number, and no other thread runs yet.
+    // SAFETY: the function accepts any number, and no other thread exists yet.
     unsafe {
         libc::mallopt(libc::M_ARENA_MAX, 1);
         libc::mallopt(libc::M_TRIM_THRESHOLD, -1);
@@ -129,7 +131,7 @@ fn keep_freed_memory() {
     }
 }
 
-/// Uses small pages for the first part of the memory. This only affects speed, so an error is
+/// Uses small pages for the start of the heap. This only affects performance, so errors are
 /// ignored.
 #[expect(unsafe_code, reason = "madvise has no safe interface")]
 fn begin_with_small_pages() {

@@ -1,4 +1,4 @@
-//! The command line of a node, for any state machine.
+//! The server's command-line interface, generic over the state machine.
 
 mod certs;
 mod dev;
@@ -49,13 +49,13 @@ use crate::start::{self, ServerBuilder};
 
 const HEADINGS: [Heading; 3] = [
     Heading { title: "Set up", first: "certs" },
-    Heading { title: "Examine and repair", first: "inspect" },
+    Heading { title: "Inspect and repair", first: "inspect" },
     Heading { title: "Documentation", first: "completions" },
 ];
 
-/// The headings of a node's options.
+/// Help headings for the node options.
 const LOG: &str = "Log options";
-const DIAGNOSIS: &str = "Options for repairs and tests";
+const DIAGNOSIS: &str = "Debugging and testing options";
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -65,7 +65,7 @@ Examples:
   Start node 1:
     raft-server --id 1 --config cluster.yaml
 
-  Add a node to a running cluster. Later starts need no --join:
+  Add a node to a running cluster. Only the first start needs --join:
     raft-server --id 4 --config cluster.yaml --join
     raft-client set-config --add 4=127.0.0.1:7004
 
@@ -73,24 +73,24 @@ Examples:
     raft-server --id 1 --config cluster.yaml --record recordings
     raft-server replay recordings/n1-1767225600000.raftrec --trace
 
-  Create certificates, and use TLS:
+  Create certificates and enable TLS:
     raft-server certs --config cluster.yaml
 
   Check a data directory:
     raft-server inspect data/n1
 
-  Measure the disk:
+  Measure disk latency:
     raft-server disk-probe data
 
-The smallest cluster file:
+A minimal cluster file:
   cluster: {name: test}
   nodes:
     - {id: 1, addr: 127.0.0.1:7001}
 
-SIGTERM and Ctrl-C stop the node cleanly. A second signal ends it at once.
-Exit code: 0 stopped by a signal, 1 stopped because of an error, 2 not started, 130 ended by a second signal.";
+SIGTERM and Ctrl-C shut the node down gracefully. A second signal terminates it immediately.
+Exit code: 0 stopped by a signal, 1 fatal error, 2 failed to start, 130 terminated by a second signal.";
 
-/// Run one node of a cluster, in the foreground
+/// Run a cluster node in the foreground
 ///
 /// The node logs to standard error. It serves clients as soon as it has logged `ready`.
 #[derive(Debug, clap::Parser)]
@@ -107,7 +107,7 @@ struct Cli {
     serve: Serve,
 }
 
-/// The other commands of the program.
+/// The subcommands.
 #[derive(Debug, clap::Subcommand)]
 enum Command {
     Certs(Certs),
@@ -122,19 +122,19 @@ enum Command {
     Man(ManPages),
 }
 
-/// The options of a node.
+/// Options for running a node.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 struct Serve {
     /// Run a single node without a cluster file, to try it out
     ///
-    /// The node listens on 127.0.0.1 only, and keeps its data in .raft/dev-node. Its port for clients is 7101,
-    /// or a free port if the usual ports are in use at its first start. `raft-client` finds the node
-    /// from the same directory.
+    /// The node listens on 127.0.0.1 only, and stores its data in .raft/dev-node. Its client port
+    /// is 7101, or a free port if the default ports are in use on first start. `raft-client` finds
+    /// the node when run in the same directory.
     #[arg(long, conflicts_with_all = ["id", "config", "join", "addr", "dial", "distrust"])]
     dev: bool,
 
-    /// The id of this node [env: RAFT_ID]
+    /// This node's ID [env: RAFT_ID]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     id: Option<u64>,
 
@@ -142,66 +142,66 @@ struct Serve {
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
-    /// Join a running cluster instead of forming a new one
+    /// Join a running cluster instead of bootstrapping a new one
     ///
-    /// If the data directory is new, the node waits until `raft-client set-config` adds it, or founds
-    /// a cluster with --found.
+    /// With a new data directory, the node waits for `raft-client set-config` to add it, or to
+    /// bootstrap a cluster with --found.
     #[arg(long)]
     join: bool,
 
-    /// The address of a joining node that is not in the cluster file, as host:port. Other nodes connect to
-    /// it. The port for clients is this port + 100
+    /// The peer address (host:port) of a joining node that is not in the cluster file. The client
+    /// port is this port + 100
     #[arg(long, value_name = "ADDR", requires = "join", hide_short_help = true)]
     addr: Option<String>,
 
-    /// The number of threads for the connections of clients. With 0, they share the thread for Raft
-    /// [default: by the cores and the memory, and 0 with two cores; env: RAFT_CONNECTION_THREADS]
+    /// The number of threads for client connections. With 0, connections run on the Raft thread
+    /// [default: based on cores and memory, 0 on two cores; env: RAFT_CONNECTION_THREADS]
     #[arg(long, value_name = "N", value_parser = parse_threads, hide_short_help = true)]
     connection_threads: Option<usize>,
 
-    /// Record all inputs of the node in a new file in DIR, for `raft-server replay`. This costs processor
-    /// time, and the file grows faster than the log, without a limit. After a crash, up to a quarter of a
-    /// second is missing at its end
+    /// Record all node inputs to a new file in DIR, for `raft-server replay`. This costs CPU time,
+    /// and the file grows without bound, faster than the WAL. A crash loses up to the last 250 ms
     #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DIAGNOSIS)]
     record: Option<PathBuf>,
 
-    /// Do not compare the state of this node with the state of node N. Use it if nodes stop because their
-    /// state differs from that of N, and the state of N is the wrong one. Can be repeated
+    /// Ignore state hash checks from node N. Use this if nodes exit because their state diverges
+    /// from N's, and N is the one at fault. Can be repeated
     #[arg(long, value_name = "N", hide_short_help = true, help_heading = DIAGNOSIS)]
     distrust: Vec<u64>,
 
-    /// Connect to node N at this address, for example through a proxy or a tunnel, and ignore its address in
-    /// the cluster file and in the log. Can be repeated for other nodes
+    /// Connect to node N at this address, such as a proxy or tunnel, overriding the cluster file
+    /// and the Raft log. Can be repeated
     #[arg(long, value_name = "N=HOST:PORT", value_parser = parse_dial, hide_short_help = true)]
     dial: Vec<(NodeId, String)>,
 
-    /// Inject disk faults, for tests. The node loses its unsynced data when the process ends, and its disk
-    /// fails as DIR/control.json requests. DIR/ledger.json counts the faults
+    /// Inject disk faults, for testing. Unsynced data is lost when the process exits, and the disk
+    /// fails as specified in DIR/control.json. DIR/ledger.json counts the faults
     #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DIAGNOSIS)]
     debug_faults: Option<PathBuf>,
 
-    /// The lowest level to log [default: info; RUST_LOG can set a level for each module]
+    /// The log level [default: info; RUST_LOG can set per-module levels]
     #[arg(long, value_name = "LEVEL", hide_short_help = true, help_heading = LOG)]
     log_level: Option<LogLevel>,
 
-    /// The format of the log
+    /// The log format
     #[arg(long, value_name = "FORMAT", default_value = "text", hide_short_help = true,
           help_heading = LOG)]
     log_format: LogFormat,
 }
 
-/// The highest number of threads for connections that a user may set.
+/// The maximum configurable number of connection threads.
 const CONNECTION_THREADS_MAX: usize = 64;
 
 /// The hint for a user who has no cluster file yet.
 const DEV: &str = "`raft-server --dev` runs a single node without a cluster file";
 
-/// The complete program around a state machine. It reads the command line, runs a node until it
-/// exits, or runs one of the other commands of `raft-server`, and returns the exit code. A panic
-/// ends the process.
+/// The entry point of a server binary for the given state machine.
 ///
-/// Most programs use the macro [`main!`](crate::main!) instead. This function leaves the allocator and its settings
-/// to the caller, and the program reports the name and the version of `raft-server`.
+/// Parses the command line, runs a node or a `raft-server` subcommand, and returns the exit code. A
+/// panic terminates the process.
+///
+/// Most applications use the [`main!`](crate::main!) macro instead. This function leaves allocator
+/// setup to the caller, and the binary reports the name and version of `raft-server`.
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
@@ -219,12 +219,12 @@ pub fn main<S: StateMachine + Default>() -> ExitCode {
 }
 
 impl Cli {
-    /// The command line of the program with this state machine.
+    /// The command-line definition for this state machine.
     fn described<S: StateMachine>() -> clap::Command {
         help::adapt(Self::command(), Services::of::<S>())
     }
 
-    /// Parses the arguments of this process, or prints a help page or an error and exits.
+    /// Parses the process arguments, or prints help or an error and exits.
     fn of_process<S: StateMachine>() -> Self {
         let words: Vec<_> = std::env::args_os().collect();
         let matches = command_line::matches(Self::described::<S>, &HEADINGS, &words);
@@ -270,7 +270,7 @@ impl Serve {
             (load_config(self.config.as_deref())?, None)
         };
         etcd::warn_of_tls_variables(&config.tls);
-        // If the node has no valid configuration, the start reports that later.
+        // An invalid node configuration is reported later, during startup.
         if let Some(node) =
             config.node(id).cloned().or_else(|| config.newcomer(id, self.addr.as_deref()).ok())
         {
@@ -290,7 +290,7 @@ impl Serve {
     }
 }
 
-/// The parts of a node's process that do not depend on the kind of its command line.
+/// Process state shared by the native and etcd-compatible command lines.
 struct NodeProcess {
     exit_file: io::Result<()>,
     stop: CancellationToken,
@@ -298,7 +298,7 @@ struct NodeProcess {
 }
 
 impl NodeProcess {
-    /// Opens the exit file first, so that it gets every later error.
+    /// Opens the exit file first, so that every later error is recorded in it.
     fn new() -> Self {
         Self {
             exit_file: fatal::open_exit_file(),
@@ -307,12 +307,12 @@ impl NodeProcess {
         }
     }
 
-    /// Begins to handle signals and to log.
+    /// Sets up signal handling and logging.
     fn begin(&self, level: Option<LogLevel>, format: LogFormat) -> Result<(), Failure> {
         listen_to_signals(self.stop.clone(), self.serving.clone())?;
         logging::init(level, format).map_err(Failure::usage)?;
         if let Err(error) = &self.exit_file {
-            tracing::warn!(%error, "cannot use the file of RAFT_EXIT_FILE: continuing without it");
+            tracing::warn!(%error, "cannot use RAFT_EXIT_FILE: continuing without it");
         }
         Ok(())
     }
@@ -327,8 +327,8 @@ impl NodeProcess {
             Some(count) => Some(count),
             None => threads_from_environment()?,
         };
-        // One thread runs both the connections to peers and the replica. Passing a message to
-        // another core and back costs more than all the work for it.
+        // The replica and the peer connections share one thread. Passing a message to another core
+        // and back costs more than processing it.
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime =
             runtime.map_err(|error| Failure::usage(format!("could not start: {error}")))?;
@@ -346,7 +346,7 @@ impl NodeProcess {
     }
 }
 
-/// Returns the node's id from the environment variable `RAFT_ID`.
+/// Reads the node ID from the `RAFT_ID` environment variable.
 fn id_from_environment() -> Result<NodeId, Failure> {
     let text = std::env::var_os("RAFT_ID").unwrap_or_default();
     if text.is_empty() {
@@ -355,8 +355,8 @@ fn id_from_environment() -> Result<NodeId, Failure> {
     }
     let id = text.to_str().and_then(|text| text.parse().ok()).filter(|&id| id > 0);
     id.map(NodeId).ok_or_else(|| {
-        Failure::usage(format!("RAFT_ID is `{}`, which is not the id of a node", text.display()))
-            .hint("an id is a whole number, from 1 on")
+        Failure::usage(format!("RAFT_ID is `{}`, which is not a valid node ID", text.display()))
+            .hint("a node ID is a positive integer")
     })
 }
 
@@ -371,19 +371,19 @@ fn threads_from_environment() -> Result<Option<usize>, Failure> {
 
 fn parse_threads(text: &str) -> Result<usize, String> {
     let count = text.parse().ok().filter(|&count| count <= CONNECTION_THREADS_MAX);
-    count.ok_or_else(|| format!("it must be a number from 0 to {CONNECTION_THREADS_MAX}"))
+    count.ok_or_else(|| format!("must be a number from 0 to {CONNECTION_THREADS_MAX}"))
 }
 
 /// Parses `N=HOST:PORT`.
 fn parse_dial(text: &str) -> Result<(NodeId, String), String> {
-    let (id, address) = text.split_once('=').ok_or("the format is N=HOST:PORT")?;
+    let (id, address) = text.split_once('=').ok_or("expected N=HOST:PORT")?;
     let id = id.parse().ok().filter(|&id| id > 0);
-    let id = id.ok_or("the id of a node must come before the `=`")?;
+    let id = id.ok_or("expected a node ID before the `=`")?;
     raft_api::address::check(address)?;
     Ok((NodeId(id), address.to_owned()))
 }
 
-/// Checks the --dial options: each must name another node, and each node at most once.
+/// Validates the --dial options: each must refer to a distinct peer.
 fn dial_overrides(
     me: NodeId,
     list: Vec<(NodeId, String)>,
@@ -391,7 +391,7 @@ fn dial_overrides(
     let mut dial_overrides = BTreeMap::new();
     for (id, address) in list {
         if id == me {
-            let error = format!("--dial {}={address}: this is the node itself", id.0);
+            let error = format!("--dial {}={address}: a node cannot dial itself", id.0);
             return Err(Failure::usage(error).hint("remove this option"));
         }
         if let Some(before) = dial_overrides.insert(id, address.clone()) {
@@ -409,10 +409,10 @@ fn load_config(named: Option<&Path>) -> Result<ClusterSpec, Failure> {
         Failure::usage(
             "no cluster file: this directory has no cluster.yaml or configs/cluster.yaml",
         )
-        .hint(format!("name one with --config FILE or RAFT_CONFIG. {DEV}"))
+        .hint(format!("specify one with --config FILE or RAFT_CONFIG. {DEV}"))
     })?;
     match ClusterSpec::substitution(named) {
-        // Only a node has a log, and all its lines must have the log's format.
+        // Only a node sets up logging, and all its output must use the log format.
         Some(note) if tracing::dispatcher::has_been_set() => tracing::info!("{note}"),
         Some(note) => report("note", note),
         None => (),
@@ -422,10 +422,10 @@ fn load_config(named: Option<&Path>) -> Result<ClusterSpec, Failure> {
     Ok(config)
 }
 
-/// Lets a thread of its own receive SIGTERM and SIGINT. The main thread may be reading a long log
-/// or waiting for a slow disk, and the process must exit nevertheless. Call this function before
-/// any other thread starts, because each thread inherits the mask of blocked signals from the
-/// thread that starts it.
+/// Handles SIGTERM and SIGINT on a dedicated thread, so that the process can exit even while the
+/// main thread is reading a long WAL or is blocked on a slow disk.
+///
+/// Call this before spawning any other thread, because threads inherit the signal mask.
 fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Result<(), Failure> {
     let signals = SigSet::from_iter([Signal::SIGTERM, Signal::SIGINT]);
     signals
@@ -443,32 +443,33 @@ fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Res
     thread.map(drop).map_err(|error| ServerError::Thread(error).into())
 }
 
-/// Handles a signal. The first one stops a serving node cleanly, and a second one ends the process
-/// at once. A node that does not serve yet has acknowledged nothing and has no open requests, so
-/// the first signal ends it at once.
+/// Handles a signal. The first starts a graceful shutdown, and a second exits immediately. A node
+/// that is still starting has acknowledged nothing and has no pending requests, so it exits on the
+/// first signal.
 #[expect(clippy::exit, reason = "the main thread may be unable to return")]
 fn on_signal(signal: Signal, stop: &CancellationToken, serving: &CancellationToken) {
     let code = if stop.is_cancelled() {
-        tracing::warn!("{signal} again: exiting at once");
+        tracing::warn!("{signal} again: exiting immediately");
         ProgramExit::Interrupted
     } else if serving.is_cancelled() {
-        tracing::info!("{signal}: stopping");
+        tracing::info!("{signal}: shutting down");
         service_manager::report_stopping();
         stop.cancel();
         return;
     } else {
-        tracing::info!("{signal}: exiting during the start");
+        tracing::info!("{signal}: exiting during startup");
         ProgramExit::Done
     };
     fatal::flush_before_exit();
     std::process::exit(code.exit_code().into())
 }
 
-/// Keeps SIGHUP from ending the process. Tools that renew certificates send it to all nodes at once.
+/// Keeps SIGHUP from terminating the process. Certificate renewal tools send it to all nodes
+/// simultaneously.
 async fn survive_hangups() -> io::Result<()> {
     let mut hangups = signal(SignalKind::hangup())?;
     while hangups.recv().await.is_some() {
-        tracing::info!("SIGHUP: the node reads its certificates again within a few seconds");
+        tracing::info!("SIGHUP: certificates will be reloaded within a few seconds");
     }
     Ok(())
 }
@@ -479,8 +480,8 @@ fn emit(text: &str) -> Result<(), Failure> {
     written(stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()))
 }
 
-/// Judges the result of a write to standard output. A reader that has closed it is no error: it has
-/// read enough.
+/// Checks the result of a write to standard output. A broken pipe is not an error: the reader has
+/// seen enough.
 fn written(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -491,8 +492,8 @@ fn written(result: io::Result<()>) -> Result<(), Failure> {
     }
 }
 
-/// Writes a line for the operator after the lines of the log. An error is ignored: without stderr
-/// there is no place to report it.
+/// Prints a line for the operator after any queued log lines. Errors are ignored: without stderr,
+/// there is nowhere to report them.
 fn report(what: &str, text: impl Display) {
     drop(Lines.write_all(format!("{what}: {text}\n").as_bytes()));
 }

@@ -1,7 +1,7 @@
-//! The former interface, as adapters around [`ServerBuilder`] and [`ServerError`].
+//! The deprecated API, implemented on top of [`ServerBuilder`] and [`ServerError`].
 
 #![expect(deprecated, reason = "this module defines the deprecated items")]
-#![expect(missing_docs, reason = "the items that replace them describe the fields")]
+#![expect(missing_docs, reason = "the fields are documented on the replacements")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -40,7 +40,7 @@ pub async fn run<S: StateMachine + Default>(
     let Options { config, id, join, record, distrust, dial, debug_faults } = options;
     let address = config.node(id).map(|node| node.peer.clone()).unwrap_or_default();
     let config = config.to_spec().map_err(|error| {
-        let reason = format!("the cluster file has changed during the start: {error}");
+        let reason = format!("the cluster file changed during startup: {error}");
         let hint = error.hint().unwrap_or("correct the cluster file").to_owned();
         StartError::of(ServerError::Settings { reason, hint }, &address)
     })?;
@@ -55,11 +55,11 @@ pub fn rescue<S: StateMachine + Default>(
     data_dir: &Path,
     config: &ClusterConfig,
 ) -> Result<Rescued, RescueError> {
-    // A recovery uses none of the other settings.
+    // Recovery does not use the other settings.
     from_survivor::<S>(data_dir, &config.with_defaults())
 }
 
-/// A [`ServerError`] for which this type has no variant is inside the I/O error of `Listen` or `Thread`.
+/// A [`ServerError`] with no matching variant is wrapped in the I/O error of `Listen` or `Thread`.
 #[deprecated(note = "use `ServerError`")]
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
@@ -92,7 +92,7 @@ fn describe(step: &str, error: &io::Error) -> String {
 }
 
 impl StartError {
-    /// `address` is the node's address for peers.
+    /// `address` is the node's peer address.
     fn of(error: ServerError, address: &str) -> Self {
         match error {
             ServerError::UnknownNode { id, file, known } => Self::UnknownNode { id, file, known },

@@ -1,5 +1,5 @@
-//! The configuration of a cluster, for a [`ServerBuilder`](crate::ServerBuilder) and for
-//! [`recover`](crate::recover). It begins with [`ClusterSpec::load`] or [`ClusterSpec::new`].
+//! Cluster configuration for [`ServerBuilder`](crate::ServerBuilder) and
+//! [`recover`](crate::recover). Start with [`ClusterSpec::load`] or [`ClusterSpec::new`].
 
 pub use raft_api::NodeAddresses;
 pub use raft_api::cluster::{

@@ -1,5 +1,5 @@
-//! The types that describe the data of a node, in a [`ServerError`](crate::ServerError), a
-//! [`RecoveryError`](crate::RecoveryError) and a [`Recovered`](crate::Recovered).
+//! Types that describe a node's data in [`ServerError`](crate::ServerError),
+//! [`RecoveryError`](crate::RecoveryError) and [`Recovered`](crate::Recovered).
 
 pub use raft_core::{Index, LogId, Member, MemberId, Membership, RestoreError, Term};
 pub use raft_replica::{

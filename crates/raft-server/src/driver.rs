@@ -1,21 +1,21 @@
-//! The driver owns the replica.
+//! The driver: a single-threaded event loop that owns the replica.
 //!
-//! All events of a node arrive here and get a single order. The driver waits for the first event and also takes the
-//! further events that have arrived, up to a limit. Then the replica processes them in one turn, and the driver carries
-//! out the resulting `Turn`: messages, a write, answers and snapshot jobs. It never waits for the disk, a peer or a
-//! client.
+//! All of a node's events are serialised here. The driver waits for one event, then drains a
+//! bounded batch of those already queued. The replica processes the batch in one turn, and the
+//! driver executes the resulting `Turn`: messages, a WAL write, responses and snapshot jobs. It
+//! never blocks on the disk, a peer or a client.
 //!
 //! # Invariants
 //!
-//! * Only the driver changes the replica. Services, peers and the threads of the disk reach it through bounded
+//! * Only the driver mutates the replica. Services, peers and disk threads reach it through bounded
 //!   channels.
-//! * Messages that promise nothing about this node's disk, such as a leader's appends, leave before the write begins,
-//!   so the followers write at the same time as the leader. All other messages leave only after the log's writer has
-//!   synced their data.
-//! * The driver publishes members, users and the applied index before the answers of a turn, because another thread
-//!   completes each answer with these data.
-//! * A leader with a slow disk transfers leadership. The node waits for its disk without a time limit.
-//! * A state that differs from the leader's state ends the process.
+//! * Messages that do not depend on local durability, such as a leader's AppendEntries, are sent
+//!   before the write starts, so that leader and followers write in parallel. All other messages
+//!   are sent only after the WAL writer has fsynced their data.
+//! * The driver publishes members, users and the applied index before a turn's responses, because
+//!   another thread uses them to complete each response.
+//! * A leader with a slow disk transfers leadership. Disk I/O never times out.
+//! * The process exits if its state diverges from the leader's.
 
 mod announce;
 mod delayed;
@@ -69,7 +69,7 @@ use crate::storage::writer::{JobTimes, Space};
 use crate::transport::Peers;
 use crate::transport::address_book::SharedAddressBook;
 
-/// Owns the replica and processes all events of the node.
+/// Owns the replica and runs the node's event loop.
 pub(crate) struct Driver<S: StateMachine> {
     me: NodeId,
     replica: Replica<S>,
@@ -86,41 +86,40 @@ pub(crate) struct Driver<S: StateMachine> {
     counters: Arc<Counters>,
     store_gauges: StoreGauges,
     requests: Requests,
-    /// The proposals of this turn. They are appended to the log together.
+    /// This turn's proposals, appended to the log as one batch.
     proposals: Vec<(Owner, Request)>,
-    /// Writes that wait until this leader can append them.
+    /// Writes queued by backpressure.
     delayed: DelayedWrites,
-    /// Entries from the leader that wait until the log may grow.
+    /// AppendEntries held back until the log has capacity.
     held_appends: HeldAppends,
-    /// The jobs for the log's writer after this turn.
+    /// Jobs to submit to the WAL writer after this turn.
     unwritten: Vec<(Persist, JobTimes)>,
-    /// Whether this turn has queued messages, which should leave before the write begins.
+    /// Whether this turn queued messages, which should be sent before the write starts.
     has_queued_messages: bool,
-    /// Requests for the node's status, which are answered after this turn.
+    /// Status requests to serve after this turn.
     inquirers: Vec<Inquiry>,
     trace: Option<TraceRecorder>,
     /// See [`Inquiry::TimeOffset`].
     time_offset_ms: u64,
     watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
-    /// The end of the log at the start of the process.
+    /// The last log index at startup.
     last_at_start: Index,
-    /// Information from leaders about the end of the log.
+    /// What leaders have reported about the end of the log.
     leader_commit: LeaderCommit,
-    /// The last request for a pre-vote, and when it arrived. See [`Driver::on_gone`].
+    /// The latest PreVote request and its arrival time. See [`Driver::on_gone`].
     pre_vote: Option<(Instant, Message)>,
     /// When the first entries from a leader arrived in this turn, if there were any.
     entries_arrived_at: Option<StdInstant>,
-    /// When this leader announces its commit index to all followers that lack it.
+    /// When to announce the commit index to all followers that have not seen it.
     announce_at: Option<Instant>,
     /// The commit index before this turn.
     committed: Index,
-    /// Cancelled when the transfer of leadership is over. From then on, the node no longer serves
-    /// clients.
+    /// Cancelled once the leadership transfer has finished. The node then stops serving clients.
     leave: CancellationToken,
-    /// The progress of a stopping node. `None` if the node is not stopping.
+    /// Graceful shutdown progress, or `None` if the node is not shutting down.
     stopping: Option<Stopping>,
-    /// Whether the leader is transferring its leadership. Requests then wait for the next leader.
+    /// Whether a leadership transfer is in progress. Requests then wait for the next leader.
     handing_over: bool,
 }
 
@@ -130,12 +129,12 @@ pub(crate) struct Inbox<S: StateMachine> {
     /// Batches of messages from peers. If the channel is full, the node stops reading the peer's
     /// stream, and the flow-control window fills.
     pub(crate) peers: mpsc::Receiver<Vec<Message>>,
-    /// Results from the disk's threads. If the channel is full, the thread waits.
+    /// Results from the disk threads. If the channel is full, the thread blocks.
     pub(crate) completions: mpsc::Receiver<Completion<S>>,
     /// Peers whose processes have exited. If the channel is full, the report is dropped.
     pub(crate) gone: mpsc::Receiver<NodeId>,
-    /// Health checks. They have a channel of their own, so that other requests do not delay them.
-    /// If it is full, the next health check waits.
+    /// Health checks. They use a dedicated channel so that other requests cannot delay them. If it
+    /// is full, the next check waits.
     pub(crate) health_queries: mpsc::Receiver<HealthQuery>,
 }
 
@@ -151,33 +150,31 @@ pub(crate) struct Outputs<S: StateMachine> {
     pub(crate) stages: Arc<WriteLatency>,
 }
 
-/// When the replica began and ended the work of a turn.
+/// When the replica started and finished processing a turn.
 #[derive(Clone, Copy, Debug)]
 struct TurnTimes {
     began: StdInstant,
     ended: StdInstant,
 }
 
-/// The maximum number of events of one kind in a turn, so that many events of one kind do not delay
-/// other events.
+/// The maximum number of events per type in a turn, so that no type starves the others.
 const ARRIVALS_MAX: usize = 1024;
 
-/// When the log's writer has this number of unfinished jobs, the driver delays writes and refuses the requests
-/// of operators. Reads continue. Messages from peers have higher limits: see [`Watchdog::admits`].
+/// With this many pending WAL jobs, the driver delays writes and rejects admin requests. Reads
+/// continue. Peer messages have higher limits: see [`Watchdog::admits`].
 const BACKLOG_MAX: usize = 1024;
 
-/// The interval at which the driver checks whether the log has room for delayed writes and appends.
+/// How often to check whether the log has capacity for delayed writes and appends.
 const ROOM_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
-/// How long a follower may reconsider a request for a pre-vote. The followers notice the exit of
-/// their leader's process within this time of each other.
+/// How long a follower may reconsider a PreVote request. Followers detect the leader's exit within
+/// this time of each other.
 const PRE_VOTE_FRESH: Duration = Duration::from_millis(50);
 
-/// Turns that take longer cause a warning. A normal turn takes microseconds, or milliseconds under
-/// high load.
+/// Longer turns log a warning. A normal turn takes microseconds, or milliseconds under heavy load.
 const TURN_LONG: Duration = Duration::from_millis(100);
 
-/// Turns that take longer are logged for debugging, because clients notice them.
+/// Longer turns are logged at debug level, because clients notice them.
 const TURN_NOTABLE: Duration = Duration::from_millis(10);
 
 impl<S: StateMachine> Driver<S> {
@@ -229,7 +226,7 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Runs until a short time after `stop` is cancelled. By then, every request has an answer.
+    /// Runs until shortly after `stop` is cancelled. By then, every request has completed.
     pub(crate) async fn run(mut self, stop: CancellationToken) {
         while !self.is_done() {
             self.next_event(&stop).await;
@@ -239,7 +236,7 @@ impl<S: StateMachine> Driver<S> {
             if self.can_route_requests() && self.unpark() {
                 self.turn();
             }
-            // The answers of this turn may have made room for delayed writes.
+            // This turn's responses may have freed capacity for delayed writes.
             while !self.delayed.is_empty() && self.submit_delayed() {
                 self.write().await;
                 self.turn();
@@ -259,8 +256,8 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Logs a long turn. A turn never waits, so a long turn means that the node has more work than
-    /// its processor can do, which also delays its heartbeats.
+    /// Logs a slow turn. Turns never block, so a slow one means that the node is CPU-bound, which
+    /// also delays its heartbeats.
     fn log_long_turn(&self, before: Instant) {
         let length = self.clock.now().since(before);
         if length >= TURN_LONG {
@@ -270,10 +267,10 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Whether the replica can answer requests that need a leader. The node must know a leader, or
-    /// have been removed, and must not be transferring its leadership. A removed node receives no
-    /// messages from a leader, even if it has forgotten after a restart that its removal was
-    /// committed, so its requests must not wait.
+    /// Whether the replica can handle requests that need a leader: a leader is known or the node
+    /// was removed, and no leadership transfer is in progress. A removed node never hears from a
+    /// leader, even if a restart made it forget that its removal was committed, so its requests
+    /// must not wait.
     fn can_route_requests(&self) -> bool {
         let node = self.replica.node();
         let left = node.is_removed() || !node.membership().contains(self.me);
@@ -299,7 +296,7 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Takes the other events that have already arrived.
+    /// Drains the events that are already queued.
     fn gather(&mut self) {
         self.submit_delayed();
         self.receive_held();
@@ -318,16 +315,16 @@ impl<S: StateMachine> Driver<S> {
             let Ok(inquiry) = self.inbox.ends.inquiries.try_recv() else { break };
             self.inquirers.push(inquiry);
         }
-        let mut room = ARRIVALS_MAX;
-        while room != 0
+        let mut remaining = ARRIVALS_MAX;
+        while remaining != 0
             && let Ok(request) = self.inbox.ends.requests.try_recv()
         {
-            room = room.saturating_sub(request.reply_channel.unanswered());
+            remaining = remaining.saturating_sub(request.reply_channel.unanswered());
             self.on_request(request);
         }
     }
 
-    /// Lets the replica process the events, and executes the results in their order.
+    /// Has the replica process the events, and executes the resulting effects in order.
     fn turn(&mut self) {
         let now = self.clock.now();
         self.requests.expire(now);
@@ -348,7 +345,7 @@ impl<S: StateMachine> Driver<S> {
             self.replica.tick(now);
         }
 
-        // Let the replica work, and note its new state.
+        // Step the replica, and record its new state.
         let began = StdInstant::now();
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
         let times = self.record_apply_time(began);
@@ -376,8 +373,8 @@ impl<S: StateMachine> Driver<S> {
         }
         self.entries_arrived_at = None;
 
-        // Publish before answering: another thread can read an answer at once, and completes it
-        // with the published data.
+        // Publish before responding: another thread may pick up a response immediately and complete
+        // it from the published data.
         self.publish(events);
         self.publish_applied();
         self.log_user_changes();
@@ -391,7 +388,7 @@ impl<S: StateMachine> Driver<S> {
             self.counters.count_received(job.received_bytes());
             assert!(
                 self.outputs.snapshots.push(job).is_ok(),
-                "one snapshot is built and one piece per peer is on its way at a time"
+                "at most one snapshot build and one chunk per peer are in flight"
             );
         }
         self.answer_inquiries(now);
@@ -421,8 +418,7 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Returns when the replica began and ended its work. Records the time if an entry was
-    /// committed.
+    /// Returns the turn's start and end times. Records the apply latency if an entry was committed.
     fn record_apply_time(&mut self, began: StdInstant) -> TurnTimes {
         let ended = StdInstant::now();
         let committed = self.replica.node().commit_index();
@@ -433,10 +429,9 @@ impl<S: StateMachine> Driver<S> {
         TurnTimes { began, ended }
     }
 
-    /// Passes data that must become durable to the log's writer, whose thread syncs it. During a
-    /// slow sync, the driver continues and a leader sends its heartbeats. Messages are sent before
-    /// the local write begins, so that the followers write at the same time: a commit must wait for
-    /// a follower anyway.
+    /// Hands data to the WAL writer thread to persist. The driver keeps running during a slow
+    /// fsync, so heartbeats continue. Messages are sent before the local write starts, so that
+    /// followers write in parallel: a commit has to wait for a follower anyway.
     async fn write(&mut self) {
         let sends_first =
             std::mem::take(&mut self.has_queued_messages) && !self.unwritten.is_empty();
@@ -446,14 +441,14 @@ impl<S: StateMachine> Driver<S> {
             // driver's own task before the runtime has checked the sockets.
             JoinSet::from_iter([tokio::task::yield_now()]).join_all().await;
         } else if sends_first || !self.inbox.ends.requests.is_empty() {
-            // Let every task with pending work run. Without this yield, other threads that send
-            // requests without a pause could keep the driver running.
+            // Let every ready task run. Without this yield, a steady stream of requests from other
+            // threads could starve them.
             tokio::task::yield_now().await;
         }
         for (persist, job_times) in self.unwritten.drain(..) {
             assert!(
                 self.outputs.jobs.push(writer::Job::Persist(persist, job_times)).is_ok(),
-                "the driver accepts no requests and messages long before the writer's queue is full"
+                "the driver stops admitting work long before the writer's queue is full"
             );
         }
     }
@@ -531,9 +526,9 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Adjusts the node to the free space for the log. Without enough space, a leader transfers its
-    /// leadership. Followers continue until the disk is full, and do not acknowledge entries that
-    /// they cannot store.
+    /// Reacts to a change in free WAL space. A leader that is low on space transfers leadership.
+    /// Followers continue until the disk is full, and do not acknowledge entries that they cannot
+    /// store.
     fn on_space(&mut self, now: Instant, space: Space) {
         self.watchdog.pause(now, space == Space::Out);
         self.replica.set_short_of_space(space != Space::Enough);
@@ -544,7 +539,8 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Tells a replica with an empty log about the connections, on which its first election depends.
+    /// Reports peer reachability to a replica with an empty log, whose first election depends on
+    /// it.
     fn note_reachability(&mut self) {
         self.replica.note_reachability(|peer| self.outputs.peers.reachability(peer));
     }
@@ -585,16 +581,17 @@ impl<S: StateMachine> Driver<S> {
 
     /// Tells the replica that a peer's process has exited.
     fn on_gone(&mut self, peer: NodeId) {
-        // The peer's earlier messages are processed first. Otherwise they would later count as a
-        // sign that the peer is alive.
+        // Process the peer's queued messages first, or they would later be taken as a sign that it
+        // is alive.
         while let Ok(batch) = self.inbox.peers.try_recv() {
             self.on_messages(batch);
         }
         let now = self.clock.now();
         let was_leader = self.replica.node().leader() == Some(peer);
         self.replica.peer_down(now, peer);
-        // Another follower may have noticed the exit a moment earlier, and this node has refused its
-        // pre-vote. Now it can agree. A repeated message is safe, because networks repeat messages too.
+        // Another follower may have detected the exit slightly earlier, and had its PreVote
+        // rejected by this node. It can now be granted. Redelivery is safe, because the network can
+        // duplicate messages too.
         if was_leader
             && let Some((at, request)) = self.pre_vote.take()
             && now.since(at) < PRE_VOTE_FRESH
@@ -603,9 +600,9 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Sets the timer, even without a deadline. A timer that has not fired is only moved to an
-    /// earlier time. Most messages move the deadline to a later time, and then one unnecessary
-    /// wake-up costs less than changing the timer for every message.
+    /// Arms the timer, even without a deadline. A pending timer is only ever moved earlier. Most
+    /// messages push the deadline back, and one spurious wake-up is cheaper than resetting the
+    /// timer for each.
     fn arm(&mut self) {
         let stop_at = self.stopping.map(Stopping::next_deadline);
         let poll_at = (!self.delayed.is_empty() || !self.held_appends.is_empty())

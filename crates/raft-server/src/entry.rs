@@ -1,4 +1,4 @@
-//! The macro that makes a program from a state machine, and the items that it needs.
+//! The macro that turns a state machine into a server binary, and its support items.
 
 #[cfg(not(feature = "mimalloc"))]
 pub use std::alloc::System as Allocator;
@@ -11,20 +11,21 @@ pub use crate::allocator::Allocator;
 use crate::cli;
 use crate::program;
 
-/// Defines the function `main` of a program that replicates this state machine. The macro stands at the
-/// top level of `main.rs`:
+/// Defines `main` for a binary that replicates the given state machine. Invoke it at the top level
+/// of `main.rs`:
 ///
 /// ```no_run,standalone_crate
 /// # type Bank = raft_server::KvStore;
 /// raft_server::main!(Bank);
 /// ```
 ///
-/// The program has the command line, the allocator and the limit of open files of `raft-server`, and the name and
-/// the version from its own `Cargo.toml`. `bank --version` prints `bank 0.3.0 (raft-server 0.1.4)`. Each node reports
-/// this version in its status and in the metric `raft_build_info`.
+/// The binary inherits the command line, allocator and open-file limit of `raft-server`, and takes
+/// its name and version from its own `Cargo.toml`. `bank --version` prints
+/// `bank 0.3.0 (raft-server 0.1.4)`. Each node reports this version in its status and in the
+/// `raft_build_info` metric.
 ///
-/// The macro declares the global allocator. A program with its own allocator or its own `main` calls the function
-/// [`main()`](crate::main()) instead.
+/// The macro declares the global allocator. To use a custom allocator or `main`, call the
+/// [`main()`](crate::main()) function instead.
 #[macro_export]
 macro_rules! main {
     ($machine:ty $(,)?) => {
@@ -39,7 +40,7 @@ macro_rules! main {
     };
 }
 
-/// Runs a program whose global allocator is [`Allocator`].
+/// Runs a binary whose global allocator is [`Allocator`].
 pub fn run<S: StateMachine + Default>(name: &'static str, version: &str) -> ExitCode {
     #[cfg(feature = "mimalloc")]
     crate::allocator::configure();

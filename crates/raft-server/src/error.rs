@@ -1,4 +1,4 @@
-//! The errors of a node and of a recovery, with their hints.
+//! Server and recovery errors, with their hints.
 
 use std::io;
 use std::path::PathBuf;
@@ -7,16 +7,16 @@ use raft_api::cluster::ConfigError;
 use raft_core::{Index, NodeId};
 use raft_replica::{DiskError, ForceNewClusterError, LockError, OpenError, StorageError};
 
-/// The advice after a panic of the state machine.
+/// The hint for a state machine panic.
 pub(crate) const PANIC_IN_APPLY: &str =
-    "every node applies this entry, also after a restart: start the nodes with a corrected program";
+    "every node applies this entry, even after a restart: restart the nodes with a fixed binary";
 
-/// Why a node has not started or has stopped, or why a recovery has failed. Each message is one line for
-/// the operator. [`ServerError::hint`] says what to do about it.
+/// Why a node failed to start or stopped, or why a recovery failed. Each message is a single line
+/// for the operator, and [`ServerError::hint`] suggests a fix.
 #[derive(thiserror::Error)]
 #[non_exhaustive]
 pub enum ServerError {
-    /// The settings do not fit together.
+    /// The settings are inconsistent.
     #[error("{reason}")]
     Settings {
         /// What is wrong.
@@ -32,7 +32,7 @@ pub enum ServerError {
         /// What to do about it.
         hint: String,
     },
-    /// The node must not use its address for peers, although the system would allow it.
+    /// The peer address failed a preflight check, although the OS would allow it.
     #[error("cannot listen for peers on {address}: {reason}")]
     Preflight {
         /// The address.
@@ -52,17 +52,17 @@ pub enum ServerError {
         /// The nodes in it.
         known: String,
     },
-    /// The option --addr contains an address that a joining node cannot have.
+    /// --addr is not a valid address for a joining node.
     #[error("--addr {addr} cannot be the address of node {}: {}", id.0, error.reason())]
     Newcomer {
         /// The node.
         id: NodeId,
         /// The given address.
         addr: String,
-        /// The reason why the address is invalid.
+        /// Why the address is invalid.
         error: Box<ConfigError>,
     },
-    /// A joining node has no address in the cluster file, and none can be computed from its id.
+    /// A joining node has no address in the cluster file, and none can be computed from its ID.
     #[error(
         "node {} is not in {}, and its default address is invalid: {}",
         id.0, file.display(), error.reason()
@@ -72,7 +72,7 @@ pub enum ServerError {
         id: NodeId,
         /// The cluster file.
         file: PathBuf,
-        /// The reason why there is no address.
+        /// Why there is no address.
         error: Box<ConfigError>,
     },
     /// The data directory cannot be used.
@@ -81,20 +81,20 @@ pub enum ServerError {
     /// The data directory cannot be used, possibly permanently.
     #[error("{error}")]
     Lost {
-        /// The reason why the directory cannot be used.
+        /// Why the directory cannot be used.
         error: OpenError,
-        /// The commands by which the node can rejoin the cluster with an empty data directory. Empty
-        /// if the node is the only member.
+        /// The commands to rejoin the cluster with an empty data directory. Empty if the node is
+        /// the only member.
         rejoin_commands: String,
     },
-    /// The node cannot listen at one of its addresses.
+    /// The node cannot listen on one of its addresses.
     #[error("cannot listen for {whom} on {address}: {error}")]
     Listen {
-        /// The clients of this port.
+        /// Who connects to this port.
         whom: &'static str,
         /// The address.
         address: String,
-        /// The reason why the node cannot listen.
+        /// Why the node cannot listen.
         error: io::Error,
     },
     /// The recording cannot be written.
@@ -102,35 +102,35 @@ pub enum ServerError {
     Record {
         /// The directory.
         dir: PathBuf,
-        /// The reason why it cannot be written.
+        /// Why it cannot be written.
         error: io::Error,
     },
-    /// The files that control injected faults are invalid or cannot be used.
+    /// The fault injection control files are invalid or inaccessible.
     #[error("--debug-faults {}: {what}", dir.display())]
     FaultInjection {
         /// The directory.
         dir: PathBuf,
-        /// The reason why they cannot be used.
+        /// Why they cannot be used.
         what: String,
     },
-    /// The operating system gives no more threads.
+    /// A thread could not be spawned.
     #[error("cannot start a thread: {0}")]
     Thread(io::Error),
-    /// A panic has stopped the running node.
+    /// The running node panicked.
     #[error("the node stopped after a panic{}: {message}", while_applying(*.entry))]
     Panic {
         /// The log entry that the node was applying.
         entry: Option<Index>,
-        /// The message of the panic.
+        /// The panic message.
         message: String,
     },
-    /// No new cluster could be made from a data directory.
+    /// Recovery from a data directory failed.
     #[error(transparent)]
     Recovery(#[from] RecoveryError),
 }
 
 fn while_applying(entry: Option<Index>) -> String {
-    entry.map_or_else(String::new, |index| format!(" while it applied log entry {index}"))
+    entry.map_or_else(String::new, |index| format!(" while applying log entry {index}"))
 }
 
 /// Shows the message, because Rust prints an error that `main` returns with `Debug`.
@@ -145,7 +145,7 @@ impl std::fmt::Debug for ServerError {
 }
 
 impl ServerError {
-    /// A hint for the operator how to resolve the error.
+    /// Suggests how the operator can resolve the error.
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Settings { hint, .. } | Self::Tls { hint, .. } | Self::Preflight { hint, .. } => {
@@ -168,38 +168,38 @@ impl ServerError {
     }
 }
 
-/// The hints that the deprecated error type has too.
+/// Hints shared with the deprecated error type.
 pub(crate) mod hint {
     use super::{OpenError, io};
 
     pub(crate) const UNKNOWN_NODE: &str =
-        "correct --id, or add --join if this is a new node of a running cluster";
+        "correct --id, or add --join if this node is joining a running cluster";
     pub(crate) const NEWCOMER: &str = "the format is host:port, for example 127.0.0.1:7004";
     pub(crate) const UNPLACED: &str = "set its address with --addr HOST:PORT";
     pub(crate) const RECORD: &str = "use a writable directory for --record";
     pub(crate) const FAULT_INJECTION: &str =
         "docs/dev/server-fault-injection.md describes fault injection";
-    pub(crate) const THREAD: &str = "check the limit of processes: `ulimit -u`";
+    pub(crate) const THREAD: &str = "check the process limit: `ulimit -u`";
 
     pub(crate) fn lost(error: &OpenError, rejoin_commands: &str) -> String {
         let advice = error.hint().unwrap_or_default();
         if rejoin_commands.is_empty() {
             return format!(
-                "{advice}. This node is the only member, so no other node has the data. If it is lost, make a \
-                 new cluster from a backup with `raft-server restore`"
+                "{advice}. This node is the only member, so no other node has the data. If it is \
+                 lost, create a new cluster from a backup with `raft-server restore`"
             );
         }
         format!(
-            "{advice}. The other nodes continue if they are a majority. If the data of this node is lost, add \
-             the node to them again as a new member: {rejoin_commands}"
+            "{advice}. The other nodes continue if they have a quorum. If this node's data is \
+             lost, re-add it as a new member: {rejoin_commands}"
         )
     }
 
     pub(crate) fn listen(error: &io::Error) -> &'static str {
         if error.kind() == io::ErrorKind::AddrInUse {
-            "another process uses this port. The node may already run"
+            "another process is using this port. The node may already be running"
         } else {
-            "check the address of this node in the cluster file"
+            "check this node's address in the cluster file"
         }
     }
 }
@@ -207,14 +207,14 @@ pub(crate) mod hint {
 /// An error that prevented the recovery. The old data directory is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum RecoveryError {
-    /// A process uses the data directory, or the directory cannot be locked.
+    /// The data directory is in use or cannot be locked.
     #[error(transparent)]
     Lock(#[from] LockError),
     /// The old data directory cannot be used, or the new one cannot be written.
     #[error(transparent)]
     Refound(#[from] ForceNewClusterError),
     /// The cluster file does not list the surviving node first.
-    #[error("{file} must list node {node} first, because the new cluster begins with it")]
+    #[error("{file} must list node {node} first, because it bootstraps the new cluster")]
     Nodes {
         /// The file.
         file: String,
@@ -226,7 +226,7 @@ pub enum RecoveryError {
 }
 
 impl RecoveryError {
-    /// A hint for the operator how to resolve the error.
+    /// Suggests how the operator can resolve the error.
     pub fn hint(&self) -> Option<String> {
         let hint = match self {
             Self::Lock(LockError::Held { .. }) => "stop this process first",
@@ -243,14 +243,12 @@ impl RecoveryError {
                  one. If an earlier recovery created this directory, start its node"
             }
             Self::Refound(ForceNewClusterError::Exists { .. }) => {
-                "it contains the data of a node. If an earlier recovery created it, start its node. Do not \
+                "it contains a node's data. If an earlier recovery created it, start its node. Do not \
                  remove it while its cluster is in use"
             }
-            Self::Refound(ForceNewClusterError::Nothing { .. }) => {
-                "check the path of the directory"
-            }
+            Self::Refound(ForceNewClusterError::Nothing { .. }) => "check the directory path",
             Self::Refound(ForceNewClusterError::Storage(StorageError::Damaged(_))) => {
-                "restore the damaged file, or use the data of another surviving node; `raft-server inspect \
+                "restore the corrupt file, or use the data of another surviving node; `raft-server inspect \
                  DATA_DIR` checks it"
             }
             Self::Refound(ForceNewClusterError::Storage(error)) => {
@@ -267,8 +265,8 @@ fn recovery_disk_hint(error: &DiskError) -> Option<&'static str> {
             "free some space, then rerun the command. The old data directory is unchanged"
         }
         _ if error.is_failure() => {
-            "the disk failed: see the system log, and repeat `raft-server recover` when the disk \
-             works. The old data directory is unchanged"
+            "the disk failed: check the system log, and rerun `raft-server recover` once the disk \
+             is fixed. The old data directory is unchanged"
         }
         io::ErrorKind::PermissionDenied => "run this command as the owner of the files, or as root",
         io::ErrorKind::ResourceBusy => {
@@ -285,7 +283,7 @@ mod tests {
 
     use super::*;
 
-    /// The hints for this error in a start and in a recovery, both at the lock and later.
+    /// The hints for this error during startup and recovery, both when locking and afterwards.
     fn hints(errno: Errno) -> [Option<String>; 4] {
         let disk = || DiskError::new("sync", "data", errno.into());
         [

@@ -1,5 +1,5 @@
-//! Identifies this process and its cluster. Two clusters can have the same name, and two processes
-//! can run on copies of one data directory. Random numbers distinguish them.
+//! Process and cluster identity. Two clusters can share a name, and two processes can run on copies
+//! of one data directory. Random IDs tell them apart.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
@@ -12,23 +12,21 @@ use tokio::sync::watch;
 pub(crate) use raft_replica::LEVEL_MAX;
 use raft_replica::{Replica, StateMachine};
 
-/// The identity of the cluster, as far as this process knows it. The driver updates it, and the
-/// services and the transport read it.
+/// This process's view of the cluster identity. Written by the driver, and read by the services and
+/// the transport.
 #[derive(Debug)]
 pub(crate) struct ClusterIdentity {
-    /// A random number that the process generated when it started.
+    /// A random ID generated at startup.
     pub(crate) process: u64,
-    /// The name of this program's state machine.
+    /// The name of this binary's state machine.
     pub(crate) machine: &'static str,
-    /// The cluster's random id, which it got when it was created or upgraded. 0 if this node does
-    /// not know it yet.
+    /// The cluster's random ID, assigned at bootstrap or upgrade. 0 if not yet known.
     cluster_id: AtomicU64,
-    /// The cluster's random id in the node's log at the start, which may not be committed.
+    /// The cluster ID found in the log at startup. It may be uncommitted.
     logged_id: AtomicU64,
-    /// The level of the formats that the cluster uses.
+    /// The cluster's format version.
     level: AtomicU32,
-    /// The version of the state machine's rules that the cluster uses, and the newest version that this
-    /// program knows.
+    /// The cluster's state machine version, and the newest one that this binary supports.
     rules: AtomicU32,
     rules_max: AtomicU32,
     peers: Mutex<BTreeMap<NodeId, Peer>>,
@@ -36,10 +34,10 @@ pub(crate) struct ClusterIdentity {
     unmet: Mutex<Vec<NodeId>>,
     /// Whether this process is the first on a copy of a data directory.
     is_copy: AtomicBool,
-    /// Whether processes on other machines can connect without a certificate, although the cluster file
-    /// does not confirm this.
+    /// Whether remote processes can connect without a certificate, although the cluster file has
+    /// not opted in.
     is_open: AtomicBool,
-    /// Whether clients of this process wait for entries to be applied.
+    /// Whether clients of this process are waiting for entries to be applied.
     has_watchers: AtomicBool,
     /// The address of the last caller that has this cluster's name and is not a member. Its
     /// cluster may claim this node as a member: see `start::claims`. Empty before such a call.
@@ -49,17 +47,15 @@ pub(crate) struct ClusterIdentity {
 /// Information about another node.
 #[derive(Debug, Default)]
 struct Peer {
-    /// The highest level of formats and the newest rules of the state machine that the node's program
-    /// supports, according to its last process.
+    /// The newest format and state machine versions that the peer supports, as last announced.
     supports: Option<Supported>,
-    /// The reason why this node does not accept the process at the peer's address, if the last
-    /// attempt found such a process.
+    /// Why the last connection attempt rejected the process at the peer's address, if it did.
     mismatch: Option<String>,
-    /// Whether clients of the node wait for entries to be applied.
+    /// Whether clients of the node are waiting for entries to be applied.
     has_watchers: bool,
 }
 
-/// The highest level of formats, and the newest version of the state machine's rules.
+/// The newest supported format version and state machine version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Supported {
     pub(crate) level: u32,
@@ -67,18 +63,18 @@ pub(crate) struct Supported {
 }
 
 impl Supported {
-    /// The values that another process has announced. Older programs announce 0 instead of 1.
+    /// The versions announced by another process. Older binaries announce 0 instead of 1.
     pub(crate) fn announced(process: &pb::PeerProcess) -> Self {
         Self { level: process.level.max(1), rules: process.rules.max(1) }
     }
 
-    /// Whether a program that supports `self` can be a member of a cluster that uses `used`.
+    /// Whether a binary that supports `self` can be a member of a cluster that uses `used`.
     pub(crate) fn covers(self, used: Self) -> bool {
         used.level <= self.level && used.rules <= self.rules
     }
 }
 
-/// Returns what a program must support to be a member of the replica's cluster.
+/// Returns what a binary must support to be a member of the replica's cluster.
 pub(crate) fn used<S: StateMachine>(replica: &Replica<S>) -> Supported {
     Supported { level: replica.level(), rules: replica.rules() }
 }
@@ -103,32 +99,32 @@ impl ClusterIdentity {
         }
     }
 
-    /// Stores the values that the replica knows.
+    /// Updates the cluster ID and versions from the replica.
     pub(crate) fn learn(&self, cluster_id: u64, Supported { level, rules }: Supported) {
         self.cluster_id.store(cluster_id, Ordering::Relaxed);
         self.level.store(level, Ordering::Relaxed);
         self.rules.store(rules, Ordering::Relaxed);
     }
 
-    /// Stores the newest version of the state machine's rules that this program knows.
+    /// Stores the newest state machine version that this binary supports.
     pub(crate) fn note_newest_rules(&self, rules: u32) {
         self.rules_max.store(rules, Ordering::Relaxed);
     }
 
-    /// Returns what this program supports.
+    /// Returns the versions that this binary supports.
     pub(crate) fn supported(&self) -> Supported {
         Supported { level: LEVEL_MAX, rules: self.rules_max.load(Ordering::Relaxed) }
     }
 
-    /// Stores the cluster's random id that the node's log contained when the process started.
+    /// Stores the cluster ID found in the log at startup.
     pub(crate) fn note_logged_id(&self, id: u64) {
         self.logged_id.store(id, Ordering::Relaxed);
     }
 
-    /// Returns the cluster's random id for clients. A node that has not applied its log yet
-    /// returns the id in the log. Otherwise, a client could take the node for a member of another
-    /// cluster with the same name. Peers must not rely on this id: if they refused the node for an
-    /// uncommitted id, the node could never receive the committed one.
+    /// Returns the cluster ID to report to clients. Until the log is applied, this falls back to
+    /// the ID in the log, so that clients do not mistake the node for a member of another cluster
+    /// with the same name. Peers must not rely on it: if they rejected the node over an uncommitted
+    /// ID, it could never receive the committed one.
     pub(crate) fn probable_cluster_id(&self) -> u64 {
         match self.cluster_id() {
             0 => self.logged_id.load(Ordering::Relaxed),
@@ -136,7 +132,7 @@ impl ClusterIdentity {
         }
     }
 
-    /// Stores that this process is the first on a copy of a data directory.
+    /// Records that this process is the first on a copy of a data directory.
     pub(crate) fn note_copy(&self) {
         self.is_copy.store(true, Ordering::Relaxed);
     }
@@ -146,33 +142,33 @@ impl ClusterIdentity {
         self.is_copy.load(Ordering::Relaxed)
     }
 
-    /// Stores that processes on other machines can connect without a certificate.
+    /// Records that processes on other machines can connect without a certificate.
     pub(crate) fn note_open(&self) {
         self.is_open.store(true, Ordering::Relaxed);
     }
 
-    /// Whether processes on other machines can connect without a certificate, although the cluster file
-    /// does not confirm this.
+    /// Whether remote processes can connect without a certificate, although the cluster file has
+    /// not opted in.
     pub(crate) fn is_open(&self) -> bool {
         self.is_open.load(Ordering::Relaxed)
     }
 
-    /// Stores whether clients of this process wait for entries to be applied.
+    /// Stores whether clients of this process are waiting for entries to be applied.
     pub(crate) fn note_watchers(&self, has_watchers: bool) {
         self.has_watchers.store(has_watchers, Ordering::Relaxed);
     }
 
-    /// Whether clients of this process wait for entries to be applied.
+    /// Whether clients of this process are waiting for entries to be applied.
     pub(crate) fn has_watchers(&self) -> bool {
         self.has_watchers.load(Ordering::Relaxed)
     }
 
-    /// Stores whether clients of this peer wait for entries to be applied.
+    /// Stores whether clients of this peer are waiting for entries to be applied.
     pub(crate) fn note_peer_watchers(&self, peer: NodeId, has_watchers: bool) {
         self.peers.lock().entry(peer).or_default().has_watchers = has_watchers;
     }
 
-    /// Whether clients of this peer wait for entries to be applied.
+    /// Whether clients of this peer are waiting for entries to be applied.
     pub(crate) fn peer_has_watchers(&self, peer: NodeId) -> bool {
         self.peers.lock().get(&peer).is_some_and(|peer| peer.has_watchers)
     }
@@ -182,58 +178,54 @@ impl ClusterIdentity {
         *self.unmet.lock() = members;
     }
 
-    /// Returns the initial members that have never taken part in the cluster, as of the last request
-    /// for the node's status.
+    /// Returns the initial members that have never taken part in the cluster, as of the last status
+    /// request.
     pub(crate) fn unmet(&self) -> Vec<NodeId> {
         self.unmet.lock().clone()
     }
 
-    /// Whether this node knows the cluster's random id.
+    /// Whether this node knows the cluster's random ID.
     pub(crate) fn knows_cluster_id(&self) -> bool {
         self.cluster_id() != 0
     }
 
-    /// Whether the cluster's random id that another node reports differs from this node's. False
-    /// as long as either id is unknown.
+    /// Whether another node's cluster ID differs from this node's. False while either is unknown.
     pub(crate) fn is_other_cluster(&self, other_id: u64) -> bool {
         let own_id = self.cluster_id();
         let are_both_known = own_id != 0 && other_id != 0;
         are_both_known && own_id != other_id
     }
 
-    /// Returns the cluster's random id, or 0 if this node does not know it yet.
+    /// Returns the cluster's random ID, or 0 if this node does not know it yet.
     pub(crate) fn cluster_id(&self) -> u64 {
         self.cluster_id.load(Ordering::Relaxed)
     }
 
-    /// Returns the level of the formats and the version of the state machine's rules that the cluster
-    /// uses. This process must not exchange messages with a peer whose program does not support them,
-    /// because the peer could not read or apply the entries.
+    /// Returns the cluster's format version and state machine version. This process must not talk
+    /// to a peer that does not support them, because the peer could not read or apply the entries.
     pub(crate) fn used(&self) -> Supported {
         let load = |number: &AtomicU32| number.load(Ordering::Relaxed);
         Supported { level: load(&self.level), rules: load(&self.rules) }
     }
 
-    /// Stores what a peer's program supports. The transport calls this function for every process that
-    /// it accepts.
+    /// Stores the versions that a peer supports. The transport calls this for every process that it
+    /// accepts.
     pub(crate) fn note_peer(&self, peer: NodeId, supports: Supported) {
         self.peers.lock().entry(peer).or_default().supports = Some(supports);
     }
 
-    /// Stores the result of the last attempt to connect to a peer: the reason why the process at
-    /// its address was not accepted, or `None` if it was accepted or no process answered.
+    /// Stores the result of the last connection attempt: why the process at the peer's address was
+    /// rejected, or `None` if it was accepted or nothing responded.
     pub(crate) fn note_mismatch(&self, peer: NodeId, why: Option<String>) {
         self.peers.lock().entry(peer).or_default().mismatch = why;
     }
 
-    /// Returns the reason why this node does not accept the process at a peer's address, if a
-    /// process answers there.
+    /// Returns why the process at a peer's address was rejected, if it was.
     pub(crate) fn mismatch_of(&self, peer: NodeId) -> Option<String> {
         self.peers.lock().get(&peer).and_then(|peer| peer.mismatch.clone())
     }
 
-    /// Returns the reason why a cluster with these other members cannot be upgraded yet, or `None` if
-    /// every member's program is known to support `wanted`.
+    /// Returns what blocks an upgrade, or `None` if all `others` are known to support `wanted`.
     pub(crate) fn obstacle(
         &self,
         wanted: Supported,
@@ -242,10 +234,10 @@ impl ClusterIdentity {
         let peers = self.peers.lock();
         let obstacle = |peer: NodeId| match peers.get(&peer).and_then(|peer| peer.supports) {
             Some(supports) if supports.covers(wanted) => None,
-            Some(_) => Some(format!("{peer} runs an older program")),
-            None => {
-                Some(format!("{peer} has not been heard from, so its program may be an older one"))
-            }
+            Some(_) => Some(format!("{peer} is running an older version")),
+            None => Some(format!(
+                "{peer} has not been heard from, so it may be running an older version"
+            )),
         };
         let obstacles: Vec<String> = others.into_iter().filter_map(obstacle).collect();
         (!obstacles.is_empty()).then(|| obstacles.join("; "))
@@ -266,15 +258,20 @@ mod tests {
             identity.note_peer(NodeId(node), Supported::announced(&process));
         };
         note(2, 0, 0);
-        let expected = "n2 runs an older program; n3 has not been heard from, so its program may be an older one";
+        let expected = "n2 is running an older version; n3 has not been heard from, so it may be running an \
+             older version";
         assert_eq!(obstacle().as_deref(), Some(expected));
         note(2, 3, 5);
         note(3, 2, 6);
         note(4, 1, 1);
-        assert_eq!(obstacle(), None, "n4 is no member");
+        assert_eq!(obstacle(), None, "n4 is not a member");
         for (level, rules) in [(1, 5), (2, 4)] {
             note(3, level, rules);
-            assert_eq!(obstacle().as_deref(), Some("n3 runs an older program"), "it was set back");
+            assert_eq!(
+                obstacle().as_deref(),
+                Some("n3 is running an older version"),
+                "it was rolled back"
+            );
         }
         assert_eq!(identity.obstacle(wanted, []), None);
     }

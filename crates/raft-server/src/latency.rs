@@ -1,7 +1,7 @@
-//! Measures the stages of a write: how long each has taken on this node since the start.
+//! HDR histograms of this node's write latency, per stage, since startup.
 //!
-//! Writes of the same turn share measured times where possible. So measuring needs only two clock
-//! reads per write, three per turn of the driver and four per batch of the log's writer.
+//! Writes in the same turn share timestamps where possible, so measuring costs only two clock reads
+//! per write, three per driver turn and four per WAL batch.
 
 mod buckets;
 
@@ -29,36 +29,34 @@ pub(crate) struct WriteLatency {
     pub(crate) commit: LatencyHistogram,
     /// A turn of the replica in which it applied at least one entry.
     pub(crate) apply: LatencyHistogram,
-    /// From there until the answer is written to the buffer of the connection.
+    /// From there until the response is written to the connection's buffer.
     pub(crate) reply: LatencyHistogram,
-    /// From the replica's request for a write to the log until the log's writer begins with it.
-    /// Messages to peers are sent first.
+    /// From the replica requesting a WAL write until the writer starts it. Peer messages are sent
+    /// first.
     pub(crate) wal_wait: LatencyHistogram,
-    /// A batch of the log's writer: encoding and writing.
+    /// Encoding and writing a WAL batch.
     pub(crate) wal_write: LatencyHistogram,
-    /// The sync of a batch.
+    /// The fsync of a batch.
     pub(crate) fsync: LatencyHistogram,
-    /// From the moment when the driver receives entries from a leader until they are durable and
-    /// this node has sent the acknowledgement.
+    /// From the driver receiving a leader's entries until they are durable and acknowledged.
     pub(crate) follow: LatencyHistogram,
 }
 
-/// The distribution of one stage's times. Threads rarely record the same stage at the same time, so
-/// a mutex is enough.
+/// One stage's latency distribution. Contention is rare, so a mutex is enough.
 #[derive(Debug)]
 pub(crate) struct LatencyHistogram {
     name: &'static str,
-    /// The times in nanoseconds. The counters have 64 bits, because counters of 32 bits could
-    /// overflow after days of load.
+    /// Samples in nanoseconds. The counters are 64-bit, because 32-bit ones could overflow after
+    /// days of load.
     times: Mutex<Histogram<u64>>,
-    /// The same times for monitoring. Only the owner of the lock changes them.
+    /// The same samples, for monitoring. Modified only while holding the lock.
     buckets: LatencyBuckets,
 }
 
-/// Shorter times are recorded as this time.
+/// Smaller samples are clamped to this.
 const TIME_MIN: Duration = Duration::from_nanos(100);
 
-/// Longer times are recorded as this time.
+/// Larger samples are clamped to this.
 const TIME_MAX: Duration = Duration::from_mins(1);
 
 /// Two significant digits, which means an error of at most 1 %.
@@ -80,12 +78,12 @@ impl Default for WriteLatency {
 }
 
 impl WriteLatency {
-    /// Converts all stages to the message for clients.
+    /// Converts all stages to their wire format.
     pub(crate) fn to_wire(&self) -> Vec<pb::Stage> {
         self.all().map(LatencyHistogram::to_wire).into()
     }
 
-    /// Returns the name and the times of each stage, without taking a lock.
+    /// Returns each stage's name and bucket counts, without locking.
     pub(crate) fn buckets(&self) -> [(&'static str, BucketCounts); 8] {
         self.all().map(|stage| (stage.name, stage.buckets()))
     }
@@ -103,27 +101,27 @@ impl LatencyHistogram {
         Self { name, times, buckets: LatencyBuckets::default() }
     }
 
-    /// Returns the times, without taking a lock.
+    /// Returns the bucket counts, without locking.
     pub(crate) fn buckets(&self) -> BucketCounts {
         self.buckets.read()
     }
 
-    /// Records a time.
+    /// Records a sample.
     pub(crate) fn record(&self, time: Duration) {
         self.record_all([time]);
     }
 
-    /// Records the time between two moments.
+    /// Records the time between two instants.
     pub(crate) fn record_between(&self, from: StdInstant, to: StdInstant) {
         self.record(to.saturating_duration_since(from));
     }
 
-    /// Records several times and takes the lock only once.
+    /// Records several samples, locking only once.
     pub(crate) fn record_all(&self, all: impl IntoIterator<Item = Duration>) {
         self.record_counted(all.into_iter().map(|time| (time, 1)));
     }
 
-    /// Records several times, each for a number of writes.
+    /// Records several samples, each weighted by a write count.
     pub(crate) fn record_counted(&self, all: impl IntoIterator<Item = (Duration, u64)>) {
         let mut times = self.times.lock();
         for (time, count) in all {
@@ -137,7 +135,7 @@ impl LatencyHistogram {
         let mut histogram = Vec::new();
         V2Serializer::new()
             .serialize(&times, &mut histogram)
-            .expect("memory takes everything, and no count is beyond 2^63");
+            .expect("writing to a Vec cannot fail, and no count exceeds 2^63");
         pb::Stage { name: self.name.to_owned(), count: times.len(), histogram: histogram.into() }
     }
 }
@@ -163,7 +161,7 @@ mod tests {
         stages.reply.record_between(now + TIME_MAX, now);
         let reported = stages.to_wire();
         let counts: Vec<(&str, u64)> =
-            reported.iter().map(|it| (it.name.as_str(), it.count)).collect();
+            reported.iter().map(|stage| (stage.name.as_str(), stage.count)).collect();
         let expected = [
             ("queue", 0),
             ("commit", 0),

@@ -1,4 +1,5 @@
-//! Replicates your own state machine, with the log, the snapshots, the command line and the TLS of `raft-server`.
+//! Replicate your own state machine, using the WAL, snapshots, command line and TLS support of
+//! `raft-server`.
 //!
 //! ```no_run,standalone_crate
 //! use serde::{Deserialize, Serialize};
@@ -28,8 +29,8 @@
 //!
 //! | for | use |
 //! |---|---|
-//! | a state machine | [`Typed`] with serde types, or [`StateMachine`] over bytes; [`KvStore`] is the key-value store |
-//! | a program | [`main!`], or [`ServerBuilder`] inside a program that has its own command line and runtime |
+//! | a state machine | [`Typed`] (serde), [`StateMachine`] (bytes), or the built-in [`KvStore`] |
+//! | a server | [`main!`], or [`ServerBuilder`] to embed a node with your own CLI and runtime |
 //! | its clients | [`client::connect`] and [`client::TypedClient`] |
 //! | its tests | [`testing::Cluster`] and [`testing::assert_deterministic`] |
 //!
@@ -37,17 +38,18 @@
 //!
 //! # Inside a node
 //!
-//! One thread runs the network and the replica, and the disk has threads of its own. Each state has
-//! one owner, and the owners exchange messages through bounded queues:
+//! One thread runs the network and the replica, and disk I/O has dedicated threads. All state has a
+//! single owner, and the owners communicate through bounded queues:
 //!
 //! ```text
-//! clients ──▶ service ──▶ handle ──▶ ┌────────┐ ──▶ writer (thread: log)
-//!                    answers ◀────── │ driver │ ──▶ snapshots (thread)
+//! clients ──▶ service ──▶ handle ──▶ ┌────────┐ ──▶ writer (thread: WAL)
+//!                  responses ◀────── │ driver │ ──▶ snapshots (thread)
 //! peers ───▶ inbound ──────────────▶ │ replica│ ──▶ outboxes ──▶ outbound ──▶ peers
-//!                                    └────────┘ ◀── completions of both threads
+//!                                    └────────┘ ◀── completions from both threads
 //! ```
 //!
-//! The replica decides which message must wait for which write, and the driver executes that.
+//! The replica decides which messages must wait for which write, and the driver enforces that
+//! order.
 
 mod admin;
 #[cfg(feature = "mimalloc")]
@@ -57,7 +59,7 @@ mod compat;
 pub mod config;
 pub mod data;
 mod driver;
-/// Internal: only the macro `main!` uses this module.
+/// Internal: used only by the `main!` macro.
 #[doc(hidden)]
 pub mod entry;
 mod error;
@@ -79,7 +81,7 @@ mod transport;
 pub use admin::recover::{Recovered, recover};
 pub use bytes::Bytes;
 pub use cli::main;
-#[expect(deprecated, reason = "the former interface")]
+#[expect(deprecated, reason = "the deprecated API")]
 pub use compat::{Options, RescueError, Rescued, StartError, rescue, run};
 pub use error::{RecoveryError, ServerError};
 pub use process::fatal::abort_on_panic;

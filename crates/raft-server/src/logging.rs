@@ -9,27 +9,27 @@ use tracing_subscriber::EnvFilter;
 
 pub(crate) use self::stderr::{Lines, flush};
 
-/// How a log line looks.
+/// The log format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// One JSON object a line, for collectors.
+    /// One JSON object per line, for log collectors.
     Json,
 }
 
-/// How much is logged.
+/// The log verbosity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum LogLevel {
-    /// What ends the process.
+    /// Fatal errors.
     Error,
-    /// What an operator should look at.
+    /// Problems that need an operator's attention.
     Warn,
-    /// Changes of role, of leader, of connections.
+    /// Role, leader and connection changes.
     #[default]
     Info,
-    /// More, for debugging.
+    /// Debugging details.
     Debug,
     /// Everything.
     Trace,
@@ -49,11 +49,11 @@ impl LogLevel {
     }
 }
 
-/// Starts logging. `level` has priority over `RUST_LOG`, and `RUST_LOG` over the default.
+/// Initialises logging. `level` overrides `RUST_LOG`, which overrides the default.
 ///
-/// A separate thread writes the lines. If stderr has no active reader, the thread drops the oldest
-/// lines, so that logging never blocks the process. When the thread that called this function ends,
-/// it waits at most a second until the last lines are written.
+/// A background thread writes the lines. If stderr is not being read, the oldest lines are dropped,
+/// so logging never blocks the process. When the calling thread exits, it waits up to a second for
+/// the remaining lines to be flushed.
 pub fn init(level: Option<LogLevel>, format: LogFormat) -> Result<(), String> {
     let environment = std::env::var("RUST_LOG").ok().filter(|value| !value.is_empty());
     let directives = match (level, &environment) {
@@ -62,7 +62,7 @@ pub fn init(level: Option<LogLevel>, format: LogFormat) -> Result<(), String> {
         (None, None) => LogLevel::default().directives(),
     };
     let filter = EnvFilter::try_new(directives)
-        .map_err(|error| format!("RUST_LOG={directives} is not a log filter: {error}"))?;
+        .map_err(|error| format!("RUST_LOG={directives} is not a valid log filter: {error}"))?;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
         .with_writer(|| Lines)

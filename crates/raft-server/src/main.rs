@@ -1,3 +1,3 @@
-//! `raft-server`: one node of a cluster, with the included key-value store.
+//! `raft-server`: a cluster node running the built-in key-value store.
 
 raft_server::main!(raft_server::KvStore);

@@ -1,4 +1,4 @@
-//! The memory that the process may use, and its division.
+//! Memory limits, budgeting and pressure handling.
 
 pub(crate) mod allowance;
 pub(crate) mod available;

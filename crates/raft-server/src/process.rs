@@ -1,4 +1,5 @@
-//! The process as the system sees it: its clocks, limits, priorities and file modes, its recording and its end.
+//! Process-level concerns: clocks, resource limits, priorities, file modes, recording and fatal
+//! exits.
 
 pub(crate) mod background;
 pub(crate) mod clock;

@@ -1,12 +1,12 @@
-//! The name and the version of the program, for its messages and its status.
+//! The binary's name and version, as shown in messages and the status.
 
 use std::sync::OnceLock;
 
-/// The name and the version of this crate's own program.
+/// The name and version of this crate's binary.
 pub(crate) const OWN_NAME: &str = env!("CARGO_PKG_NAME");
 const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// The name and the complete version of another program.
+/// The name and full version of a custom binary.
 static OTHER: OnceLock<(&str, String)> = OnceLock::new();
 
 /// Sets the name and the version of this process. Only the first call has an effect.
@@ -20,13 +20,13 @@ pub(crate) fn name() -> &'static str {
     OTHER.get().map_or(OWN_NAME, |(name, _)| name)
 }
 
-/// The version of another program includes that of this crate: `0.3.0 (raft-server 0.1.4)`.
+/// A custom binary's version includes this crate's: `0.3.0 (raft-server 0.1.4)`.
 pub(crate) fn version() -> &'static str {
     OTHER.get().map_or(OWN_VERSION, |(_, version)| version)
 }
 
-/// Puts the program's name into the commands that an advice quotes, such as `raft-server recover`,
-/// because only the program of a state machine accepts its data. A path with this name stays as it is.
-pub(crate) fn named(advice: &str) -> String {
-    advice.replace(&format!("`{OWN_NAME} "), &format!("`{} ", name()))
+/// Substitutes the binary's name into commands quoted in a hint, such as `raft-server recover`,
+/// because only a state machine's own binary accepts its data. Paths are left unchanged.
+pub(crate) fn named(hint: &str) -> String {
+    hint.replace(&format!("`{OWN_NAME} "), &format!("`{} ", name()))
 }

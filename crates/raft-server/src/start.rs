@@ -1,33 +1,33 @@
-//! Starts a node from its configuration, runs it and stops it.
+//! The node lifecycle: startup, serving and shutdown.
 //!
-//! [`run_once`] has the steps of a start in their order. [`Running`] connects the parts below, and
-//! ends them when the node stops.
+//! [`run_once`] contains the startup sequence. [`Running`] wires up the components below, and shuts
+//! them down with the node.
 //!
 //! # Ports
 //!
-//! * The port for peers receives Raft messages, and the requests that followers forward to the
-//!   leader. The node sends its own messages on the connections that it dials.
-//! * The port for clients serves the gRPC services. With the key-value store, it also serves etcd's
-//!   API and the pages of the HTTP port.
-//! * The HTTP port serves health checks and metrics. It opens first, so that it answers while the
-//!   node reads its log.
+//! * The peer port receives Raft messages, and requests that followers forward to the leader.
+//!   Outgoing messages use connections that the node dials itself.
+//! * The client port serves the gRPC services. With the key-value store, it also serves the etcd
+//!   API and the HTTP endpoints.
+//! * The HTTP port serves health checks and metrics. It opens first, so that it responds while the
+//!   node is reading its WAL.
 //!
 //! # Threads
 //!
-//! * The caller's runtime runs the driver, which owns the replica, and the connections to peers. It
-//!   also runs the connections of clients, unless they have [`connection_threads`].
-//! * `log` writes and syncs the log, and `segments` prepares the next log file.
+//! * The caller's runtime runs the driver, which owns the replica, and the peer connections. It
+//!   also runs client connections, unless they have [`connection_threads`].
+//! * `log` writes and fsyncs the WAL, and `segments` preallocates the next segment.
 //! * `snapshots` reads and writes snapshot files.
 //! * `http` serves the HTTP port.
 //! * `tls peers` and `tls clients` perform the handshakes of a port that uses TLS.
 //!
 //! # Channels
 //!
-//! The other parts exchange messages with the driver through bounded channels and queues:
+//! The other components talk to the driver through bounded channels and queues:
 //!
 //! | from | to | content |
 //! |---|---|---|
-//! | services | driver | requests and inquiries, each with a channel for its answer |
+//! | services | driver | requests and inquiries, each with a response channel |
 //! | streams from peers | driver | batches of Raft messages |
 //! | dialers | driver | peers whose processes have exited |
 //! | `http` | driver | health queries |
@@ -80,10 +80,10 @@ use crate::transport::LocalNode;
 use crate::transport::accept::LimitedPort;
 use crate::transport::ports::Port;
 
-/// Runs a node until `stop` is cancelled, and cancels `serving` when the node begins to serve.
+/// Runs a node until `stop` is cancelled, and cancels `serving` once the node is serving.
 ///
-/// A client can ask a node that waits to join a cluster to found one instead. The node then stops,
-/// makes itself the only member in its data directory, and starts again.
+/// A client can tell a node that is waiting to join a cluster to bootstrap one instead. The node
+/// then stops, records itself as the only member in its data directory, and restarts.
 pub(crate) async fn run<S: StateMachine + Default>(
     options: ServerBuilder,
     stop: CancellationToken,
@@ -104,7 +104,8 @@ pub(crate) async fn run<S: StateMachine + Default>(
             return Ok(());
         }
 
-        // No thread may write to the directory while it is prepared, however slow the disk is.
+        // No thread may write to the directory while it is being prepared, however slow the disk
+        // is.
         options.threads.close();
         if stop.run_until_cancelled(options.threads.wait()).await.is_none() {
             return Ok(());
@@ -114,14 +115,14 @@ pub(crate) async fn run<S: StateMachine + Default>(
     }
 }
 
-/// Waits until the threads of a stopped node no longer use its data directory, unless the disk hangs.
+/// Waits for a stopped node's threads to release the data directory, unless the disk hangs.
 pub(crate) async fn wait_for_threads(threads: &TaskTracker) {
     threads.close();
     drop(timeout(FLUSH_MAX, threads.wait()).await);
 }
 
-/// Starts a node, and runs it until it is stopped or asked to found a cluster. The first run stores
-/// its disk in `kept_disk`, and later runs use the same disk.
+/// Starts a node, and runs it until it is stopped or asked to bootstrap a cluster. The first run
+/// stores its disk in `kept_disk`, and later runs use the same disk.
 async fn run_once<S: StateMachine + Default>(
     options: &ServerBuilder,
     node: &NodeConfig,
@@ -143,33 +144,33 @@ async fn run_once<S: StateMachine + Default>(
     }
     preflight::wait_for_data_dir(node).await?;
 
-    // Bind the ports now, so that a node that cannot get them creates no data directory. They
-    // accept connections only after the log is read: a peer can handle a refused connection, but
-    // would treat a silent connection as a fault.
+    // Bind the ports first, so that a bind failure leaves no data directory behind. They start
+    // listening only after the WAL is read: a peer can handle a refused connection, but would treat
+    // a silent one as a fault.
     let listen = config.listen_lists(node);
     let peers = Port::bind("peers", &listen.peer, &[], id).await?;
     let plain = config.tls.plain_client_addresses();
     let clients = Port::bind("clients", &listen.client, plain, id).await?;
 
-    // Answer health checks from now on. Metrics need the `instruments` of the running node.
+    // Serve health checks from now on. Metrics need the `instruments` of the running node.
     let instruments = Arc::new(OnceLock::new());
     let election_timeout = config.raft.election_timeout.min();
     let (_http, health_queries, pages) =
         http::start(id, listen.http, election_timeout, Arc::clone(&instruments))
             .map_err(ServerError::Thread)?;
 
-    // Read the snapshot and the log.
+    // Read the snapshot and the WAL.
     let recording = options.record.clone().map(|dir| record_into(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
     let disk = reuse_or_create_disk(kept_disk, options, node)?;
     let opened = warn_if_slow(id, || open::<S>(options, node, &disk, sink, clock, &budget))
         .map_err(|error| open_error(error, config, node))?;
 
-    // Find out who this node is, and whether its data directory is a copy.
+    // Determine the node's identity, and whether its data directory is a copy.
     let identity = Arc::new(identify(&opened.replica));
     let me = LocalNode::new(config, id, opened.report.incarnation, identity, security);
     preflight::check_alone(&me, node, opened.replica.node().membership()).await?;
-    // The disk with injected faults has its own view of the directory.
+    // The fault-injecting disk has its own view of the directory.
     if options.debug_faults.is_none() {
         note_origin(node, &me.identity);
     }
@@ -181,14 +182,14 @@ async fn run_once<S: StateMachine + Default>(
     preflight::warn_of_settings(config, id);
     report_cut(id, &opened.report);
 
-    // Start the threads for the disk, and connect the driver with them and with the network.
+    // Start the disk threads, and connect the driver to them and to the network.
     let report = opened.report.clone();
     let waits_to_join = opened.replica.node().membership().is_empty();
     let opened = OpenedNode { node: node.clone(), me, opened, budget, clock };
     let running = Running::start(options, opened, Arc::clone(lifecycle), health_queries)?;
     instruments.get_or_init(|| running.instruments(&ports));
 
-    // All threads run and the ports are open, so the start can no longer fail.
+    // All threads are running and the ports are open, so startup can no longer fail.
     log_ready(config, node, &bound, &report, limits.threads);
     if waits_to_join && options.etcd_flags.is_none() {
         log_waiting(node);
@@ -220,7 +221,7 @@ fn reuse_or_create_disk(
     Ok(disk)
 }
 
-/// Starts the threads for the connections of clients, and lets the bound ports listen.
+/// Starts the client connection threads, and listens on the bound ports.
 fn open_ports(
     options: &ServerBuilder,
     peers: Port,
@@ -248,7 +249,7 @@ fn find_node(options: &ServerBuilder) -> Result<NodeConfig, ServerError> {
     match config.node(id).cloned().or_else(|| find_returning_node(config, id)) {
         Some(node) if node.client.is_empty() => Err(ServerError::Settings {
             reason: format!("the cluster file does not contain the client address of {id}"),
-            hint: "replace `client: announced` by the address, for this node".to_owned(),
+            hint: "replace `client: announced` with this node's address".to_owned(),
         }),
         Some(node) => Ok(node),
         None if options.joins => config.newcomer(id, None).map_err(|error| ServerError::Unplaced {
@@ -275,7 +276,7 @@ fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
     Recording::start(&dir, id).map_err(|error| ServerError::Record { dir, error })
 }
 
-/// Logs that the node serves. People and programs wait for this line.
+/// Logs that the node is serving. Operators and tools wait for this line.
 fn log_ready(
     config: &ClusterSpec,
     node: &NodeConfig,
@@ -306,7 +307,7 @@ fn log_waiting(node: &NodeConfig) {
     tracing::info!(
         node = %id,
         "waiting to join a cluster: `raft-client set-config --add {}={address}` adds a new node. With \
-         --file, --reconcile also replaces a lost data directory, and --found founds a cluster",
+         --file, --reconcile also replaces a lost data directory, and --found bootstraps a cluster",
         id.0
     );
 }
@@ -323,7 +324,7 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
     if (identity.cluster, identity.node) != (config.cluster_id(), id) {
         return None;
     }
-    let contact = inspection.membership().map(|it| it.contact(id));
+    let contact = inspection.membership().map(|membership| membership.contact(id));
     let NodeAddresses { peer, client, http } = NodeAddresses::decode(&contact.unwrap_or_default());
     let or = |known: String, derived: String| if known.is_empty() { derived } else { known };
     Some(NodeConfig {
@@ -334,13 +335,13 @@ fn find_returning_node(config: &ClusterSpec, id: NodeId) -> Option<NodeConfig> {
     })
 }
 
-/// Returns the steps with which a node that lost its data directory becomes a member again.
+/// Returns the steps to rejoin the cluster after losing the data directory.
 fn rejoin_commands(config: &ClusterSpec, node: &NodeConfig) -> String {
     let id = node.id;
     let file = config.path.display();
     let dir = node.data_dir.display();
     let list =
-        if config.node(id).is_some() { String::new() } else { format!("write {id} into {file}, ") };
+        if config.node(id).is_some() { String::new() } else { format!("add {id} to {file}, ") };
     format!(
         "{list}if the node has data, move {dir} away and start the node with --join. Then run `raft-client \
          set-config --file {file} --reconcile`"

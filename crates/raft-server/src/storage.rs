@@ -1,4 +1,4 @@
-//! The disk of a node, and the threads that use it.
+//! The node's disk and its I/O threads.
 
 pub(crate) mod disk;
 #[cfg_attr(not(feature = "fault-injection"), path = "storage/fault_injection/absent.rs")]
@@ -13,11 +13,11 @@ use tokio::sync::oneshot;
 
 use self::writer::Space;
 
-/// A result from one of the disk's threads.
+/// A result from a disk thread.
 pub(crate) enum Completion<S: StateMachine> {
-    /// The log's writer has finished all jobs up to this number. Their messages may leave now.
+    /// The WAL writer has finished all jobs up to `seq`. Their messages may now be sent.
     Persisted { seq: u64, then_send: Vec<Message> },
-    /// The amount of free space for the log has changed.
+    /// The free space for the WAL has changed.
     Space(Space),
     /// A snapshot job is finished.
     Snapshot(Box<SnapshotDone<S>>),

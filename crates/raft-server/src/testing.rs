@@ -1,6 +1,6 @@
-//! Tests for your own state machine, and for applications that use the key-value store.
+//! Test utilities for custom state machines, and for applications that use the key-value store.
 //!
-//! A [`Cluster`] runs real nodes inside the test's process:
+//! A [`Cluster`] runs real nodes in the test process:
 //!
 //! ```
 //! use raft_server::KvStore;
@@ -19,8 +19,8 @@
 //! # }
 //! ```
 //!
-//! [`assert_deterministic`] needs no cluster. It finds the faults of a state machine that would let its replicas
-//! differ.
+//! [`assert_deterministic`] runs without a cluster. It finds state machine bugs that would make
+//! replicas diverge.
 
 mod cluster;
 mod determinism;

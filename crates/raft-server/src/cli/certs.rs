@@ -1,4 +1,4 @@
-//! `raft-server certs`: creates and renews the certificates of a cluster.
+//! `raft-server certs`: creates and renews a cluster's certificates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -19,26 +19,26 @@ use crate::start::check_memory;
 
 const AFTER_HELP: &str = "\
 Examples:
-  Create the certificates of all nodes and of the client `admin`:
+  Create certificates for all nodes and the client `admin`:
     raft-server certs --config cluster.yaml
 
   Create certificates for two more clients:
     raft-server certs web backup
 
-  Replace the authority without an interruption. Copy the files after each step:
+  Rotate the CA without downtime. Copy the files after each step:
     raft-server certs --new-authority
     raft-server certs
     raft-server certs --remove-old-authority
 
-The files are in the directory `certs` beside the cluster file, or in `tls.dir` of this file. Keep `ca.key` \
-secret: its owner can create certificates for nodes and clients.";
+Files are written to `tls.dir`, by default `certs` next to the cluster file. Keep `ca.key` \
+secret: anyone who has it can issue node and client certificates.";
 
-/// Create or renew the certificates of a cluster
+/// Create or renew a cluster's TLS certificates
 ///
-/// The command creates every certificate that is missing or expires within 90 days: one for each node in the
-/// cluster file, one for the client `admin`, and one for each named client. Nodes read new files within 10
-/// seconds, without a restart. The command replaces no private key that it has not created, and a replaced file
-/// keeps its owner and mode.
+/// Issues every certificate that is missing or expires within 90 days: one per node in the cluster
+/// file, one for the client `admin`, and one per CLIENT. Nodes reload the files within 10 seconds,
+/// without a restart. Private keys that this command did not create are never overwritten, and
+/// replaced files keep their owner and mode.
 ///
 /// Exit code: 0 all certificates are valid, 2 some could not be created.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
@@ -57,11 +57,11 @@ pub(super) struct Certs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: Vec<u64>,
 
-    /// Add a new authority, which issues the certificates from the next call on
+    /// Add a new CA, which issues certificates starting with the next run
     #[arg(long, conflicts_with_all = ["clients", "remove_old_authority"])]
     new_authority: bool,
 
-    /// Stop trusting all authorities but the newest
+    /// Stop trusting all CAs except the newest
     #[arg(long, conflicts_with = "clients")]
     remove_old_authority: bool,
 }
@@ -74,26 +74,24 @@ impl Certs {
         let config = super::load_config(self.config.as_deref())?;
         check_memory(&config)?;
         if let Some(client) = self.clients.iter().find(|client| !is_usable_client(client)) {
-            return Err(Failure::usage(format!("`{client}` cannot be the name of a client"))
+            return Err(Failure::usage(format!("invalid client name `{client}`"))
                 .hint("use 1 to 63 letters, digits, `_` or `-`"));
         }
         let (dir, cluster) = match &config.tls {
             TlsMode::On(TlsFiles { dir, name, .. }) => (dir.clone(), name.clone()),
             TlsMode::Ports(_) => {
                 let file = config.path.display();
-                return Err(Failure::usage(format!(
-                    "{file} names certificates from another source"
-                ))
-                .hint("renew the files of `tls.clients` and `tls.peers` there"));
+                return Err(Failure::usage(format!("{file} uses externally issued certificates"))
+                    .hint("renew the `tls.clients` and `tls.peers` files with their issuer"));
             }
             TlsMode::Off => {
-                return Err(Failure::usage(format!("{} says `tls: off`", config.path.display()))
+                return Err(Failure::usage(format!("{} sets `tls: off`", config.path.display()))
                     .hint("remove this line to use TLS"));
             }
             _ if is_usable_cluster(&config.name) => (beside(&config.path), config.name.clone()),
             _ => {
                 return Err(Failure::usage(format!(
-                    "`{}` cannot be part of a name in a certificate",
+                    "`{}` is not valid in a certificate name",
                     config.name
                 ))
                 .hint(format!(
@@ -134,10 +132,13 @@ impl Certs {
         }
         let rules = &config.access;
         let is_unlisted =
-            |client: &&String| rules.as_ref().is_some_and(|it| !it.contains_key(*client));
+            |client: &&String| rules.as_ref().is_some_and(|access| !access.contains_key(*client));
         for client in wanted.clients.iter().filter(is_unlisted) {
-            writeln!(text, "{client} has no rights yet: add it to `access` in the cluster file.")
-                .expect("a string takes every text");
+            writeln!(
+                text,
+                "{client} has no permissions yet: add it to `access` in the cluster file."
+            )
+            .expect("writing to a String cannot fail");
         }
         emit(&text)?;
         Ok(ExitCode::SUCCESS)
@@ -151,10 +152,10 @@ fn beside(file: &Path) -> PathBuf {
 /// The host names and addresses of a node.
 fn hosts(node: &NodeConfig) -> BTreeSet<String> {
     let host = |address: &String| bare(address.rsplit_once(':').map_or(address, |(host, _)| host));
-    [&node.peer, &node.client].into_iter().filter(|it| !it.is_empty()).map(host).collect()
+    [&node.peer, &node.client].into_iter().filter(|address| !address.is_empty()).map(host).collect()
 }
 
-/// A host as a certificate contains it.
+/// Normalises a host for use in a certificate.
 fn bare(host: &str) -> String {
     host.trim_matches(['[', ']']).to_ascii_lowercase()
 }
@@ -162,11 +163,11 @@ fn bare(host: &str) -> String {
 /// Describes what was done, and what the operator must do with the files.
 fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> String {
     let mut out = String::new();
-    let mut line = |text: String| writeln!(out, "{text}").expect("a string takes every text");
+    let mut line = |text: String| writeln!(out, "{text}").expect("writing to a String cannot fail");
     let dir = wanted.dir.display();
     if done.written.is_empty() {
         let has_others = !done.unlisted.is_empty() || !done.ignored.is_empty();
-        let which = if has_others { "the needed" } else { "all" };
+        let which = if has_others { "the required" } else { "all" };
         line(format!("{which} certificates in {dir} are valid: nothing was changed"));
         return out;
     }
@@ -187,49 +188,49 @@ fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> Str
     );
     if done.has_pending_ca {
         line(program::named(
-            "The new authority issues no certificates yet. When all nodes and clients have their new files, run \
-             `raft-server certs` again.",
+            "The new CA is not issuing certificates yet. Once all nodes and clients have their \
+             new files, rerun `raft-server certs`.",
         ));
     } else if change == Change::Renew && done.ca_count > 1 {
         line(program::named(
-            "The old authority is still trusted. When all nodes and clients have their new files, run \
+            "The old CA is still trusted. Once all nodes and clients have their new files, run \
              `raft-server certs --remove-old-authority`.",
         ));
     }
     out
 }
 
-/// Names the files that the command does not renew.
+/// Lists the files that were not renewed.
 fn left_out(done: &IssueReport) -> String {
     let nodes = done.unlisted.iter().map(|id| {
         format!(
-            "{id}.crt is not renewed, because {id} is not in the cluster file. If it is a member, add \
+            "{id}.crt was not renewed because {id} is not in the cluster file. If it is a member, add \
              `--node {}`.\n",
             id.0
         )
     });
     let files = done.ignored.iter().map(|file| {
-        format!("{file} is ignored, because it is not a valid file of a client with this name.\n")
+        format!("{file} was ignored because it is not a valid client file for that name.\n")
     });
     nodes.chain(files).collect()
 }
 
-/// Adds `tls` to the cluster file. If the cluster has data, it probably runs without TLS, so its nodes
-/// must accept both kinds of connections at first.
+/// Adds `tls` to the cluster file. A cluster with data is probably running without TLS, so its
+/// nodes must initially accept both TLS and plaintext connections.
 fn switch_on(config: &ClusterSpec) -> Result<String, Failure> {
     let path = config.path.display();
     let has_data = config.nodes.iter().any(|node| node.data_dir.exists());
     let optional = if has_data { ", optional: true" } else { "" };
     let setting = format!("tls: {{dir: {DIR}{optional}}}");
     let failure = |error: String| {
-        Failure::usage(format!("could not change {path}: {error}"))
+        Failure::usage(format!("could not update {path}: {error}"))
             .hint(format!("the certificates are ready: add the line `{setting}` yourself"))
     };
     let before = fs::read_to_string(&config.path).map_err(|error| failure(error.to_string()))?;
     let length = before.len() as u64;
     let line_end = if before.ends_with('\n') { "" } else { "\n" };
     let addition = format!("{line_end}{setting}\n");
-    // A file in another style, such as JSON, cannot be extended by a line.
+    // Appending a line does not work for other styles, such as JSON.
     let source =
         raft_console::yaml::Source::of_bytes(&config.path, (before + &addition).as_bytes());
     let parsed = source.and_then(|source| source.parse::<serde_json::Value>());
@@ -237,8 +238,8 @@ fn switch_on(config: &ClusterSpec) -> Result<String, Failure> {
         return Err(failure("the file has an unusual structure".to_owned()));
     }
     let file = OpenOptions::new().append(true).open(&config.path);
-    // A full disk may store only a part of the line, which would make the file invalid. So an error
-    // truncates the file to its old length.
+    // A partial write on a full disk would leave the file invalid, so truncate it to its old length
+    // on error.
     let append = |mut file: fs::File| {
         file.write_all(addition.as_bytes()).or_else(|error| file.set_len(length).and(Err(error)))
     };
@@ -246,8 +247,8 @@ fn switch_on(config: &ClusterSpec) -> Result<String, Failure> {
     let mut out = format!("added `{setting}` to {path}\n");
     if has_data {
         out.push_str(
-            "The cluster has data, so it may run without TLS. Restart its nodes one by one. Then remove \
-             `optional: true` from the file, and restart them one by one again.\n",
+            "The cluster has data, so it may be running without TLS. Do a rolling restart, remove \
+             `optional: true` from the file, and do a second rolling restart.\n",
         );
     }
     Ok(out)

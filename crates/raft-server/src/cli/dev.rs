@@ -1,4 +1,4 @@
-//! `raft-server --dev`: a cluster of one node, for which the user writes no file.
+//! `raft-server --dev`: a single-node cluster that needs no configuration.
 
 use std::fs::{self, File, TryLockError};
 use std::io;
@@ -14,9 +14,9 @@ use crate::error::ServerError;
 /// running clusters in `.raft`.
 const DIR: &str = ".raft/dev-node";
 
-/// Returns the cluster of this working directory, and lets clients find it while this process runs.
-/// The first start writes the cluster file. Later starts keep it, because the log records the addresses.
-/// The returned file is the lock of the directory.
+/// Returns the working directory's cluster and its directory lock, and makes the cluster
+/// discoverable while this process is running. The cluster file is written on first start and then
+/// reused, because the Raft log records the addresses.
 pub(super) fn cluster() -> Result<(ClusterSpec, File), Failure> {
     let lock = fs::create_dir_all(DIR).and_then(|()| File::open(DIR));
     let lock = lock.map_err(|error| unwritable(&error))?;
@@ -37,13 +37,13 @@ pub(super) fn cluster() -> Result<(ClusterSpec, File), Failure> {
     if let Ok(Some(unused)) = ClusterSpec::locate(None) {
         tracing::info!("--dev does not use the cluster file {}", unused.display());
     }
-    tracing::info!("--dev: one node, for this machine only. Its data is in {DIR}, and stays there");
+    tracing::info!("--dev: single node, reachable from this machine only. Data persists in {DIR}");
     Ok((config, lock))
 }
 
 fn already_running() -> Failure {
     let hint = "`raft-client status` shows it. For a second node, use another directory";
-    let error = "a node with --dev already runs in this directory".to_owned();
+    let error = "a --dev node is already running in this directory".to_owned();
     Failure::usage(error).hint(hint)
 }
 
@@ -66,16 +66,17 @@ fn create(file: &Path) -> Result<(), Failure> {
 
 fn unwritable(error: &io::Error) -> Failure {
     Failure::usage(format!("could not write to {DIR}: {error}"))
-        .hint("start the node in a directory in which you can write")
+        .hint("start the node in a writable directory")
 }
 
-/// Converts the error of a start. The user has not chosen the ports, so the hint says how to get others.
+/// Converts a startup error. The user did not choose the ports, so the hint explains how to change
+/// them.
 pub(super) fn failure(error: ServerError) -> Failure {
     match &error {
         ServerError::Listen { error: cause, .. } if cause.kind() == io::ErrorKind::AddrInUse => {
             let hint = format!(
-                "the node keeps the ports of its first start. Stop the process that uses this port, \
-                 or remove {DIR} with its data to get free ports"
+                "the node reuses the ports from its first start. Stop the process using this \
+                 port, or delete {DIR} and its data to get free ports"
             );
             Failure::usage(error).hint(hint)
         }

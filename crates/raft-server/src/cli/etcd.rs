@@ -20,7 +20,7 @@ use crate::security::certificates::ports::write_self_signed;
 use crate::service::Services;
 use crate::start::{self, ServerBuilder};
 
-/// Returns `None` if the command line is not for etcd.
+/// Returns `None` unless the command line is etcd-style.
 pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failure>> {
     let arguments: Vec<_> = std::env::args_os().collect();
     let environment: Environment = std::env::vars_os().collect();
@@ -33,7 +33,8 @@ pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failur
     }))
 }
 
-/// A node with a cluster file does not read etcd's variables, so they do not protect its ports.
+/// A node with a cluster file ignores etcd's environment variables, so they do not secure its
+/// ports.
 pub(super) fn warn_of_tls_variables(tls: &TlsMode) {
     let environment: Environment = std::env::vars_os().collect();
     let names = flags::tls_variables(&environment).join(", ");
@@ -55,15 +56,15 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     let process = NodeProcess::new();
     process.begin(level, format)?;
     if !flags.ignored().is_empty() {
-        tracing::info!("these settings of etcd have no effect: {}", flags.ignored().join(", "));
+        tracing::info!("these etcd settings have no effect: {}", flags.ignored().join(", "));
     }
     for warning in flags.warnings() {
         tracing::warn!("{warning}");
     }
 
     follow_owner_of(&flags.node_dir());
-    // Stop here if a member runs in this directory, so that its cluster file is not overwritten.
-    // The start reports any other trouble with the lock.
+    // Bail out if a member is running in this directory, to avoid overwriting its cluster file.
+    // Other lock errors are reported during startup.
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
         return Err(Failure::usage(LockError::Held { dir: flags.node_dir(), pid }));
     }
@@ -78,7 +79,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
         recovery::force_new_cluster::<S>(&flags)?;
     }
 
-    // Only a new directory of an initial member begins with the members in the file.
+    // Only an initial member with a new directory takes its membership from the file.
     let (stored, joins) = match identity_in(&flags.node_dir())? {
         Some(identity) => (Some(stored_member(identity)), true),
         None => match start::first_start(&flags)? {
@@ -94,7 +95,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     process.serve::<S>(options, Failure::from)
 }
 
-/// The directory of the node, if this is the `--data-dir` of a member with etcd's flags.
+/// The node directory, if `dir` is the `--data-dir` of a member started with etcd's flags.
 pub(super) fn node_dir_in(dir: &Path) -> Option<PathBuf> {
     let inner = dir.join("raft");
     (inner.join("IDENTITY").exists() && !dir.join("IDENTITY").exists()).then_some(inner)

@@ -1,4 +1,4 @@
-//! Adapts the help, which describes `raft-server`, to the program and its state machine.
+//! Adapts the `raft-server` help to a custom binary and its state machine.
 
 use clap::builder::{Resettable, StyledStr};
 use clap::{Arg, Command};

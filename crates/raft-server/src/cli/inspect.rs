@@ -1,4 +1,4 @@
-//! `raft-server inspect`: shows the content of a data directory or of a backup.
+//! `raft-server inspect`: shows the contents of a data directory or backup.
 
 mod backup;
 mod entries;
@@ -20,52 +20,55 @@ use super::Failure;
 use crate::admin::recover::BackupSource;
 use crate::service::Services;
 
-/// Check a data directory or a backup, and show its content
+/// Verify a data directory or backup, and show its contents
 ///
-/// The command changes nothing. Stop the node of a data directory first: the files of a running node change during the check,
-/// and may look damaged.
+/// This command is read-only. Stop the node first: a running node's files change during the check,
+/// and may appear corrupt.
 ///
 /// Never start a node on a copy of a data directory. Use `raft-server recover` instead.
 ///
-/// Exit code: 0 the data is intact, 1 it is damaged or this program cannot start from it, 2 there is no data or it cannot be read.
+/// Exit code: 0 the data is intact, 1 it is corrupt or this binary cannot start from it, 2 it is
+/// missing or unreadable.
 #[derive(Debug, clap::Args)]
 pub(super) struct Inspect {
-    /// The data directory of a node, a backup, or a snapshot of etcd. `-` reads a file from standard input, and needs its size in TMPDIR
+    /// A data directory, backup or etcd snapshot. `-` reads from standard input, and needs space
+    /// for a copy in TMPDIR
     #[arg(value_name = "DATA_DIR|FILE")]
     data_dir: PathBuf,
 
     #[command(flatten)]
     json: JsonFlag,
 
-    /// Show the entries of the log, as one JSON object per line. The first line describes the log and names
-    /// the last entry before any damage
+    /// Print the log entries, one JSON object per line. The first line summarises the log,
+    /// including the last entry before any corruption
     #[arg(long, alias = "log")]
     entries: bool,
 }
 
-/// Removes etcd from the help, for a program that cannot read its snapshots.
+/// Removes etcd from the help, for a binary that cannot read etcd snapshots.
 pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
     command.mut_arg("data_dir", |argument| {
         argument.help(
-            "The data directory of a node, or a backup. `-` reads a file from standard input, and needs its size in TMPDIR",
+            "A data directory or backup. `-` reads from standard input, and needs space for a \
+             copy in TMPDIR",
         )
     })
 }
 
-/// The content of a data directory, as far as it could be read.
+/// The readable contents of a data directory.
 struct Report {
     data_dir: PathBuf,
-    /// The process that uses the directory. `None` if it is not in use.
+    /// The process using the directory, if any.
     user: Option<DirUser>,
     inspection: Inspection,
-    /// The cluster's random id, if the directory contains it.
+    /// The cluster's random ID, if the directory contains it.
     cluster_id: Option<u64>,
-    /// The version of the state machine's rules at the end of the log.
+    /// The state machine version at the end of the log.
     rules: u64,
 }
 
-/// How often to read the directory of a running node. The node may change its files during a read,
-/// so a problem counts only if every attempt finds a problem.
+/// How many times to read a running node's directory. Its files may change mid-read, so a problem
+/// is reported only if every attempt finds one.
 const ATTEMPTS_MAX: usize = 3;
 
 impl Inspect {
@@ -79,10 +82,10 @@ impl Inspect {
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
         if holds_nothing(&report.inspection) {
             let dir = self.data_dir.display();
-            let none = format!("{dir} contains no data of a node");
+            let none = format!("{dir} contains no node data");
             let problem = report.inspection.problems.first();
             return Err(Failure::usage(problem.map_or(none, ToString::to_string))
-                .hint("storage.dir in the cluster file is the path of the data directories"));
+                .hint("see storage.dir in the cluster file for the data directory path"));
         }
         let shown = if self.entries {
             entries::show(&report, services)
@@ -123,7 +126,7 @@ fn examine<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
     }
 }
 
-/// Whether the directory contains no files of a node. A report about it would contain only default
+/// Whether the directory contains no node files. A report about it would contain only default
 /// values.
 fn holds_nothing(inspection: &Inspection) -> bool {
     let Inspection { identity, log, snapshots, .. } = inspection;

@@ -1,5 +1,4 @@
-//! `raft-server disk-probe`: measures the disk and the loopback network, as a baseline for other
-//! measurements.
+//! `raft-server disk-probe`: measures disk and loopback latency, as a baseline for benchmarks.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -16,11 +15,11 @@ use super::{Failure, ProgramExit};
 use crate::admin::probe;
 use crate::admin::probe::{LatencyStats, MESSAGE_BYTES, Placement, ProbeError, Stop};
 
-/// Measure the disk and the loopback network
+/// Measure disk and loopback latency
 ///
-/// The command syncs blocks to the disk like the log of a node, and measures round trips between processes.
-/// The last line is the lowest possible latency of a write: two round trips and one sync. The files in DIR are
-/// removed at the end. In JSON, times are microseconds.
+/// Writes and fsyncs blocks as the WAL does, and measures round trips between processes. The last
+/// line is the minimum write latency: two round trips and one fsync. The test files in DIR are
+/// removed afterwards. JSON times are in microseconds.
 ///
 /// Exit code: 0 done, 2 could not measure, 130 interrupted.
 #[derive(Debug, clap::Args)]
@@ -33,32 +32,30 @@ pub(super) struct Probe {
     #[arg(long, value_name = "SIZE", default_value = "4KiB", value_parser = block)]
     size: u64,
 
-    /// The number of syncs of each writer, and of round trips
+    /// The number of fsyncs per writer, and of round trips
     #[arg(short = 'n', long, value_name = "N", default_value = "2000", value_parser = count)]
     count: u64,
 
     #[command(flatten)]
     json: JsonFlag,
 
-    /// Be the other process: answer on the connection that is the standard input
+    /// Act as the echo process, on the socket passed as standard input
     #[arg(long, hide = true, conflicts_with = "dir")]
     answer: bool,
 }
 
 /// The results of all measurements.
 struct ProbeReport {
-    /// The times of syncs, for each number of writers.
+    /// Fsync latencies by writer count.
     syncs: Vec<(usize, LatencyStats)>,
     threads: LatencyStats,
-    /// The round trips between two processes for each placement, or `None` if this machine has too
-    /// few processors for it.
+    /// Inter-process round-trip times by placement, or `None` if this machine has too few CPUs.
     processes: Vec<(Placement, Option<LatencyStats>)>,
 }
 
 const PLACEMENTS: [Placement; 3] = [Placement::Anywhere, Placement::Together, Placement::Apart];
 
-/// The numbers of simultaneous writers: the log of one node, and the logs of three nodes on one
-/// disk.
+/// The concurrent writer counts: one WAL, and three WALs sharing a disk.
 const WRITERS: [usize; 2] = [1, 3];
 
 const COUNT_MAX: u64 = 1_000_000;
@@ -67,7 +64,7 @@ fn block(text: &str) -> Result<u64, String> {
     let ByteSize(bytes) = text.parse().map_err(|error: UnitError| error.to_string())?;
     let max = probe::BLOCK_BYTES_MAX;
     if !(1..=max).contains(&bytes) {
-        return Err(format!("the size must be 1 to {max} bytes"));
+        return Err(format!("must be between 1 and {max} bytes"));
     }
     Ok(bytes)
 }
@@ -75,7 +72,7 @@ fn block(text: &str) -> Result<u64, String> {
 fn count(text: &str) -> Result<u64, String> {
     let Count(count) = text.parse().map_err(|error: UnitError| error.to_string())?;
     if !(1..=COUNT_MAX).contains(&count) {
-        return Err(format!("the number must be 1 to {COUNT_MAX}"));
+        return Err(format!("must be between 1 and {COUNT_MAX}"));
     }
     Ok(count)
 }
@@ -83,9 +80,9 @@ fn count(text: &str) -> Result<u64, String> {
 impl Probe {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
         let Some(dir) = self.dir.clone() else {
-            let answered = probe::echo_on_stdin();
+            let echoed = probe::echo_on_stdin();
             let failed = |error| Failure::usage(format!("--answer: {error}"));
-            return answered.map(|()| ExitCode::SUCCESS).map_err(failed);
+            return echoed.map(|()| ExitCode::SUCCESS).map_err(failed);
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(|error| could_not_start(&error))?;
@@ -102,7 +99,7 @@ impl Probe {
             let mut measured = tokio::task::spawn_blocking(measuring);
             loop {
                 tokio::select! {
-                    done = &mut measured => return Ok::<_, Failure>(done.expect("a panic ends the process")),
+                    done = &mut measured => return Ok::<_, Failure>(done.expect("a panic aborts the process")),
                     // The measurement stops after the current sync and removes its files.
                     _ = terminate.recv() => stop.now(),
                     _ = interrupt.recv() => stop.now(),
@@ -126,9 +123,9 @@ impl Probe {
 
 fn measure(dir: &Path, size: u64, count: u64, stop: &Stop) -> Result<ProbeReport, ProbeError> {
     let sync = |writers| Ok((writers, probe::syncs(dir, size, count, writers, stop)?));
-    let answer = ["disk-probe", "--answer"];
+    let echo_args = ["disk-probe", "--answer"];
     let processes =
-        |placement| Ok((placement, probe::between_processes(&answer, placement, count, stop)?));
+        |placement| Ok((placement, probe::between_processes(&echo_args, placement, count, stop)?));
     Ok(ProbeReport {
         syncs: WRITERS.into_iter().map(sync).collect::<Result<_, ProbeError>>()?,
         threads: probe::between_threads(count, stop)?,
@@ -137,11 +134,11 @@ fn measure(dir: &Path, size: u64, count: u64, stop: &Stop) -> Result<ProbeReport
 }
 
 impl ProbeReport {
-    /// The shortest possible time of one write by one client: a round trip to the leader, a round
-    /// trip to a follower, and a sync.
+    /// The minimum write latency for a single client: a round trip to the leader, a round trip to a
+    /// follower, and an fsync.
     fn write_latency_min(&self) -> Duration {
         let (_, sync) = self.syncs.first().expect("one writer was measured");
-        let trip = self.between(Placement::Anywhere).expect("that asks for no processor");
+        let trip = self.between(Placement::Anywhere).expect("this placement pins no CPU");
         2 * trip.p50 + sync.p50
     }
 
@@ -155,27 +152,27 @@ impl ProbeReport {
         let mut lines = vec![line(&dir.display().to_string(), &titles)];
         let sync = format!("write and fdatasync, {}", ByteSize(size));
         for (writers, figures) in &self.syncs {
-            let at_once =
-                if *writers == 1 { "1 writer".to_owned() } else { format!("{writers} at once") };
-            lines.push(line(&format!("{sync}, {at_once}"), &columns(figures)));
+            let concurrency =
+                if *writers == 1 { "1 writer".to_owned() } else { format!("{writers} writers") };
+            lines.push(line(&format!("{sync}, {concurrency}"), &columns(figures)));
         }
         lines.push(line(
-            &format!("{MESSAGE_BYTES} B and back, two threads"),
+            &format!("{MESSAGE_BYTES} B round trip, two threads"),
             &columns(&self.threads),
         ));
         for (placement, figures) in &self.processes {
             let name = match placement {
                 Placement::Anywhere => "two processes",
-                Placement::Together => "on one processor",
-                Placement::Apart => "on two processors",
+                Placement::Together => "on one CPU",
+                Placement::Apart => "on two CPUs",
             };
-            let name = format!("{MESSAGE_BYTES} B and back, {name}");
+            let name = format!("{MESSAGE_BYTES} B round trip, {name}");
             let none = || ["-"; 4].map(str::to_owned);
             lines.push(line(&name, &figures.as_ref().map_or_else(none, columns)));
         }
         let floor = self.write_latency_min().as_micros();
-        let means = "two round trips between processes, and one sync";
-        lines.push(format!("floor of one write by one client: {floor} us ({means}, p50)\n"));
+        let means = "two inter-process round trips and one fsync";
+        lines.push(format!("minimum write latency: {floor} us ({means}, p50)\n"));
         lines.concat()
     }
 

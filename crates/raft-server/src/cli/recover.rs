@@ -1,4 +1,4 @@
-//! `raft-server recover`: makes a new cluster from the data directory of a surviving node.
+//! `raft-server recover`: disaster recovery from a surviving node's data directory.
 
 use std::fmt::Write as _;
 use std::io::{self, Write as _};
@@ -19,8 +19,8 @@ use crate::program;
 use crate::service::Services;
 
 const AFTER_HELP: &str = "\
-Without a majority of its nodes, a cluster cannot accept writes or elect a leader. This command \
-makes a new cluster from the data of one surviving node, or from a backup. The other nodes then \
+Without a quorum, a cluster cannot accept writes or elect a leader. This command \
+creates a new cluster from one surviving node's data, or from a backup. The other nodes then \
 join the new cluster.
 
 Steps:
@@ -28,22 +28,23 @@ Steps:
      entry has the highest term, and among these the highest index:
        raft-server inspect DATA_DIR
   2. In the cluster file, change `cluster.name`, and list this node first.
-  3. Create the new cluster, and prepare each other node:
+  3. Create the new cluster, and reset every other node:
        raft-server recover DATA_DIR --accept-data-loss
        raft-server reset --id 2
   4. Start all nodes, and add the others to the new cluster:
        raft-client set-config --file cluster.yaml --reconcile
 
-Which writes can be lost: writes that this node had not received, even if the old cluster had \
-acknowledged them. Which writes can appear: writes that this node had received, but that the old \
-cluster had not committed. Their clients may have got an error or no answer.";
+Writes that this node had not received are lost, even if the old cluster had \
+acknowledged them. Writes that it had received are kept, even if the old \
+cluster had not committed them. Their clients may have seen an error or no response.";
 
-/// Make a new cluster from one node's data, after a majority is lost
+/// Create a new cluster from one node's data after quorum loss
 ///
-/// The old data directory is kept. The new cluster has a new id, so nodes of the old cluster cannot
+/// The old data directory is kept. The new cluster has a new ID, so nodes of the old cluster cannot
 /// connect to it.
 ///
-/// Exit code: 0 the new cluster exists, 2 it was not created, and the old data directory is unchanged.
+/// Exit code: 0 the new cluster exists, 2 it was not created, and the old data directory is
+/// unchanged.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = AFTER_HELP)]
@@ -79,7 +80,7 @@ impl Recover {
         let file = if has_etcd_flags { None } else { Some(super::load_config(config.as_deref())?) };
         if let Some(config) = file.as_ref().filter(|config| is_recovered(&dir, config)) {
             print(&format!(
-                "{} has the only member of the cluster `{}` already: nothing was changed.\n",
+                "{} already holds the only member of cluster `{}`: nothing was changed.\n",
                 dir.display(),
                 config.name
             ));
@@ -92,8 +93,10 @@ impl Recover {
 
         let config = match file {
             Some(config) => config,
-            // Without an identity, the recovery reports the error.
-            None => etcd.recovered_cluster(identity_in(&dir)?.map_or(NodeId(1), |it| it.node))?,
+            // A missing identity is reported by the recovery itself.
+            None => etcd.recovered_cluster(
+                identity_in(&dir)?.map_or(NodeId(1), |identity| identity.node),
+            )?,
         };
         let mut recovered = recover::<S>(&dir, &config)?;
         let notes = ClusterNotes::read::<S>(&recovered.data_dir);
@@ -119,16 +122,17 @@ fn preview(data_dir: &Path) -> Result<String, Failure> {
             "{} is not a readable data directory",
             data_dir.display()
         ))
-        .hint("`raft-server inspect DATA_DIR` shows its content"));
+        .hint("`raft-server inspect DATA_DIR` shows its contents"));
     };
     if let Some(problem) = inspection.problems.first() {
-        return Err(Failure::usage(format!("{} cannot be used: {problem}", data_dir.display())).hint("use the data of another surviving node, or restore the damaged files; `raft-server \
+        return Err(Failure::usage(format!("{} cannot be used: {problem}", data_dir.display())).hint("use the data of another surviving node, or restore the corrupt files; `raft-server \
                  inspect DATA_DIR` shows which data is intact"));
     }
     let node = identity.node;
     let last = inspection.log.last();
     let snapshot = inspection.log.snapshot.as_ref().map_or(LogId::ZERO, |meta| meta.last);
-    let mut write = |line: String| writeln!(out, "{line}").expect("a string takes every text");
+    let mut write =
+        |line: String| writeln!(out, "{line}").expect("writing to a String cannot fail");
     write(format!(
         "{} belongs to {node} of cluster `{}`. Its last log entry is entry {} of term {}.",
         data_dir.display(),
@@ -182,9 +186,9 @@ fn describe(
 /// The parts of the report that come from the new data directory. Each may be empty.
 #[derive(Default)]
 pub(super) struct ClusterNotes {
-    /// The cluster's random id, for the sentence that names the cluster.
+    /// The cluster's random ID, printed after its name.
     pub(super) cluster_id: String,
-    /// The operator's last step, if the data has older rules than this program.
+    /// The operator's final step, if the data has an older state machine version than this binary.
     pub(super) upgrade: &'static str,
 }
 
@@ -192,10 +196,11 @@ impl ClusterNotes {
     pub(super) fn read<S: StateMachine + Default>(data_dir: &Path) -> Self {
         let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
         let Ok(new) = inspect(&disk, data_dir) else { return Self::default() };
-        let id = new.cluster_id(&disk, data_dir).map(|id| format!(" (id {id:016x})"));
+        let id = new.cluster_id(&disk, data_dir).map(|id| format!(" (ID {id:016x})"));
         let is_old = new.rules(&disk, data_dir) < u64::from(S::default().version());
-        let upgrade = "The data still has the rules of an older program. To use all features of this program, then run:\n  \
-                       raft-client upgrade\n";
+        let upgrade = "The data still uses an older state machine version. To enable all features of this \
+             binary, finish with:\n  \
+             raft-client upgrade\n";
         Self { cluster_id: id.unwrap_or_default(), upgrade: if is_old { upgrade } else { "" } }
     }
 }
@@ -211,14 +216,14 @@ pub(super) fn next_steps(node: NodeId, config: &ClusterSpec) -> String {
         ""
     };
     format!(
-        "{security}Next, start {node}. Prepare each other node of the file, and start it:\n  \
+        "{security}Next, start {node}. Reset and start every other node in the file:\n  \
          {program} reset --id N --config {file}\n\
          Then add these nodes to the cluster:\n  \
          raft-client set-config --file {file} --reconcile\n"
     )
 }
 
-/// Prints a text. An error is ignored: without stdout there is no place to report it.
+/// Prints `text`. Errors are ignored: without stdout, there is nowhere to report them.
 pub(super) fn print(text: &str) {
     drop(io::stdout().write_all(text.as_bytes()));
 }

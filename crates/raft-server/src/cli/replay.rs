@@ -1,4 +1,4 @@
-//! `raft-server replay`: replays the recording of a node.
+//! `raft-server replay`: deterministic replay of a node's recording.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Read as _, Write};
@@ -11,24 +11,25 @@ use raft_core::{Effects, Instant, Node};
 use super::Failure;
 use crate::program;
 
-/// Replay a recording of `raft-server --record`, and compare the results
+/// Replay a `raft-server --record` file and compare the results
 ///
-/// The recording contains the state of the node at its start and all its inputs. The replay must compute
-/// the same results and the same state. It sends nothing, and changes no files.
+/// A recording contains the node's initial state and all its inputs. The replay must produce the
+/// same results and state. It does not send messages or modify files.
 ///
-/// Exit code: 0 the results are equal, 1 they differ or the recording is damaged, 2 the file cannot be read.
+/// Exit code: 0 the results match, 1 they differ or the recording is corrupt, 2 the file cannot be
+/// read.
 #[derive(Debug, clap::Args)]
 pub(super) struct Replay {
-    /// The file with the recording
+    /// The recording to replay
     file: PathBuf,
 
-    /// Print each input with its results and the state of the node
+    /// Print each input, its results and the node's state
     #[arg(long)]
     trace: bool,
 }
 
 /// Number of bytes to read at a time.
-const PIECE: usize = 1 << 20;
+const CHUNK_BYTES: usize = 1 << 20;
 
 impl Replay {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
@@ -38,10 +39,10 @@ impl Replay {
         let mut file = File::open(&self.file).map_err(unreadable)?;
         let mut trace = Trace::new(self.trace);
         let mut player = Player::new();
-        let mut piece = vec![0; PIECE];
+        let mut chunk = vec![0; CHUNK_BYTES];
         let replayed = loop {
-            let len = file.read(&mut piece).map_err(unreadable)?;
-            let Some(read) = piece.get(..len).filter(|read| !read.is_empty()) else {
+            let len = file.read(&mut chunk).map_err(unreadable)?;
+            let Some(read) = chunk.get(..len).filter(|read| !read.is_empty()) else {
                 break player.finish();
             };
             if let Err(error) = player.feed(read, &mut |moment| trace.on_moment(&moment)) {
@@ -72,8 +73,8 @@ fn print_summary(out: &mut impl Write, summary: &Summary) -> io::Result<()> {
     } else {
         writeln!(
             out,
-            "the recording has no end: the node crashed, or still runs ({torn_bytes} bytes of an incomplete \
-             frame were ignored)"
+            "the recording is incomplete: the node crashed or is still running (ignored \
+             {torn_bytes} bytes of a partial frame)"
         )?;
     }
     if version != env!("CARGO_PKG_VERSION") {
@@ -85,17 +86,17 @@ fn print_summary(out: &mut impl Write, summary: &Summary) -> io::Result<()> {
 fn print_error(file: &Path, error: &ReplayError) {
     super::report("error", format_args!("{}: {error}", file.display()));
     let hint = if let ReplayError::Different { .. } = error {
-        "the recording was changed, or another version of the program wrote it, or the result of the program \
-         does not depend on its inputs alone"
+        "the recording was modified, was written by a different version, or the code is \
+         non-deterministic"
     } else {
-        "use an unchanged file that `raft-server --record` has written"
+        "use an unmodified file written by `raft-server --record`"
     };
     super::report("hint", program::named(hint));
 }
 
 /// Prints the steps of a replay.
 struct Trace {
-    /// `None` if no trace is wanted, or after an error.
+    /// `None` if tracing is disabled, or after an error.
     out: Option<BufWriter<io::Stdout>>,
     /// The error that ended the trace.
     written: io::Result<()>,
@@ -110,8 +111,7 @@ impl Trace {
         Self { out, written: Ok(()), outline: String::new(), start: Instant::default() }
     }
 
-    /// Prints a moment of the recording. A step could panic, so the trace writes all buffered text
-    /// before each step.
+    /// Prints one replay event. A step could panic, so the output is flushed before each step.
     fn on_moment(&mut self, moment: &Moment<'_>) {
         let Some(out) = &mut self.out else { return };
         self.written = print(out, &mut self.outline, &mut self.start, moment);
@@ -180,7 +180,7 @@ fn print_effects(out: &mut impl Write, effects: &Effects) -> io::Result<()> {
         writeln!(out, "        > #{} is done", token.0)?;
     }
     for (token, refusal) in refused {
-        writeln!(out, "        > refuse #{}: {refusal}", token.0)?;
+        writeln!(out, "        > reject #{}: {refusal}", token.0)?;
     }
     for command in snapshots {
         writeln!(out, "        > {command}")?;

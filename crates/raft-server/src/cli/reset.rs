@@ -1,4 +1,4 @@
-//! `raft-server reset`: prepares a node of an old cluster to join the new cluster.
+//! `raft-server reset`: prepares a node from an old cluster to join the new one.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -11,18 +11,18 @@ use crate::admin::recover::{FormerContent, reset};
 use crate::error::ServerError;
 use crate::start::unknown_node;
 
-/// Set the data of an old cluster aside, so that the node can join a new one
+/// Move a node's old data aside so that it can join a new cluster
 ///
-/// Run this command after you have given the cluster a new name for `restore` or `recover`. The old data
-/// directory is kept under another name. In its new directory, the node waits until `raft-client set-config`
-/// adds it. The command changes nothing if the directory belongs to the cluster in the file.
+/// Run this after renaming the cluster for `restore` or `recover`. The old data directory is kept
+/// under another name. The node then waits for `raft-client set-config` to add it. Does nothing if
+/// the directory already belongs to the configured cluster.
 ///
-/// Exit code: 0 if the directory now belongs to the cluster in the file. 2 if the command failed; the old
-/// directory is then unchanged.
+/// Exit code: 0 the directory now belongs to the configured cluster, 2 the command failed and the
+/// old directory is unchanged.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 pub(super) struct Reset {
-    /// The id of this node
+    /// This node's ID
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     id: u64,
 
@@ -41,14 +41,14 @@ impl Reset {
                 .hint("correct --id, or add the node to the file")
         })?;
         let name = &config.name;
-        let ready = format!("{id} has an empty data directory of the cluster `{name}`.\n");
+        let ready = format!("{id} has an empty data directory for cluster `{name}`.\n");
         print(&match reset(&config, node).map_err(ServerError::from)? {
             FormerContent::Nothing => ready,
             FormerContent::OtherCluster(kept) => {
                 format!("{ready}The old data directory is kept as {}\n", kept.display())
             }
             FormerContent::OwnCluster => format!(
-                "{} belongs to the cluster `{name}` already: nothing was changed.\n\
+                "{} already belongs to cluster `{name}`: nothing was changed.\n\
                  If that is the old cluster, change `cluster.name` in {}\n",
                 node.data_dir.display(),
                 config.path.display()

@@ -1,4 +1,4 @@
-//! `raft-server restore`: makes a new cluster from a backup, or from a snapshot of etcd.
+//! `raft-server restore`: creates a new cluster from a backup or an etcd snapshot.
 
 mod etcd_flags;
 
@@ -20,12 +20,12 @@ use crate::admin::recover::{EtcdSummary, RestoreError, RestoreOptions, RestoredC
 use crate::service::Services;
 
 const AFTER_HELP: &str = "\
-The new cluster has a new id, so its nodes and the nodes of the old cluster refuse each other, even if \
-the old cluster still runs.
+The new cluster has a new ID, so old and new nodes reject each other, even if \
+the old cluster is still running.
 
 Steps:
   1. In the cluster file, change `cluster.name`.
-  2. Prepare each node, and give the backup to the first node of the file:
+  2. Reset each node, and restore the backup on the first node in the file:
        raft-server reset --id N
        raft-server restore demo.backup --id 1
   3. Start all nodes, and add the others to the new cluster:
@@ -38,26 +38,27 @@ With etcd's flags:
 
 pub(super) const NEXT_STEPS_WITH_FLAGS: &str = "\
 Next, start this member with etcd's flags, and with the same --name, --data-dir and peer URL.
-Then add each other member with `etcdctl member add`, and start it with an empty data directory.
+Then add each remaining member with `etcdctl member add`, and start it with an empty data directory.
 ";
 
-/// Make a new cluster from a backup, or from a snapshot of etcd
+/// Create a new cluster from a backup or an etcd snapshot
 ///
-/// `raft-client backup` and `etcdctl snapshot save` make these files. A data directory of etcd works too. This command
-/// does not change the file. It refuses a data directory in which a member of a cluster has run.
+/// Accepts a file from `raft-client backup` or `etcdctl snapshot save`, or an etcd data directory.
+/// The source is not modified. Fails if a cluster member has already run in the target data
+/// directory.
 ///
-/// Exit code: 0 the new cluster was created, 2 it was not. A refused snapshot of etcd leaves nothing behind. After
-/// another failure, the node does not start with an empty store.
+/// Exit code: 0 the new cluster was created, 2 it was not. A rejected etcd snapshot leaves nothing
+/// behind. After any other failure, the node will not start with an empty store.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
 pub(super) struct Restore {
     /// The backup or snapshot, or `-` for standard input
     ///
-    /// A file from a pipe or in the format of gzip needs its size once more on the disk of the data directory, until the command ends.
+    /// Piped or gzipped input needs space for a temporary copy on the data directory's disk.
     file: PathBuf,
 
-    /// The id of the new cluster's first node
+    /// The ID of the new cluster's first node
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "etcd")]
     id: Option<u64>,
 
@@ -66,17 +67,18 @@ pub(super) struct Restore {
     #[arg(short = 'f', long, value_name = "FILE", requires = "id")]
     config: Option<PathBuf>,
 
-    /// Drop the users, passwords and roles in a snapshot of etcd, so that clients need no credentials
+    /// Drop an etcd snapshot's users, passwords and roles, so that clients can connect without
+    /// credentials
     #[arg(long)]
     without_auth: bool,
 
-    /// Do not verify the checksum of etcd's file. The file member/snap/db of a data directory has none, and lacks
-    /// the last writes unless its member has stopped cleanly
+    /// Do not verify the etcd snapshot's checksum. A data directory's member/snap/db has none, and
+    /// is missing the latest writes unless the member shut down cleanly
     #[arg(long, hide_short_help = true, value_name = "BOOL", num_args = 0..=1, require_equals = true,
           default_missing_value = "true", value_parser = BoolishValueParser::new())]
     skip_hash_check: Option<bool>,
 
-    /// These flags of etcdutl ask for what the command always does, or have no meaning here
+    /// These etcdutl flags are either implied or irrelevant here
     #[arg(long, hide = true, num_args = 0..=1, require_equals = true)]
     mark_compacted: Option<Vec<String>>,
     #[arg(long, hide = true, value_parser = clap::value_parser!(u64).range(..=1_000_000_000))]
@@ -93,7 +95,9 @@ impl Restore {
         let (config, id) = match self.id {
             Some(id) => (super::load_config(self.config.as_deref())?, NodeId(id)),
             None if Services::of::<S>() != Services::WithKv => {
-                return Err(Failure::usage("this program has no etcd flags").hint("set --id"));
+                return Err(
+                    Failure::usage("this binary does not support etcd flags").hint("set --id")
+                );
             }
             None if self.etcd == EtcdFlags::default() && super::load_config(None).is_ok() => {
                 return Err(Failure::usage("the new node needs --id")
@@ -114,7 +118,7 @@ impl Restore {
         let mut restored = restore::<S>(&file, id, &config, options).map_err(|error| {
             let is_same = matches!(error, RestoreError::Backup(BackupError::SameCluster { .. }));
             if is_same && has_etcd_flags {
-                return Failure::usage(error).hint("set another --initial-cluster-token");
+                return Failure::usage(error).hint("use a different --initial-cluster-token");
             }
             error.into()
         })?;
@@ -133,26 +137,26 @@ impl Restore {
 /// Returns the member's `--data-dir`, which contains `node_dir`, and keeps etcd out of it.
 pub(super) fn reserve_member_dir(node_dir: &Path) -> PathBuf {
     let dir = node_dir.parent().unwrap_or(node_dir);
-    // After an error, the start tries again and warns.
+    // On error, startup retries and logs a warning.
     drop(keep_etcd_out(dir));
     dir.to_owned()
 }
 
-/// Removes etcd from the help, for a program that has neither its flags nor its snapshots.
+/// Removes etcd from the help, for a binary that supports neither its flags nor its snapshots.
 pub(super) fn without_etcd(command: clap::Command) -> clap::Command {
-    let about = "Make a new cluster from a backup";
+    let about = "Create a new cluster from a backup";
     let long_about = format!(
         "{about}\n\n\
-         `raft-client backup` makes this file. This command does not change it. It refuses a data directory in \
-         which a member of a cluster has run.\n\n\
-         Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node does not start with an \
-         empty store."
+         Accepts a file from `raft-client backup`, which is not modified. Fails if a cluster \
+         member has already run in the target data directory.\n\n\
+         Exit code: 0 the new cluster was created, 2 it was not. After a failure, the node will \
+         not start with an empty store."
     );
     let command = command.about(about).long_about(long_about).after_long_help(AFTER_HELP);
     without_etcd_flags(command)
 }
 
-/// Hides the arguments of `restore` or `recover` that concern etcd.
+/// Hides the etcd-specific arguments of `restore` or `recover`.
 pub(super) fn without_etcd_flags(command: clap::Command) -> clap::Command {
     command.mut_args(|argument| match argument.get_id().as_str() {
         "file" | "id" | "config" | "survivor" | "accept_data_loss" => argument,
@@ -171,7 +175,7 @@ fn describe(
     let RestoredCluster { state, data_dir, from_etcd, kept } = restored;
     let kept = kept.as_ref().map_or_else(String::new, |kept| {
         format!(
-            "The earlier directory, in which no node had served, is kept as {}\n",
+            "The previous directory, which never served clients, is kept as {}\n",
             kept.display()
         )
     });
@@ -180,7 +184,7 @@ fn describe(
         Some(EtcdSummary { revision, leases, auth }) => {
             let users = match auth {
                 _ if *auth == AuthSummary::default() => String::new(),
-                _ if drops_auth => format!(".\nIt has dropped {}", users_in_words(auth)),
+                _ if drops_auth => format!(".\nDropped {}", users_in_words(auth)),
                 AuthSummary { is_enabled, .. } => {
                     let state = if *is_enabled { "enabled" } else { "disabled" };
                     format!(".\nIt has {}, and authentication is {state}", users_in_words(auth))
@@ -197,7 +201,7 @@ fn describe(
             counted(state.sessions, "client session"),
             state.state_hash,
             if drops_auth {
-                ".\nIt keeps any users: --without-auth applies only to a snapshot of etcd"
+                ".\nAny users were kept: --without-auth applies only to etcd snapshots"
             } else {
                 ""
             },

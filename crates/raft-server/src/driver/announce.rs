@@ -1,7 +1,7 @@
-//! Decides when a leader tells its followers of a commit.
+//! Commit index propagation from the leader to its followers.
 //!
-//! Under load, the next append carries the commit index. A separate message after each write would slow
-//! a single client down. So only followers with watchers hear of a commit at once.
+//! Under load, the commit index piggybacks on the next AppendEntries. A separate message after each
+//! write would slow down a single client, so only followers with watchers are notified immediately.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use raft_replica::StateMachine;
 
 use super::Driver;
 
-/// The other followers hear of a commit after this time at the latest.
+/// The maximum delay before other followers are notified of a commit.
 const DELAY: Duration = Duration::from_millis(5);
 
 impl<S: StateMachine> Driver<S> {

@@ -1,8 +1,8 @@
-//! Writes that wait until the leader can append them.
+//! Write backpressure on the leader.
 //!
-//! A leader appends large writes only within a [`window`], so that a small write never waits behind
-//! all the large writes of other clients. The leader also delays writes if the log must not grow. A
-//! write waits as long as its sender allows, and only while its sender waits for the answer.
+//! A [`window`] bounds the large writes in flight, which limits head-of-line blocking for other
+//! clients' small writes. The leader also delays writes while the log is at capacity. A write stays
+//! queued until its sender's deadline, or until the sender gives up.
 
 mod window;
 
@@ -16,33 +16,33 @@ use self::window::LargeWindow;
 use crate::handle::{ClientRequest, Operation, RequestError, SMALL_MAX};
 use crate::memory::budget::MemoryBudget;
 
-/// The leader appends no further large write in a turn when those of the turn have this many bytes.
-/// The next turn follows at once. So the followers and the disk begin with the first of many writes
-/// while the leader still works on the others.
+/// The byte limit for large writes per turn. The next turn follows immediately. This pipelines a
+/// burst: the followers and the disk start on the first writes while the leader is still processing
+/// the rest.
 const LARGE_IN_TURN_MAX: usize = 1 << 20;
 
 /// The interval at which the driver removes expired and abandoned writes.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Delayed writes, and the limits that decide how long they wait. The limit for all requests in
-/// progress also limits their number and size.
+/// Delayed writes, and the limits that hold them back. The global limit on in-flight requests also
+/// bounds their number and size.
 #[derive(Debug)]
 pub(super) struct DelayedWrites {
     small: VecDeque<DelayedWrite>,
     /// Large writes, and small writes that follow a large write in the same stream.
     large: VecDeque<DelayedWrite>,
-    /// The number of writes in `large` of each stream.
+    /// The number of writes in `large`, per stream.
     streams: BTreeMap<u64, usize>,
-    /// The number of bytes by which the log may grow through small writes.
-    room_for_small: u64,
-    /// The number of bytes by which the log may grow through large writes.
-    room_for_large: u64,
+    /// The remaining log capacity for small writes, in bytes.
+    capacity_for_small: u64,
+    /// The remaining log capacity for large writes, in bytes.
+    capacity_for_large: u64,
     /// The size of the large writes in this turn.
     large_bytes_in_turn: usize,
     window: LargeWindow,
     /// The memory that the window may use.
     window_max: usize,
-    /// When the turn began.
+    /// When the turn started.
     now: Instant,
     /// When the driver last removed expired and abandoned writes.
     swept_at: Instant,
@@ -60,8 +60,8 @@ impl Default for DelayedWrites {
             small: VecDeque::new(),
             large: VecDeque::new(),
             streams: BTreeMap::new(),
-            room_for_small: u64::MAX,
-            room_for_large: u64::MAX,
+            capacity_for_small: u64::MAX,
+            capacity_for_large: u64::MAX,
             large_bytes_in_turn: 0,
             window: LargeWindow::default(),
             window_max: usize::MAX,
@@ -80,12 +80,13 @@ pub(super) fn large_bytes(operation: &Operation) -> usize {
 }
 
 impl DelayedWrites {
-    /// Updates the limits for a new turn. `in_progress` is the size of all unanswered large writes.
+    /// Updates the limits for a new turn. `in_progress` is the total size of in-flight large
+    /// writes.
     pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_progress: usize) {
         self.now = now;
         self.large_bytes_in_turn = 0;
-        self.room_for_small = budget.room_for_small();
-        self.room_for_large = budget.room_for_large();
+        self.capacity_for_small = budget.capacity_for_small();
+        self.capacity_for_large = budget.capacity_for_large();
         self.window_max = budget.for_buffers();
         self.expire(now);
         self.window.note_load(now, in_progress, self.large.len());
@@ -96,29 +97,29 @@ impl DelayedWrites {
         self.window.note_commit_time(commit_time);
     }
 
-    /// Notes that the log grows by a write of this size, which needs this much memory.
+    /// Accounts for an appended write with the given size and memory footprint.
     pub(super) fn note_appended(&mut self, bytes: usize, memory: u64) {
         if bytes <= SMALL_MAX {
             self.window.note_small_write(self.now);
         } else {
             self.large_bytes_in_turn += bytes;
         }
-        self.room_for_small = self.room_for_small.saturating_sub(memory);
-        self.room_for_large = self.room_for_large.saturating_sub(memory);
+        self.capacity_for_small = self.capacity_for_small.saturating_sub(memory);
+        self.capacity_for_large = self.capacity_for_large.saturating_sub(memory);
     }
 
-    /// Whether a write must wait. `in_progress` is the size of all large writes without an answer.
+    /// Whether a write must be delayed. `in_progress` is the total size of in-flight large writes.
     pub(super) fn must_delay(&self, request: &ClientRequest, in_progress: usize) -> bool {
         if self.follows_large(request) {
             return true;
         }
         if large_bytes(&request.operation) == 0 {
-            return !self.small.is_empty() || self.room_for_small == 0;
+            return !self.small.is_empty() || self.capacity_for_small == 0;
         }
         !self.large.is_empty() || !self.has_room_for_large(in_progress)
     }
 
-    /// Lets a write wait.
+    /// Queues a write.
     pub(super) fn push(&mut self, now: Instant, request: ClientRequest) {
         let is_large = self.follows_large(&request) || large_bytes(&request.operation) != 0;
         let delay_max = request.operation.delay_max().saturating_sub(request.since.elapsed());
@@ -135,7 +136,7 @@ impl DelayedWrites {
 
     /// Removes and returns the next write that the leader can append now. Small writes come first.
     pub(super) fn take(&mut self, in_progress: usize) -> Option<ClientRequest> {
-        if self.room_for_small != 0
+        if self.capacity_for_small != 0
             && let Some(delayed) = self.small.pop_front()
         {
             return Some(delayed.request);
@@ -148,16 +149,17 @@ impl DelayedWrites {
         self.small.pop_front().map(|delayed| delayed.request).or_else(|| self.take_large())
     }
 
-    /// Refuses expired writes, and removes the writes whose senders are gone. An abandoned write
-    /// must not stay, because its memory no longer counts for the limit of all requests.
+    /// Rejects expired writes and drops abandoned ones. An abandoned write must not linger, because
+    /// its memory no longer counts towards the global request limit.
     fn expire(&mut self, now: Instant) {
         if now.since(self.swept_at) < SWEEP_INTERVAL {
             return;
         }
         self.swept_at = now;
-        let is_over = |it: &DelayedWrite| it.deadline <= now || it.request.reply_channel.is_gone();
-        let small = remove_all(&mut self.small, is_over);
-        let large = remove_all(&mut self.large, is_over);
+        let is_expired =
+            |write: &DelayedWrite| write.deadline <= now || write.request.reply_channel.is_gone();
+        let small = remove_all(&mut self.small, is_expired);
+        let large = remove_all(&mut self.large, is_expired);
         for delayed in &large {
             self.leave_stream(&delayed.request);
         }
@@ -166,24 +168,28 @@ impl DelayedWrites {
         }
     }
 
-    /// The number of waiting writes.
+    /// The number of queued writes.
     pub(super) fn len(&self) -> usize {
-        self.small.iter().chain(&self.large).map(|it| it.request.reply_channel.unanswered()).sum()
+        self.small
+            .iter()
+            .chain(&self.large)
+            .map(|write| write.request.reply_channel.unanswered())
+            .sum()
     }
 
-    /// Whether no writes wait.
+    /// Whether no writes are queued.
     pub(super) fn is_empty(&self) -> bool {
         self.small.is_empty() && self.large.is_empty()
     }
 
     fn has_room_for_large(&self, in_progress: usize) -> bool {
         let max = self.window.bytes(self.now).min(self.window_max);
-        self.room_for_large != 0
+        self.capacity_for_large != 0
             && in_progress < max
             && self.large_bytes_in_turn < LARGE_IN_TURN_MAX
     }
 
-    /// Whether an earlier write of the same stream waits among the large writes.
+    /// Whether an earlier write from the same stream is queued in `large`.
     fn follows_large(&self, request: &ClientRequest) -> bool {
         request.stream.is_some_and(|stream| self.streams.contains_key(&stream))
     }
@@ -194,7 +200,7 @@ impl DelayedWrites {
         Some(request)
     }
 
-    /// Notes that a write no longer waits among the large writes.
+    /// Records that a write has left `large`.
     fn leave_stream(&mut self, request: &ClientRequest) {
         if let Some(stream) = request.stream
             && let Some(count) = self.streams.get_mut(&stream)
@@ -207,7 +213,7 @@ impl DelayedWrites {
     }
 }
 
-/// Removes and returns the writes that meet a condition. The others keep their order.
+/// Removes and returns the matching writes, preserving the order of the rest.
 fn remove_all(
     queue: &mut VecDeque<DelayedWrite>,
     condition: impl Fn(&DelayedWrite) -> bool,
@@ -245,7 +251,7 @@ mod tests {
 
     const FULL: usize = usize::MAX;
 
-    /// Sends these writes, and returns the sizes of the writes that do not wait.
+    /// Submits the writes, and returns the sizes of those that were not delayed.
     fn send(
         writes: &mut DelayedWrites,
         in_progress: usize,
@@ -264,7 +270,9 @@ mod tests {
     }
 
     fn take_all(writes: &mut DelayedWrites, in_progress: usize) -> Vec<usize> {
-        std::iter::from_fn(|| writes.take(in_progress)).map(|it| it.operation.bytes()).collect()
+        std::iter::from_fn(|| writes.take(in_progress))
+            .map(|request| request.operation.bytes())
+            .collect()
     }
 
     /// Small writes overtake large writes, but not the writes of their own stream.
@@ -283,10 +291,10 @@ mod tests {
         writes.note_appended(1, 1);
         assert!(send(&mut writes, half, &[(10_000, None)]).is_empty(), "small writes come first");
         writes.note_commit_time(Duration::from_millis(60));
-        assert_eq!(take_all(&mut writes, half), [10_000], "unless the followers are distant");
+        assert_eq!(take_all(&mut writes, half), [10_000], "except over a WAN");
     }
 
-    /// Many large writes are divided among several turns.
+    /// A burst of large writes is spread over several turns.
     #[test]
     fn a_turn_has_few_large_writes() {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
@@ -307,20 +315,23 @@ mod tests {
         assert_eq!(turns, [2, 2, 1]);
     }
 
-    /// If the log must not grow at all, all writes wait in their order.
+    /// While the log is at capacity, all writes queue in order.
     #[test]
     fn writes_wait_while_the_log_must_not_grow() {
-        let mut writes =
-            DelayedWrites { room_for_small: 0, room_for_large: 0, ..DelayedWrites::default() };
+        let mut writes = DelayedWrites {
+            capacity_for_small: 0,
+            capacity_for_large: 0,
+            ..DelayedWrites::default()
+        };
         let all = [(1, Some(1)), (10_000, Some(1)), (2, Some(1)), (3, None)];
         assert!(send(&mut writes, 0, &all).is_empty());
         assert!(take_all(&mut writes, 0).is_empty());
-        writes.room_for_small = 100;
-        writes.room_for_large = 100;
+        writes.capacity_for_small = 100;
+        writes.capacity_for_large = 100;
         assert_eq!(take_all(&mut writes, 0), [1, 3, 10_000, 2]);
     }
 
-    /// A write with little time does not wait for the refusal of the writes before it.
+    /// A write with a short deadline expires without waiting for the writes ahead of it.
     #[test]
     fn a_write_waits_as_long_as_its_sender() {
         let hours = Duration::from_hours;

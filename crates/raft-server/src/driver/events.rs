@@ -1,4 +1,4 @@
-//! Logs the events of a node.
+//! Logs and counts Raft events.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use crate::handle::NodeView;
 use crate::logging::throttle::LogThrottle;
 use crate::security::audit::FailedLogins;
 
-/// Counts events since the start of the process.
+/// Event counts since startup.
 #[derive(Debug, Default)]
 pub(crate) struct Counters {
     pub(crate) campaigns_timeout: AtomicU64,
@@ -20,42 +20,39 @@ pub(crate) struct Counters {
     pub(crate) snapshot_bytes_received: AtomicU64,
     pub(crate) leader_changes: AtomicU64,
     pub(crate) snapshots_built: AtomicU64,
-    /// Transfers to followers that this leader has begun.
+    /// Snapshot transfers started by this leader.
     pub(crate) snapshots_sent: AtomicU64,
     pub(crate) snapshots_installed: AtomicU64,
     pub(crate) failed_logins: FailedLogins,
 }
 
-/// Writes the log of a node. Each change that matters to an operator gets a line, and none is
-/// logged twice.
+/// Logs each change that matters to an operator, exactly once.
 #[derive(Debug)]
 pub(super) struct Reporter {
     me: NodeId,
-    /// The peers that expect another data directory of this node, if that was logged.
+    /// Peers already logged as expecting a different incarnation of this node.
     logged_wrong_incarnations: BTreeSet<(NodeId, Incarnation)>,
     counters: Arc<Counters>,
-    /// The last leader that this node knew, and its term.
+    /// The last known leader and its term.
     last_leader: Option<(NodeId, Term)>,
-    /// The leader that expects entries which this node lacks, and its term, if that was logged.
+    /// The leader and term for which this node's lost entries were already logged.
     logged_lost_entries: Option<(NodeId, Term)>,
-    /// The leader that knows a member with another data directory than this node does, and its
-    /// term, if that was logged.
+    /// The leader and term for which a dispute over a member's incarnation was already logged.
     logged_disk_dispute: Option<(NodeId, Term)>,
-    /// The peers that have another data directory than before, if that was logged.
+    /// Peers already logged as having a new incarnation.
     logged_replaced_peers: BTreeSet<NodeId>,
-    /// Whether it was logged that the first election waits for other initial members.
+    /// Whether the first election's wait for other initial members was already logged.
     is_waiting_logged: bool,
-    /// The voters without a connection that were last logged, since the node has no leader.
+    /// The unreachable voters last logged since the leader was lost.
     absent_voters: Vec<NodeId>,
-    /// Limits the log lines about elections. A node without a connection to the others starts an
-    /// election several times a second.
+    /// Rate-limits election log lines. A partitioned node starts several elections a second.
     campaigns: LogThrottle<(Term, &'static str)>,
-    /// The commands with which this node can become a member again if its data directory is lost.
+    /// The commands to rejoin the cluster if this node's data directory is lost.
     rejoin_commands: String,
 }
 
 impl Counters {
-    /// Counts the bytes of a snapshot from a leader.
+    /// Counts snapshot bytes received from a leader.
     pub(crate) fn count_received(&self, bytes: usize) {
         let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
         self.snapshot_bytes_received.fetch_add(bytes, Ordering::Relaxed);
@@ -92,7 +89,7 @@ impl Reporter {
                 // The node has never taken part, so no operator has removed this data directory.
                 Event::Removed { by, .. } if last == LogId::ZERO => tracing::warn!(
                     node = %self.me, %by,
-                    "the cluster exists already, and this node is not a member: add it with `raft-client \
+                    "the cluster already exists, and this node is not a member: add it with `raft-client \
                      set-config --add {} --wait`",
                     self.me.0
                 ),
@@ -103,21 +100,21 @@ impl Reporter {
         view
     }
 
-    /// Logs once for which initial members the first election waits.
+    /// Logs, once, which initial members the first election is waiting for.
     pub(super) fn report_awaited(&mut self, awaited: &[NodeId], role: RoleName) {
         if role == RoleName::PreCandidate && !awaited.is_empty() && !self.is_waiting_logged {
             self.is_waiting_logged = true;
             let peers = awaited.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
             tracing::info!(
                 node = %self.me, %peers,
-                "not forming a new cluster before these peers confirm that they have no data, or are \
-                 unreachable for 5 s"
+                "not bootstrapping a new cluster until these peers confirm that they have no \
+                 data, or are unreachable for 5 s"
             );
         }
     }
 
-    /// Logs that this candidate reaches too few of the `voters`. `absent` are the voters without a
-    /// connection.
+    /// Logs that this candidate cannot reach a quorum of the `voters`. `absent` lists the
+    /// unreachable ones.
     pub(super) fn report_absent(&mut self, voters: usize, absent: Vec<NodeId>) {
         let present = voters - absent.len();
         let needed = voters / 2 + 1;
@@ -128,15 +125,16 @@ impl Reporter {
             let peers = absent.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
             tracing::info!(
                 node = %self.me, absent = %peers,
-                "waiting for a majority: this node reaches {present} of {voters} nodes, itself included, and a leader \
-                 needs {needed}. Start the others, such as `raft-server --id {}`, or check the network",
+                "waiting for a quorum: {present} of {voters} nodes are reachable, including this \
+                 one, and {needed} are needed. Start the others, for example with `raft-server \
+                 --id {}`, or check the network",
                 first.0
             );
         }
         self.absent_voters = absent;
     }
 
-    /// Logs a change of the role or the leader in a single line, even if several events caused it.
+    /// Logs a role or leader change in a single line, even if several events caused it.
     fn report_view(&self, before: NodeView, view: NodeView) {
         let NodeView { role, term, leader, .. } = view;
         let leads = |view: NodeView| view.role == RoleName::Leader;
@@ -180,7 +178,7 @@ impl Reporter {
                         ("leadership transfer", &counters.campaigns_transfer)
                     }
                     ElectionCause::Doubt => {
-                        tracing::debug!(%node, %term, "asking whether this node is still removed");
+                        tracing::debug!(%node, %term, "checking whether this node is still removed");
                         return;
                     }
                 };
@@ -192,7 +190,7 @@ impl Reporter {
             Event::LeaderLost { leader, term } => {
                 tracing::warn!(
                     %node, %leader, %term,
-                    "the leader's process has exited: its port refuses connections"
+                    "the leader's process has exited: connection refused"
                 );
             }
             Event::Transferring { to } => tracing::info!(%node, %to, "transferring leadership"),
@@ -200,7 +198,7 @@ impl Reporter {
                 tracing::warn!(%node, %to, ?reason, "leadership transfer failed");
             }
             Event::DiskStalled => {
-                tracing::warn!(%node, "the disk stalls: another node should become leader");
+                tracing::warn!(%node, "the disk has stalled: another node should become leader");
             }
             Event::Removed { by, as_of } => {
                 tracing::warn!(
@@ -209,7 +207,7 @@ impl Reporter {
                 );
             }
             Event::QuorumLost => {
-                tracing::warn!(%node, "stepping down: lost contact with a majority");
+                tracing::warn!(%node, "stepping down: lost quorum");
             }
             Event::Truncated { from } => {
                 tracing::info!(%node, %from, "truncated log entries that the leader does not have");
@@ -227,7 +225,7 @@ impl Reporter {
         }
     }
 
-    /// Counts a leader that this node did not know in this term.
+    /// Counts a leader change, once per leader and term.
     fn count_leader(&mut self, leader: Option<NodeId>, term: Term) {
         let known = leader.map(|leader| (leader, term));
         if known.is_some() && self.last_leader != known {
@@ -253,7 +251,7 @@ impl Reporter {
         if reason == DropReason::WrongIncarnation && self.logged_replaced_peers.insert(from) {
             tracing::warn!(
                 %node, %from,
-                "ignoring a peer with another data directory than before: it may have lost votes and log \
+                "ignoring a peer whose data directory has changed: it may have lost votes and log \
                  entries. Restore its old directory. If that is lost, start the node with an empty directory and \
                  --join, and run `raft-client set-config --file FILE --reconcile`"
             );
@@ -262,10 +260,10 @@ impl Reporter {
             self.logged_lost_entries = Some((from, term));
             tracing::warn!(
                 %node, leader = %from, %term,
-                "this node has lost log entries that it had acknowledged: its data directory is an old copy \
-                 or a new one, or the end of its log was damaged. The node ignores this leader and does not \
-                 count for majorities. Stop it, and restore its last data directory. If that is lost, add the \
-                 node again as a new member: {}",
+                "this node has lost log entries that it had acknowledged: its data directory is \
+                 new or a stale copy, or its WAL tail was corrupted. It is ignoring this leader \
+                 and does not count towards a quorum. Stop it and restore its latest data \
+                 directory. If that is lost, re-add the node as a new member: {}",
                 self.rejoin_commands
             );
         } else if let DropReason::OtherDisk { of } = reason
@@ -274,9 +272,10 @@ impl Reporter {
             self.logged_disk_dispute = Some((from, term));
             tracing::warn!(
                 %node, leader = %from, %term, %of,
-                "ignoring this leader, because it knows another data directory of {of} than this node does: {of} \
-                 may have lost votes and log entries. Stop {of}, remove it (`raft-client set-config \
-                 --remove {}`), and add it again with an empty directory and --join",
+                "ignoring this leader, because it expects a different data directory for {of} \
+                 than this node does: {of} may have lost votes and log entries. Stop {of}, remove \
+                 it (`raft-client set-config --remove {}`), and re-add it with an empty directory \
+                 and --join",
                 of.0
             );
         } else {
@@ -288,16 +287,16 @@ impl Reporter {
         if self.logged_wrong_incarnations.insert((by, known)) {
             tracing::error!(
                 node = %self.me, %by, %known,
-                "a peer knows another data directory of this node (incarnation {known}), and ignores this one, \
-                 because it may lack votes and log entries. Restore the old directory. If it is lost, add the \
-                 node again as a new member: {}",
+                "a peer expects a different data directory for this node (incarnation {known}), \
+                 and is ignoring this one, which may be missing votes and log entries. Restore \
+                 the old directory. If it is lost, re-add the node as a new member: {}",
                 self.rejoin_commands
             );
         }
     }
 }
 
-/// Returns the name of a role for the log.
+/// Returns the role name used in logs.
 fn role_text(role: RoleName) -> &'static str {
     match role {
         RoleName::Follower => "follower",

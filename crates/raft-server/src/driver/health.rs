@@ -1,4 +1,4 @@
-//! Answers health checks and monitoring with the state of this node.
+//! Reports the node's state to health checks and monitoring.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use crate::handle::{
 };
 use crate::transport::PeerLink;
 
-/// A request of a health check to the driver.
+/// A health check's request to the driver.
 pub(crate) enum HealthQuery {
-    /// Asks for the state of the node.
+    /// Requests the node's state.
     State(oneshot::Sender<NodeHealth>),
-    /// A linearizable read of nothing. It does not wait behind the requests of clients.
+    /// An empty linearizable read. It bypasses the client request queue.
     Read(oneshot::Sender<ReplyMessage>),
 }
 
@@ -26,22 +26,22 @@ pub(crate) enum HealthQuery {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a reason not to be ready")]
 pub(crate) struct NodeHealth {
-    /// Whether the node is stopping.
+    /// Whether the node is shutting down.
     pub(crate) stopping: bool,
     /// Whether the node belongs to the cluster.
     pub(crate) is_member: bool,
-    /// Whether the node does not count towards a majority: it has lost data, or it and its leader
-    /// disagree about the data directory of a member.
+    /// Whether the node is excluded from quorums: it has lost data, or it disagrees with its leader
+    /// about a member's incarnation.
     pub(crate) is_excluded_from_majority: bool,
-    /// Whether the node is connected to a leader, and has followed it long enough to know the end of
-    /// the log.
+    /// Whether the node is connected to a leader, and has followed it long enough to know the end
+    /// of the log.
     pub(crate) has_leader: bool,
-    /// The highest index that is known to be committed, on this node or on the leader, or that this node is about
-    /// to commit as a new leader.
+    /// The highest index that is known to be committed, on this node or on the leader, or that this
+    /// node is about to commit as a new leader.
     pub(crate) committed: Index,
-    /// How long the log's writer has worked on its oldest job.
+    /// How long the WAL writer has been working on its oldest job.
     pub(crate) disk_wait: Duration,
-    /// The number of clients' requests that wait for their answer.
+    /// The number of pending client requests.
     pub(crate) requests_waiting: usize,
     /// The connections to other nodes.
     pub(crate) links: Vec<PeerLink>,
@@ -49,7 +49,7 @@ pub(crate) struct NodeHealth {
     pub(crate) store: StoreGauges,
 }
 
-/// The information from leaders about the end of the log.
+/// What leaders have reported about the end of the log.
 #[derive(Debug, Default)]
 pub(super) struct LeaderCommit {
     /// The highest index that a leader has reported as committed. This node may not have the entry
@@ -57,13 +57,13 @@ pub(super) struct LeaderCommit {
     committed: Index,
     /// Number of heartbeats from the current leader, since the last sign that this node is ignored.
     heartbeats: u32,
-    /// Whether there was a sign that the current leader and this node ignore each other. Each
-    /// heartbeat causes another sign as long as they do.
+    /// Whether there were signs that this node and the current leader are ignoring each other.
+    /// While they are, every heartbeat produces another sign.
     was_ignored: bool,
 }
 
-/// After this number of heartbeats, a new leader has found out which entries this node lacks, and
-/// has begun to send them.
+/// After this many heartbeats, a new leader has found out which entries this node is missing, and
+/// has started sending them.
 const HEARTBEATS_MIN: u32 = 4;
 
 impl LeaderCommit {
@@ -73,21 +73,20 @@ impl LeaderCommit {
             Body::SnapshotChunk(chunk) => {
                 self.committed = self.committed.max(chunk.meta.last.index);
             }
-            // A heartbeat reports no commit index beyond the entries that this node has, so only
-            // the number of heartbeats counts.
+            // A heartbeat's commit index is capped at the entries that this node has, so heartbeats
+            // are only counted.
             Body::Heartbeat(_) => self.heartbeats = self.heartbeats.saturating_add(1),
             _ => (),
         }
     }
 
-    /// Resets the number of heartbeats, because a new leader first has to find out which entries
-    /// this node lacks.
+    /// Resets the heartbeat count, because a new leader must first probe this node's log.
     pub(super) fn on_new_leader(&mut self) {
         self.heartbeats = 0;
         self.was_ignored = false;
     }
 
-    /// Notes whether an event shows that this node and its leader ignore each other.
+    /// Records whether an event shows that this node and its leader are ignoring each other.
     pub(super) fn note(&mut self, event: &Event, leader: Option<NodeId>) {
         if let Event::Stranger { by: peer, .. }
         | Event::Dropped { from: peer, reason: DropReason::OtherDisk { .. } } = event
@@ -106,14 +105,14 @@ impl LeaderCommit {
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_health_query(&mut self, query: HealthQuery) {
         match query {
-            HealthQuery::State(answer) => send_reply(answer, self.health()),
-            HealthQuery::Read(answer) => {
+            HealthQuery::State(reply) => send_reply(reply, self.health()),
+            HealthQuery::Read(reply) => {
                 let read = Operation::Inspect {
                     inspection: SharedInspection::default(),
                     consistency: Consistency::Linearizable,
                     kind: OperationKind::Internal,
                 };
-                self.submit(ClientRequest::new(read, ReplyChannel::Task(answer)));
+                self.submit(ClientRequest::new(read, ReplyChannel::Task(reply)));
             }
         }
     }
@@ -125,10 +124,10 @@ impl<S: StateMachine> Driver<S> {
             |leader| self.outputs.peers.reachability(leader) == Reachability::Connected;
         let follows = self.leader_commit.heartbeats >= HEARTBEATS_MIN
             && status.leader.is_some_and(is_connected);
-        // A new leader commits its whole log with its first own entry.
+        // A new leader commits its whole log with the first entry of its term.
         let node = self.replica.node();
         let is_new_leader =
-            leads && node.id_at(status.commit).is_none_or(|it| it.term < node.term());
+            leads && node.id_at(status.commit).is_none_or(|id| id.term < node.term());
         let commit = if is_new_leader { node.last().index } else { status.commit };
         let NodeView { is_member, has_lost_data, .. } = self.view;
         // Every leader appends an entry, so an empty state is never up to date.

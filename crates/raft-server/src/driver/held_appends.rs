@@ -1,8 +1,8 @@
-//! Appends that wait until the log of a follower may grow.
+//! Follower-side backpressure for AppendEntries.
 //!
-//! A follower with a slower disk than the leader writes its snapshots later, and its log could grow
-//! without limit. So it keeps back new entries, and the leader's flow control then slows down or
-//! skips this follower. Heartbeats and votes continue.
+//! A follower with a slower disk than the leader finishes its snapshots later, so its log could
+//! grow without bound. It therefore holds back new entries, and the leader's flow control throttles
+//! or skips it. Heartbeats and votes are unaffected.
 
 use std::collections::VecDeque;
 
@@ -12,14 +12,14 @@ use raft_replica::StateMachine;
 use super::Driver;
 use crate::transport::INFLIGHT_BYTES_MAX;
 
-/// Appends in the order of their arrival.
+/// Held AppendEntries messages, in arrival order.
 #[derive(Debug, Default)]
 pub(super) struct HeldAppends {
     messages: VecDeque<Message>,
     /// The size of their entries.
     bytes: usize,
-    /// The number of bytes by which appends may enlarge the replica in this turn.
-    room: u64,
+    /// How many bytes appends may add to the replica in this turn.
+    capacity: u64,
 }
 
 fn bytes_of(message: &Message) -> usize {
@@ -30,8 +30,8 @@ fn bytes_of(message: &Message) -> usize {
 }
 
 impl HeldAppends {
-    /// Lets a message wait, or drops it if the waiting entries have `memory` bytes, or more than a leader
-    /// sends at a time. The leader repeats a dropped append.
+    /// Queues a message, or drops it if the queue has reached `memory` bytes or the leader's
+    /// in-flight limit. The leader retransmits dropped appends.
     fn push(&mut self, message: Message, memory: usize) {
         if self.bytes < INFLIGHT_BYTES_MAX.min(memory) {
             self.bytes += bytes_of(&message);
@@ -39,7 +39,7 @@ impl HeldAppends {
         }
     }
 
-    /// Whether no message waits.
+    /// Whether no messages are held.
     pub(super) fn is_empty(&self) -> bool {
         self.messages.is_empty()
     }
@@ -52,24 +52,24 @@ impl HeldAppends {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// Learns how much the appends of the next turn may enlarge the replica.
+    /// Refreshes the capacity for the next turn's appends.
     pub(super) fn look_for_room(&mut self) {
-        // Appends of any size may use all room, including the reserve for small writes.
-        self.held_appends.room = self.outputs.budget.room_for_small();
+        // Appends of any size may use the full capacity, including the small-write reserve.
+        self.held_appends.capacity = self.outputs.budget.capacity_for_small();
     }
 
-    /// Passes an append with entries to the replica, or lets it wait.
+    /// Delivers a non-empty AppendEntries to the replica, or holds it back.
     pub(super) fn on_entries(&mut self, now: Instant, message: Message) {
-        if self.held_appends.is_empty() && self.held_appends.room != 0 {
+        if self.held_appends.is_empty() && self.held_appends.capacity != 0 {
             self.receive_entries(now, message);
         } else {
             self.held_appends.push(message, self.outputs.budget.for_buffers());
         }
     }
 
-    /// Passes waiting appends to the replica as long as the log may grow.
+    /// Delivers held appends while the log has capacity.
     pub(super) fn receive_held(&mut self) {
-        while self.held_appends.room != 0
+        while self.held_appends.capacity != 0
             && let Some(message) = self.held_appends.pop()
         {
             self.receive_entries(self.clock.now(), message);
@@ -79,7 +79,7 @@ impl<S: StateMachine> Driver<S> {
     fn receive_entries(&mut self, now: Instant, message: Message) {
         if let Body::Append(append) = &message.body {
             let memory = append.entries.iter().map(|entry| self.memory_of_entry(entry.size()));
-            self.held_appends.room = self.held_appends.room.saturating_sub(memory.sum());
+            self.held_appends.capacity = self.held_appends.capacity.saturating_sub(memory.sum());
         }
         self.replica.receive(now, message);
     }
@@ -107,7 +107,7 @@ mod tests {
         }
     }
 
-    /// The appends keep their order, and take a limited amount of memory.
+    /// Held appends stay in order and use bounded memory.
     #[test]
     fn waiting_appends_have_a_limit() {
         let mut held = HeldAppends::default();

@@ -1,4 +1,4 @@
-//! Shows the key-value store to etcd's services and to monitoring.
+//! Exposes the key-value store to the etcd services and to monitoring.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use raft_replica::{Answer, KvStore, Outcome, StateMachine};
 use super::Driver;
 use crate::security::audit;
 
-/// The numbers of the key-value store that monitoring shows. They are 0 for other state machines.
+/// Key-value store gauges. All are 0 for other state machines.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct StoreGauges {
     pub(crate) revision: u64,
@@ -19,25 +19,25 @@ pub(crate) struct StoreGauges {
 }
 
 impl<S: StateMachine> Driver<S> {
-    /// Runs the inspection that waits for this answer of the replica, if there is one.
+    /// Runs the inspection waiting for this response, if any.
     pub(super) fn inspect(&mut self, answer: &Answer) {
         if matches!(answer.outcome, Outcome::Read { .. })
             && let Some(inspection) = self.requests.take_inspection(answer.token)
         {
-            let store = self.store().expect("the replica answers no read without its state");
+            let store = self.store().expect("the replica serves reads only when it has its state");
             let awaits_rules = self.replica.awaits_rules();
             self.inbox.ends.signals.awaits_rules.store(awaits_rules, Ordering::Relaxed);
             inspection(store);
         }
     }
 
-    /// Keeps the history that the watchers need. This must follow the inspections of a turn.
+    /// Retains the history that watchers need. Must be called after a turn's inspections.
     pub(super) fn keep_unread_history(&mut self) {
         self.replica.keep_history_from(self.inbox.ends.signals.unread_from.load(Ordering::Relaxed));
     }
 
-    /// Publishes the users at the start, and whether they are recent enough for checking the rights
-    /// of clients. This must happen before the node serves its first call.
+    /// Publishes the users at startup, and whether they are fresh enough for permission checks.
+    /// Must be called before the node serves its first request.
     pub(crate) fn publish_start(&self) {
         self.publish_applied();
         let has_kept_users = self.store().is_some() && !self.replica.has_unapplied_rights();
@@ -47,7 +47,8 @@ impl<S: StateMachine> Driver<S> {
         self.inbox.ends.signals.has_kept_users.store(has_kept_users, Ordering::Release);
     }
 
-    /// Publishes the users and the applied index. This must precede the answers of a turn.
+    /// Publishes the users and the applied index. Must be called before a turn's responses are
+    /// sent.
     pub(super) fn publish_applied(&self) {
         let signals = &self.inbox.ends.signals;
         if let Some(auth) = self.store().map(Store::auth)
@@ -59,14 +60,14 @@ impl<S: StateMachine> Driver<S> {
         self.outputs.identity.note_watchers(is_awaited);
     }
 
-    /// Logs the changes of users and roles in the last turn.
+    /// Logs the last turn's user and role changes.
     pub(super) fn log_user_changes(&self) {
         for (index, command, result) in self.replica.rights_changes() {
             audit::log_change(self.me, *index, command, result, *index <= self.last_at_start);
         }
     }
 
-    /// The present numbers of the store, or the last ones while a snapshot is loaded.
+    /// The current store gauges, or the last known ones while a snapshot is loading.
     pub(super) fn store_gauges(&mut self) -> StoreGauges {
         if let Some(store) = self.store() {
             self.store_gauges = StoreGauges {
@@ -78,7 +79,8 @@ impl<S: StateMachine> Driver<S> {
         self.store_gauges
     }
 
-    /// The key-value store. `None` for another state machine, and while a snapshot replaces the state.
+    /// The key-value store. `None` for another state machine, and while a snapshot is replacing the
+    /// state.
     fn store(&self) -> Option<&Store> {
         if self.replica.is_loading() {
             return None;

@@ -1,4 +1,4 @@
-//! Manages the open requests of clients.
+//! Tracks pending client requests.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::mem;
@@ -16,34 +16,34 @@ use crate::handle::{
 };
 use crate::latency::{StdInstant, WriteLatency};
 
-/// The open requests of clients. A request is parked until a leader is known, and then waits for
-/// the answer of the replica. The request of a disconnected client keeps its place only until then.
+/// Pending client requests. A request is parked until a leader is known, and then waits for the
+/// replica's response. A disconnected client's request holds its slot only until then.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
-    /// The last token that was given to a request.
+    /// The last token assigned to a request.
     last_token: u64,
     /// The last token that was passed to the replica.
     last_proposed: u64,
-    /// Requests that wait for the replica, by their last tokens.
+    /// Requests submitted to the replica, keyed by their last token.
     open: BTreeMap<Token, OpenRequest>,
-    /// Requests that wait for a leader, in the order of their arrival and so of their deadlines.
+    /// Requests waiting for a leader, in arrival order and thus in deadline order.
     parked: VecDeque<ParkedRequest>,
-    /// The memory of the requests in `parked`.
+    /// The memory used by `parked`.
     parked_bytes: usize,
     /// The size of all large writes in `open`.
     large_bytes: usize,
-    /// The write that measures the time of a commit. No other large write has been open with it.
+    /// The write used to sample commit latency. It has overlapped no other large write.
     measured_write: Option<Token>,
-    /// The result of the last measurement.
+    /// The latest sample.
     commit_time: Option<Duration>,
 }
 
 #[derive(Debug)]
 struct OpenRequest {
     reply_channel: ReplyChannel,
-    /// The answer if the process exits before the replica answers.
+    /// The error to return if the process exits before the replica responds.
     rejection_at_exit: RequestError,
-    /// For a write: when its current stage began.
+    /// For a write: when its current stage started.
     since: Option<StdInstant>,
     /// The number of its writes that were applied.
     applied: u64,
@@ -58,17 +58,17 @@ struct ParkedRequest {
     request: ClientRequest,
 }
 
-/// The maximum memory of parked requests. Further requests are refused as overloaded.
+/// The memory limit for parked requests. Beyond it, requests are rejected as overloaded.
 const PARKED_BYTES_MAX: usize = 64 << 20;
 
-/// How long a request waits for a leader. This is shorter than the first attempt of raft-sdk's
-/// client, so the client gets the refusal and asks other nodes. The client and the services repeat
-/// the request until its deadline.
+/// How long a request waits for a leader. This is shorter than raft-sdk's first attempt, so the
+/// client sees the rejection and tries other nodes. The client and the services retry until the
+/// request's deadline.
 const PARKED_FOR: Duration = Duration::from_millis(500);
 
 impl Requests {
-    /// Gives a request a token, which the replica uses in its answer. The requests of a batch get this
-    /// token and the following ones.
+    /// Assigns the token that correlates a request with the replica's response. A batch uses
+    /// consecutive tokens, starting with the returned one.
     pub(super) fn admit(&mut self, request: ClientRequest) -> (Token, Operation) {
         let ClientRequest { operation, reply_channel, since, .. } = request;
         let rejection_at_exit = match &operation {
@@ -91,8 +91,8 @@ impl Requests {
         let is_write = matches!(operation, Operation::Propose(..));
         let since = is_write.then_some(since);
         let large_bytes = large_bytes(&operation);
-        // A large write ends a running measurement. A write begins a new measurement only if no
-        // other large write is open.
+        // A large write cancels the current sample. A write starts a new one only if no other large
+        // write is in flight.
         let is_large = large_bytes != 0;
         if is_write && (is_large || self.measured_write.is_none()) {
             let has_open_large_write = self.large_bytes != 0;
@@ -112,7 +112,7 @@ impl Requests {
         (token, operation)
     }
 
-    /// Returns the inspection of an open request, if its caller still waits.
+    /// Takes a pending request's inspection, if its caller is still waiting.
     pub(super) fn take_inspection(&self, token: Token) -> Option<Inspection> {
         let open = self.open.get(&token).filter(|open| !open.reply_channel.is_gone())?;
         open.inspection.as_ref()?.take()
@@ -129,10 +129,11 @@ impl Requests {
         self.last_proposed = self.last_token;
     }
 
-    /// Passes the replica's answer to the client.
+    /// Forwards the replica's response to the client.
     pub(super) fn answer(&mut self, answer: Answer, turn: TurnTimes, stages: &WriteLatency) {
         let Answer { token, outcome } = answer;
-        let (&last, open) = self.open.range_mut(token..).next().expect("a request ends once");
+        let (&last, open) =
+            self.open.range_mut(token..).next().expect("a request completes only once");
         let is_applied = matches!(outcome, Outcome::Applied { .. } | Outcome::SessionOpened { .. });
         open.applied += u64::from(is_applied);
         let result = match outcome {
@@ -141,7 +142,7 @@ impl Requests {
         };
         let mut reply = Some(ReplyMessage { result, applied: is_applied.then_some(turn.ended) });
 
-        // A batch stays open until all its requests have their answers.
+        // A batch stays pending until all its requests have completed.
         if let ReplyChannel::Batch(batch) = &mut open.reply_channel
             && let Some(reply) = reply.take()
         {
@@ -151,9 +152,9 @@ impl Requests {
             }
         }
 
-        let open = self.open.remove(&last).expect("the request is open");
+        let open = self.open.remove(&last).expect("the request is pending");
         self.large_bytes -= open.large_bytes;
-        let is_measured = self.measured_write.take_if(|it| *it == last).is_some();
+        let is_measured = self.measured_write.take_if(|measured| *measured == last).is_some();
         if open.applied != 0
             && let Some(since) = open.since
         {
@@ -164,12 +165,12 @@ impl Requests {
             }
         }
         if let Some(reply) = reply {
-            assert_eq!(token, last, "a request ends once");
+            assert_eq!(token, last, "a request completes only once");
             open.reply_channel.send(reply);
         }
     }
 
-    /// Lets a request wait for a leader, or refuses it if too many requests wait.
+    /// Parks a request until a leader is known, or rejects it if the queue is full.
     pub(super) fn park(&mut self, now: Instant, request: ClientRequest) {
         let bytes = request.memory();
         if self.parked_bytes + bytes > PARKED_BYTES_MAX {
@@ -187,17 +188,17 @@ impl Requests {
         Some(request)
     }
 
-    /// The size of all large writes that wait for the replica.
+    /// The total size of in-flight large writes.
     pub(super) fn large_bytes(&self) -> usize {
         self.large_bytes
     }
 
-    /// Takes the time of the last write during which no other large write was open, if it is new.
+    /// Takes the latest commit latency sample, if there is a new one.
     pub(super) fn take_commit_time(&mut self) -> Option<Duration> {
         self.commit_time.take()
     }
 
-    /// Refuses parked requests that have waited too long.
+    /// Rejects parked requests that have timed out.
     pub(super) fn expire(&mut self, now: Instant) {
         while self.parked.front().is_some_and(|parked| parked.deadline <= now) {
             if let Some(request) = self.unpark() {
@@ -207,31 +208,31 @@ impl Requests {
         }
     }
 
-    /// When the oldest parked request must be refused.
+    /// When the oldest parked request times out.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
         self.parked.front().map(|parked| parked.deadline)
     }
 
-    /// The number of all requests.
+    /// The total number of requests.
     pub(super) fn len(&self) -> usize {
         let parked = self.parked.iter().map(|parked| &parked.request.reply_channel);
         let open = self.open.values().map(|open| &open.reply_channel);
         open.chain(parked).map(ReplyChannel::unanswered).sum()
     }
 
-    /// Whether no request waits for the replica.
+    /// Whether no request is waiting for the replica.
     pub(super) fn is_empty(&self) -> bool {
         self.open.is_empty()
     }
 
-    /// Refuses all parked requests. They had no effect.
+    /// Rejects all parked requests. They had no effect.
     pub(super) fn stop_parked(&mut self) {
         while let Some(request) = self.unpark() {
             request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
     }
 
-    /// Answers all open requests, because the process exits before it learns their outcome.
+    /// Completes all pending requests, because the process will exit before their outcome is known.
     pub(super) fn stop_all(&mut self) {
         self.stop_parked();
         self.large_bytes = 0;
@@ -243,9 +244,9 @@ impl Requests {
     }
 }
 
-/// Sends an answer. An error is ignored, because it means that the receiver no longer waits.
-pub(super) fn send_reply<T>(answer: oneshot::Sender<T>, value: T) {
-    drop(answer.send(value));
+/// Sends a response, ignoring a dropped receiver.
+pub(super) fn send_reply<T>(sender: oneshot::Sender<T>, value: T) {
+    drop(sender.send(value));
 }
 
 #[cfg(test)]
@@ -257,39 +258,41 @@ mod tests {
     use super::*;
 
     fn request(operation: Operation) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
-        let (answer, ended) = oneshot::channel();
-        (ClientRequest::new(operation, ReplyChannel::Task(answer)), ended)
+        let (sender, receiver) = oneshot::channel();
+        (ClientRequest::new(operation, ReplyChannel::Task(sender)), receiver)
     }
 
     fn query() -> Operation {
         Operation::query(Bytes::new(), Consistency::Linearizable)
     }
 
-    /// A parked request is refused after its waiting time, and not earlier.
+    /// A parked request is rejected at its deadline, and no earlier.
     #[test]
     fn parked_requests_expire() {
         let mut requests = Requests::default();
-        let (parked, mut ended) = request(query());
+        let (parked, mut receiver) = request(query());
         requests.park(Instant(0), parked);
         let deadline = requests.next_deadline().unwrap();
         requests.expire(Instant(deadline.0 - 1));
-        assert!(ended.try_recv().is_err());
+        assert!(receiver.try_recv().is_err());
         requests.expire(deadline);
         let refused = RequestError::Replica(Refused::NotLeader { leader: None });
-        assert_eq!(ended.try_recv().unwrap().result, Err(refused));
+        assert_eq!(receiver.try_recv().unwrap().result, Err(refused));
         assert_eq!(requests.next_deadline(), None);
     }
 
-    /// Only their memory limits the parked requests.
+    /// Parked requests are bounded by memory only.
     #[test]
     fn parking_is_bounded() {
         let mut requests = Requests::default();
         let mut is_parked = |operation| {
-            let (parked, mut ended) = request(operation);
+            let (parked, mut receiver) = request(operation);
             requests.park(Instant(0), parked);
-            let refusal = ended.try_recv().ok().map(|reply| reply.result);
+            let refusal = receiver.try_recv().ok().map(|reply| reply.result);
             assert!(
-                refusal.iter().all(|it| *it == Err(RequestError::Replica(Refused::Overloaded)))
+                refusal
+                    .iter()
+                    .all(|result| *result == Err(RequestError::Replica(Refused::Overloaded)))
             );
             refusal.is_none()
         };
@@ -303,7 +306,7 @@ mod tests {
         Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
     }
 
-    /// Opens writes of these sizes, and answers them in their order. Returns which of them were measured.
+    /// Admits writes of these sizes and completes them in order. Returns which ones were sampled.
     fn measured(sizes: &[usize]) -> Vec<bool> {
         let mut requests = Requests::default();
         let admit = |&size: &usize| requests.admit(request(write(vec![0; size].into())).0).0;
@@ -327,24 +330,23 @@ mod tests {
         assert_eq!(measured(&[LARGE, LARGE, 1]), [false; 3]);
     }
 
-    /// When the process exits, the outcome of an open write is unknown, but an open read had no
-    /// effect.
+    /// On exit, a pending write has an unknown outcome, whereas a pending read had no effect.
     #[test]
     fn shutdown_answers_open_requests_with_their_outcome() {
         let mut requests = Requests::default();
-        let (write, mut write_ended) =
+        let (write, mut write_receiver) =
             request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));
-        let (read, mut read_ended) = request(query());
-        let (parked, mut parked_ended) =
+        let (read, mut read_receiver) = request(query());
+        let (parked, mut parked_receiver) =
             request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));
         requests.admit(write);
         requests.admit(read);
         requests.park(Instant(0), parked);
         requests.stop_all();
         let unknown = RequestError::Replica(Refused::OutcomeUnknown);
-        assert_eq!(write_ended.try_recv().unwrap().result, Err(unknown));
-        assert_eq!(read_ended.try_recv().unwrap().result, Err(RequestError::Stopping));
-        assert_eq!(parked_ended.try_recv().unwrap().result, Err(RequestError::Stopping));
+        assert_eq!(write_receiver.try_recv().unwrap().result, Err(unknown));
+        assert_eq!(read_receiver.try_recv().unwrap().result, Err(RequestError::Stopping));
+        assert_eq!(parked_receiver.try_recv().unwrap().result, Err(RequestError::Stopping));
         assert!(requests.is_empty());
     }
 }

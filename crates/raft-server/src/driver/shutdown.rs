@@ -1,4 +1,5 @@
-//! Stops a node. A leader first transfers leadership, then the node completes the open requests.
+//! Graceful shutdown: a leader first transfers leadership, then the node drains its pending
+//! requests.
 
 use std::time::Duration;
 
@@ -9,49 +10,48 @@ use tokio::sync::oneshot;
 use super::Driver;
 use crate::handle::{ClientRequest, Operation, ReplyChannel};
 
-/// The state of a node that is stopping.
+/// The state of a shutdown in progress.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Stopping {
-    /// When the stop began.
+    /// When the shutdown started.
     pub(super) since: Instant,
     /// When the node stops waiting.
     pub(super) deadline: Instant,
-    /// When a leader next tries to transfer leadership. `None` if no transfer is needed or it is
-    /// over.
+    /// When to next attempt a leadership transfer. `None` if it is unnecessary or has finished.
     pub(super) transfer_at: Option<Instant>,
 }
 
 impl Stopping {
-    /// Whether the node has finished or given up the transfer of leadership, or needs none.
+    /// Whether the leadership transfer has completed, was abandoned, or is unnecessary.
     pub(super) fn is_transfer_over(self) -> bool {
         self.transfer_at.is_none()
     }
 
-    /// When the driver must wake up to continue the stop.
+    /// When the driver must wake up to advance the shutdown.
     pub(super) fn next_deadline(self) -> Instant {
         self.transfer_at.map_or(self.deadline, |transfer_at| transfer_at.min(self.deadline))
     }
 }
 
-/// How long the node waits for open requests, after the transfer of leadership.
+/// How long to drain pending requests after the leadership transfer.
 const DRAIN_MAX: Duration = Duration::from_secs(1);
 
 /// How long a leader tries to transfer leadership.
 const HAND_OVER_MAX: Duration = Duration::from_secs(3);
 
-/// After this time, the leader transfers leadership even to a node that would not reach a majority
-/// of the voters. The cluster has lost too many other nodes, so no better successor exists.
+/// After this long, leadership is transferred even to a node that would have no quorum. The cluster
+/// has lost too many other nodes for a better successor to exist.
 const HAND_OVER_ANYWAY: Duration = Duration::from_millis(2500);
 
-/// After this time, a leader without a possible successor exits without a transfer, so that a
-/// cluster whose nodes all stop at the same time stops quickly.
+/// After this long, a leader with no possible successor exits without a transfer, so that a
+/// full-cluster shutdown is quick.
 const ALONE_MAX: Duration = Duration::from_secs(1);
 
-/// The interval between two attempts to transfer leadership.
+/// The retry interval for leadership transfers.
 const HAND_OVER_AGAIN: Duration = Duration::from_millis(10);
 
 impl<S: StateMachine> Driver<S> {
-    /// Whether the node has done everything that it has to do before it exits.
+    /// Whether the shutdown is complete.
     pub(super) fn is_done(&self) -> bool {
         let now = self.clock.now();
         self.stopping.is_some_and(|stopping| {
@@ -59,8 +59,8 @@ impl<S: StateMachine> Driver<S> {
         })
     }
 
-    /// Begins to stop the node. While a leader transfers leadership, new requests wait in its
-    /// queue. Afterwards their clients are referred to the new leader.
+    /// Starts the shutdown. New requests are queued during the leadership transfer, and then
+    /// redirected to the new leader.
     pub(super) fn on_stop(&mut self) {
         let now = self.clock.now();
         let needs_transfer =
@@ -70,10 +70,9 @@ impl<S: StateMachine> Driver<S> {
             Some(Stopping { since: now, deadline: now.after(HAND_OVER_MAX), transfer_at });
     }
 
-    /// Asks the core to transfer leadership, if a suitable successor exists. The driver repeats
-    /// this, because a new leader does not know at first which node could follow it. As long as a
-    /// successor would not reach a majority, the leader stays, until [`HAND_OVER_ANYWAY`] has
-    /// passed.
+    /// Requests a leadership transfer, if there is a suitable successor. The driver retries,
+    /// because a new leader does not yet know which node could succeed it. While a successor would
+    /// have no quorum, the leader stays on, for up to [`HAND_OVER_ANYWAY`].
     fn hand_over(&mut self, now: Instant, transfer_readiness: TransferReadiness) {
         let Some(stopping) = &mut self.stopping else { return };
         stopping.transfer_at = Some(now.after(HAND_OVER_AGAIN));
@@ -83,15 +82,15 @@ impl<S: StateMachine> Driver<S> {
             TransferReadiness::Nobody => false,
         };
         if may_transfer && !self.handing_over {
-            let (answer, _) = oneshot::channel();
-            let reply_channel = ReplyChannel::Task(answer);
+            let (sender, _) = oneshot::channel();
+            let reply_channel = ReplyChannel::Task(sender);
             self.submit(ClientRequest::new(Operation::Transfer { to: None }, reply_channel));
         }
     }
 
-    /// Ends the transfer phase if another node leads or the attempt was given up. The node then
-    /// refuses requests that have not begun, and waits a limited time for the open requests.
-    /// Returns whether the replica may have to process a request for a transfer.
+    /// Ends the transfer phase once another node is leader or the attempt is abandoned. The node
+    /// then rejects requests that have not started, and drains the rest with a timeout. Returns
+    /// whether the replica may have a transfer request to process.
     pub(super) fn leave_if_handed_over(&mut self) -> bool {
         let now = self.clock.now();
         let Some(Stopping { since, deadline, transfer_at }) = self.stopping else { return false };

@@ -1,5 +1,5 @@
-//! Decides when the request of a client reaches the replica: at once, when there is a leader, or when
-//! the log may grow.
+//! Admission control: a client request reaches the replica immediately, once a leader is known, or
+//! once the log has capacity.
 
 use raft_api::contact::keep_details;
 use raft_core::{Index, MembershipChange, Token};
@@ -27,7 +27,7 @@ impl<S: StateMachine> Driver<S> {
         self.submit_or_park(request);
     }
 
-    /// Submits a request, or lets it wait for a leader.
+    /// Submits a request, or parks it until a leader is known.
     fn submit_or_park(&mut self, request: ClientRequest) {
         if request.reply_channel.is_gone() {
             return; // The client has disconnected, and the request had no effect.
@@ -46,9 +46,9 @@ impl<S: StateMachine> Driver<S> {
         self.submit(request);
     }
 
-    /// Whether the node has applied nothing since its start, and had no snapshot. The state machine is
-    /// then empty, although the log may contain acknowledged writes. A stale read must not find the
-    /// empty state. If there is a leader, the node treats it like a linearizable read.
+    /// Whether the node started without a snapshot and has applied nothing yet. The state machine
+    /// is then empty, although the log may contain acknowledged writes. A stale read must not
+    /// observe the empty state, so it is upgraded to a linearizable read if there is a leader.
     fn has_no_state(&self) -> bool {
         self.replica.applied() == Index(0)
     }
@@ -62,17 +62,16 @@ impl<S: StateMachine> Driver<S> {
                 || self.waits_for_state(request))
     }
 
-    /// Whether a write must wait until the leader's state is up to date: the old state might
-    /// wrongly refuse the write, or an earlier write already waits.
+    /// Whether a write must wait for the leader's state to catch up: the stale state might wrongly
+    /// reject it, or an earlier write is already queued.
     fn waits_for_state(&self, request: &ClientRequest) -> bool {
         let Operation::Propose(writes) = &request.operation else { return false };
         let must_wait = |command| !self.delayed.is_empty() || self.replica.may_refuse(command);
         self.replica.has_old_state() && writes.iter().filter_map(Write::command).any(must_wait)
     }
 
-    /// Submits the delayed writes that the leader can append now. A node that no longer leads
-    /// submits all of them, and refers the clients to the new leader. Returns whether there were
-    /// any.
+    /// Submits the delayed writes that the leader can append now. A former leader submits all of
+    /// them, which redirects the clients to the new leader. Returns whether there were any.
     pub(super) fn submit_delayed(&mut self) -> bool {
         if let Some(commit_time) = self.requests.take_commit_time() {
             self.delayed.note_commit_time(commit_time);
@@ -101,7 +100,7 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// The most memory that an entry of this size needs: in the log, and in the state.
+    /// An upper bound on the memory for an entry of this size, in the log and the state combined.
     pub(super) fn memory_of_entry(&self, bytes: usize) -> u64 {
         2 * bytes as u64 + self.replica.entry_overhead_max()
     }
@@ -110,7 +109,7 @@ impl<S: StateMachine> Driver<S> {
         self.view.leader == Some(self.me)
     }
 
-    /// Passes a request to the replica. Writes are collected, and proposed together in the turn.
+    /// Passes a request to the replica. Writes are batched, and proposed once per turn.
     pub(super) fn submit(&mut self, request: ClientRequest) {
         if matches!(request.operation, Operation::Upgrade)
             && let Some(why) = self.obstacle_to_upgrade()
@@ -152,8 +151,8 @@ impl<S: StateMachine> Driver<S> {
         }
     }
 
-    /// Returns why this leader must not raise the level of the formats yet. A follower does not
-    /// check this, and refers the client to the leader.
+    /// Returns why this leader must not raise the format version yet. A follower skips this check,
+    /// and redirects the client to the leader.
     fn obstacle_to_upgrade(&self) -> Option<String> {
         let node = self.replica.node();
         let wanted = self.outputs.identity.supported();
@@ -164,7 +163,7 @@ impl<S: StateMachine> Driver<S> {
         self.outputs.identity.obstacle(wanted, others)
     }
 
-    /// Submits the requests that waited for a leader. Returns whether there were any.
+    /// Submits the parked requests. Returns whether there were any.
     pub(super) fn unpark(&mut self) -> bool {
         let mut any = false;
         while let Some(request) = self.requests.unpark() {
@@ -182,7 +181,7 @@ impl<S: StateMachine> Driver<S> {
         any
     }
 
-    /// Refuses all requests that the replica has not received. They had no effect.
+    /// Rejects all requests that have not reached the replica. They had no effect.
     pub(super) fn stop_waiting(&mut self) {
         while let Some(request) = self.delayed.take_any() {
             request.reply_channel.send_reply(Err(RequestError::Stopping));

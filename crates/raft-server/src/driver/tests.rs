@@ -1,4 +1,4 @@
-//! Tests when a driver sleeps or yields, that it delays writes, and that it repeats a pre-vote.
+//! Tests for the driver's sleeping and yielding, write backpressure, and PreVote redelivery.
 
 use std::future::poll_fn;
 use std::path::Path;
@@ -18,7 +18,7 @@ use tokio::time::timeout;
 use super::*;
 use crate::handle::{ClientRequest, Handle, Operation, ReplyChannel, Write};
 
-/// Creates the driver of node 1, whose log begins with this membership. No other node runs.
+/// Creates node 1's driver with this initial membership. No other node is running.
 fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
     with_log(dir, bootstrap).0
 }
@@ -83,7 +83,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     (driver, wal)
 }
 
-/// Some nodes have no deadline, because they must not start an election: a node that waits to be
+/// Some nodes have no deadline, because they must not start an election: a node waiting to be
 /// added, and a learner without a leader. No event wakes their drivers.
 #[tokio::test]
 async fn a_driver_without_a_deadline_sleeps() {
@@ -97,8 +97,7 @@ async fn a_driver_without_a_deadline_sleeps() {
             assert!(wakes < 50, "the driver of a {who} does not sleep");
             driver.as_mut().poll(context)
         });
-        // This time is enough for thousands of turns. A driver that sleeps makes none, regardless
-        // of the time.
+        // Long enough for thousands of turns. A sleeping driver runs none, however long it takes.
         timeout(Duration::from_millis(300), counted).await.unwrap_err();
     }
 }
@@ -112,35 +111,35 @@ async fn sockets_are_read_between_the_turns_of_a_backlog() {
     let mut driver = lonely(dir.path(), Membership::default());
     driver.replica.limit_results(0);
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
-    let mut last_answer = None;
+    let mut last_response = None;
     for _ in 0..TURNS {
-        let (answer, ended) = oneshot::channel();
+        let (reply_sender, ended) = oneshot::channel();
         let read = Operation::query(query.clone(), Consistency::Stale);
         let (token, _) =
-            driver.requests.admit(ClientRequest::new(read, ReplyChannel::Task(answer)));
+            driver.requests.admit(ClientRequest::new(read, ReplyChannel::Task(reply_sender)));
         driver.replica.query(driver.clock.now(), token, query.clone(), Consistency::Stale);
-        last_answer = Some(ended);
+        last_response = Some(ended);
     }
     // The driver's timer then expires as soon as it is set.
     tokio::time::sleep(Duration::from_millis(5)).await;
     let _running = JoinSet::from_iter([driver.run(CancellationToken::new())]);
     let (mut sender, mut receiver) = UnixStream::pair().unwrap();
     let mut messages = 0;
-    while last_answer.as_ref().is_some_and(oneshot::Receiver::is_empty) {
+    while last_response.as_ref().is_some_and(oneshot::Receiver::is_empty) {
         sender.write_u8(1).await.unwrap();
         messages += receiver.read(&mut [0; 2]).await.unwrap();
     }
     assert!(messages > TURNS / 2, "{messages}");
 }
 
-/// The use of memory with a log of this size.
+/// The memory usage for a log of this size.
 fn used(log: u64) -> MemoryUse {
     let mut used = MemoryUse::default();
     used.log = log;
     used
 }
 
-/// While the log must not grow, the leader delays writes in their order, and still accepts reads.
+/// While the log is at capacity, the leader queues writes in order, and still accepts reads.
 #[tokio::test]
 async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     let dir = tempfile::tempdir().unwrap();
@@ -151,11 +150,11 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
         let command = Bytes::from_static(key);
         Operation::write(RequestKind::Command { session: None, command }, Owner::ANONYMOUS)
     };
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     let mut send = |driver: &mut Driver<KvStore>, operation| {
-        let (answer, ended) = oneshot::channel();
-        answers.push(ended);
-        driver.on_request(ClientRequest::new(operation, ReplyChannel::Task(answer)));
+        let (reply_sender, ended) = oneshot::channel();
+        responses.push(ended);
+        driver.on_request(ClientRequest::new(operation, ReplyChannel::Task(reply_sender)));
     };
     let proposed = |driver: &Driver<KvStore>| -> Vec<Bytes> {
         let command = |(_, request): &(Owner, Request)| match &request.kind {
@@ -181,7 +180,7 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     assert_eq!(proposed(&driver), ["a", "b", "c"]);
 }
 
-/// The log's writer gets no further jobs, but the node still takes requests.
+/// The WAL writer receives no more jobs, but the node still accepts requests.
 #[tokio::test]
 async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let dir = tempfile::tempdir().unwrap();
@@ -196,8 +195,8 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
     let send = |operation| {
-        let (answer, ended) = oneshot::channel();
-        sender.try_send(ClientRequest::new(operation, ReplyChannel::Task(answer))).unwrap();
+        let (reply_sender, ended) = oneshot::channel();
+        sender.try_send(ClientRequest::new(operation, ReplyChannel::Task(reply_sender))).unwrap();
         ended
     };
     let write = send(Write { delay_max: Duration::from_hours(1), ..write }.into());
@@ -213,8 +212,8 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     assert!(driver.submit_delayed());
 }
 
-/// A follower refuses a pre-vote while it has a leader. If it then learns that the leader's process
-/// has exited, it answers a recent request again.
+/// A follower rejects a PreVote while it has a leader. If it then learns that the leader has
+/// exited, it reconsiders a recent request.
 #[tokio::test]
 async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
     for (is_recent, expected) in [(true, &[false, true][..]), (false, &[false])] {
@@ -247,15 +246,16 @@ async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
         driver.on_gone(NodeId(3));
         let turn = driver.replica.take();
         let later = turn.persist.into_iter().flat_map(|persist| persist.then_send);
-        let answers = turn.send.into_iter().chain(later).filter_map(|sent| match sent.body {
+        let responses = turn.send.into_iter().chain(later).filter_map(|sent| match sent.body {
             Body::PreVoteReply(reply) => Some(reply.granted),
             _ => None,
         });
-        assert_eq!(answers.collect::<Vec<_>>(), expected);
+        assert_eq!(responses.collect::<Vec<_>>(), expected);
     }
 }
 
-/// After a restart, the commit index is that of the snapshot until the leader's first entry is durable.
+/// After a restart, the commit index is that of the snapshot until the leader's first entry is
+/// durable.
 #[tokio::test]
 async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
     let dir = tempfile::tempdir().unwrap();
@@ -270,8 +270,8 @@ async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
     }
 }
 
-/// In its second start, the leader has an empty state, and the key only in its log. It delays a write
-/// that may exceed the quota, and appends any other write at once.
+/// After a restart, the leader's state is empty, and the key is only in its log. It delays a write
+/// that may exceed the quota, and appends any other write immediately.
 #[tokio::test]
 async fn new_leader_applies_its_log_before_it_refuses_a_write() {
     let dir = tempfile::tempdir().unwrap();
@@ -281,8 +281,8 @@ async fn new_leader_applies_its_log_before_it_refuses_a_write() {
         let command = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
         let write = RequestKind::Command { session: None, command };
         let write = Operation::write(write, Owner::ANONYMOUS);
-        let (answer, ended) = oneshot::channel();
-        driver.on_request(ClientRequest::new(write, ReplyChannel::Task(answer)));
+        let (reply_sender, ended) = oneshot::channel();
+        driver.on_request(ClientRequest::new(write, ReplyChannel::Task(reply_sender)));
         let was_delayed = !driver.delayed.is_empty();
         while ended.is_empty() {
             driver.submit_delayed();
@@ -295,7 +295,8 @@ async fn new_leader_applies_its_log_before_it_refuses_a_write() {
     }
 }
 
-/// Starts the only member of a cluster. It leads, but the first entry of its term is not durable.
+/// Starts a single-node cluster. The node is leader, but the first entry of its term is not yet
+/// durable.
 fn new_leader(dir: &Path) -> (Driver<KvStore>, Wal) {
     let (mut driver, mut wal) = with_log(dir, Membership::of_voters([NodeId(1)]));
     while driver.view.leader.is_none() {

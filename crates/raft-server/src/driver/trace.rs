@@ -1,4 +1,4 @@
-//! Records the node's steps in elections and its messages, while somebody asks for them.
+//! Traces the node's election steps and messages into ring buffers while an observer is polling.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use raft_replica::{EntryInspection, is_founding_question};
 
 use crate::process::clock::monotonic_us;
 
-/// The values in a step that does not concern a single peer, or an entry.
+/// Sentinels for a step that has no single peer, or no entry.
 const NO_PEER: u64 = 0;
 const NO_INDEX: u64 = 0;
 
@@ -19,7 +19,8 @@ const STEPS_MAX: usize = 32;
 const MESSAGES_MAX: usize = 128;
 const ENTRIES_MAX: u64 = 12;
 
-/// The first commit of a term needs no more appends than this on a link, unless the follower is far behind.
+/// The maximum number of appends per link for a term's first commit, unless the follower is far
+/// behind.
 const FIRST_APPENDS: u32 = 3;
 
 /// How long the node records steps after a request or a restart.
@@ -39,23 +40,25 @@ pub(super) struct TraceRecorder {
     latest_us: u64,
     /// Whether the observer wants every append and heartbeat.
     pub(super) records_all: bool,
-    /// For each sender and recipient, the latest term of their appends or answers, and their number in this term.
+    /// The latest term of the appends and append responses on each link, and their count in that
+    /// term.
     appends: BTreeMap<(NodeId, NodeId), (Term, u32)>,
-    /// Why the node refuses the latest request of each candidate. The answer may have to wait for the disk.
+    /// Why each candidate's latest request was rejected. The response may have to wait for the
+    /// disk.
     refusals: BTreeMap<NodeId, &'static str>,
-    /// Whether the node has become the leader, and has committed no entry of its term yet.
+    /// Whether the node is a new leader that has not yet committed an entry in its term.
     awaits_commit: bool,
 }
 
 impl TraceRecorder {
-    /// Begins a trace if the node has run before. Such a node can decide an election before its
-    /// observer has connected again.
+    /// Starts a trace after a restart, because the node can decide an election before its observer
+    /// reconnects.
     pub(super) fn after_restart(node: &Node, now: Instant) -> Option<Self> {
         let has_run = node.last().term > Term(0);
         has_run.then(|| Self { ends_at: now.after(OBSERVED_FOR), ..Self::default() })
     }
 
-    /// Records what the node has noticed and decided in a turn.
+    /// Records what the node observed and decided in a turn.
     pub(super) fn note_turn(&mut self, node: &Node, events: &[Event]) {
         let term = node.term().0;
         for event in events {
@@ -88,7 +91,7 @@ impl TraceRecorder {
         }
     }
 
-    /// Records messages when they leave the node. The requests for votes, and the answers, are steps too.
+    /// Records outgoing messages. Vote requests and responses also count as steps.
     pub(super) fn note_sent(&mut self, messages: &[Message]) {
         let mut before = None;
         for message in messages {
@@ -122,14 +125,14 @@ impl TraceRecorder {
         }
     }
 
-    /// Records a message when it reaches the node.
+    /// Records an incoming message.
     pub(super) fn note_received(&mut self, message: &Message) {
         if let Some(traced) = self.trace(message) {
             push_bounded(&mut self.messages, traced, MESSAGES_MAX);
         }
     }
 
-    /// Remembers why the node refuses a request for a vote that it has just processed.
+    /// Records why the vote request just processed was rejected.
     pub(super) fn note_decision(&mut self, node: &Node, request: &Message) {
         if !is_founding_question(request)
             && let Some(reason) = node.reason_to_refuse(request)
@@ -162,7 +165,7 @@ impl TraceRecorder {
         Some(traced)
     }
 
-    /// Returns the number of this append or answer in its term and on its link, from 1.
+    /// Returns the 1-based number of this append or response within its term and link.
     fn count_append(&mut self, message: &Message) -> u32 {
         let (term, count) = self.appends.entry((message.from, message.to)).or_default();
         if *term != message.term {
@@ -179,13 +182,13 @@ impl TraceRecorder {
         push_bounded(&mut self.steps, step, STEPS_MAX);
     }
 
-    /// The present time, but later than every time before.
+    /// The current time, adjusted to be strictly increasing.
     fn next_us(&mut self) -> u64 {
         self.latest_us = monotonic_us().max(self.latest_us + 1);
         self.latest_us
     }
 
-    /// Answers a request, and extends the recording.
+    /// Returns the trace and extends the recording.
     pub(super) fn read(&mut self, node: &Node, now: Instant) -> pb::GetMessageTraceResponse {
         self.ends_at = now.after(OBSERVED_FOR);
         let last = node.last().index.0;
@@ -211,25 +214,25 @@ impl TraceRecorder {
     }
 }
 
-/// The kind, the term and the index of a message in a trace. `None` if traces leave the message out.
+/// A message's type, term and index, or `None` if it is not traced.
 fn describe(message: &Message) -> Option<(&'static str, Term, u64)> {
     let term = message.term;
     Some(match &message.body {
         Body::PreVote(_) => ("pre_vote_request", term, 0),
-        Body::PreVoteReply(it) if it.granted => ("pre_vote", it.asked, 0),
-        Body::PreVoteReply(it) => ("pre_vote_refused", it.asked, 0),
+        Body::PreVoteReply(reply) if reply.granted => ("pre_vote", reply.asked, 0),
+        Body::PreVoteReply(reply) => ("pre_vote_refused", reply.asked, 0),
         Body::Vote(_) => ("vote_request", term, 0),
-        Body::VoteReply(it) if it.granted => ("vote", it.asked, 0),
-        Body::VoteReply(it) => ("vote_refused", it.asked, 0),
-        Body::Append(it) => {
-            ("append", term, it.prev.index.0.saturating_add(it.entries.len() as u64))
+        Body::VoteReply(reply) if reply.granted => ("vote", reply.asked, 0),
+        Body::VoteReply(reply) => ("vote_refused", reply.asked, 0),
+        Body::Append(append) => {
+            ("append", term, append.prev.index.0.saturating_add(append.entries.len() as u64))
         }
         Body::AppendReply(AppendReply::Matched { index }) => ("append_accepted", term, index.0),
         Body::AppendReply(AppendReply::Conflict { rejected, .. }) => {
             ("append_refused", term, rejected.index.0)
         }
-        Body::Heartbeat(it) => ("heartbeat", term, it.round),
-        Body::HeartbeatReply(it) => ("heartbeat_answer", term, it.round),
+        Body::Heartbeat(heartbeat) => ("heartbeat", term, heartbeat.round),
+        Body::HeartbeatReply(reply) => ("heartbeat_answer", term, reply.round),
         _ => return None,
     })
 }

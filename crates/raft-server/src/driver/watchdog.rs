@@ -1,10 +1,11 @@
-//! Notices a disk that finishes no writes.
+//! A watchdog that detects disk stalls.
 //!
-//! Such a disk often works again, as after a snapshot or a failover of the storage. So the node waits for it without a
-//! time limit. Meanwhile it reports the stall, and the core leaves the leadership to a node with a working disk.
+//! A stalled disk often recovers, for example after a storage snapshot or failover, so the node
+//! waits indefinitely. Meanwhile it reports the stall, and the core cedes leadership to a node with
+//! a working disk.
 //!
-//! The node's memory stays limited. It does not shorten its log before the disk has the entries, so the budget of the
-//! log also covers the unwritten entries. [`Watchdog::admits`] limits the number of jobs.
+//! Memory stays bounded. The log is not compacted until its entries are on disk, so the log budget
+//! also covers unwritten entries. [`Watchdog::admits`] limits the number of jobs.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -15,22 +16,21 @@ use raft_replica::StateMachine;
 use super::{BACKLOG_MAX, Driver};
 use crate::storage::writer;
 
-/// Measures how long the log's writer, or the thread for snapshots, has worked on its oldest job.
+/// Measures how long the WAL writer or the snapshot thread has been working on its oldest job.
 ///
-/// Time during which the process itself did not run does not count, because the disk of a process
-/// that was suspended is healthy.
+/// Time spent suspended does not count, because it does not indicate a disk problem.
 #[derive(Debug, Default)]
 pub(super) struct Watchdog {
-    /// The numbers of the jobs that the writer has not finished.
+    /// The sequence numbers of the pending jobs.
     unfinished: VecDeque<u64>,
-    /// How long the writer has worked on the first of them.
+    /// How long the oldest of them has been running.
     waited: Duration,
     checked_at: Instant,
-    /// Whether the writer waits for free space, which the node reports in another way.
+    /// Whether the writer is waiting for free space, which is reported separately.
     paused: bool,
 }
 
-/// A disk counts as stalled when one job has taken this time. No request fails because of this.
+/// A disk counts as stalled once a job has taken this long. This does not fail any request.
 pub(crate) const STALLED_AFTER: Duration = Duration::from_secs(5);
 
 /// The interval between checks while the writer has jobs. If a check comes much later than that,
@@ -46,8 +46,7 @@ impl Watchdog {
         self.unfinished.push_back(seq);
     }
 
-    /// Registers that the writer has finished all jobs up to `seq`. Returns the length of the stall that
-    /// ends with this, if there was one.
+    /// Marks all jobs up to `seq` as finished. If this ends a stall, returns its duration.
     pub(super) fn finished(&mut self, now: Instant, seq: u64) -> Option<Duration> {
         let before = self.unfinished.len();
         while self.unfinished.front().is_some_and(|&first| first <= seq) {
@@ -61,7 +60,7 @@ impl Watchdog {
         stall
     }
 
-    /// Stops the count while the writer waits for free space and not for the disk.
+    /// Pauses the timer while the writer is waiting for free space rather than for the disk.
     pub(super) fn pause(&mut self, now: Instant, paused: bool) {
         self.paused = paused;
         self.restart(now);
@@ -72,7 +71,7 @@ impl Watchdog {
         self.checked_at = now;
     }
 
-    /// Advances the count. Returns true once for each job that takes [`STALLED_AFTER`].
+    /// Advances the timer. Returns true once for each job that takes [`STALLED_AFTER`].
     fn check(&mut self, now: Instant) -> bool {
         if self.paused || self.unfinished.is_empty() {
             return false;
@@ -83,7 +82,7 @@ impl Watchdog {
         !was_stalled && STALLED_AFTER <= self.waited
     }
 
-    /// How long the writer has worked on its oldest job.
+    /// How long the oldest job has been running.
     pub(super) fn waited(&self) -> Duration {
         self.waited
     }
@@ -93,11 +92,11 @@ impl Watchdog {
         self.unfinished.len()
     }
 
-    /// Whether the writer's queue has room for the job that a peer's message may cause. The peer
-    /// repeats a message that the node drops.
+    /// Whether the writer's queue has capacity for the job that a peer message may cause. Peers
+    /// retransmit dropped messages.
     pub(super) fn admits(&self, message: &Body) -> bool {
         let backlog_max = match message {
-            // The answers to these messages wait for the disk.
+            // Responses to these messages wait for the disk.
             Body::Append(_) | Body::PreVote(_) | Body::Vote(_) => 4 * BACKLOG_MAX,
             // Heartbeats must continue, and they rarely cause a job.
             _ => writer::JOBS_MAX / 2,
@@ -116,17 +115,18 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn watch_disk(&mut self, now: Instant) {
         if self.watchdog.check(now) {
             let seconds = STALLED_AFTER.as_secs();
-            tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node waits for it, and is not ready");
+            tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node is not ready until it \
+                 does");
         }
         self.watch_snapshots(now);
     }
 
-    /// Reports a stall of the disk for snapshots, which may differ from the log's disk. Without
-    /// snapshots the log fills the memory, so a leader must transfer leadership.
+    /// Reports a stall of the snapshot disk, which may differ from the WAL disk. Without snapshots
+    /// the log fills memory, so a leader must transfer leadership.
     fn watch_snapshots(&mut self, now: Instant) {
         let (finished, under_way) = self.outputs.snapshot_steps.now();
         if let Some(stall) = self.snapshot_watchdog.finished(now, finished) {
-            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk for snapshots works again");
+            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the snapshot disk has recovered");
             self.replica.set_snapshots_stalled(false);
         }
         if let Some(step) = under_way
@@ -136,7 +136,8 @@ impl<S: StateMachine> Driver<S> {
         }
         if self.snapshot_watchdog.check(now) {
             let seconds = STALLED_AFTER.as_secs();
-            tracing::warn!(node = %self.me, "the disk for snapshots has not finished a write in {seconds} s: the node waits for it, and is not ready");
+            tracing::warn!(node = %self.me, "the snapshot disk has not finished a write in {seconds} s: the node is not ready \
+                 until it does");
             self.replica.set_snapshots_stalled(true);
         }
     }
@@ -144,7 +145,7 @@ impl<S: StateMachine> Driver<S> {
     /// Notes that the writer has finished all jobs up to `seq`.
     pub(super) fn on_persisted(&mut self, now: Instant, seq: u64) {
         if let Some(stall) = self.watchdog.finished(now, seq) {
-            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk works again");
+            tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk has recovered");
         }
         self.replica.persisted(now, seq);
     }
@@ -165,7 +166,7 @@ mod tests {
         seconds.filter(|&second| watchdog.check(at(second))).collect()
     }
 
-    /// The watchdog detects a job that takes too long. Each finished job restarts the count.
+    /// The watchdog detects a job that takes too long. Each finished job resets the timer.
     #[test]
     fn watchdog_notices_a_stall() {
         let mut watchdog = Watchdog::default();
@@ -199,7 +200,7 @@ mod tests {
         assert!(alarms(&mut watchdog, 3600..3602).is_empty());
     }
 
-    /// A node without a leader gets requests for votes as long as its disk stalls.
+    /// A leaderless node keeps receiving vote requests while its disk is stalled.
     #[test]
     fn peers_cannot_fill_the_queue_of_the_writer() {
         let pre_vote = Body::PreVote(VoteRequest {
@@ -213,7 +214,7 @@ mod tests {
         for message in [&pre_vote, &Body::TimeoutNow] {
             assert!(watchdog.admits(message));
             while watchdog.admits(message) {
-                watchdog.started(at(10), seqs.next().expect("the queue has room"));
+                watchdog.started(at(10), seqs.next().expect("the queue is not full"));
             }
         }
         watchdog.finished(at(20), u64::MAX);

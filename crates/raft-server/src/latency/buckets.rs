@@ -1,13 +1,13 @@
-//! Counts times in buckets with fixed limits, for monitoring.
+//! A fixed-bucket latency histogram for monitoring.
 //!
-//! The histograms of [`super`] are more exact, but reading one takes its lock, for which a write could
-//! wait. The buckets can be read without any lock.
+//! The histograms in [`super`] are more precise, but reading one takes a lock that could block a
+//! write. Reading these buckets is lock-free.
 
 use std::array;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-/// The upper limits of the buckets. The last bucket has no limit.
+/// The bucket upper bounds. The last bucket is unbounded.
 pub(crate) const LIMITS: [Duration; 16] = [
     Duration::from_micros(50),
     Duration::from_micros(100),
@@ -27,24 +27,24 @@ pub(crate) const LIMITS: [Duration; 16] = [
     Duration::from_secs(5),
 ];
 
-/// The times of one stage since the start.
+/// One stage's samples since startup.
 #[derive(Debug, Default)]
 pub(crate) struct LatencyBuckets {
     counts: [AtomicU64; LIMITS.len() + 1],
     sum_nanos: AtomicU64,
 }
 
-/// The content of [`LatencyBuckets`] at one moment.
+/// A point-in-time copy of [`LatencyBuckets`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct BucketCounts {
-    /// The number of times in each bucket.
+    /// The sample count of each bucket.
     pub(crate) counts: [u64; LIMITS.len() + 1],
     pub(crate) sum: Duration,
 }
 
 impl LatencyBuckets {
-    /// Adds a time for `count` writes. Only one thread may do this at a time. So it needs no atomic addition, which
-    /// would cost more.
+    /// Adds a sample for `count` writes. Only one thread may call this at a time, which avoids a
+    /// costlier atomic addition.
     pub(crate) fn add(&self, time: Duration, count: u64) {
         let add = |number: &AtomicU64, more: u64| {
             number.store(number.load(Ordering::Relaxed).wrapping_add(more), Ordering::Relaxed);
@@ -63,7 +63,7 @@ impl LatencyBuckets {
 mod tests {
     use super::*;
 
-    /// A bucket contains its upper limit, as Prometheus requires.
+    /// Upper bounds are inclusive, as Prometheus requires.
     #[test]
     fn each_time_is_in_one_bucket() {
         let buckets = LatencyBuckets::default();

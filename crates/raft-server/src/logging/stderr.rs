@@ -1,6 +1,6 @@
-//! Passes log lines to standard error.
+//! Non-blocking logging to standard error.
 //!
-//! Standard error may be a pipe whose reader has stopped, or a file on a disk that hangs. Neither
+//! Standard error may be a pipe whose reader has stopped, or a file on a hung disk. Neither
 //! may block the node, so a [`QueuedWriter`] queues the lines and writes them on its own thread.
 
 use std::cell::Cell;
@@ -10,42 +10,38 @@ use std::time::Duration;
 
 use raft_console::queued_writer::QueuedWriter;
 
-/// How long the process waits at its end until the last lines are read.
+/// How long to wait at exit for the remaining lines to be flushed.
 const LAST_LINES_MAX: Duration = Duration::from_secs(1);
 
-/// The writer of this process. It is set once the writer's thread runs.
+/// The process-wide writer, set once its thread is running.
 static WRITER: OnceLock<QueuedWriter> = OnceLock::new();
 
 thread_local! {
-    /// Whether this is the writer's thread, which writes its own lines directly.
+    /// Whether this is the writer thread, which writes its own lines directly.
     static IS_WRITER_THREAD: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Starts the writer's thread. If the system cannot start a thread, each line is written by the
+/// Starts the writer thread. If the system cannot start a thread, each line is written by the
 /// thread that logs it.
 pub(super) fn start() {
     let writer = QueuedWriter::start(stderr(), |dropped| {
         IS_WRITER_THREAD.set(true);
-        tracing::warn!(
-            dropped,
-            "dropped log lines, because the program that reads the log is too slow"
-        );
+        tracing::warn!(dropped, "dropped log lines because the log consumer is too slow");
     });
     if let Ok(writer) = writer {
         drop(WRITER.set(writer));
     }
 }
 
-/// Waits until all lines so far are written, but not longer than [`LAST_LINES_MAX`], because stderr
-/// may have no active reader.
+/// Flushes the queued lines, waiting at most [`LAST_LINES_MAX`], because stderr may have no active
+/// reader.
 pub(crate) fn flush() {
     if let Some(writer) = WRITER.get() {
         writer.flush(LAST_LINES_MAX);
     }
 }
 
-/// The writer of the log. Each call of `write` contains one line, or several lines that belong
-/// together.
+/// The log sink. Each `write` call carries one line, or several that belong together.
 pub(crate) struct Lines;
 
 impl Write for Lines {

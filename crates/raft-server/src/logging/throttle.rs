@@ -1,20 +1,20 @@
-//! Limits log lines that other nodes or clients could trigger without limit.
+//! Rate-limits log lines that peers or clients could trigger at will.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
 
-/// Permits one log line per key and minute.
+/// Allows one log line per key per minute.
 #[derive(Debug)]
 pub(crate) struct LogThrottle<K> {
     logged_at: Mutex<BTreeMap<K, Instant>>,
 }
 
-/// The time during which further lines of the same key are suppressed.
-const PAUSE: Duration = Duration::from_mins(1);
+/// How long to suppress lines with the same key.
+const INTERVAL: Duration = Duration::from_mins(1);
 
-/// The maximum number of remembered keys. At this number, lines with new keys are suppressed.
+/// The maximum number of tracked keys. Once it is reached, lines with new keys are suppressed.
 const KEYS_MAX: usize = 256;
 
 impl<K: Ord> LogThrottle<K> {
@@ -25,7 +25,7 @@ impl<K: Ord> LogThrottle<K> {
 
     fn allows_at(&self, key: K, now: Instant) -> bool {
         let mut logged_at = self.logged_at.lock();
-        logged_at.retain(|_, at| now.saturating_duration_since(*at) < PAUSE);
+        logged_at.retain(|_, at| now.saturating_duration_since(*at) < INTERVAL);
         if logged_at.contains_key(&key) || logged_at.len() >= KEYS_MAX {
             return false;
         }
@@ -49,10 +49,10 @@ mod tests {
         let throttle = LogThrottle::default();
         let start = Instant::now();
         assert!(throttle.allows_at(1, start));
-        assert!(!throttle.allows_at(1, start + PAUSE / 2));
-        assert!(throttle.allows_at(2, start + PAUSE / 2));
-        assert!(throttle.allows_at(1, start + PAUSE));
-        assert!(!throttle.allows_at(2, start + PAUSE));
+        assert!(!throttle.allows_at(1, start + INTERVAL / 2));
+        assert!(throttle.allows_at(2, start + INTERVAL / 2));
+        assert!(throttle.allows_at(1, start + INTERVAL));
+        assert!(!throttle.allows_at(2, start + INTERVAL));
     }
 
     #[test]
@@ -61,6 +61,6 @@ mod tests {
         let start = Instant::now();
         let logged_at = (0..10_000).filter(|&key| throttle.allows_at(key, start)).count();
         assert_eq!(logged_at, KEYS_MAX);
-        assert!(throttle.allows_at(0, start + PAUSE));
+        assert!(throttle.allows_at(0, start + INTERVAL));
     }
 }

@@ -1,4 +1,4 @@
-//! Derives the budget and the quota of a node from its settings and from the memory that the process may use.
+//! Derives a node's budget and quota from its settings and the process's memory limit.
 
 use raft_api::cluster::{ClusterSpec, MemoryLimits, NodeConfig};
 use raft_console::units::ByteSize;
@@ -9,17 +9,17 @@ use super::available::Available;
 /// The memory that a node may use, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Allowance {
-    /// The memory at which the kernel ends the process.
+    /// The limit at which the kernel OOM-kills the process.
     pub(super) process: u64,
     /// The limit for the replica.
     pub(super) budget: u64,
     /// The limit for the state.
     pub(super) quota: u64,
-    /// The quota of the settings, or the default. The memory may hold less.
+    /// The configured or default quota, which may not fit in memory.
     wanted_quota: u64,
 }
 
-/// The settings from which an [`Allowance`] follows.
+/// The settings that determine an [`Allowance`].
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct AllowanceRule {
     pub(super) settings: MemoryLimits,
@@ -27,7 +27,7 @@ pub(super) struct AllowanceRule {
     pub(super) nodes_on_host: u64,
 }
 
-/// The number of nodes that share the host of this node. It is at least 1.
+/// The number of nodes on this node's host, at least 1.
 pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
     let host = |node: &NodeConfig| node.peer.rsplit_once(':').map(|(host, _)| host.to_owned());
     config.nodes.iter().filter(|other| host(other) == host(node)).count().max(1) as u64
@@ -37,7 +37,7 @@ impl AllowanceRule {
     pub(super) fn apply(self, available: Available) -> Allowance {
         let default_budget = available.for_one_of(self.nodes_on_host) / 2;
         let budget = self.settings.memory.unwrap_or(default_budget);
-        // The quota is rounded to whole MiB, so that messages can show it in a short form.
+        // Round the quota to whole MiB, so that it prints compactly.
         let wanted_quota =
             self.settings.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
         let quota =
@@ -47,13 +47,13 @@ impl AllowanceRule {
 }
 
 impl Allowance {
-    /// Logs a warning if the quota does not fit the memory.
+    /// Logs a warning if the quota does not fit in memory.
     pub(super) fn warn_of_quota(self, node: NodeId) {
         let memory = ByteSize(self.budget);
         let quota = ByteSize(self.quota);
         let wanted = ByteSize(self.wanted_quota);
         if self.quota < self.wanted_quota {
-            tracing::warn!(%node, %wanted, %quota, "using a lower quota, because the memory holds no more");
+            tracing::warn!(%node, %wanted, %quota, "using a lower quota to fit the available memory");
         } else if self.budget / 4 * 3 < self.quota {
             tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
         }

@@ -1,4 +1,4 @@
-//! Determines the memory that this process may use, and the memory that it uses.
+//! Detects the process's memory limit and current usage.
 
 use std::fs::{File, read_to_string};
 use std::io;
@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 use rustix::io::Errno;
 
-/// The memory that the process may use. Both numbers can change while it runs.
+/// The memory that the process may use. Both numbers can change at run time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Available {
     /// The memory of the machine or the LXC container, in bytes.
@@ -34,8 +34,8 @@ impl Available {
         }
     }
 
-    /// The number of bytes that this process may use: its part of the machine's memory if `sharers`
-    /// processes share the machine, or less if a cgroup limits it.
+    /// The number of bytes that this process may use: its share of the machine's memory if
+    /// `sharers` processes share the machine, or less if a cgroup limits it.
     pub(super) fn for_one_of(self, sharers: u64) -> u64 {
         (self.machine / sharers.max(1)).min(self.group.unwrap_or(u64::MAX))
     }
@@ -94,8 +94,8 @@ struct Cgroup {
 
 impl Cgroup {
     /// Resolves a path from `/proc/self/cgroup`. A container without a cgroup namespace sees the
-    /// host's path there, but mounts only its own subtree. So this takes the longest suffix of the
-    /// path that exists under `mount`.
+    /// host's path there, but mounts only its own subtree, so this takes the longest suffix that
+    /// exists under `mount`.
     fn find(mount: PathBuf, path: &str) -> Self {
         let dir = path
             .match_indices('/')
@@ -134,13 +134,13 @@ fn read_if_readable(file: &Path) -> io::Result<String> {
     })
 }
 
-/// The number of bytes of memory that this process occupies, or 0 if it is unknown.
+/// The resident set size in bytes, or 0 if unknown.
 pub(crate) fn resident() -> u64 {
     let [resident, _shared] = resident_and_shared();
     resident
 }
 
-/// The part of [`resident`] that the kernel cannot take back, because no file contains it.
+/// The anonymous part of [`resident`], which the kernel cannot reclaim.
 pub(super) fn allocated() -> u64 {
     let [resident, shared] = resident_and_shared();
     resident.saturating_sub(shared)
@@ -152,7 +152,8 @@ fn resident_and_shared() -> [u64; 2] {
     let mut buffer = [0; 128];
     let len = FILE.as_ref().and_then(|file| file.read_at(&mut buffer, 0).ok());
     let line = str::from_utf8(&buffer[..len.unwrap_or(0)]).unwrap_or_default();
-    let mut numbers = line.split_ascii_whitespace().skip(1).map(|it| it.parse().unwrap_or(0_u64));
+    let mut numbers =
+        line.split_ascii_whitespace().skip(1).map(|pages| pages.parse().unwrap_or(0_u64));
     [(); 2].map(|()| numbers.next().unwrap_or(0).saturating_mul(rustix::param::page_size() as u64))
 }
 

@@ -1,21 +1,26 @@
-//! Divides the memory that the process may use.
+//! The memory budget: divides the process's memory limit, and paces writes during snapshots.
 //!
-//! | part of the limit | use |
+//! | share of the limit | use |
 //! |---|---|
 //! | 1/3 | the state, up to the quota |
-//! | 1/6 | the log, and the old data that a running snapshot needs. A smaller state leaves more, and the history has up to a quarter of it |
-//! | 1/16 each | requests in progress, incomplete messages, unread responses, connections |
+//! | 1/6 | the log, and old data pinned by a running snapshot |
+//! | 1/16 each | in-flight requests, partial messages, unread responses, connections |
 //! | 1/32 each | small requests, watches |
-//! | 6/32 | other streams (up to 1/16), the program, messages of peers, large responses of etcd's API (up to 1/8), and the gaps between allocations |
+//! | 6/32 | everything else |
 //!
-//! The first two parts are the budget of the replica, `storage.memory`. The replica reports how much
-//! room is left in it. This module spreads this room over the time in which a snapshot is written, so
-//! that writes slow down evenly and do not stop.
+//! A smaller state leaves more for the second share, and the history takes up to a quarter of it.
+//! The last share covers other streams (up to 1/16), the binary, peer messages, large etcd API
+//! responses (up to 1/8), and fragmentation.
 //!
-//! The parts are estimates, and together they can exceed the limit. The [`MemoryGauge`] prevents that.
+//! The first two shares form the replica's budget, `storage.memory`. The replica reports its
+//! remaining capacity. This module spreads that capacity over the duration of a snapshot, so that
+//! writes slow down evenly instead of stalling.
 //!
-//! The limit can change while the node runs. So no part of the node stores its share: it asks the
-//! budget at each use, or holds a [`Limit`].
+//! The shares are estimates, and together they could exceed the limit. The [`MemoryGauge`] prevents
+//! that.
+//!
+//! The limit can change at run time, so components never cache their share. They query the budget
+//! on each use, or hold a [`Limit`].
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -33,53 +38,53 @@ use super::allowance::{Allowance, AllowanceRule, nodes_on_host};
 use super::available::Available;
 use super::gauge::{MemoryGauge, ReplicaLoad};
 
-/// The interval at which a node reads the limit of its memory.
+/// How often the memory limit is polled.
 const LIMIT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The memory that a connection needs besides its messages.
+/// The per-connection memory overhead, excluding messages.
 const CONNECTION_BYTES: usize = 32 << 10;
 
-/// The least number of bytes that a step of a snapshot job writes.
+/// The minimum number of bytes written per snapshot step.
 const STEP_BYTES: u64 = 1 << 20;
 
-/// Besides the data, a snapshot contains at most the state's overhead in memory divided by this
-/// number. If a snapshot were larger than expected, writes would stop before its end.
+/// A snapshot's overhead is at most the state's in-memory overhead divided by this number. If a
+/// snapshot were larger than expected, writes would stall before it completed.
 const WRITTEN_OVERHEAD_DIVISOR: u64 = 8;
 
 /// A snapshot is written at least this many times as fast as the log grows.
 const LEAD: u64 = 2;
 
-/// The log may grow by this many bytes before it is compared with the snapshot.
+/// How many bytes the log may grow before it is paced against the snapshot.
 const SLACK: u64 = 64 << 20;
 
-/// The most room that is reserved for small writes, so that large writes cannot block them.
+/// The maximum capacity reserved for small writes, so that large writes cannot starve them.
 const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
 
-/// Each kind of buffer for clients may have the budget divided by this number.
+/// Each type of client buffer is limited to the budget divided by this number.
 const BUFFER_DIVISOR: u64 = 8;
 
-/// The quota divided by this number is its margin. The quota counts as full when less than the
-/// margin is left, and until the state has shrunk by the margin.
+/// The quota divided by this number is the hysteresis margin. The quota counts as full once less
+/// than the margin is left, and until the state has shrunk by the margin.
 const QUOTA_MARGIN_DIVISOR: u64 = 100;
 
-/// The maximum size of the results of a turn.
+/// The maximum size of one turn's results.
 const RESULTS_MAX: usize = 8 << 20;
 
-/// The node's memory budget and its present use. The driver publishes what the replica uses, and
+/// The node's memory budget and its current use. The driver publishes what the replica uses, and
 /// the snapshot thread its progress.
 #[derive(Debug, Default)]
 pub(crate) struct MemoryBudget {
     rule: AllowanceRule,
-    /// The present [`Allowance`].
+    /// The current [`Allowance`].
     process_max: AtomicU64,
     bytes: AtomicU64,
     quota: AtomicU64,
-    /// Whether the replica has yet to get these limits.
+    /// Whether these limits have yet to be applied to the replica.
     has_new_limits: AtomicBool,
     pub(crate) gauge: MemoryGauge,
-    /// Whether the node and its store are all that uses the memory of the process.
+    /// Whether the node and its store account for all of the process's memory.
     owns_process: bool,
-    /// The quota at the last check of the alarm.
+    /// The quota at the last alarm check.
     checked_quota: AtomicU64,
     /// The size of the state when the quota became full, or 0 if it is not full.
     full_at: AtomicU64,
@@ -90,13 +95,13 @@ pub(crate) struct MemoryBudget {
     snapshot: AtomicU64,
     /// The number of bytes by which the replica may grow.
     free: AtomicU64,
-    /// The size of the log and the room for large writes when the current job began.
+    /// The log size and the large-write capacity when the current job started.
     log_before: AtomicU64,
     free_before: AtomicU64,
     /// The number of bytes that the current job has written.
     written: AtomicU64,
     is_building: AtomicBool,
-    /// Whether writes wait for the current snapshot.
+    /// Whether writes are waiting for the current snapshot.
     is_awaited: AtomicBool,
     snapshot_needs_space: AtomicBool,
 }
@@ -116,7 +121,8 @@ impl MemoryBudget {
         Self { bytes: bytes.into(), quota: quota.into(), free: bytes.into(), ..Self::default() }
     }
 
-    /// Returns the node's budget, from the cluster file or from the memory that the process may use.
+    /// Returns the node's budget, from the cluster file or from the memory that the process may
+    /// use.
     pub(crate) fn of(config: &ClusterSpec, node: &NodeConfig) -> Self {
         let rule = AllowanceRule {
             settings: config.memory_limits,
@@ -129,17 +135,17 @@ impl MemoryBudget {
         budget
     }
 
-    /// Lets the gauge enforce the limit of the process if `owns_process` is true. The node cannot
-    /// free the memory of another state machine, or of a program that embeds it.
+    /// Makes the gauge enforce the process limit if `owns_process` is true. The node cannot free
+    /// memory held by a custom state machine or an embedding application.
     pub(crate) fn enforced_if(self, owns_process: bool) -> Self {
         Self { owns_process, ..self }
     }
 
-    /// Follows the changes of the memory that the process may use. Never returns.
+    /// Tracks changes to the process's memory limit. Never returns.
     pub(crate) async fn follow_limit(self: Arc<Self>, node: NodeId) {
         loop {
             sleep(LIMIT_INTERVAL).await;
-            // The kernel delays these reads while it changes any control group.
+            // These reads block while the kernel is modifying any cgroup.
             if let Ok(Ok(available)) = spawn_blocking(Available::read).await {
                 self.note_available(node, available);
             }
@@ -148,7 +154,7 @@ impl MemoryBudget {
 
     fn note_available(&self, node: NodeId, available: Available) {
         let allowance = self.rule.apply(available);
-        // All other numbers follow from these two.
+        // All other values are derived from these two.
         if (allowance.process, allowance.budget) == (get(&self.process_max), self.bytes()) {
             return;
         }
@@ -157,7 +163,7 @@ impl MemoryBudget {
         let limit = in_whole_kib(allowance.process);
         let memory = in_whole_kib(allowance.budget);
         let quota = in_whole_kib(allowance.quota);
-        tracing::info!(%node, %limit, %memory, %quota, "the memory limit of the process has changed");
+        tracing::info!(%node, %limit, %memory, %quota, "the process memory limit has changed");
         allowance.warn_of_quota(node);
     }
 
@@ -173,34 +179,34 @@ impl MemoryBudget {
         get(&self.bytes)
     }
 
-    /// The maximum number of bytes of the state.
+    /// The maximum state size, in bytes.
     pub(crate) fn quota(&self) -> u64 {
         get(&self.quota)
     }
 
-    /// The memory for one kind of buffer for clients, at this moment.
+    /// The current limit for each type of client buffer.
     pub(crate) fn for_buffers(&self) -> usize {
         usize::try_from(self.bytes() / BUFFER_DIVISOR).unwrap_or(usize::MAX)
     }
 
-    /// [`MemoryBudget::for_buffers`], for a part of the node that keeps the limit.
+    /// [`MemoryBudget::for_buffers`] as a live limit that a component can hold on to.
     pub(crate) fn buffer_limit(self: &Arc<Self>) -> Limit {
         let budget = Arc::clone(self);
         Limit::new(move || budget.for_buffers())
     }
 
-    /// The number of connections of clients for which there is memory, if there are descriptors for `max`.
+    /// How many client connections fit in memory, capped at the descriptor limit `max`.
     pub(crate) fn connection_limit(self: &Arc<Self>, max: usize) -> Limit {
         self.buffer_limit().map(move |bytes| (bytes / CONNECTION_BYTES).min(max).max(1))
     }
 
-    /// Gives a replica its first limits.
+    /// Sets a replica's initial limits.
     pub(crate) fn limit<S: StateMachine>(&self, replica: &mut Replica<S>) {
         self.set_limits(replica);
         self.publish(&replica.memory_use(), replica.room());
     }
 
-    /// Passes changed limits on to the replica, and tells it what it must give up.
+    /// Applies changed limits to the replica, and tells it what to shed.
     pub(crate) fn begin_turn<S: StateMachine>(&self, replica: &mut Replica<S>) {
         if self.has_new_limits.swap(false, Ordering::Acquire) {
             self.set_limits(replica);
@@ -214,8 +220,8 @@ impl MemoryBudget {
         replica.limit_results((self.for_buffers() / 4).min(RESULTS_MAX));
     }
 
-    /// Measures the process, and returns what the replica must give up. The process may use twice
-    /// the budget, or more if the state needs it.
+    /// Measures the process, and returns what the replica must shed. The process may use twice the
+    /// budget, or more if the state needs it.
     fn relief(&self, is_loading: bool) -> Relief {
         let needed = self.bytes().max(get(&self.state) / 3 * 4).saturating_mul(2);
         let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
@@ -226,18 +232,18 @@ impl MemoryBudget {
         self.gauge.relief(ReplicaLoad { estimates, is_building: self.is_building(), is_loading })
     }
 
-    /// Publishes the memory that the replica uses, and its room.
-    pub(crate) fn publish(&self, used: &MemoryUse, room: u64) {
+    /// Publishes the replica's memory usage and remaining capacity.
+    pub(crate) fn publish(&self, used: &MemoryUse, capacity: u64) {
         set(&self.data, used.data);
         set(&self.state, used.state);
         set(&self.history, used.history);
         set(&self.log, used.log);
         set(&self.snapshot, used.snapshot);
-        set(&self.free, room);
+        set(&self.free, capacity);
     }
 
-    /// Begins or ends the alarm for a full quota. A node that replays its log passes through states that
-    /// the cluster has left, so the alarm begins only when the node `has_applied_all` entries.
+    /// Raises or clears the quota alarm. Log replay passes through stale states, so the alarm is
+    /// raised only once the node `has_applied_all` entries.
     pub(crate) fn check_quota(&self, has_applied_all: bool) {
         let state = get(&self.state);
         let full_at = get(&self.full_at);
@@ -250,12 +256,12 @@ impl MemoryBudget {
             }
         } else if full_at != 0 && (has_grown || state + margin < full_at) {
             set(&self.full_at, 0);
-            tracing::info!("the quota has room for writes again");
+            tracing::info!("the quota is no longer full");
         }
     }
 
-    /// Raises the alarm, because the quota refuses writes. While the state is below half of the
-    /// quota, a refusal says little and raises no alarm.
+    /// Raises the alarm after a quota rejection. While the state is below half the quota, a
+    /// rejection means little and is ignored.
     pub(crate) fn note_refusal(&self) {
         let state = get(&self.state);
         if state <= self.quota() / 2 {
@@ -265,75 +271,76 @@ impl MemoryBudget {
         if !was_full {
             let state = ByteSize(state);
             let quota = ByteSize(self.quota());
-            tracing::warn!(%state, %quota, "the quota is full, so the leader refuses writes that need space: delete keys, or give the nodes more memory and quota");
+            tracing::warn!(%state, %quota, "the quota is full, so the leader is rejecting writes that need space: delete \
+                 keys, or increase the nodes' memory and quota");
         }
     }
 
-    /// Whether the quota refuses writes.
+    /// Whether the quota alarm is raised.
     pub(crate) fn is_quota_full(&self) -> bool {
         get(&self.full_at) != 0
     }
 
-    /// The number of bytes of the state machine's data.
+    /// The size of the state machine's data, in bytes.
     pub(crate) fn data(&self) -> u64 {
         get(&self.data)
     }
 
-    /// The number of bytes of the history.
+    /// The history size, in bytes.
     pub(crate) fn history(&self) -> u64 {
         get(&self.history)
     }
 
-    /// The number of bytes of the state, the log, and the data that only a running snapshot needs.
+    /// The sizes of the state, the log, and the data pinned by a running snapshot, in bytes.
     pub(crate) fn parts(&self) -> [u64; 3] {
         [get(&self.state), get(&self.log), get(&self.snapshot)]
     }
 
-    /// The number of bytes by which the replica may grow now through small writes.
-    pub(crate) fn room_for_small(&self) -> u64 {
-        self.room_beyond_reserve(0)
+    /// The current capacity for small writes, in bytes.
+    pub(crate) fn capacity_for_small(&self) -> u64 {
+        self.capacity_beyond_reserve(0)
     }
 
     /// The same for large writes, which must leave a reserve for small writes.
-    pub(crate) fn room_for_large(&self) -> u64 {
-        self.room_beyond_reserve(self.reserve_for_small())
+    pub(crate) fn capacity_for_large(&self) -> u64 {
+        self.capacity_beyond_reserve(self.reserve_for_small())
     }
 
-    fn room_beyond_reserve(&self, reserve: u64) -> u64 {
+    fn capacity_beyond_reserve(&self, reserve: u64) -> u64 {
         if !self.is_building() {
             return get(&self.free).saturating_sub(reserve);
         }
-        // A quarter of the room is free at once, and the rest as the snapshot proceeds.
-        let free = get(&self.free).saturating_sub(self.withheld_room() / 4 * 3);
+        // A quarter of the capacity is available immediately, and the rest as the snapshot
+        // progresses.
+        let free = get(&self.free).saturating_sub(self.withheld_capacity() / 4 * 3);
         let covered = SLACK + self.reserve_for_small() + get(&self.written) / LEAD;
-        let room = free.min(covered.saturating_sub(self.log_growth())).saturating_sub(reserve);
-        if room == 0 {
+        let capacity = free.min(covered.saturating_sub(self.log_growth())).saturating_sub(reserve);
+        if capacity == 0 {
             self.is_awaited.store(true, Ordering::Relaxed);
         }
-        room
+        capacity
     }
 
     fn reserve_for_small(&self) -> u64 {
         (self.bytes() / 32).min(RESERVE_FOR_SMALL_MAX)
     }
 
-    /// The part of the initial room that belongs to the unwritten part of the snapshot.
-    fn withheld_room(&self) -> u64 {
-        let room = get(&self.free_before);
+    /// The share of the initial capacity withheld for the unwritten part of the snapshot.
+    fn withheld_capacity(&self) -> u64 {
+        let capacity = get(&self.free_before);
         let data = get(&self.data);
         let size = data + get(&self.state).saturating_sub(data) / WRITTEN_OVERHEAD_DIVISOR;
         let unwritten = size.saturating_sub(get(&self.written));
-        let part = u128::from(room) * u128::from(unwritten) / u128::from(size.max(1));
-        u64::try_from(part).unwrap_or(room)
+        let part = u128::from(capacity) * u128::from(unwritten) / u128::from(size.max(1));
+        u64::try_from(part).unwrap_or(capacity)
     }
 
-    /// The number of bytes by which the log has grown since the current job began.
+    /// How many bytes the log has grown since the current job started.
     fn log_growth(&self) -> u64 {
         get(&self.log).saturating_sub(get(&self.log_before))
     }
 
-    /// Notes the start of a job. Only while a snapshot is built, the growth of the replica is compared
-    /// with its progress.
+    /// Records the start of a job. Writes are paced against it only if it builds a snapshot.
     pub(crate) fn begin_job(&self, is_building: bool) {
         set(&self.log_before, get(&self.log));
         set(&self.free_before, get(&self.free).saturating_sub(self.reserve_for_small()));
@@ -342,7 +349,7 @@ impl MemoryBudget {
         self.is_building.store(is_building, Ordering::Relaxed);
     }
 
-    /// Notes whether the disk had space for the last snapshot. Without it, the log is not shortened.
+    /// Records whether the last snapshot ran out of disk space, which prevents log compaction.
     pub(crate) fn note_space(&self, is_missing: bool) {
         self.snapshot_needs_space.store(is_missing, Ordering::Relaxed);
     }
@@ -352,14 +359,14 @@ impl MemoryBudget {
         self.snapshot_needs_space.load(Ordering::Relaxed)
     }
 
-    /// Whether the current job writes a snapshot.
+    /// Whether the current job is writing a snapshot.
     pub(crate) fn is_building(&self) -> bool {
         self.is_building.load(Ordering::Relaxed)
     }
 
-    /// Notes a step of the current job. Returns whether the job is too slow and must not pause.
-    /// Only the writing of a snapshot hurries: removing an old snapshot without pauses would stall
-    /// disks that erase freed space at once.
+    /// Records a step of the current job. Returns whether the job is falling behind and must not be
+    /// throttled. This applies only to writing a snapshot: deleting an old one unthrottled would
+    /// stall disks that discard freed blocks immediately.
     pub(crate) fn must_hurry_after_step(&self) -> bool {
         if !self.is_building() {
             return false;
@@ -367,7 +374,7 @@ impl MemoryBudget {
         let written = self.written.fetch_add(STEP_BYTES, Ordering::Relaxed) + STEP_BYTES;
         self.is_awaited.load(Ordering::Relaxed)
             || written < self.log_growth().saturating_mul(LEAD)
-            || get(&self.free).saturating_sub(self.reserve_for_small()) < self.withheld_room()
+            || get(&self.free).saturating_sub(self.reserve_for_small()) < self.withheld_capacity()
     }
 }
 
@@ -382,7 +389,7 @@ mod tests {
         set(&budget.log, log * MIB);
     }
 
-    /// Returns the budget and the quota in MiB, after the control group has got this limit.
+    /// Sets the cgroup limit, and returns the resulting budget and quota in MiB.
     fn resize(budget: &MemoryBudget, limit: u64) -> [u64; 2] {
         budget.note_available(NodeId(1), Available { machine: 1 << 40, group: Some(limit * MIB) });
         [budget.bytes() / MIB, budget.quota() / MIB]
@@ -409,7 +416,7 @@ mod tests {
         let mut budget = MemoryBudget::default();
         budget.rule.settings.quota = Some(90 * MIB);
         assert_eq!(resize(&budget, 1024), [512, 90]);
-        assert_eq!(resize(&budget, 192), [96, 72], "as at a start, the memory holds no more");
+        assert_eq!(resize(&budget, 192), [96, 72], "capped by memory, as at startup");
         assert_eq!(resize(&budget, 2048), [1024, 90]);
         budget.rule.settings.memory = Some(200 * MIB);
         for limit in [512, 4096] {
@@ -441,7 +448,7 @@ mod tests {
         }
     }
 
-    /// A job pauses while it writes faster than the log grows, and hurries otherwise.
+    /// A job is throttled only while it writes faster than the log grows.
     #[test]
     fn a_growing_log_hurries_the_snapshot() {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
@@ -452,64 +459,67 @@ mod tests {
         let steps: Vec<bool> = (0..4).map(|_| budget.must_hurry_after_step()).collect();
         assert_eq!(steps, [true, true, false, false], "4 MiB must be written for 2 MiB");
         budget.begin_job(true);
-        assert!(!budget.must_hurry_after_step(), "the next job starts from the present size");
+        assert!(!budget.must_hurry_after_step(), "the next job starts from the current size");
     }
 
-    /// While a snapshot is written, the log can grow only half as fast. Small writes may go a little
-    /// further.
+    /// While a snapshot is written, the log can grow only half as fast. Small writes may go a
+    /// little further.
     #[test]
     fn the_log_grows_no_faster_than_the_snapshot_allows() {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         publish(&budget, 0, 500);
         budget.begin_job(true);
-        assert_eq!(budget.room_for_large(), 64 * MIB);
+        assert_eq!(budget.capacity_for_large(), 64 * MIB);
         publish(&budget, 0, 570);
-        assert_eq!((budget.room_for_large(), budget.room_for_small()), (0, 10 * MIB));
+        assert_eq!((budget.capacity_for_large(), budget.capacity_for_small()), (0, 10 * MIB));
         for _ in 0..20 {
             budget.must_hurry_after_step();
         }
-        assert_eq!(budget.room_for_large(), 4 * MIB);
+        assert_eq!(budget.capacity_for_large(), 4 * MIB);
         budget.begin_job(false);
-        assert!(500 * MIB < budget.room_for_large());
+        assert!(500 * MIB < budget.capacity_for_large());
     }
 
     /// A million keys with 20 bytes of data each. The snapshot adds up to 30 bytes to a key.
     #[test]
-    fn writes_get_room_until_a_snapshot_of_small_values_ends() {
+    fn writes_get_capacity_until_a_snapshot_of_small_values_ends() {
         let budget = MemoryBudget::new(450 * MIB, u64::MAX);
         set(&budget.data, 20 * MIB);
         set(&budget.state, (20 + 264) * MIB);
         set(&budget.free, 60 * MIB);
         budget.begin_job(true);
         for step in 0..50 {
-            set(&budget.free, get(&budget.free) - budget.room_for_small());
+            set(&budget.free, get(&budget.free) - budget.capacity_for_small());
             budget.must_hurry_after_step();
-            assert_ne!(budget.room_for_small(), 0, "after {step} MiB");
+            assert_ne!(budget.capacity_for_small(), 0, "after {step} MiB");
         }
     }
 
-    /// Writes never get more than the replica's room. While a snapshot is written, they get it step
-    /// by step, and the snapshot hurries for them.
+    /// Writes never exceed the replica's capacity. During a snapshot, capacity is released step by
+    /// step, and the snapshot runs unthrottled while writes are waiting.
     #[test]
-    fn the_room_is_spread_over_a_snapshot() {
+    fn the_capacity_is_spread_over_a_snapshot() {
         let budget = MemoryBudget::new(64 * MIB, u64::MAX);
         set(&budget.data, 40 * MIB);
         set(&budget.free, 18 * MIB);
-        assert_eq!((budget.room_for_large(), budget.room_for_small()), (16 * MIB, 18 * MIB));
+        assert_eq!(
+            (budget.capacity_for_large(), budget.capacity_for_small()),
+            (16 * MIB, 18 * MIB)
+        );
         budget.begin_job(true);
-        assert_eq!(budget.room_for_large(), 4 * MIB);
+        assert_eq!(budget.capacity_for_large(), 4 * MIB);
         for _ in 0..40 {
-            set(&budget.free, get(&budget.free) - budget.room_for_large());
-            assert_eq!((budget.room_for_large(), budget.room_for_small()), (0, 2 * MIB));
+            set(&budget.free, get(&budget.free) - budget.capacity_for_large());
+            assert_eq!((budget.capacity_for_large(), budget.capacity_for_small()), (0, 2 * MIB));
             assert!(budget.must_hurry_after_step(), "writes wait");
-            assert!((1..MIB).contains(&budget.room_for_large()));
+            assert!((1..MIB).contains(&budget.capacity_for_large()));
         }
         set(&budget.free, 0);
         budget.begin_job(false);
         assert_eq!(
-            budget.room_for_small(),
+            budget.capacity_for_small(),
             0,
-            "another job, such as a chunk for a peer, adds no room"
+            "another job, such as a chunk for a peer, adds no capacity"
         );
     }
 }

@@ -1,18 +1,18 @@
-//! Measures the memory of the process, and decides what the node gives up when it is short.
+//! Watermark-based load shedding under memory pressure.
 //!
-//! The budget adds up estimates, which miss copies and gaps. The gauge reads what the kernel counts, so it
-//! needs no knowledge of their causes. It acts at fixed marks:
+//! The budget adds up estimates, which miss copies and fragmentation. The gauge reads the kernel's
+//! accounting, so it works whatever the cause. It acts at fixed watermarks:
 //!
-//! | part of the limit | the node... |
+//! | share of the limit | the node... |
 //! |---|---|
 //! | 62 % | returns freed memory to the system |
 //! | 70 % | drops its history |
-//! | 76 % | ends slow downloads and streams, and refuses new streams and large reads |
-//! | 82 % | delays writes, and shortens its log |
-//! | 88 % | closes the connections of all clients |
+//! | 76 % | cancels slow downloads and streams, and rejects new streams and large reads |
+//! | 82 % | delays writes, and compacts its log |
+//! | 88 % | closes all client connections |
 //!
-//! If the process stays above the third mark, the node goes through the further [`Stage`]s one by one. If it
-//! stays near the second mark, or the stages have not helped, [`Gaps`] decides whether the node loads its state again.
+//! If usage stays above the third watermark, the node escalates through the [`Stage`]s. If it stays
+//! near the second, or escalation has not helped, [`Gaps`] decides whether to reload the state.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -29,18 +29,18 @@ use super::gaps::{Gaps, Sample};
 use super::release::{release, release_own};
 use crate::logging::throttle::LogThrottle;
 
-/// The marks, in percent of the limit.
+/// The watermarks, as percentages of the limit.
 const RELEASE_MARK: u64 = 62;
 const HISTORY_MARK: u64 = 70;
 const CLIENTS_MARK: u64 = 76;
 const WRITES_MARK: u64 = 82;
 const CONNECTIONS_MARK: u64 = 88;
 
-/// If the process exceeds this mark even without its history, the room left below [`HISTORY_MARK`]
-/// is smaller than the history of a node with a full quota.
+/// If usage exceeds this watermark even without the history, the headroom below [`HISTORY_MARK`] is
+/// smaller than the history of a node with a full quota.
 const ROOM_MARK: u64 = 66;
 
-/// The interval of the measurements, below and above the first mark.
+/// The sampling interval below and above the first watermark.
 const INTERVAL: Duration = Duration::from_millis(10);
 const SHORT_INTERVAL: Duration = Duration::from_millis(2);
 
@@ -48,15 +48,15 @@ const SHORT_INTERVAL: Duration = Duration::from_millis(2);
 /// this number. Otherwise, a process that needs all its memory would try them again and again.
 const GROWTH_DIVISOR: u64 = 32;
 
-/// A process that is short of memory also repeats a release without growth. It first waits for this
-/// pause, plus this multiple of the time that the last release took.
+/// Under memory pressure, a release is retried even without growth. The cooldown is this pause,
+/// plus this multiple of the last release's duration.
 const RELEASE_PAUSE: Duration = Duration::from_millis(20);
 const RELEASE_PAUSE_FACTOR: u32 = 10;
 
-/// The time that each stage gets to take effect.
+/// How long each stage has to take effect.
 const STAGE_TIME: Duration = Duration::from_millis(500);
 
-/// The memory of the process. Each thread that allocates memory for requests must run
+/// Tracks process memory. Each thread that allocates for requests must run
 /// [`MemoryGauge::follow_releases`].
 #[derive(Debug, Default)]
 pub(crate) struct MemoryGauge {
@@ -75,17 +75,17 @@ struct GaugeState {
     /// The size of the process after the last release, and when the next may follow without growth.
     used_after_release: u64,
     releases_at: Option<Instant>,
-    /// The thread of the last release.
+    /// The thread that performed the last release.
     releaser: watch::Sender<Option<ThreadId>>,
-    /// The size of the process at the last eviction, until the shortage ends. Otherwise 0.
+    /// The process size at the last eviction, or 0 once the pressure has subsided.
     used_at_eviction: u64,
-    /// The stage of a shortage, and when it began.
+    /// The current escalation stage, and when it started.
     shortage: Option<(Stage, Instant)>,
     replaces_state: bool,
     gaps: Gaps,
 }
 
-/// What the replica uses and does.
+/// The replica's memory usage and activity.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ReplicaLoad {
     pub(super) estimates: MemoryUse,
@@ -93,29 +93,29 @@ pub(super) struct ReplicaLoad {
     pub(super) is_loading: bool,
 }
 
-/// What a node does in turn, as long as it is short of memory.
+/// The escalation stages under sustained memory pressure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Stage {
-    /// Slow clients lose their streams and answers.
+    /// Slow clients lose their streams and responses.
     Clients,
-    /// Writes wait, so that a snapshot frees the log.
+    /// Writes are delayed until a snapshot compacts the log.
     Log,
-    /// The node loads its state again, which removes the gaps that deleted values have left.
+    /// The node reloads its state to defragment the heap.
     State,
-    /// The node has closed the connections of its clients. It goes on with the memory that it has.
+    /// The node has closed its client connections, and continues with the memory that it has.
     Exhausted,
 }
 
 impl MemoryGauge {
-    /// Sets the memory that the process may use. Unless this limit `is_enforced`, the gauge only releases
-    /// memory.
+    /// Sets the memory that the process may use. Unless this limit `is_enforced`, the gauge only
+    /// releases memory.
     pub(crate) fn set_limit(&self, limit: u64, is_enforced: bool) {
         let mut state = self.state.lock();
         state.limit = limit;
         state.is_enforced = is_enforced;
     }
 
-    /// Returns what the replica must give up now.
+    /// Returns what the replica must shed now.
     pub(super) fn relief(&self, replica: ReplicaLoad) -> Relief {
         let now = Instant::now();
         let mut state = self.state.lock();
@@ -128,16 +128,16 @@ impl MemoryGauge {
         if relief != Relief::None && self.warnings.allows(relief) {
             state.warn(match relief {
                 Relief::None | Relief::DropHistory => "dropping the history",
-                Relief::ShortenLog => "refusing new streams and large reads",
-                Relief::RefuseGrowth => "refusing writes that need more",
+                Relief::ShortenLog => "rejecting new streams and large reads",
+                Relief::RefuseGrowth => "rejecting writes that need more",
                 Relief::StopWrites => "delaying writes",
-                Relief::Reload => "loading the state again, to remove fragmentation",
+                Relief::Reload => "reloading the state to reduce fragmentation",
             });
         }
         relief
     }
 
-    /// Measures by how many bytes reads and streams may enlarge the process. 0 if it is short of memory.
+    /// Measures the headroom for reads and streams, in bytes. 0 under memory pressure.
     pub(crate) fn free(&self) -> u64 {
         let mut state = self.state.lock();
         if !state.is_enforced {
@@ -148,13 +148,13 @@ impl MemoryGauge {
         if state.is_above(CLIENTS_MARK) { 0 } else { state.mark(WRITES_MARK) - state.used }
     }
 
-    /// Whether the replica frees its state to load a snapshot, now or in a moment.
+    /// Whether the replica is freeing its state to load a snapshot, or is about to.
     pub(crate) fn replaces_state(&self) -> bool {
         self.state.lock().replaces_state
     }
 
-    /// Waits until all connections of clients must close. Each poll also measures if that is due, because a
-    /// connection can fill the memory without any turn of the driver.
+    /// Waits until all client connections must be closed. Each poll also takes a sample if one is
+    /// due, because a connection can exhaust memory between driver turns.
     pub(crate) async fn eviction(&self) {
         let mut evicted = pin!(self.eviction.notified());
         poll_fn(|context| {
@@ -164,7 +164,7 @@ impl MemoryGauge {
         .await;
     }
 
-    /// Returns the freed memory if a state of a third of the limit would not fit beside it.
+    /// Releases freed memory if a state of a third of the limit would not otherwise fit.
     pub(crate) fn release_before_loading(&self) {
         let mut state = self.state.lock();
         state.gaps.note_loading();
@@ -173,7 +173,8 @@ impl MemoryGauge {
         }
     }
 
-    /// Releases the memory of the calling thread whenever another thread releases memory. Never returns.
+    /// Releases the memory of the calling thread whenever another thread releases memory. Never
+    /// returns.
     pub(crate) async fn follow_releases(&self) {
         let mut releaser = self.state.lock().releaser.subscribe();
         while releaser.changed().await.is_ok() {
@@ -211,7 +212,7 @@ impl MemoryGauge {
         self.eviction.notify_waiters();
         // No other warning uses the key `Relief::None`, so it stands for evictions here.
         if self.warnings.allows(Relief::None) {
-            state.warn("closing the connections of all clients");
+            state.warn("closing all client connections");
         }
     }
 }
@@ -234,7 +235,7 @@ impl GaugeState {
         self.releases_at = Some(began + RELEASE_PAUSE + began.elapsed() * RELEASE_PAUSE_FACTOR);
     }
 
-    /// Begins, continues or ends a shortage. Returns whether the last stage has just begun.
+    /// Advances the escalation. Returns whether it has just reached the last stage.
     fn advance(&mut self, now: Instant, replica: ReplicaLoad) -> bool {
         let ReplicaLoad { estimates, is_building, is_loading } = replica;
         let is_busy = is_building || is_loading;
@@ -253,7 +254,7 @@ impl GaugeState {
 
         let (stage, since) = self.shortage.unwrap_or((Stage::Clients, now));
         let (next, next_since) = match stage {
-            // These stages take effect only at the end of the work on the snapshot.
+            // These stages take effect only once the snapshot work completes.
             Stage::Log | Stage::State if is_busy => (stage, now),
             _ if now < since + STAGE_TIME => (stage, since),
             Stage::Clients => (Stage::Log, now),
@@ -281,7 +282,7 @@ impl GaugeState {
         let in_whole_mib = |bytes: u64| ByteSize(bytes >> 20 << 20);
         let used = in_whole_mib(self.used);
         let limit = in_whole_mib(self.limit);
-        tracing::warn!(%used, %limit, "the process is short of memory: {action}");
+        tracing::warn!(%used, %limit, "the process is low on memory: {action}");
     }
 }
 
@@ -293,7 +294,7 @@ fn has_grown(before: u64, now: u64) -> bool {
 mod tests {
     use super::*;
 
-    /// The relief after each of these measurements, which are a stage's time apart, and the evictions.
+    /// Returns the relief after each sample, taken `STAGE_TIME` apart, and the eviction count.
     fn reliefs(steps: &[(u64, bool)]) -> (Vec<Relief>, usize) {
         let mut state = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
         let mut now = Instant::now();
@@ -319,7 +320,7 @@ mod tests {
         );
     }
 
-    /// Clients must be able to delete keys in the end.
+    /// Clients must eventually be able to delete keys.
     #[test]
     fn lasting_shortage_passes_all_stages_and_admits_writes_again() {
         let steps = [
@@ -341,7 +342,7 @@ mod tests {
         gauge: GaugeState,
         now: Instant,
         gaps: u64,
-        /// The program and the buffers of clients.
+        /// The binary and client buffers.
         other: u64,
         reloads: usize,
     }
@@ -354,7 +355,7 @@ mod tests {
             process
         }
 
-        /// Returns the relief after so many seconds.
+        /// Returns the relief after this many seconds.
         fn run(&mut self, seconds: u32) -> Relief {
             let mut replica = ReplicaLoad::default();
             replica.estimates.state = 30;
@@ -381,7 +382,7 @@ mod tests {
         assert_eq!((process.run(1), process.reloads), (Relief::DropHistory, 0));
         assert_eq!((process.run(9), process.reloads), (Relief::None, 1));
 
-        // The process falls just below the mark whenever it has dropped its history.
+        // The process falls just below the watermark whenever it has dropped its history.
         process.gaps = 35;
         process.run(1);
         process.gaps = 34;
@@ -413,7 +414,7 @@ mod tests {
         assert_eq!((process.run(10), process.reloads), (Relief::None, 2));
     }
 
-    /// After the last stage, clients delete keys. Their memory stays in the process as gaps.
+    /// After the last stage, clients delete keys. The freed memory remains as fragmentation.
     #[test]
     fn deletions_end_an_exhausted_shortage() {
         let mut process = Process::started();

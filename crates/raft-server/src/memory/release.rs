@@ -1,10 +1,10 @@
 //! Returns freed memory to the system.
 //!
-//! The allocators keep freed memory, which avoids pauses and page faults. But each of them keeps its
-//! own peak, and so does each thread. After a change from small to large values, or after a snapshot
-//! from the leader, these peaks would add up.
+//! The allocators retain freed memory, which avoids pauses and page faults. But each allocator and
+//! each thread stays at its own high-water mark. These would add up after a shift from small to
+//! large values, or after installing a snapshot.
 
-/// A program may have another global allocator. Both calls then have little or nothing to return.
+/// An application may use a different global allocator. Both calls then release little or nothing.
 #[cfg(feature = "mimalloc")]
 #[expect(unsafe_code, reason = "the allocators have no safe interface for this")]
 pub(super) fn release() {
@@ -16,7 +16,7 @@ pub(super) fn release() {
     }
 }
 
-/// Returns the small blocks that the calling thread has allocated. No other thread can do this.
+/// Releases the calling thread's freed small blocks. No other thread can do this.
 #[cfg(feature = "mimalloc")]
 #[expect(unsafe_code, reason = "the allocator has no safe interface for this")]
 pub(super) fn release_own() {
@@ -27,7 +27,7 @@ pub(super) fn release_own() {
     }
 }
 
-/// With its default settings, the system's allocator returns memory by itself.
+/// With its default settings, the system allocator returns memory by itself.
 #[cfg(not(feature = "mimalloc"))]
 pub(super) fn release() {}
 

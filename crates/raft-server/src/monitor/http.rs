@@ -1,9 +1,9 @@
 //! Serves `/livez` and `/readyz` for process managers, container platforms and load balancers, and
-//! `/metrics` and `/status` for monitoring. `/health` has the same checks in the format of etcd.
+//! `/metrics` and `/status` for monitoring. `/health` has the same checks in etcd's format.
 //!
-//! A separate thread serves them, so that it answers while the node reads a long log or its disk
-//! hangs, and delays no write. It has a queue to the driver of its own, and writes no log line for a
-//! request. No response reveals a key or a value.
+//! They run on a dedicated thread, so they respond even while the node is reading a long WAL or its
+//! disk is hung, and never delay writes. The thread has a separate queue to the driver, and does
+//! not log requests. Responses never reveal keys or values.
 
 mod named_checks;
 mod status_page;
@@ -36,28 +36,27 @@ use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
 
-/// The maximum number of open connections. Further connections wait for a slot.
+/// The maximum number of open connections. Additional connections wait for a slot.
 const CONNECTIONS_MAX: usize = 32;
 
-/// The time that a connection to a full port has for its request, which follows the connection at
-/// once. A probe behind a thousand idle connections then waits less than a second.
+/// How long a connection has to send its request while the port is full. Real requests arrive
+/// immediately, and a probe behind a thousand idle connections waits less than a second.
 const REQUEST_GRACE: Duration = Duration::from_millis(20);
 
-/// The maximum duration of a connection, besides the wait for a read.
+/// The maximum connection lifetime, excluding the wait for a read.
 const CONNECTION_MAX: Duration = Duration::from_secs(5);
 
 /// The maximum size of a request's headers.
 const REQUEST_BYTES_MAX: usize = 8 << 10;
 
-/// How often the driver must answer to show that it works. These questions are necessary because an
-/// idle driver does not run.
+/// How often to ping the driver. Pings are needed because an idle driver does not run.
 const ASK_EVERY: Duration = Duration::from_secs(10);
 
-/// After this number of unanswered questions, the driver counts as stuck. A count is safer than a
-/// time limit, because a process that was suspended has missed at most one answer.
+/// After this many missed pings, the driver is considered stuck. A count is safer than a timeout,
+/// because a suspended process misses at most one ping.
 const MISSED_MAX: u32 = 3;
 
-/// How long a health check waits for the driver. Usual tools wait a second by default.
+/// How long a health check waits for the driver. Common tools wait a second by default.
 const ANSWER_MAX: Duration = Duration::from_millis(800);
 
 /// The number of election timeouts that a health check waits for a read, on top of [`ANSWER_MAX`].
@@ -67,20 +66,20 @@ const READ_TIMEOUTS: u32 = 2;
 /// How long a request for the metrics or the status waits for the driver and the disk.
 const REPORT_MAX: Duration = Duration::from_secs(1);
 
-/// The interval at which the driver is asked again whether the state has caught up.
+/// How often to poll the driver while the state is catching up.
 const ASK_AGAIN: Duration = Duration::from_millis(50);
 
-/// The pause after a failed attempt to listen, and the time after which the failure is logged. The
-/// previous process may still be exiting.
+/// The bind retry interval, and how long to wait before logging a failure. The previous process may
+/// still be exiting.
 const LISTEN_AGAIN: Duration = Duration::from_millis(500);
 const WARN_AFTER: Duration = Duration::from_secs(2);
 
-/// The connection to the driver, and information about the driver.
+/// The channel to the driver, and its liveness state.
 struct HealthService {
     driver: mpsc::Sender<HealthQuery>,
-    /// Whether the driver has ever answered. Before that, the node is starting.
+    /// Whether the driver has ever responded. Until then, the node is starting.
     started: Cell<bool>,
-    /// The number of consecutive questions that the driver has not answered in time.
+    /// The number of consecutive missed pings.
     missed: Cell<u32>,
     /// The parts of the node that monitoring reads. Set when the node has started.
     instruments: Arc<OnceLock<Instruments>>,
@@ -90,20 +89,20 @@ struct HealthService {
 }
 
 const STARTING: &str = "the node is starting";
-const NO_LEADER: &str = "the node knows no leader";
+const NO_LEADER: &str = "no leader is known";
 const STOPPING: &str = "the node is shutting down";
 
-/// The status code of a response, the type of its text, and the text.
+/// A response's status code, content type and body.
 type HttpAnswer = (StatusCode, &'static str, String);
 
 const PLAIN: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
 const METRICS: &str = "text/plain; version=0.0.4; charset=utf-8";
 
-/// Starts the thread, which serves until the guard is dropped. It asks the driver through the
-/// returned receiver. If another program uses the port, the node starts nevertheless, because it
-/// can work without health checks and monitoring. The port for clients gets the same pages through the returned
-/// sender.
+/// Starts the HTTP thread, which runs until the guard is dropped. Its queries reach the driver
+/// through the returned receiver, and the client port serves the same pages through the returned
+/// sender. If the port is in use, the node starts anyway, because it can work without health checks
+/// and monitoring.
 pub(crate) fn start(
     node: NodeId,
     addresses: Vec<String>,
@@ -132,10 +131,10 @@ pub(crate) fn start(
     Ok((guard, health_queries, pages))
 }
 
-/// Answers the requests that have arrived at the port for clients.
+/// Serves the requests forwarded from the client port.
 async fn serve_queries(queries: mpsc::Receiver<PageQuery>, service: &HealthService) {
     let answer = async |PageQuery { method, uri, answer }| {
-        // An error is ignored: the client has left.
+        // An error only means that the client has disconnected.
         drop(answer.send(service.respond(&method, &uri).await));
     };
     ReceiverStream::new(queries).for_each_concurrent(CONNECTIONS_MAX, answer).await;
@@ -176,7 +175,7 @@ async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream
     }
 }
 
-/// Opens the port, and tries again until it succeeds.
+/// Binds the port, retrying until it succeeds.
 async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
     let address = addresses.join(", ");
     let began = Instant::now();
@@ -193,7 +192,7 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
                 has_warned = true;
                 tracing::warn!(
                     %node, address, %error,
-                    "could not open the port for HTTP: continuing without health checks and metrics"
+                    "could not open the HTTP port: continuing without health checks and metrics"
                 );
             }
             Err(_) => (),
@@ -223,7 +222,7 @@ impl HealthService {
             "/livez" | "/readyz" | "/health" | "/metrics" | "/status"
                 if ![Method::GET, Method::HEAD, Method::OPTIONS].contains(method) =>
             {
-                let text = "only GET, HEAD and OPTIONS are served\n".to_owned();
+                let text = "only GET, HEAD and OPTIONS are allowed\n".to_owned();
                 (StatusCode::METHOD_NOT_ALLOWED, PLAIN, text)
             }
             _ if !checks.is_empty() => {
@@ -232,11 +231,14 @@ impl HealthService {
             "/health" => self.health(uri.query().unwrap_or_default()).await,
             "/metrics" => self.metrics().await.unwrap_or_else(unavailable),
             "/status" => self.status().await.unwrap_or_else(unavailable),
-            path if path.starts_with("/v2/") => {
-                (StatusCode::NOT_FOUND, PLAIN, "this server has only etcd's v3 API\n".to_owned())
-            }
+            path if path.starts_with("/v2/") => (
+                StatusCode::NOT_FOUND,
+                PLAIN,
+                "this server supports only etcd's v3 API\n".to_owned(),
+            ),
             _ => {
-                let text = "there are /livez, /readyz, /health, /metrics and /status\n".to_owned();
+                let text =
+                    "not found: try /livez, /readyz, /health, /metrics or /status\n".to_owned();
                 (StatusCode::NOT_FOUND, PLAIN, text)
             }
         };
@@ -259,31 +261,33 @@ impl HealthService {
             return Ok(());
         }
         let seconds = ASK_EVERY.as_secs() * u64::from(self.missed.get());
-        Err(format!("the node's main thread has not answered for {seconds} s"))
+        Err(format!("the node's main thread has not responded for {seconds} s"))
     }
 
     /// Checks that the node can serve clients as well as the other nodes can.
     async fn check_ready(&self) -> Result<(), String> {
-        if let Some(tls) = self.instruments.get().and_then(|it| it.context.node.security.tls()) {
+        if let Some(tls) =
+            self.instruments.get().and_then(|instruments| instruments.context.node.security.tls())
+        {
             tls.certificates().check_valid(time::OffsetDateTime::now_utc())?;
         }
         self.check_state().await?;
         self.check_read().await
     }
 
-    /// Checks that the node answers a linearizable read. Its state does not show whether the leader
-    /// still reaches a majority, or receives this node's messages.
+    /// Checks that a linearizable read succeeds. Local state does not show whether the leader still
+    /// has a quorum, or is receiving this node's messages.
     async fn check_read(&self) -> Result<(), String> {
         let read = timeout(self.read_max, self.ask(HealthQuery::Read)).await;
         match read.map(|reply| reply.map(|reply| reply.result)) {
             Ok(Some(Ok(_))) => Ok(()),
             Ok(Some(Err(_))) => Err(NO_LEADER.to_owned()),
             Ok(None) => Err(STOPPING.to_owned()),
-            Err(_) => Err(format!("a read takes more than {} ms", self.read_max.as_millis())),
+            Err(_) => Err(format!("a read timed out after {} ms", self.read_max.as_millis())),
         }
     }
 
-    /// Checks what the node knows without asking others, and waits a moment for it to catch up.
+    /// Checks the node's local state, waiting briefly for it to catch up.
     async fn check_state(&self) -> Result<(), String> {
         let deadline = Instant::now() + ANSWER_MAX;
         let mut goal = None;
@@ -296,7 +300,7 @@ impl HealthService {
                 return Err("the node is not a member of the cluster".to_owned());
             }
             if health.is_excluded_from_majority {
-                return Err("the node has lost data, and counts for no majority".to_owned());
+                return Err("the node has lost data and does not count towards a quorum".to_owned());
             }
             if STALLED_AFTER <= health.disk_wait {
                 return Err("the disk has stalled".to_owned());
@@ -304,8 +308,7 @@ impl HealthService {
             if !health.has_leader {
                 return Err(NO_LEADER.to_owned());
             }
-            // The goal stays the same during the loop, because under load there are always newly
-            // committed entries.
+            // Fix the target index up front, because the commit index keeps moving under load.
             let goal = *goal.get_or_insert(health.committed);
             let applied = health.status.applied;
             if goal <= applied {
@@ -319,7 +322,8 @@ impl HealthService {
         }
     }
 
-    /// With `serializable=true`, etcd needs no leader, and people use that as the check of liveness.
+    /// With `serializable=true`, etcd does not require a leader, so this is commonly used as a
+    /// liveness probe.
     async fn health(&self, query: &str) -> HttpAnswer {
         let is_local = query.split('&').any(|pair| pair == "serializable=true");
         let checked = if is_local { self.check_live() } else { self.check_ready().await };
@@ -351,41 +355,41 @@ impl HealthService {
         Ok((instruments, health))
     }
 
-    /// Asks the driver, and returns the reason if it does not answer before `deadline`.
+    /// Queries the driver. Fails with a reason if it does not respond by `deadline`.
     async fn query_until(&self, deadline: Instant) -> Result<NodeHealth, String> {
         if !self.started.get() {
             return Err(STARTING.to_owned());
         }
-        let asked = tokio::time::timeout_at(deadline, self.ask(HealthQuery::State)).await;
-        match asked {
+        let query = tokio::time::timeout_at(deadline, self.ask(HealthQuery::State)).await;
+        match query {
             Ok(health) => health.ok_or_else(|| STOPPING.to_owned()),
             Err(_) => Err("the node's main thread is busy".to_owned()),
         }
     }
 
-    /// Asks the driver. Returns `None` if the driver has ended.
+    /// Queries the driver. Returns `None` if it has exited.
     async fn ask<T>(&self, query: fn(oneshot::Sender<T>) -> HealthQuery) -> Option<T> {
-        let (answer, answered) = oneshot::channel();
-        self.driver.send(query(answer)).await.ok()?;
-        answered.await.ok()
+        let (sender, response) = oneshot::channel();
+        self.driver.send(query(sender)).await.ok()?;
+        response.await.ok()
     }
 
-    /// Asks the driver at intervals whether it still works, until the driver ends.
+    /// Pings the driver periodically until it exits.
     async fn watch(&self) {
         loop {
-            let mut asked = std::pin::pin!(self.ask(HealthQuery::State));
-            let answered = loop {
-                match timeout(ASK_EVERY, &mut asked).await {
-                    Ok(answered) => break answered,
-                    // Before the first answer, the node may be reading a long log, which may take
-                    // any time.
+            let mut query = std::pin::pin!(self.ask(HealthQuery::State));
+            let response = loop {
+                match timeout(ASK_EVERY, &mut query).await {
+                    Ok(response) => break response,
+                    // Before its first response, the node may be reading the WAL, which can take
+                    // arbitrarily long.
                     Err(_) if !self.started.get() => (),
                     Err(_) => self.missed.set(self.missed.get().saturating_add(1)),
                 }
             };
             self.started.set(true);
             self.missed.set(0);
-            if answered.is_none() {
+            if response.is_none() {
                 return;
             }
             sleep(ASK_EVERY).await;

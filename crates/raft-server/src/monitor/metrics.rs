@@ -1,10 +1,10 @@
-//! The metrics of a node, for Prometheus.
+//! Prometheus metrics.
 //!
-//! They come from counters that the node keeps anyway. Only the thread of [`super::http`] runs this
-//! code, and it takes no lock that a write could need. What only the driver knows arrives in
-//! [`NodeHealth`].
+//! They come from counters that the node keeps anyway. This code runs only on the [`super::http`]
+//! thread, and takes no lock on the write path. Driver-owned state arrives in [`NodeHealth`].
 //!
-//! Every metric exists from the start, except the counters of failed gRPC calls. No label contains an address, a key or the name of a client.
+//! Every metric exists from startup, except the failed gRPC call counters. Labels never contain
+//! addresses, keys or client names.
 
 mod etcd;
 mod file_system;
@@ -35,11 +35,11 @@ pub(crate) struct Instruments {
     pub(crate) context: ServiceContext,
     pub(crate) etcd: Option<Backend>,
     pub(crate) inbound: Arc<InboundCounters>,
-    /// The ports for gRPC and their names.
+    /// The gRPC ports and their names.
     pub(crate) ports: [(&'static str, Arc<ConnectionLimit>); 2],
 }
 
-/// The figures that the HTTP thread gets from the operating system.
+/// Statistics that the HTTP thread reads from the operating system.
 #[derive(Debug)]
 pub(crate) struct HostStats {
     start_time: f64,
@@ -75,10 +75,10 @@ impl Instruments {
         let node = &self.context.node;
         let build = Labels::new("version", program::version());
         let build = build.and("level", node.identity.used().level);
-        let help = "The program's version and the cluster's level. Always 1.";
+        let help = "The binary version and the cluster's format version. Always 1.";
         text.gauges("raft_build_info", help, [(build, 1)]);
         let identity = Labels::new("cluster", &node.config.name).and("node", node.id.0);
-        let help = "The cluster's name and the node's id. Always 1.";
+        let help = "The cluster name and node ID. Always 1.";
         text.gauges("raft_node_info", help, [(identity, 1)]);
     }
 
@@ -86,7 +86,7 @@ impl Instruments {
         let status = &health.status;
         let counters = &self.context.node.counters;
         let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
-        text.gauge("raft_has_leader", "1 if the node knows a leader.", has_leader);
+        text.gauge("raft_has_leader", "1 if a leader is known.", has_leader);
         let leads = status.leader == Some(status.id);
         text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(leads));
         let votes = health.is_member && !health.is_excluded_from_majority && !status.is_learner;
@@ -94,7 +94,7 @@ impl Instruments {
         text.gauge("raft_term", "The current term.", status.term.0);
         text.counter(
             "raft_leader_changes_total",
-            "The number of leaders that the node has followed or been, one for each term.",
+            "The number of leader changes seen, at most one per term.",
             read(&counters.leader_changes),
         );
         let causes = [
@@ -104,21 +104,17 @@ impl Instruments {
         ];
         text.counters(
             "raft_campaigns_total",
-            "The elections that the node has started, by their cause.",
+            "Elections started by the node, by cause.",
             causes.map(|(cause, count)| (Labels::new("cause", cause), read(count))),
         );
         for (name, help, index) in [
-            ("raft_last_index", "The last entry in the log.", status.last),
-            (
-                "raft_commit_index",
-                "The last entry that the node knows to be committed.",
-                status.commit,
-            ),
-            ("raft_applied_index", "The last entry that the node has applied.", status.applied),
-            ("raft_snapshot_index", "The last entry that the snapshot covers.", status.snapshot),
+            ("raft_last_index", "The last log index.", status.last),
+            ("raft_commit_index", "The highest index known to be committed.", status.commit),
+            ("raft_applied_index", "The last applied index.", status.applied),
+            ("raft_snapshot_index", "The last index covered by the snapshot.", status.snapshot),
             (
                 "raft_checked_index",
-                "The last entry after which the node had the same state as the leader.",
+                "The last index at which the node's state matched the leader's.",
                 status.checked,
             ),
         ] {
@@ -127,7 +123,7 @@ impl Instruments {
     }
 
     fn write_requests(&self, text: &mut MetricsText, health: &NodeHealth) {
-        let answers = self
+        let responses = self
             .context
             .handle
             .responses()
@@ -135,16 +131,12 @@ impl Instruments {
             .map(|(kind, end, count)| (Labels::new("kind", kind).and("end", end), count));
         text.counters(
             "raft_requests_total",
-            "The answered requests of clients, by their kind and end.",
-            answers,
+            "Completed client requests, by type and outcome.",
+            responses,
         );
-        text.gauge(
-            "raft_requests_waiting",
-            "The requests of clients that wait for their answer.",
-            health.requests_waiting,
-        );
+        text.gauge("raft_requests_waiting", "Pending client requests.", health.requests_waiting);
         let name = "raft_stage_seconds";
-        text.begin(name, "histogram", "The time that each stage of a write takes.");
+        text.begin(name, "histogram", "Write latency, by stage.");
         for (stage, times) in self.context.node.stages.buckets() {
             let stage = Labels::new("stage", stage.replace(' ', "_"));
             text.histogram(name, &stage, stage_buckets(&times), times.sum);
@@ -154,18 +146,12 @@ impl Instruments {
     fn write_log(&self, text: &mut MetricsText, health: &NodeHealth) {
         let stats = &self.context.node.stats;
         let counters = &self.context.node.counters;
-        text.counter(
-            "raft_wal_entries_total",
-            "The entries that the node has written to its log.",
-            stats.entries(),
-        );
-        text.counter("raft_wal_syncs_total", "The syncs of the log.", stats.syncs());
+        text.counter("raft_wal_entries_total", "Entries written to the WAL.", stats.entries());
+        text.counter("raft_wal_syncs_total", "WAL fsyncs.", stats.syncs());
         let slow = u8::from(health.status.disk_slow);
-        let help =
-            "1 if a write to the log takes longer than an election timeout, or did recently.";
+        let help = "1 if a current or recent WAL write exceeded an election timeout.";
         text.gauge("raft_disk_slow", help, slow);
-        let help =
-            "The time that the disk has taken for the present write to the log or a snapshot.";
+        let help = "How long the current WAL or snapshot write has been running.";
         text.gauge("raft_disk_wait_seconds", help, health.disk_wait.as_secs_f64());
         let snapshots = [
             ("built", &counters.snapshots_built),
@@ -174,7 +160,7 @@ impl Instruments {
         ];
         text.counters(
             "raft_snapshots_total",
-            "The snapshots that the node has built, begun to send, or installed.",
+            "Snapshots that the node has built, started sending, or installed.",
             snapshots.map(|(what, count)| (Labels::new("what", what), read(count))),
         );
     }
@@ -193,14 +179,14 @@ impl Instruments {
             .collect();
         text.gauges(
             "raft_peer_connected",
-            "1 if the node's connection to this peer works.",
+            "1 if the node is connected to this peer.",
             peers.iter().map(|peer| {
                 (peer.label(), u8::from(peer.link.is_some_and(|link| link.is_connected)))
             }),
         );
         text.gauges(
             "raft_peer_heard_seconds",
-            "At the leader, the time since the last answer of this peer. Otherwise 0.",
+            "On the leader, the time since this peer last responded. Otherwise 0.",
             peers.iter().map(|peer| {
                 let millis = peer.progress.map_or(0, |peer| peer.heard_ms);
                 (peer.label(), Duration::from_millis(millis).as_secs_f64())
@@ -208,7 +194,7 @@ impl Instruments {
         );
         text.gauges(
             "raft_peer_behind_entries",
-            "At the leader, the entries that this peer does not have on disk yet. Otherwise 0.",
+            "On the leader, the entries that this peer has not yet persisted. Otherwise 0.",
             peers.iter().map(|peer| {
                 let behind = |peer: &PeerStatus| status.last.0.saturating_sub(peer.matched.0);
                 (peer.label(), peer.progress.map_or(0, behind))
@@ -216,7 +202,7 @@ impl Instruments {
         );
         text.counters(
             "raft_peer_messages_dropped_total",
-            "The messages to this peer that could not be sent.",
+            "Messages to this peer that could not be sent.",
             peers.iter().map(|peer| (peer.label(), peer.link.map_or(0, |link| link.dropped))),
         );
         let refused = read(&self.context.node.counters.messages_dropped)
@@ -224,7 +210,7 @@ impl Instruments {
             + self.inbound.unreadable();
         text.counter(
             "raft_messages_refused_total",
-            "The messages and connections of other nodes that the node did not accept.",
+            "Rejected peer messages and connections.",
             refused,
         );
     }
@@ -233,28 +219,24 @@ impl Instruments {
         let budget = &self.context.node.budget;
         text.gauge("raft_keys", "The number of keys.", health.status.items);
         let [state, log, snapshot] = budget.parts();
-        text.gauge("raft_data_bytes", "The length of all keys and values.", budget.data());
-        text.gauge("raft_state_bytes", "The memory for all keys and values.", state);
-        text.gauge(
-            "raft_history_bytes",
-            "The memory for recent changes of keys.",
-            budget.history(),
-        );
+        text.gauge("raft_data_bytes", "The total size of all keys and values.", budget.data());
+        text.gauge("raft_state_bytes", "Memory used by keys and values.", state);
+        text.gauge("raft_history_bytes", "Memory used by the revision history.", budget.history());
         text.gauge(
             "raft_memory_bytes",
-            "The memory for the state, the history, the log and a running snapshot.",
+            "Memory used by the state, the history, the log and any running snapshot.",
             state + budget.history() + log + snapshot,
         );
-        text.gauge("raft_memory_budget_bytes", "The limit of raft_memory_bytes.", budget.bytes());
+        text.gauge("raft_memory_budget_bytes", "The limit on raft_memory_bytes.", budget.bytes());
         text.gauge(
             "raft_state_quota_bytes",
-            "The maximum memory for all keys and values.",
+            "The memory quota for keys and values.",
             budget.quota(),
         );
         text.gauge("raft_sessions", "The number of open sessions.", health.status.sessions);
         text.gauge(
             "raft_revision",
-            "The revision of the last change of a key.",
+            "The revision of the latest key change.",
             health.store.revision,
         );
         let help = "The oldest revision that the node can read or watch.";
@@ -267,17 +249,17 @@ impl Instruments {
     fn write_disk(&self, text: &mut MetricsText, disk: DiskSize) {
         text.gauge(
             "raft_disk_free_bytes",
-            "The free space of the file system with the data directory.",
+            "Free space on the data directory's file system.",
             disk.free,
         );
         text.gauge(
             "raft_disk_size_bytes",
-            "The size of the file system with the data directory.",
+            "The size of the data directory's file system.",
             disk.total,
         );
         text.gauge(
             "raft_disk_short",
-            "1 if the node rejects writes because its disk is full, 2 if even votes find no space.",
+            "1 if writes are rejected because the disk is full, 2 if even votes cannot be stored.",
             self.context.node.stats.space() as u8,
         );
     }
@@ -285,47 +267,43 @@ impl Instruments {
     fn write_connections(&self, text: &mut MetricsText) {
         text.gauges(
             "raft_connections",
-            "The open connections to this port.",
+            "Open connections on this port.",
             self.ports.iter().map(|(port, limit)| (Labels::new("port", port), limit.open_count())),
         );
         text.counters(
             "raft_connections_refused_total",
-                "The connections that the node has closed, because there were too many, because the other end \
-                 was silent, or because the TLS handshake failed.",
+            "Connections closed because of the connection limit, a silent remote end, or a \
+                 failed TLS handshake.",
             self.ports.iter().flat_map(|(port, limit)| {
-                [
-                    ("full", limit.refused()),
-                    ("silent", limit.silent()),
-                    ("tls", limit.untrusted()),
-                ]
-                .map(|(why, count)| (Labels::new("port", port).and("why", why), count))
+                [("full", limit.refused()), ("silent", limit.silent()), ("tls", limit.untrusted())]
+                    .map(|(why, count)| (Labels::new("port", port).and("why", why), count))
             }),
         );
         text.counter(
             "raft_requests_denied_total",
-            "The requests from clients without the necessary right.",
+            "Client requests rejected with permission denied.",
             raft_etcd::denials(),
         );
         text.counter(
             "raft_logins_failed_total",
-            "The logins with a wrong password or an unknown user.",
+            "Logins with a wrong password or an unknown user.",
             self.context.node.counters.failed_logins.count(),
         );
         let tls = self.context.node.security.tls();
         text.gauge(
             "raft_tls_files_unusable",
-            "1 if the node keeps old certificates or rights, because it cannot use their files.",
+            "1 if reloading certificates or permissions failed, so the old ones remain in use.",
             u64::from(tls.is_some_and(|tls| !tls.reload_error().is_empty())),
         );
         text.gauge(
             "raft_rights_checksum",
-            "A checksum of the rights that the node gives to clients, or 0 without TLS.",
+            "A checksum of the node's client permissions, or 0 without TLS.",
             tls.map_or(0, |tls| u64::from(tls.rights_checksum())),
         );
-        let expiry = tls.map(|tls| tls.certificates()).map(|it| [it.own.at, it.ca.at]);
+        let expiry = tls.map(|tls| tls.certificates()).map(|certs| [certs.own.at, certs.ca.at]);
         // 0 means no TLS, so an earlier time must not become 0.
-        let expiry =
-            expiry.map_or([0; 2], |it| it.map(|at| at.unix_timestamp().max(1).unsigned_abs()));
+        let expiry = expiry
+            .map_or([0; 2], |times| times.map(|at| at.unix_timestamp().max(1).unsigned_abs()));
         text.gauges(
             "raft_certificate_expiry_seconds",
             "The Unix time at which a certificate in use expires, or 0 without TLS.",
@@ -334,7 +312,7 @@ impl Instruments {
     }
 }
 
-/// Another member, as far as the node knows it.
+/// This node's view of another member.
 struct ObservedPeer<'a> {
     id: NodeId,
     link: Option<&'a PeerLink>,
@@ -352,7 +330,7 @@ fn read(counter: &AtomicU64) -> u64 {
     counter.load(Ordering::Relaxed)
 }
 
-/// The upper limit and the count of each bucket.
+/// Each bucket's upper bound and count.
 fn stage_buckets(times: &BucketCounts) -> impl Iterator<Item = (Duration, u64)> {
     LIMITS.into_iter().chain([Duration::MAX]).zip(times.counts)
 }

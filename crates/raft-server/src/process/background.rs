@@ -1,14 +1,13 @@
-//! Lowers the priority of threads whose work can wait.
+//! Lowers the priority of background threads.
 
-/// The increase of the thread's nice value. With 10, the thread gets about a tenth of the processor
-/// time of other threads while they compete for it, and all of it otherwise. A larger value would
-/// be too much: a thread that waits for the processor while it holds a lock of the allocator delays
-/// all threads that need this lock.
+/// The nice increment. At 10, the thread receives about a tenth of the CPU time of competing
+/// threads, and all of it otherwise. A larger value risks priority inversion: a thread that is
+/// descheduled while holding an allocator lock delays every thread that needs it.
 const NICER: i32 = 10;
 
-/// Lowers the priority of the calling thread below that of the replica and the log's writer. Without
-/// privileges, the thread cannot raise it again, and its child threads inherit it. So no client may
-/// ever wait for this thread.
+/// Lowers the calling thread's priority below that of the replica and the WAL writer. This is
+/// irreversible without privileges, and child threads inherit it, so clients must never wait for
+/// this thread.
 pub(crate) fn lower_priority() {
     // On Linux, each thread has its own nice value.
     if let Err(error) = rustix::process::nice(NICER) {

@@ -1,11 +1,11 @@
-//! The clocks of the process. Only this module reads them for the replica.
+//! The process clocks. The replica's time comes only from this module.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use nix::time::{ClockId, clock_gettime};
 use raft_core::Instant;
 
-/// A monotonic clock that counts from the start of the process.
+/// A monotonic clock that counts from process startup.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clock {
     start: tokio::time::Instant,
@@ -22,23 +22,23 @@ impl Clock {
         Instant::default().after(self.start.elapsed())
     }
 
-    /// Converts an instant to an instant of tokio's timer.
+    /// Converts an instant for use with tokio's timer.
     pub(crate) fn timer(self, at: Instant) -> tokio::time::Instant {
-        /// Later deadlines are shortened to this limit, because the largest instants would overflow
+        /// Later deadlines are clamped to this limit, because the largest instants would overflow
         /// the timer.
         const FAR: Duration = Duration::from_hours(365 * 24);
         self.start + at.since(Instant::default()).min(FAR)
     }
 }
 
-/// Milliseconds since 1970. A leader writes this time into entries, and sessions expire by the
-/// times in the entries.
+/// Milliseconds since the Unix epoch. The leader stamps entries with this time, and session expiry
+/// is based on those timestamps.
 pub(crate) fn wall_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Microseconds on the monotonic clock, which all processes of a machine share.
+/// Microseconds on the monotonic clock, which all processes on a machine share.
 pub(crate) fn monotonic_us() -> u64 {
     let now = clock_gettime(ClockId::CLOCK_MONOTONIC).map(Duration::from).unwrap_or_default();
     u64::try_from(now.as_micros()).unwrap_or(u64::MAX)

@@ -1,4 +1,4 @@
-//! Ends a process that must not continue, and reports the cause to programs.
+//! Fail-stop error handling: terminates the process, and reports a machine-readable cause.
 
 use std::fmt::Display;
 use std::fs::File;
@@ -15,20 +15,20 @@ use super::recording;
 use crate::error::{PANIC_IN_APPLY, ServerError};
 use crate::logging;
 
-/// The file for the cause of an exit, until a cause is written. It is open from the start, because
-/// the process may have no free descriptor at its end.
+/// The exit file, until a cause is written to it. It is opened at startup, because the process may
+/// be out of descriptors when it exits.
 static EXIT_FILE: Mutex<Option<File>> = Mutex::new(None);
 
-/// Time limit for writing that file. It may be on the disk that hangs.
+/// The timeout for writing the exit file, which may be on the hung disk.
 const WRITE_MAX: Duration = Duration::from_secs(1);
 
-/// The reason why a node exits or does not start. `docs/reference/nodes.md` lists the names.
+/// Why a node exited or failed to start. `docs/reference/nodes.md` lists the names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Cause {
     OpenFiles,
     DiskFull,
     DiskError,
-    Damaged,
+    Corrupt,
     Diverged,
     Duplicate,
     Panic,
@@ -41,7 +41,7 @@ impl Cause {
             Self::OpenFiles => "open_files",
             Self::DiskFull => "disk_full",
             Self::DiskError => "disk_error",
-            Self::Damaged => "damaged",
+            Self::Corrupt => "damaged",
             Self::Diverged => "diverged",
             Self::Duplicate => "duplicate",
             Self::Panic => "panic",
@@ -70,7 +70,7 @@ impl From<&StorageError> for Cause {
     fn from(error: &StorageError) -> Self {
         match error {
             StorageError::Disk(error) => error.into(),
-            StorageError::Damaged(_) => Self::Damaged,
+            StorageError::Damaged(_) => Self::Corrupt,
             _ => Self::Other,
         }
     }
@@ -82,7 +82,7 @@ impl From<&ServerError> for Cause {
             ServerError::Open(error) | ServerError::Lost { error, .. } => match error {
                 OpenError::Storage(error) => error.into(),
                 OpenError::Lock(LockError::Disk(error)) => error.into(),
-                OpenError::Inconsistent { .. } => Self::Damaged,
+                OpenError::Inconsistent { .. } => Self::Corrupt,
                 _ => Self::Other,
             },
             ServerError::Listen { error, .. } | ServerError::Thread(error) => error.into(),
@@ -96,19 +96,19 @@ pub(crate) fn lacks_descriptors(error: &io::Error) -> bool {
     matches!(error.raw_os_error().map(Errno::from_raw), Some(Errno::EMFILE | Errno::ENFILE))
 }
 
-/// Creates or empties the file for the cause of an exit, if the environment names one. Refuses a file
-/// with other content.
+/// Creates or truncates the exit file, if the environment specifies one. Rejects a file with
+/// unrelated contents.
 pub(crate) fn open_exit_file() -> io::Result<()> {
-    const BEGINNING: &[u8] = br#"{"cause":"#;
+    const PREFIX: &[u8] = br#"{"cause":"#;
     let path = std::env::var_os("RAFT_EXIT_FILE").filter(|path| !path.is_empty());
     let Some(path) = path else { return Ok(()) };
     // A pipe that is also opened for reading does not wait for another reader.
     let file = File::options().read(true).append(true).create(true).open(path)?;
     if file.metadata()?.is_file() {
         let mut content = Vec::new();
-        (&file).take(BEGINNING.len() as u64).read_to_end(&mut content)?;
-        if !BEGINNING.starts_with(&content) {
-            return Err(io::Error::other("it contains something else than the cause of an exit"));
+        (&file).take(PREFIX.len() as u64).read_to_end(&mut content)?;
+        if !PREFIX.starts_with(&content) {
+            return Err(io::Error::other("it contains something other than an exit cause"));
         }
         file.set_len(0)?;
     }
@@ -116,8 +116,8 @@ pub(crate) fn open_exit_file() -> io::Result<()> {
     Ok(())
 }
 
-/// Writes the first cause to the file for the cause of an exit, if there is such a file. A later
-/// caller waits until the first has finished, so that it does not end the process before.
+/// Writes the first cause to the exit file, if there is one. Later callers block until the first
+/// has finished, so that they do not exit mid-write.
 pub(crate) fn report_exit(cause: Cause, message: impl Display) {
     let mut unwritten = EXIT_FILE.lock();
     let Some(mut file) = unwritten.take() else { return };
@@ -129,40 +129,40 @@ pub(crate) fn report_exit(cause: Cause, message: impl Display) {
     drop(written.recv_timeout(WRITE_MAX));
 }
 
-/// Time limit for reporting a panic. The report goes to standard error, which may be a pipe without
-/// an active reader.
+/// The timeout for reporting a panic. The report goes to standard error, which may be a pipe
+/// without an active reader.
 const REPORT_MAX: Duration = Duration::from_secs(3);
 
-/// Logs the reason and ends the process at once. After a disk error, the node must not acknowledge,
-/// retry or clean up anything: data that one fsync failed to write is lost, even if the next fsync
-/// succeeds. After a restart, the node reads the actual content of the disk.
-#[expect(clippy::exit, reason = "going on would risk acknowledging what is not durable")]
+/// Logs the reason and exits immediately. After a disk error, the node must not acknowledge, retry
+/// or clean up anything: data that one fsync failed to write is lost, even if the next fsync
+/// succeeds. After a restart, the node reads what is actually on disk.
+#[expect(clippy::exit, reason = "continuing could acknowledge data that is not durable")]
 pub(crate) fn end(cause: impl Into<Cause>, what: impl Display) -> ! {
     let cause = cause.into();
     tracing::error!(cause = %cause.name(), "{what}; exiting");
     if !tracing::dispatcher::has_been_set() {
-        // A test or a program that embeds the node has no log.
-        drop(writeln!(io::stderr(), "error: a node ends the process: {what}"));
+        // Tests and embedding applications may not have set up logging.
+        drop(writeln!(io::stderr(), "error: a node is terminating the process: {what}"));
     }
     report_exit(cause, what);
     flush_before_exit();
     std::process::exit(1)
 }
 
-/// Writes the last lines of the recording and the log. Both wait only for a short time, because
-/// they may be on the failed disk that ends the process.
+/// Flushes the recording and the logs. Both use a short timeout, because they may be on the disk
+/// whose failure caused the exit.
 pub(crate) fn flush_before_exit() {
     recording::flush();
     logging::flush();
 }
 
-/// Makes a panic on any thread and in any task end the process. A panic means that an invariant is
-/// broken, and a node of which only some threads still run is worse than a stopped node.
+/// Makes a panic in any thread or task abort the process. A panic means that an invariant is
+/// broken, and a partially running node is worse than a stopped one.
 pub fn abort_on_panic() {
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
-        // If this thread cannot start, the report has no time limit. It is written nevertheless,
-        // because it may be the only information about the error.
+        // If this thread cannot be spawned, the report has no timeout. Write it anyway, because it
+        // may be the only record of the error.
         drop(thread::Builder::new().name("last words".to_owned()).spawn(abort_later));
         if let Some(index) = raft_replica::take_unfinished_entry() {
             tracing::error!("panic while applying log entry {index}; {PANIC_IN_APPLY}");
@@ -175,7 +175,7 @@ pub fn abort_on_panic() {
     }));
 }
 
-#[expect(clippy::disallowed_methods, reason = "there is nothing to wait for but the time")]
+#[expect(clippy::disallowed_methods, reason = "this is a timeout, with no event to wait for")]
 fn abort_later() {
     thread::sleep(REPORT_MAX);
     std::process::abort();

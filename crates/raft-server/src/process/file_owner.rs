@@ -1,4 +1,4 @@
-//! Lets a node that root has started by hand leave files that its service can use.
+//! Keeps a node's files usable by its service account when root starts it manually.
 
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
@@ -11,33 +11,36 @@ use rustix::process::{
 };
 use rustix::thread::{CapabilitySet, capabilities, set_capabilities};
 
-/// If the process runs as root, the files that it creates from now on belong to the owner of the node's data. Without
-/// data, that is the owner of the directory, or of the nearest one above it. The process keeps all rights of root.
+/// If running as root, makes new files belong to the owner of the node's data. Without data, this
+/// is the owner of the directory or its nearest existing ancestor. The process keeps all root
+/// capabilities.
 ///
 /// This applies to the calling thread, and to the threads that it starts later.
 pub(crate) fn follow_owner_of(data_dir: &Path) {
     if geteuid().is_root()
         && let Err(error) = follow(data_dir)
     {
-        tracing::warn!(%error, "new files in {} belong to root", data_dir.display());
+        tracing::warn!(%error, "new files in {} will be owned by root", data_dir.display());
     }
 }
 
 fn follow(data_dir: &Path) -> io::Result<()> {
     let identity = absolute(data_dir.join("IDENTITY"))?;
-    let Some(owner) = identity.ancestors().find_map(|it| it.metadata().ok()) else { return Ok(()) };
-    let rights = capabilities(None)?;
-    // In a container, root may lack these. It would then lose the use of its own files.
+    let Some(owner) = identity.ancestors().find_map(|path| path.metadata().ok()) else {
+        return Ok(());
+    };
+    let caps = capabilities(None)?;
+    // In a container, root may not have these, and would lose access to its own files.
     let needed = CapabilitySet::SETUID | CapabilitySet::DAC_OVERRIDE | CapabilitySet::FOWNER;
-    if owner.uid() == 0 || !rights.effective.contains(needed) {
+    if owner.uid() == 0 || !caps.effective.contains(needed) {
         return Ok(());
     }
     let death_signal = parent_process_death_signal()?;
     let dumps = dumpable_behavior()?;
     setfsgid(Gid::from_raw(owner.gid()));
     setfsuid(Uid::from_raw(owner.uid()));
-    // The kernel resets these three when the user for files changes.
-    set_capabilities(None, rights)?;
+    // The kernel resets these three when the fsuid changes.
+    set_capabilities(None, caps)?;
     set_parent_process_death_signal(death_signal)?;
     Ok(set_dumpable_behavior(dumps)?)
 }

@@ -5,8 +5,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 
 use crate::error::ServerError;
 
-/// The numbers of connections for which there are descriptors, and the number of threads for the
-/// connections of clients.
+/// The connection and connection thread limits that the available descriptors allow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Limits {
     pub(crate) clients: usize,
@@ -14,21 +13,21 @@ pub(crate) struct Limits {
     pub(crate) threads: usize,
 }
 
-/// Descriptors that are reserved for the log, snapshots and peers.
+/// Descriptors reserved for the WAL, snapshots and peers.
 const RESERVE: usize = 256;
 
 /// With fewer descriptors, the reserve would not suffice for the node's own files.
 const DESCRIPTORS_MIN: usize = 64;
 
-/// The descriptors of the runtime of a thread for connections.
+/// Descriptors used by each connection thread's runtime.
 const DESCRIPTORS_PER_THREAD: usize = 4;
 
-/// The threads may use the limit of descriptors divided by this number.
+/// The threads may use the descriptor limit divided by this number.
 const THREADS_DIVISOR: usize = 16;
 
 impl Limits {
-    /// Raises the process's limit of file descriptors as far as the system allows, and divides the
-    /// descriptors between clients and peers. The connections of clients have up to this number of threads.
+    /// Raises the file descriptor limit to the hard limit, and divides it between clients and
+    /// peers. Client connections use up to `threads` threads.
     pub(crate) fn raise(threads: usize) -> Result<Self, ServerError> {
         let limit = getrlimit(Resource::RLIMIT_NOFILE).map(|(soft, hard)| {
             match setrlimit(Resource::RLIMIT_NOFILE, hard, hard) {
@@ -36,12 +35,14 @@ impl Limits {
                 Err(_) => soft,
             }
         });
-        // If the limit cannot be read, 1024 is assumed, the usual soft limit of Linux.
+        // If the limit cannot be read, assume the usual Linux soft limit.
         let limit = limit.map_or(1024, |limit| usize::try_from(limit).unwrap_or(usize::MAX));
         if limit < DESCRIPTORS_MIN {
             return Err(ServerError::Settings {
-                reason: format!("the process may open {limit} files, but needs {DESCRIPTORS_MIN}"),
-                hint: "raise the limit with `ulimit -n`, or with LimitNOFILE of systemd".to_owned(),
+                reason: format!(
+                    "the open file limit is {limit}, but must be at least {DESCRIPTORS_MIN}"
+                ),
+                hint: "raise the limit with `ulimit -n`, or with systemd's LimitNOFILE".to_owned(),
             });
         }
         Ok(Self::within(limit, threads))

@@ -1,10 +1,9 @@
-//! Records the inputs of the node for `raft-server replay`.
+//! Records the node's inputs for deterministic replay with `raft-server replay`.
 //!
-//! The driver's thread only appends to a buffer. Another thread writes the buffer to the file
-//! several times a second. The file is not synced: its content survives a crash of the process, but
-//! not of the machine. If a bug ends the process, the buffer is written first, so that the file
-//! contains the input that triggered the bug. The process waits only a short time for this, because
-//! the file may be on a disk that hangs.
+//! The driver thread only appends to a buffer, which a background thread flushes several times a
+//! second. The file is not fsynced, so it survives a process crash but not a machine crash. If a
+//! bug terminates the process, the buffer is flushed first, so that the file contains the
+//! triggering input. That flush has a short timeout, because the disk may be hung.
 
 use std::fs::File;
 use std::io::{self, Write};
@@ -22,22 +21,21 @@ use raft_replica::RecordSink;
 use super::clock::wall_ms;
 use super::private_files::FILE_MODE;
 
-/// The buffer is written to the file at this interval,
+/// The flush interval.
 const FLUSH_EVERY: Duration = Duration::from_millis(250);
 
-/// or earlier when it contains this number of bytes.
+/// The buffer size that triggers an early flush.
 const FLUSH_BYTES: usize = 1 << 20;
 
-/// If the buffer reaches this size, the disk is too slow, and the recording ends. The node does not
-/// wait for the recording.
+/// If the buffer reaches this size, the disk is too slow and recording stops. It never blocks the
+/// node.
 const BUFFER_MAX: usize = 256 << 20;
 
-/// How long a process waits for the end of its recording: if a bug ends the process, and if the
-/// node stops cleanly.
+/// The timeouts for the final flush: on a fatal error, and on a graceful shutdown.
 const EXIT_FLUSH_MAX: Duration = Duration::from_secs(1);
 const FINISH_MAX: Duration = Duration::from_secs(3);
 
-/// The recording of this process, so that a panic can write its end.
+/// The process-wide recording, so that the panic hook can flush it.
 static EXIT_FLUSH: OnceLock<Arc<SharedBuffer>> = OnceLock::new();
 
 /// A running recording.
@@ -59,14 +57,14 @@ struct Buffer {
     bytes: Vec<u8>,
     /// Whether the thread is writing bytes that it has taken from `bytes`.
     writing: bool,
-    /// Whether another thread waits until all bytes are written.
+    /// Whether another thread is waiting for a flush.
     urgent: bool,
     /// Whether the recording has ended, because the buffer was full or the disk failed.
     has_ended: bool,
 }
 
 impl Recording {
-    /// Starts a recording in a new file of this directory. Creates the directory if necessary.
+    /// Starts a recording in a new file in this directory. Creates the directory if necessary.
     pub(crate) fn start(dir: &Path, id: NodeId) -> io::Result<Self> {
         std::fs::create_dir_all(dir)?;
         let path = dir.join(format!("{id}-{}.raftrec", wall_ms()));
@@ -82,7 +80,7 @@ impl Recording {
         RecordSink::new(BufferSink(Arc::clone(&self.shared)))
     }
 
-    /// Writes the rest of the buffer. The node must have stopped before.
+    /// Flushes the rest of the buffer. The node must already have stopped.
     pub(crate) fn finish(self) {
         if !self.shared.flush(FINISH_MAX) {
             let file = self.shared.path.display();
@@ -91,7 +89,7 @@ impl Recording {
     }
 }
 
-/// Writes the buffer to the file, because the process is about to end.
+/// Flushes the buffer before the process exits.
 pub(crate) fn flush() {
     if let Some(shared) = EXIT_FLUSH.get() {
         shared.flush(EXIT_FLUSH_MAX);
@@ -110,7 +108,7 @@ impl Sink for BufferSink {
         if buffer.bytes.len().saturating_add(bytes.len()) > BUFFER_MAX {
             buffer.has_ended = true;
             let file = self.0.path.display();
-            tracing::error!(%file, "stopped recording: the disk of the recording is too slow");
+            tracing::error!(%file, "stopped recording: the disk is too slow");
             return;
         }
         let before = buffer.bytes.len();
@@ -131,7 +129,7 @@ impl SharedBuffer {
         Ok(shared)
     }
 
-    /// Writes the buffer again and again, until the process ends or the disk fails.
+    /// Runs the flush loop until the process exits or the disk fails.
     fn write_to(&self, mut file: impl Write) {
         let idle = |buffer: &mut Buffer| !buffer.urgent && buffer.bytes.len() < FLUSH_BYTES;
         loop {
@@ -158,14 +156,13 @@ impl SharedBuffer {
         }
     }
 
-    /// Waits until the buffer is written, but not longer than `time_limit`. Returns whether it is
-    /// written.
-    fn flush(&self, time_limit: Duration) -> bool {
+    /// Waits up to `timeout` for the buffer to be flushed. Returns whether it was.
+    fn flush(&self, timeout: Duration) -> bool {
         let mut buffer = self.buffer.lock();
         buffer.urgent = true;
         self.changed.notify_all();
         let busy = |buffer: &mut Buffer| buffer.writing || !buffer.bytes.is_empty();
-        !self.changed.wait_while_for(&mut buffer, busy, time_limit).timed_out()
+        !self.changed.wait_while_for(&mut buffer, busy, timeout).timed_out()
     }
 }
 
@@ -202,8 +199,8 @@ mod tests {
 
     const LONG: Duration = Duration::from_hours(1);
 
-    /// A process that must end does not wait for a disk that hangs. If the disk works, the whole
-    /// buffer is written.
+    /// An exiting process does not wait for a hung disk. With a working disk, the whole buffer is
+    /// written.
     #[test]
     fn exit_flush_has_a_limit() {
         let (shared, may_write, file) = recording();

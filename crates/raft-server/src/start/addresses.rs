@@ -8,8 +8,7 @@ pub(super) struct BoundAddresses {
     pub(super) clients: Vec<SocketAddr>,
 }
 
-/// Describes a port for the log: the address that others use, and the addresses where the node
-/// listens if they differ.
+/// Formats a port for the logs: the advertised address, plus the listen addresses if they differ.
 pub(super) fn describe(address: &str, bound: &[SocketAddr]) -> String {
     let bound = list(bound);
     if bound == address { bound } else { format!("{address} ({bound})") }

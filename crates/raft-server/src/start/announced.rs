@@ -1,4 +1,4 @@
-//! Background tasks that concern this node's membership.
+//! Background membership tasks.
 //!
 //! The node publishes its name and addresses in the log if the other members cannot find them in
 //! their cluster files. A node with etcd's flags also updates its cluster file, and stops after its
@@ -20,10 +20,10 @@ use tokio_util::sync::CancellationToken;
 use super::{ServerBuilder, claims};
 use crate::service::{ServiceContext, members};
 
-/// The pause before a member publishes again, or asks whether its removal is committed.
-const PAUSE: Duration = Duration::from_millis(200);
+/// The delay before republishing, or before checking whether a removal is committed.
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// Starts the tasks that this node needs. They end when the result is dropped.
+/// Spawns the tasks that this node needs. Dropping the result aborts them.
 pub(super) fn spawn(
     options: &ServerBuilder,
     node: &NodeConfig,
@@ -52,9 +52,9 @@ pub(super) fn spawn(
     tasks
 }
 
-/// Asks the leader to write the name and the addresses of this member into the log, so that every
-/// member knows them while this member is down. If `announces` is false, the node asks only if it
-/// was added through etcd's API.
+/// Publishes this member's name and addresses through the Raft log, so that every member knows them
+/// even while it is down. If `announces` is false, does so only if the member was added through the
+/// etcd API.
 async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
     let id = context.node.id;
     let mut view = context.handle.watch();
@@ -68,7 +68,7 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
         }
         let Some(status) = context.handle.status().await else { return };
         let recorded = MemberRecord::of(&status.membership, id);
-        // etcd's API adds a member with URLs for peers, but without a name.
+        // The etcd API adds a member with peer URLs, but without a name.
         let was_added_without_name = recorded.name.is_empty() && !recorded.peer_urls.is_empty();
         let is_awaited = recorded.wants_vote || was_added_without_name;
         if (announces || is_awaited)
@@ -76,15 +76,15 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
         {
             let deadline = Instant::now() + members::CHANGE_TIMEOUT;
             if members::change(&context, &change, deadline).await == Err(MemberError::InvalidUrls) {
-                tracing::error!(node = %id, "the name and the URLs of this member are too long for the log");
+                tracing::error!(node = %id, "this member's name and URLs are too long for the Raft log");
                 return;
             }
-            drop(timeout(PAUSE, view.changed()).await);
+            drop(timeout(RETRY_DELAY, view.changed()).await);
             continue;
         }
         if !is_logged {
             is_logged = true;
-            // Programs look for etcd's words in this line.
+            // Tools match on etcd's wording in this line.
             tracing::info!(node = %id, "published this member: ready to serve client requests");
         }
         if view.changed().await.is_err() {
@@ -93,7 +93,7 @@ async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
     }
 }
 
-/// Logs each election that this node wins, in the words that programs look for in etcd's log.
+/// Logs each election that this node wins, in the wording that tools expect from etcd.
 async fn log_elections(context: ServiceContext) {
     let id = context.node.id;
     let mut view = context.handle.watch();
@@ -106,7 +106,7 @@ async fn log_elections(context: ServiceContext) {
     }
 }
 
-/// Keeps the nodes in the cluster file equal to the members, for the programs that read the file.
+/// Keeps the cluster file in sync with the membership, for tools that read it.
 async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
     let id = context.node.id;
     let mut view = context.handle.watch();
@@ -121,13 +121,14 @@ async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
         if let Ok(Err(failure)) =
             spawn_blocking(move || flags.update_cluster_file(&cluster, id)).await
         {
-            tracing::warn!(node = %id, error = failure.error, "the cluster file keeps the former members");
+            tracing::warn!(node = %id, error = failure.error, "could not update the members in the cluster file");
         }
     }
 }
 
-/// Stops the node when another member confirms its removal. The node's own log cannot decide: it lacks a
-/// removal that the node has missed, and a new member receives earlier configurations without itself.
+/// Stops the node once another member confirms its removal. The local log is not authoritative: the
+/// node may have missed its removal, and a new member receives earlier configurations that exclude
+/// it.
 async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
     let node = &context.node;
     let mut view = context.handle.watch();
@@ -136,26 +137,33 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
         let is_id_unknown = own_cluster_id == 0;
         let is_own_cluster = cluster.cluster == node.config.name
             && (is_id_unknown || cluster.cluster_id == own_cluster_id);
-        cluster.is_current && is_own_cluster && cluster.members.iter().all(|it| it.id != node.id.0)
+        cluster.is_current
+            && is_own_cluster
+            && cluster.members.iter().all(|member| member.id != node.id.0)
     };
     loop {
         let in_doubt = view.wait_for(|now| now.removed || now.leader.is_none());
         let Ok(seems_removed) = in_doubt.await.map(|now| now.removed) else { return };
-        sleep(if seems_removed { PAUSE } else { node.config.raft.election_timeout.min() }).await;
+        sleep(if seems_removed { RETRY_DELAY } else { node.config.raft.election_timeout.min() })
+            .await;
         let now = context.handle.view();
         if !now.removed && now.leader.is_some() {
             continue;
         }
 
-        let known =
-            node.address_book.members().into_iter().chain(node.config.nodes.iter().map(|it| it.id));
+        let known = node
+            .address_book
+            .members()
+            .into_iter()
+            .chain(node.config.nodes.iter().map(|peer| peer.id));
         let others: BTreeSet<_> = known.filter(|&id| id != node.id).collect();
         let addresses: Vec<_> =
             others.into_iter().flat_map(|id| node.address_book.peer_addresses(id)).collect();
         if members::ask(&node.config, &node.security, &addresses).await.is_ok_and(excludes_node) {
             tracing::warn!(
                 node = %node.id,
-                "this member was removed from the cluster: stopping. It can join again only with an empty data directory"
+                "this member was removed from the cluster: shutting down. It can rejoin only with \
+                 an empty data directory"
             );
             stop.cancel();
             return;

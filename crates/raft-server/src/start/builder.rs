@@ -1,4 +1,4 @@
-//! The options of a node, for a program that embeds it.
+//! The builder for embedding a node in an application.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -14,8 +14,7 @@ use tokio_util::task::TaskTracker;
 use crate::error::ServerError;
 use crate::handle::Handle;
 
-/// Collects the options of a node, and runs it. The settings that are made here replace those of the
-/// cluster file.
+/// Configures and runs a node. Settings made here override the cluster file.
 #[derive(Debug)]
 #[must_use = "the node starts only with `run`"]
 pub struct ServerBuilder {
@@ -31,17 +30,16 @@ pub struct ServerBuilder {
     pub(crate) etcd_flags: Option<Arc<Flags>>,
     /// Whether the process runs nothing but this node.
     pub(crate) owns_process: bool,
-    /// The number of threads for the connections of clients. With `None`, the cores and the memory
-    /// determine it.
+    /// The number of client connection threads. `None` derives it from cores and memory.
     pub(crate) connection_threads: Option<usize>,
     /// Counts the threads that use the data directory or serve clients.
     pub(crate) threads: TaskTracker,
-    /// Gets the node's handle when the node begins to serve.
+    /// Set to the node's handle once it is serving.
     pub(crate) handle: Arc<OnceLock<Handle>>,
 }
 
 impl ServerBuilder {
-    /// Begins with the node `id` of this cluster.
+    /// Creates a builder for node `id` of this cluster.
     pub fn new(config: ClusterSpec, id: NodeId) -> Self {
         Self {
             config,
@@ -60,13 +58,13 @@ impl ServerBuilder {
         }
     }
 
-    /// Uses TLS with these certificates. The running node notices when they are renewed.
+    /// Enables TLS with these certificates. The running node reloads them when they are renewed.
     pub fn tls(mut self, files: TlsFiles) -> Self {
         self.config.tls = TlsMode::On(files);
         self
     }
 
-    /// Gives rights only to these clients, whose names are in lower case. This needs TLS.
+    /// Grants permissions only to these clients, whose names are lower case. Requires TLS.
     pub fn access(mut self, rules: AccessRules) -> Self {
         self.config.access = Some(rules);
         self
@@ -84,18 +82,18 @@ impl ServerBuilder {
         self
     }
 
-    /// Lets a node with a new data directory wait until it is added to a running cluster. `address` is its
-    /// address for peers, if the cluster's configuration does not contain it.
+    /// Makes a node with a new data directory wait to be added to a running cluster. `address` is
+    /// its peer address, if that is not in the cluster configuration.
     pub fn join(self, address: Option<String>) -> Self {
         Self { joins: true, join_address: address, ..self }
     }
 
-    /// Records all inputs of the node in this directory, for `raft-server replay`.
+    /// Records all node inputs to this directory, for `raft-server replay`.
     pub fn record(self, dir: impl Into<PathBuf>) -> Self {
         Self { record: Some(dir.into()), ..self }
     }
 
-    /// Does not compare the state with the hashes of this node, whose state is known to be wrong.
+    /// Ignores state hash checks from node `id`, whose state is known to be wrong.
     pub fn distrust(mut self, id: NodeId) -> Self {
         self.distrust.insert(id);
         self
@@ -107,15 +105,17 @@ impl ServerBuilder {
         self
     }
 
-    /// Injects the disk faults that the files in this directory request. Unsynced data is then lost when
-    /// the process ends.
+    /// Injects disk faults, controlled by the files in this directory. Unsynced data is then lost
+    /// when the process exits.
     pub fn debug_faults(self, dir: impl Into<PathBuf>) -> Self {
         Self { debug_faults: Some(dir.into()), ..self }
     }
 
-    /// Runs the node until `stop` is cancelled. Then the node accepts no new requests, answers the open
-    /// requests, makes the queued data durable, and returns. The state machine has the type `S` and
-    /// begins with its default value. If it panics, the node stops and returns an error.
+    /// Runs the node until `stop` is cancelled.
+    ///
+    /// The node then shuts down gracefully: it stops accepting requests, drains the pending ones,
+    /// and persists queued data. The state machine starts from `S::default()`. If it panics, the
+    /// node stops and returns an error.
     pub async fn run<S: StateMachine + Default>(
         self,
         stop: CancellationToken,

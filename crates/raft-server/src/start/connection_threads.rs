@@ -1,4 +1,4 @@
-//! Decides how many threads serve the connections of clients, and starts them.
+//! Sizes and starts the thread pool for client connections.
 
 use std::sync::Arc;
 
@@ -10,16 +10,16 @@ use crate::error::ServerError;
 use crate::memory::allowance::nodes_on_host;
 use crate::memory::budget::MemoryBudget;
 
-/// The largest default number of threads. A request needs three to five times as many instructions
+/// The cap on the default thread count. A request needs three to five times as many instructions
 /// on these threads as on the driver's thread, so more threads should not help.
 const DEFAULT_COUNT_MAX: u64 = 8;
 
-/// Each thread keeps some freed memory, so the default number allows one thread for each such part
-/// of the memory budget.
-const BUDGET_OF_THREAD: u64 = 128 << 20;
+/// Each thread retains some freed memory, so the default is at most one thread per this many bytes
+/// of budget.
+const BUDGET_PER_THREAD: u64 = 128 << 20;
 
-/// Returns the wanted number of threads. An embedded node has none by default, because the
-/// embedding program's runtime provides the threads.
+/// Returns the desired thread count. An embedded node defaults to 0, because the application's
+/// runtime provides the threads.
 pub(super) fn count(options: &ServerBuilder, node: &NodeConfig, budget: &MemoryBudget) -> usize {
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u64);
     let cores = if options.owns_process { cores / nodes_on_host(&options.config, node) } else { 0 };
@@ -32,7 +32,7 @@ pub(super) fn start(
     budget: &Arc<MemoryBudget>,
 ) -> Result<Arc<ConnectionThreads>, ServerError> {
     if let Some(wanted) = options.connection_threads.filter(|&wanted| count < wanted) {
-        tracing::warn!(node = %options.id, wanted, threads = count, "using fewer threads for connections, because the limit of open files is low: raise `ulimit -n`");
+        tracing::warn!(node = %options.id, wanted, threads = count, "using fewer connection threads because the open file limit is low: raise `ulimit -n`");
     }
     let releases = || {
         let budget = Arc::clone(budget);
@@ -44,7 +44,7 @@ pub(super) fn start(
 
 /// With two cores, passing a request to another thread and back costs more than it gains.
 fn default_count(cores: u64, budget: u64) -> usize {
-    let count = if cores > 2 { (cores / 2).min(budget / BUDGET_OF_THREAD) } else { 0 };
+    let count = if cores > 2 { (cores / 2).min(budget / BUDGET_PER_THREAD) } else { 0 };
     count.min(DEFAULT_COUNT_MAX).try_into().expect("the number is small")
 }
 

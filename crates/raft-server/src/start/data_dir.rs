@@ -1,4 +1,4 @@
-//! Opens the data directory at the start, and reports what the node has found there.
+//! Opens the data directory at startup, and logs what was found.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,14 +21,14 @@ use crate::process::clock::Clock;
 use crate::process::private_files;
 use crate::transport::inflight_bytes_max;
 
-/// The delay between the elections of nodes that have detected the leader's exit, in heartbeats.
+/// The stagger between elections after the leader's exit is detected, in heartbeat intervals.
 const FAILOVER_STAGGER: f64 = 0.4;
 
-/// A session that is unused for this time expires. The leaders' clocks determine the time.
+/// The TTL of an idle session, measured by the leaders' clocks.
 const SESSION_TTL_MS: u64 = 60 * 60 * 1000;
 
-/// The number of entries between two comparisons of the nodes' states. A comparison needs an entry
-/// of 33 bytes. Under load, this number of entries takes a second or less.
+/// The number of entries between state hash checks. Each check costs a 33-byte entry. Under load,
+/// this amounts to at least one check a second.
 const CHECK_ENTRIES: u64 = 4096;
 
 /// Opens the data directory, or creates it, and restores the replica from it.
@@ -46,7 +46,7 @@ pub(super) fn open<S: StateMachine + Default>(
     let raft = &config.raft;
     let defaults = raft_core::Config::new(cluster, node.id, fresh_incarnation);
     let core = raft_core::Config {
-        // After each start, the node uses different random timeouts.
+        // Use different random timeouts after each restart.
         seed: rand::random(),
         heartbeat: raft.heartbeat,
         election_timeout: raft.election_timeout.min(),
@@ -80,13 +80,14 @@ pub(super) fn open<S: StateMachine + Default>(
     Ok(opened)
 }
 
-/// Calls `open`, and logs a warning while it runs if it takes long.
+/// Calls `open`, and logs a warning if it is taking a long time.
 pub(super) fn warn_if_slow<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
     let (is_open, opening) = mpsc::channel::<()>();
     let report = move || {
         if opening.recv_timeout(STALLED_AFTER) == Err(RecvTimeoutError::Timeout) {
             let seconds = STALLED_AFTER.as_secs();
-            tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it has much data, or its disk stalls");
+            tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it is large, or its disk has \
+                 stalled");
         }
     };
     // An error is ignored, because the node can start without the warning.
@@ -96,8 +97,8 @@ pub(super) fn warn_if_slow<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
     opened
 }
 
-/// Converts the error of a data directory. If the directory may be permanently unusable, the result
-/// also says how the node can rejoin without it.
+/// Converts a data directory error. If the directory may be permanently unusable, adds instructions
+/// for rejoining without it.
 pub(super) fn open_error(error: OpenError, config: &ClusterSpec, node: &NodeConfig) -> ServerError {
     match error {
         OpenError::Storage(StorageError::NotOurs { ref found, .. })
@@ -142,8 +143,8 @@ pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity
     identity
 }
 
-/// Logs a warning if the data directory is a copy: the original node does not run now, but it may
-/// have run after the copy was made, or start again later. Then makes the files private and writes
+/// Logs a warning if the data directory is a copy: the original node is not running, but may have
+/// run since the copy was made, or may start later. Then makes the files private and writes
 /// `ORIGIN`.
 pub(super) fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
     let id = node.id;
@@ -152,22 +153,22 @@ pub(super) fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
         identity.note_copy();
         tracing::warn!(
             node = %id, %data_dir, %original,
-            "the data directory is a copy. If a node has used the original since then, or will use it again, \
-             stop this node, and make a new cluster from the copy with `{} recover`",
+            "the data directory is a copy. If the original has been used since, or will be used \
+             again, stop this node and create a new cluster from the copy with `{} recover`",
             crate::program::name()
         );
     }
-    // `ORIGIN` can recognise a copy by the time at which an inode changed, and a new mode changes
-    // that time. So the modes must change after `ORIGIN` is read and before it is written.
+    // Copy detection may rely on ctime, which chmod updates. Modes must therefore change after
+    // `ORIGIN` is read and before it is written.
     if let Err((path, error)) = private_files::narrow(&node.data_dir) {
-        tracing::warn!(node = %id, path = %path.display(), %error, "could not take the permissions from other users");
+        tracing::warn!(node = %id, path = %path.display(), %error, "could not restrict file permissions");
     }
     if let Err(error) = origin::note(&node.data_dir) {
-        tracing::debug!(node = %id, %data_dir, %error, "could not write the file ORIGIN");
+        tracing::debug!(node = %id, %data_dir, %error, "could not write the ORIGIN file");
     }
 }
 
-/// Logs which data was removed after the log's last batch.
+/// Logs any data truncated from the WAL tail.
 pub(super) fn report_cut(node: NodeId, report: &OpenReport) {
     let Some(Cut { path, offset, torn }) = &report.log.cut else { return };
     let file = path.display();
@@ -175,14 +176,15 @@ pub(super) fn report_cut(node: NodeId, report: &OpenReport) {
     if *torn {
         tracing::warn!(
             %node, %file, offset, %last_index,
-            "removed an incomplete write from the end of the log. After a crash, this is normal, and the write \
-             was not acknowledged. Without a crash, the disk has damaged the last write"
+            "truncated a torn write at the end of the WAL. This is normal after a crash, and the \
+             write was never acknowledged. If there was no crash, the disk corrupted the last \
+             write"
         );
     } else {
         tracing::info!(
             %node, %file, offset, %last_index,
-            "cleared the file after the end of the log. The data there usually comes from an earlier use of the \
-             file, but damaged writes can look the same"
+            "cleared data past the end of the WAL. This is usually stale data in a recycled \
+             segment, but corrupt writes can look the same"
         );
     }
 }

@@ -1,4 +1,4 @@
-//! Starts the threads that use the disk, and ends them with the node.
+//! Starts the disk threads, and stops them with the node.
 
 use std::sync::Arc;
 use std::thread;
@@ -15,24 +15,23 @@ use crate::storage::queue::Queue;
 use crate::storage::writer::{self, Writer};
 use crate::storage::{Completion, snapshots};
 
-/// The size of the channel for finished jobs of the disk's threads. If it is full, the thread
-/// waits.
+/// The capacity of the completion channel. If it is full, the disk thread blocks.
 const COMPLETIONS_MAX: usize = 1024;
 
-/// The channels to the threads that use the disk.
+/// The channels to the disk threads.
 pub(super) struct DiskThreads<S: StateMachine> {
     pub(super) queues: Queues<S>,
     pub(super) completions: mpsc::Receiver<Completion<S>>,
     pub(super) stats: Arc<writer::Stats>,
     pub(super) snapshot_steps: Arc<snapshots::Steps>,
-    /// Counts the backups that wait for the snapshot thread.
+    /// Counts the backups waiting for the snapshot thread.
     pub(super) backups: TaskTracker,
-    /// Returns the lock of the data directory when the log's writer has ended. A writer with a stalled disk
-    /// can outlast its node, and no other node may open the directory meanwhile.
+    /// Yields the data directory lock once the WAL writer has exited. A writer on a stalled disk
+    /// can outlive its node, and no other node may open the directory until then.
     pub(super) returned_lock: oneshot::Receiver<Box<dyn DirLock>>,
 }
 
-/// The queues of the threads. After this value is dropped, the threads finish their jobs and end.
+/// The threads' job queues. When this is dropped, the threads drain their jobs and exit.
 pub(super) struct Queues<S: StateMachine> {
     pub(super) log: Arc<Queue<writer::Job>>,
     pub(super) snapshots: Arc<Queue<SnapshotJob<S>>>,
@@ -46,7 +45,7 @@ impl<S: StateMachine> Drop for Queues<S> {
 }
 
 impl<S: StateMachine> DiskThreads<S> {
-    /// Starts the threads, which `running` counts until they end.
+    /// Starts the threads, which `running` tracks until they exit.
     pub(super) fn start(
         wal: Wal,
         lock: Box<dyn DirLock>,

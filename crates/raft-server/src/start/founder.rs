@@ -1,4 +1,4 @@
-//! Turns a node that waits to join a cluster into the only member of a new cluster.
+//! Bootstraps a single-member cluster from a node that was waiting to join one.
 
 use std::sync::Arc;
 
@@ -9,8 +9,8 @@ use raft_replica::{Disk, set_initial_members};
 use super::origin;
 use crate::error::ServerError;
 
-/// Makes the stopped node the only initial member in its data directory. If a leader has reached
-/// the node before it stopped, the members stay as they are.
+/// Records the stopped node as the only initial member in its data directory. If a leader reached
+/// the node before it stopped, the membership is left unchanged.
 pub(super) fn prepare_directory(
     config: &ClusterSpec,
     node: &NodeConfig,
@@ -19,10 +19,10 @@ pub(super) fn prepare_directory(
     let seat = Member { contact: node.contact().encode(), ..Member::default() };
     let members =
         Membership { seats: [(node.id, seat)].into(), ..Membership::of_voters([node.id]) };
-    // An error is ignored: with an outdated `ORIGIN`, the next start only warns of a copy.
+    // Ignore errors: a stale `ORIGIN` only causes a copy warning on the next start.
     drop(origin::forget(&node.data_dir));
     if !set_initial_members(disk, &node.data_dir, members, crate::config::segment_bytes(config))? {
-        tracing::warn!(node = %node.id, "founding no cluster, because this node has heard of one");
+        tracing::warn!(node = %node.id, "not bootstrapping, because an existing cluster has contacted this node");
     }
     Ok(())
 }

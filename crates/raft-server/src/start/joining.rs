@@ -1,4 +1,5 @@
-//! The first start with etcd's flags. The process asks the other nodes who it is.
+//! Member discovery on the first start with etcd's flags. The process learns its identity from the
+//! other nodes.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,11 +23,11 @@ use crate::transport::security::Security;
 /// How long a process waits for a member with a leader, if its flags say that the cluster exists.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
-const PAUSE: Duration = Duration::from_millis(200);
+const RETRY_DELAY: Duration = Duration::from_millis(200);
 
-/// Finds out how a process with an empty directory becomes a member. If the flags ask for a new cluster,
-/// the process asks only once, because the other initial members may start later. A process whose list
-/// has no other member asks the nodes that dial it.
+/// Determines how a process with an empty directory becomes a member. If the flags specify a new
+/// cluster, it queries its peers only once, because other initial members may start later. If no
+/// other member is listed, it queries the nodes that dial it.
 pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let (draft, id) = flags.draft()?;
     let others = draft.nodes.iter().filter(|node| node.id != id);
@@ -35,10 +36,10 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let waits = flags.expects_cluster()?;
     if flags.is_restored() {
         tracing::info!(
-            "waiting for the restored member whose name sorts first: it founds the cluster"
+            "waiting for the restored member whose name sorts first: it bootstraps the cluster"
         );
     }
-    let answer = block_on(async {
+    let response = block_on(async {
         // No other machine dials the default address on localhost, so a single member with that
         // address does not wait for callers.
         if addresses.is_empty()
@@ -49,18 +50,19 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
         }
         let deadline = Instant::now() + JOIN_TIMEOUT;
         loop {
-            let answer = members::ask(&draft, &security, &addresses).await;
+            let response = members::ask(&draft, &security, &addresses).await;
             let is_late = deadline < Instant::now() && !flags.is_restored();
-            if !waits || answer.as_ref().is_ok_and(|it| it.is_current) || is_late {
-                return Ok(answer);
+            if !waits || response.as_ref().is_ok_and(|cluster| cluster.is_current) || is_late {
+                return Ok(response);
             }
-            sleep(PAUSE).await;
+            sleep(RETRY_DELAY).await;
         }
     })?;
-    flags.first_start(answer?)
+    flags.first_start(response?)
 }
 
-/// Asks the nodes at these addresses once for their members. `config` has the certificates.
+/// Queries the nodes at these addresses once for their membership. `config` provides the
+/// certificates.
 pub(crate) fn ask_members(
     config: &ClusterSpec,
     addresses: &[String],
@@ -73,7 +75,7 @@ fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(ServerError::Thread)?;
     let output = runtime.block_on(future);
-    // The lookup of a host name may still run.
+    // A DNS lookup may still be running.
     runtime.shutdown_background();
     Ok(output)
 }
@@ -93,20 +95,20 @@ async fn ask_callers(
     let mut claimant = identity.claimant.subscribe();
     let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);
 
-    let mut answer = Err(String::new());
+    let mut response = Err(String::new());
     let deadline = Instant::now() + DIALLED_WITHIN;
     let ask = async {
-        while answer.is_err()
+        while response.is_err()
             && Instant::now() < deadline
             && timeout_at(deadline, claimant.changed()).await.is_ok()
         {
             let address = claimant.borrow_and_update().clone();
-            answer = members::ask(draft, &me.security, &[address]).await;
+            response = members::ask(draft, &me.security, &[address]).await;
         }
     };
     tokio::select! {
         () = ask => (),
         () = empty_port::listen(&me, port) => (),
     }
-    Ok(answer)
+    Ok(response)
 }

@@ -1,9 +1,9 @@
-//! Detects at the start that the data directory is a copy.
+//! Detects a copied data directory at startup.
 //!
-//! The file `ORIGIN` describes the file `IDENTITY` beside it, which no member replaces. A copy of
-//! the directory contains the same description, but its `IDENTITY` is another file. A directory that
-//! was only moved within its file system keeps its files. A copy of a whole file system cannot be
-//! detected, and neither can a copy of a directory that only older programs have used.
+//! `ORIGIN` holds a fingerprint of the `IDENTITY` file, which a member never replaces. A copied
+//! directory has the same fingerprint, but its `IDENTITY` is a different file. Moving a directory
+//! within its file system preserves its files. Copies of a whole file system cannot be detected,
+//! nor can copies of a directory that only older versions have used.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -20,19 +20,19 @@ const FILE: &str = "ORIGIN";
 /// Returns the path of the original if this directory is a copy that no node has used yet.
 pub(super) fn of_copy(data_dir: &Path) -> Option<String> {
     let written: Value = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
-    let now = describe(data_dir).ok()?;
+    let now = fingerprint(data_dir).ok()?;
     if !is_of_another_file(&written, &now) {
         return None;
     }
     Some(written["data_dir"].as_str().unwrap_or_default().to_owned())
 }
 
-/// Whether two descriptions belong to different files. The creation time decides alone, because a
-/// restored file often gets the inode of the file that it replaces.
+/// Whether two fingerprints belong to different files. The creation time alone decides, because a
+/// restored file often reuses the inode of the file that it replaces.
 ///
-/// Some file systems do not store the creation time, and some of these give a file another inode
-/// after each mount. Without a creation time, both the inode and its change time (ctime) must
-/// therefore differ. A copy always has a new change time, but so has the original after `chown`.
+/// Some file systems do not store the creation time, and some of those renumber inodes on each
+/// mount. Without a creation time, both the inode and the ctime must therefore differ. A copy
+/// always has a new ctime, but so does the original after `chown`.
 fn is_of_another_file(written: &Value, now: &Value) -> bool {
     let is_known = |field: &str| !written[field].is_null() && !now[field].is_null();
     let differs = |field: &str| is_known(field) && written[field] != now[field];
@@ -42,10 +42,10 @@ fn is_of_another_file(written: &Value, now: &Value) -> bool {
     differs("inode") && differs("changed_ns")
 }
 
-/// Notes that a node uses this directory.
+/// Records that a node is using this directory.
 pub(super) fn note(data_dir: &Path) -> io::Result<()> {
     let path = data_dir.join(FILE);
-    let now = format!("{}\n", describe(data_dir)?);
+    let now = format!("{}\n", fingerprint(data_dir)?);
     if fs::read(&path).is_ok_and(|written| written == now.as_bytes()) {
         return Ok(());
     }
@@ -54,12 +54,12 @@ pub(super) fn note(data_dir: &Path) -> io::Result<()> {
     file?.write_all(now.as_bytes())
 }
 
-/// Removes the description, before a node replaces the `IDENTITY` of an unused directory.
+/// Removes the fingerprint before a node replaces the `IDENTITY` of an unused directory.
 pub(super) fn forget(data_dir: &Path) -> io::Result<()> {
     fs::remove_file(data_dir.join(FILE))
 }
 
-fn describe(data_dir: &Path) -> io::Result<Value> {
+fn fingerprint(data_dir: &Path) -> io::Result<Value> {
     let identity = fs::metadata(data_dir.join("IDENTITY"))?;
     let created = identity.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok());
     let created_ns = created.map(|time| time.as_nanos().to_string());
@@ -86,7 +86,7 @@ mod tests {
             // The restored file has the inode of the file that it replaces.
             (file(7, old, old), file(7, new, new), true),
             (file(7, old, old), file(8, new, new), true),
-            // The file system was checked or mounted again, or the file has a new owner.
+            // The file system was checked or remounted, or the file has a new owner.
             (file(7, old, old), file(8, old, new), false),
             // There is no creation time.
             (file(7, None, old), file(8, None, new), true),
@@ -94,7 +94,7 @@ mod tests {
             (file(7, None, old), file(7, None, new), false),
             // Only one of the two kernels reports the creation time.
             (file(7, None, old), file(7, old, old), false),
-            // An older program wrote the description.
+            // An older version wrote the fingerprint.
             (file(7, None, None), file(8, None, new), false),
         ] {
             assert_eq!(is_of_another_file(&written, &now), is_copy, "{written} {now}");

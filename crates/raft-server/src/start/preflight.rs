@@ -1,5 +1,5 @@
-//! Checks before the start that the settings are usable, that the other nodes can reach this node,
-//! and that the node does not already run.
+//! Preflight checks: the settings are valid, peers can reach this node, and it is not already
+//! running.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -21,12 +21,10 @@ use crate::service::Services;
 use crate::transport::security::Security;
 use crate::transport::{LocalNode, copies};
 
-/// The time limit for resolving a host name. A name that takes longer counts as the name of another
-/// machine.
+/// The DNS lookup timeout. A name that times out is assumed to be remote.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// How long to wait for a data directory that another process uses: the node's previous process may
-/// still be exiting.
+/// How long to wait for a locked data directory. The node's previous process may still be exiting.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 const EXIT_POLL: Duration = Duration::from_millis(50);
 
@@ -41,7 +39,7 @@ pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), ServerErr
             return Err(OpenError::Lock(held).into());
         }
         if !is_reported {
-            tracing::info!(node = %node.id, "{held}: waiting for its exit");
+            tracing::info!(node = %node.id, "{held}: waiting for it to exit");
             is_reported = true;
         }
         sleep(EXIT_POLL).await;
@@ -49,7 +47,7 @@ pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), ServerErr
     Ok(())
 }
 
-/// Refuses a joining node whose address is only derived from its id, if other nodes are on other
+/// Rejects a joining node whose address is only derived from its ID, if other nodes are on other
 /// machines. Such an address is on the loopback interface, and the node would announce it to all
 /// members.
 pub(super) async fn check_address(
@@ -68,11 +66,11 @@ pub(super) async fn check_address(
             "{id} is not in the cluster file, and {other} at {} could not connect to this address",
             remote.peer
         ),
-        hint: "set the address of this node with --addr HOST:PORT".to_owned(),
+        hint: "set this node's address with --addr HOST:PORT".to_owned(),
     })
 }
 
-/// Refuses a node whose data directory is a copy, if the original node runs.
+/// Rejects a copied data directory if the original node is running.
 pub(super) async fn check_alone(
     me: &LocalNode,
     node: &NodeConfig,
@@ -109,7 +107,7 @@ pub(super) async fn warn_of_ports(
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
     let is_open = |port: &Option<PortTls>| {
         let is_closed =
-            |it: &PortTls| it.ca.is_some() && it.plain.iter().all(|at| names_loopback(at));
+            |tls: &PortTls| tls.ca.is_some() && tls.plain.iter().all(|at| names_loopback(at));
         !port.as_ref().is_some_and(is_closed)
     };
     let (open, advice) = match &config.tls {
@@ -117,7 +115,7 @@ pub(super) async fn warn_of_ports(
         TlsMode::On(files) if files.optional => ([true; 2], REQUIRE_TLS),
         TlsMode::Ports(ports) => (
             [&ports.peers, &ports.clients].map(is_open),
-            "use TLS with a trusted authority at all addresses of both ports",
+            "use TLS with a trusted CA on all client and peer addresses",
         ),
         _ => return,
     };
@@ -134,11 +132,11 @@ pub(super) async fn warn_of_ports(
     );
 }
 
-/// Logs a warning if other machines cannot reach the node: either its address is 0.0.0.0, which
-/// leads each machine to itself, or it listens only on the loopback interface.
+/// Logs a warning if other machines cannot reach the node, because it advertises 0.0.0.0 or listens
+/// only on loopback.
 async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[SocketAddr]) {
     let is_unspecified = names_no_host(&node.peer);
-    if !is_unspecified && !bound.iter().all(|it| is_loopback(it.ip())) {
+    if !is_unspecified && !bound.iter().all(|address| is_loopback(address.ip())) {
         return;
     }
     let Some(remote) = find_remote(config, node).await else { return };
@@ -148,14 +146,14 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
     if is_unspecified {
         tracing::warn!(
             node = %id, %address, %other,
-            "other machines cannot connect to this address: write the name or the IP address of this machine into \
-             the cluster file. To listen at all of its addresses, set `cluster.listen`"
+            "other machines cannot connect to this address: put this machine's host name or IP \
+             address in the cluster file. To listen on all interfaces, set `cluster.listen`"
         );
     } else {
         let why = if config.listen_host.is_some() {
             "`cluster.listen` is a loopback address"
         } else if names_loopback(address) {
-            "the address of this node is a loopback address"
+            "this node's address is a loopback address"
         } else {
             "the host name resolves to a loopback address (see /etc/hosts)"
         };
@@ -166,17 +164,18 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
     }
 }
 
-/// Refuses invalid settings from a [`ServerBuilder`](super::ServerBuilder), which bypass the
+/// Rejects invalid settings from a [`ServerBuilder`](super::ServerBuilder), which bypass the
 /// validation of the cluster file.
 pub(super) fn check_settings(config: &ClusterSpec) -> Result<(), ServerError> {
     if config.access.is_some() && !config.tls.identifies_clients() {
-        let reason = "rights need TLS, which identifies the clients".to_owned();
-        return Err(ServerError::Settings { reason, hint: "switch TLS on".to_owned() });
+        let reason = "client permissions require TLS, which identifies the clients".to_owned();
+        return Err(ServerError::Settings { reason, hint: "enable TLS".to_owned() });
     }
     check_memory(config)
 }
 
-/// Refuses a node that would start empty, although an older program has kept its data in the working directory.
+/// Prevents a node from starting empty when an older version left its data in the working
+/// directory.
 pub(super) fn check_former_data_dir(
     config: &ClusterSpec,
     node: &NodeConfig,
@@ -187,17 +186,18 @@ pub(super) fn check_former_data_dir(
     })
 }
 
-/// Refuses settings of the section `auth` that cannot protect the cluster.
+/// Rejects `auth` settings that cannot protect the cluster.
 pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(), ServerError> {
     let Some(file) = &config.auth.root_password_file else { return token_key(config).map(drop) };
     let (reason, hint) = match read_root_password(file) {
         _ if services != Services::WithKv => (
             "only the key-value store has users and passwords".to_owned(),
-            "remove `auth.root_password_file`, and give rights to certificates in the section `access`",
+            "remove `auth.root_password_file`, and grant permissions to certificates in the \
+             `access` section",
         ),
         Err(reason) => (
             reason,
-            "`auth.root_password_file` needs a file with one line, which the user of the node can read",
+            "`auth.root_password_file` must be a single-line file that the node's user can read",
         ),
         Ok(_) => return token_key(config).map(drop),
     };
@@ -207,16 +207,16 @@ pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(),
 /// Reads the key that signs tokens, or generates an ephemeral key.
 pub(super) fn token_key(config: &ClusterSpec) -> Result<SigningKey, ServerError> {
     SigningKey::new(config.auth.jwt.as_ref()).map_err(|why| ServerError::Settings {
-        reason: format!("the key for tokens cannot be used: {why}"),
-        hint: "correct `auth.jwt` or --auth-token. Without them, the nodes need no key".to_owned(),
+        reason: format!("cannot use the token signing key: {why}"),
+        hint: "correct `auth.jwt` or --auth-token. Without them, no key is needed".to_owned(),
     })
 }
 
-/// Refuses a limit of the memory with which no node can work.
+/// Rejects a memory limit that is too low for any node.
 pub(crate) fn check_memory(config: &ClusterSpec) -> Result<(), ServerError> {
     if config.memory_limits.memory.is_some_and(|bytes| bytes < MemoryLimits::MEMORY_MIN) {
         let hint = format!("give the node at least {}", ByteSize(MemoryLimits::MEMORY_MIN));
-        let reason = "the limit of the memory is too low".to_owned();
+        let reason = "the memory limit is too low".to_owned();
         return Err(ServerError::Settings { reason, hint });
     }
     Ok(())
@@ -232,7 +232,7 @@ pub(super) fn security(config: &ClusterSpec, id: NodeId) -> Result<Security, Ser
     if let Some(node) = config.node(id).filter(|node| !security.fits_address(&node.peer)) {
         tracing::warn!(
             node = %id, address = node.peer,
-            "peers will refuse this node: its certificate for peers lacks the host of its address"
+            "peers will reject this node: its peer certificate does not cover its advertised host"
         );
     }
     Ok(security)
@@ -256,7 +256,7 @@ async fn find_remote<'a>(config: &'a ClusterSpec, node: &NodeConfig) -> Option<&
     None
 }
 
-/// Whether an address leads only to this machine. A name without an address does not.
+/// Whether an address resolves only to this machine. False if it does not resolve.
 async fn is_local(address: &str) -> bool {
     if names_loopback(address) || names_no_host(address) {
         return true;
@@ -266,20 +266,20 @@ async fn is_local(address: &str) -> bool {
     found.peek().is_some() && found.all(|address| is_loopback(address.ip()))
 }
 
-/// Whether the text of an address shows that it is on the loopback interface.
+/// Whether an address is literally a loopback address, without a DNS lookup.
 fn names_loopback(address: &str) -> bool {
     let (host, ip) = host(address);
     host.eq_ignore_ascii_case("localhost") || ip.is_some_and(is_loopback)
 }
 
-/// Whether an address such as 0.0.0.0 stands for all addresses of a machine. A process can listen
-/// there, but another machine that dials it reaches itself.
+/// Whether this is a wildcard address such as 0.0.0.0. A process can listen on it, but another
+/// machine that dials it reaches itself.
 fn names_no_host(address: &str) -> bool {
     let (_, ip) = host(address);
     ip.is_some_and(|ip| ip.to_canonical().is_unspecified())
 }
 
-/// Returns the host of an address, and the same host as an IP address if it is written like that.
+/// Returns an address's host, and its parsed form if it is an IP literal.
 fn host(address: &str) -> (&str, Option<IpAddr>) {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     (host, host.trim_matches(['[', ']']).parse().ok())

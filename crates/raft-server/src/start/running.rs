@@ -1,4 +1,4 @@
-//! Starts the threads and tasks of a node that has opened its data directory, and ends them.
+//! Starts and stops a node's threads and tasks, once its data directory is open.
 
 use std::any::Any;
 use std::panic::AssertUnwindSafe;
@@ -37,29 +37,28 @@ use crate::transport::accept::LimitedPort;
 use crate::transport::address_book::SharedAddressBook;
 use crate::transport::{LocalNode, Network, Peers, frame_bytes_max};
 
-/// The size of the channel for batches of messages from peers. If it is full, the streams wait.
+/// The capacity of the peer message channel, in batches. If it is full, the streams wait.
 const PEER_BATCHES_MAX: usize = 1024;
 
-/// The size of the channel for peers whose processes have exited. If it is full, the report is
-/// dropped.
+/// The capacity of the peer exit channel. If it is full, the report is dropped.
 const GONE_MAX: usize = 64;
 
-/// The time limits after the end of the driver: for closing the connections, and for writing the
-/// log. A node with a stalled disk then still stops within 5 s.
+/// The timeouts for closing connections and flushing the WAL after the driver exits. Even with a
+/// stalled disk, the node stops within 5 s.
 const CLOSE_MAX: Duration = Duration::from_millis(500);
 pub(super) const FLUSH_MAX: Duration = Duration::from_secs(2);
 
-/// The time for deleting the keys of the calls that wait for locks, in election timeouts. It covers the replacement of a
-/// leader that hangs.
+/// How long to spend deleting lock waiters' keys, in election timeouts. Long enough to replace a
+/// hung leader.
 const WITHDRAWAL_TIMEOUTS: u32 = 4;
 
-/// The ports with their maximum numbers of connections.
+/// The ports and their connection limits.
 pub(super) struct OpenPorts {
     pub(super) peers: LimitedPort,
     pub(super) clients: LimitedPort,
 }
 
-/// A node that has read its data directory, and does not run yet.
+/// A node that has read its data directory, but is not running yet.
 pub(super) struct OpenedNode<S: StateMachine> {
     pub(super) node: NodeConfig,
     pub(super) me: LocalNode,
@@ -68,11 +67,11 @@ pub(super) struct OpenedNode<S: StateMachine> {
     pub(super) clock: Clock,
 }
 
-/// Publishes the driver's initial state, and returns its task, which ends after the cancellation.
+/// Publishes the driver's initial state, and returns its task, which runs until cancelled.
 type StartDriver = Box<dyn FnOnce(CancellationToken) -> BoxFuture<'static, ()> + Send>;
 
-/// A started node. The type of its state machine is erased, so that this crate compiles the services
-/// and the network once, and not every binary again.
+/// A started node. The state machine type is erased, so that the services and the network are
+/// compiled once in this crate, not monomorphised in every binary.
 pub(super) struct Running {
     pub(super) context: ServiceContext,
     network: Network,
@@ -87,8 +86,8 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Starts the threads for the disk, and connects all parts. The driver and the network begin to
-    /// work in [`Running::until_stopped`].
+    /// Starts the disk threads and wires up the components. The driver and the network start
+    /// running in [`Running::until_stopped`].
     pub(super) fn start<S: StateMachine>(
         options: &ServerBuilder,
         OpenedNode { node, me, opened, budget, clock }: OpenedNode<S>,
@@ -110,7 +109,7 @@ impl Running {
         let (network, batches, gone) =
             create_network(me, &node, &address_book, &peers, command_bytes_max);
 
-        // The threads for the disk, and the driver's channels.
+        // The disk threads and the driver's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
         let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, &options.threads)?;
@@ -178,10 +177,9 @@ impl Running {
         }
     }
 
-    /// Serves until `stop` is cancelled or the driver panics. The parts end in this order: the
-    /// calls that wait for locks, the driver, the log, the connections of clients, and the
-    /// connections of peers. The peers come last, because open writes still need their
-    /// acknowledgements.
+    /// Serves until `stop` is cancelled or the driver panics. The shutdown order is: lock waiters,
+    /// the driver, the WAL, client connections, peer connections. Peers come last, because pending
+    /// writes still need their acknowledgements.
     pub(super) fn until_stopped(
         self,
         ports: OpenPorts,
@@ -232,17 +230,17 @@ impl Running {
         let mut driver = JoinSet::new();
         driver.spawn(catch_panic(with_batched_wakeups(driver_task)));
 
-        // Only a runtime that shuts down cancels the task.
+        // The task is cancelled only if the runtime is shutting down.
         let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
 
-        // The log's writer finishes its jobs and ends when its queue is closed.
+        // The WAL writer drains its jobs and exits when its queue is closed.
         drop(self.queues);
         let lock = timeout(FLUSH_MAX, self.returned_lock).await;
         if lock.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
         }
 
-        // The connections still send the last answers.
+        // Let the connections flush their last responses.
         drop(timeout(CLOSE_MAX, clients.join_next()).await);
         clients.shutdown().await;
         drop(threads);
@@ -253,7 +251,7 @@ impl Running {
             dropped = self.peers.dropped(),
             refused = counters.refused(),
             unreadable = counters.unreadable(),
-            "messages that were not delivered"
+            "undelivered messages"
         );
         ended
     }
@@ -289,20 +287,20 @@ fn create_network(
     (network, batches, gone)
 }
 
-/// Waits for the stop. Then deletes the keys of the calls that wait for locks, because such a key would block its lock.
+/// Waits for shutdown, then deletes lock waiters' keys, which would otherwise block their locks.
 async fn withdraw_after(stop: CancellationToken, etcd: Option<Backend>, time_max: Duration) {
     stop.cancelled().await;
     if let Some(etcd) = etcd
         && timeout(time_max, etcd.withdraw_from_locks()).await.is_err()
     {
         tracing::warn!(
-            "could not delete the keys of calls that waited for locks: they stay until their leases end"
+            "could not delete lock waiters' keys: they will remain until their leases expire"
         );
     }
 }
 
-/// Runs the driver, and turns its panic into an error, for programs in which a panic does not end the
-/// process. The driver is dropped then, so nothing uses its state again.
+/// Runs the driver and converts a panic into an error, for applications that do not abort on panic.
+/// The driver is then dropped, so its state is never used again.
 async fn catch_panic(driver: impl Future<Output = ()>) -> Result<(), ServerError> {
     AssertUnwindSafe(driver).catch_unwind().await.map_err(|payload| panic_error(&*payload))
 }

@@ -1,8 +1,8 @@
-//! The disk of a running node, which continues while the process has no free file descriptors.
+//! A disk that tolerates file descriptor exhaustion.
 //!
-//! It keeps its directories open, so a sync needs no descriptor. A call that must open a file waits
-//! for a descriptor. Such a call has changed nothing yet, so it is safe to repeat it, and the node
-//! treats the delay like a slow disk.
+//! Directories stay open, so an fsync does not need a new descriptor. A call that must open a file
+//! waits for one. It has changed nothing yet, so retrying is safe, and the node treats the delay
+//! like a slow disk.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -19,11 +19,11 @@ use raft_replica::{Disk, DiskFile, LockError, RealDisk};
 
 use crate::process::fatal::lacks_descriptors;
 
-/// A call that finds no descriptor tries again at this interval, for 10 s in all.
-const TRY_EVERY: Duration = Duration::from_millis(20);
+/// The retry interval when out of descriptors. Retries stop after 10 s.
+const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 const TRIES_MAX: u32 = 500;
 
-/// The file system of this machine, with open directories.
+/// The local file system, with cached directory handles.
 #[derive(Debug, Default)]
 pub(crate) struct NodeDisk {
     /// The directories that were synced: those of the node, and their parents.
@@ -31,7 +31,7 @@ pub(crate) struct NodeDisk {
 }
 
 impl NodeDisk {
-    /// Returns the open directory that has this path now. An operator may have replaced it.
+    /// Returns a handle to the directory currently at this path. An operator may have replaced it.
     fn dir(&self, path: &Path) -> io::Result<Arc<File>> {
         let dirs = || self.dirs.lock();
         let known = dirs().get(path).cloned();
@@ -77,7 +77,7 @@ impl Disk for NodeDisk {
         self.dir(dir)?.sync_all()
     }
 
-    /// A node calls this function once, at its start.
+    /// Called once, at startup.
     fn sync_dirs_beside(&self, dirs: &[PathBuf], work: &mut dyn FnMut()) -> io::Result<()> {
         dirs.iter().try_for_each(|dir| self.dir(dir).map(drop))?;
         RealDisk.sync_dirs_beside(dirs, work)
@@ -92,7 +92,7 @@ impl Disk for NodeDisk {
     }
 }
 
-/// Repeats a call that opens a file, while there is no descriptor for it.
+/// Retries `open` while the process is out of descriptors.
 #[expect(clippy::disallowed_methods, reason = "no event announces a free descriptor")]
 fn retry_without_descriptors<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
     for tries in 1..TRIES_MAX {
@@ -101,7 +101,7 @@ fn retry_without_descriptors<T>(open: impl Fn() -> io::Result<T>) -> io::Result<
                 if tries == 1 {
                     tracing::warn!(%error, "waiting for a free file descriptor: check `ulimit -n`");
                 }
-                thread::sleep(TRY_EVERY);
+                thread::sleep(RETRY_INTERVAL);
             }
             opened => return opened,
         }

@@ -1,6 +1,5 @@
-//! A node's disk for tests with injected faults. It loses unsynced data when the process ends, and
-//! fails on request. `docs/dev/server-fault-injection.md` describes the files that control the disk and
-//! report its faults.
+//! Disk fault injection. The disk loses unsynced data when the process exits, and fails on demand.
+//! `docs/dev/server-fault-injection.md` describes its control and ledger files.
 
 mod control;
 mod ledger;
@@ -40,8 +39,7 @@ struct ControlledFaults {
 /// The interval at which the control file is read.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The disk that the node uses: `real`, or if `dir` is given, a disk with the
-/// faults that the files in `dir` request.
+/// Returns `real`, wrapped in a fault-injecting disk if a control directory is given.
 pub(crate) fn disk(
     real: Arc<dyn Disk>,
     node: &NodeConfig,
@@ -57,8 +55,8 @@ pub(crate) fn disk(
     tracing::warn!(
         node = %node.id,
         dir = %dir.display(),
-        "fault injection is on: the node loses unsynced data when its process ends, and its disk fails on \
-         command"
+        "fault injection is enabled: unsynced data is lost when the process exits, and the disk \
+         fails on demand"
     );
     let watcher = Arc::clone(&injector);
     let thread = std::thread::Builder::new().name("laboratory".to_owned());
@@ -81,14 +79,14 @@ impl ControlledFaults {
         })
     }
 
-    /// Reads the control file again and again, and applies changes. Never returns.
+    /// Polls the control file and applies changes. Never returns.
     fn watch(&self, source: &mut Source) {
         loop {
             match source.poll() {
                 Ok(None) => (),
                 Ok(Some(control)) => self.apply(control),
                 Err(error) => {
-                    tracing::error!(node = %self.node, "{error}: the injected faults stay as they were");
+                    tracing::error!(node = %self.node, "{error}: the injected faults are unchanged");
                     self.note(|counts| counts.rejected += 1);
                 }
             }
@@ -96,7 +94,7 @@ impl ControlledFaults {
         }
     }
 
-    /// Applies a new control.
+    /// Applies new fault settings.
     fn apply(&self, control: Control) {
         let generation = control.generation.unwrap_or(0);
         tracing::info!(node = %self.node, generation, "injected faults: {}", serde_json::json!(control));
@@ -117,7 +115,7 @@ impl ControlledFaults {
     /// delay, if there was any.
     fn slow_down(&self, control: &mut MutexGuard<'_, Control>) -> Option<Duration> {
         let [least, most] = control.slow_sync_ms?;
-        // A power loss can end the process during the delay.
+        // A power loss can kill the process during the delay.
         self.note(|counts| counts.syncs_slowed += 1);
         let pause = Duration::from_millis(self.rng.lock().random_range(least..=most));
         let began = std::time::Instant::now();
@@ -140,8 +138,8 @@ impl FaultInjector for ControlledFaults {
         } else {
             SyncFate::Done
         };
-        // The control stays locked until the sync is counted. So a ledger with a newer generation
-        // always includes this sync.
+        // Hold the control lock until the sync is counted, so that a ledger with a newer generation
+        // always includes it.
         self.note(|counts| {
             if let Some(waited) = waited {
                 counts.slowed_ms += u64::try_from(waited.as_millis()).unwrap_or(u64::MAX);

@@ -1,12 +1,12 @@
-//! A bounded queue with a thread as its consumer.
+//! A bounded, batching MPSC queue with a blocking consumer.
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
 
-/// A bounded queue with a thread as its consumer. The thread takes all items at once, so all items
-/// that arrive during one write to the disk cost only one wake-up and one further write.
+/// A bounded queue that a thread drains in batches. Everything that arrives during one disk write
+/// costs only one wake-up and one more write.
 #[derive(Debug)]
 pub(crate) struct Queue<T> {
     state: Mutex<QueueState<T>>,
@@ -50,14 +50,14 @@ impl<T> Queue<T> {
         Some(std::mem::take(&mut state.items))
     }
 
-    /// Waits for items, but not longer than `time_limit`, and takes all of them. The result is empty
-    /// if none arrived in time, and `None` once the queue is closed and empty.
-    pub(crate) fn take_all_within(&self, time_limit: Duration) -> Option<VecDeque<T>> {
+    /// Waits up to `timeout` for items, and takes all of them. The result is empty on timeout, and
+    /// `None` once the queue is closed and empty.
+    pub(crate) fn take_all_within(&self, timeout: Duration) -> Option<VecDeque<T>> {
         let mut state = self.state.lock();
         self.changed.wait_while_for(
             &mut state,
             |state| state.items.is_empty() && !state.closed,
-            time_limit,
+            timeout,
         );
         if state.items.is_empty() && state.closed {
             return None;
@@ -72,8 +72,9 @@ impl<T> Queue<T> {
 
     /// Waits for this time, or until the queue is closed or contains a `wanted` item.
     pub(crate) fn pause_unless(&self, length: Duration, wanted: impl Fn(&T) -> bool) {
-        let goes_on = |state: &mut QueueState<T>| !state.closed && !state.items.iter().any(&wanted);
-        self.changed.wait_while_for(&mut self.state.lock(), goes_on, length);
+        let keep_waiting =
+            |state: &mut QueueState<T>| !state.closed && !state.items.iter().any(&wanted);
+        self.changed.wait_while_for(&mut self.state.lock(), keep_waiting, length);
     }
 
     /// Closes the queue. It accepts no more items, but the consumer still receives the queued
@@ -92,7 +93,7 @@ impl<T> Queue<T> {
 mod tests {
     use super::*;
 
-    /// After the queue is closed, it refuses new items and still returns the queued items in order.
+    /// A closed queue rejects new items, and still returns the queued ones in order.
     #[test]
     fn closed_queue_drains_and_ends() {
         let queue = Queue::new(2);
@@ -107,7 +108,7 @@ mod tests {
         queue.pause(Duration::from_hours(1));
     }
 
-    /// Each wait with a time limit returns when the limit has passed.
+    /// Every timed wait returns when its timeout expires.
     #[test]
     fn queue_wait_times_out() {
         let queue = Queue::new(2);

@@ -1,8 +1,8 @@
-//! The thread that reads and writes snapshot files.
+//! The snapshot I/O thread, with adaptive throttling.
 //!
-//! Writes, backups and peers can wait for its jobs. So the thread keeps the normal priority: it
-//! could not raise a lowered priority again. While nobody waits, the thread pauses between its
-//! steps, which leaves the processor and the disk to other threads.
+//! Writes, backups and peers may wait for its jobs, so it runs at normal priority: a lowered
+//! priority could not be raised again. While nobody is waiting, it pauses between steps to leave
+//! CPU and disk to other threads.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,14 +17,14 @@ use crate::memory::budget::MemoryBudget;
 use crate::process::fatal;
 use crate::storage::Completion;
 
-/// The maximum number of queued snapshot jobs: one snapshot that is built, and one chunk per peer.
+/// The maximum number of queued snapshot jobs: one build, and one chunk per peer.
 pub(crate) const JOBS_MAX: usize = 1024;
 
-/// How long the thread waits after a job that found no free space.
+/// The backoff after a job runs out of disk space.
 const FULL_PAUSE: Duration = Duration::from_millis(250);
 
 /// After each step of a long job, the thread pauses for this multiple of the step's duration, so
-/// that other threads can use the disk and the processor. If other threads are busy, the steps take
+/// that other threads can use the disk and the CPU. If other threads are busy, the steps take
 /// longer, and so do the pauses.
 const PAUSE_FACTOR: u32 = 3;
 
@@ -32,17 +32,17 @@ const PAUSE_FACTOR: u32 = 3;
 /// minutes.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// The shortest pause while an old snapshot is removed. A step takes no time, but some disks erase
-/// the freed space at once, and other accesses wait meanwhile.
+/// The minimum pause while deleting an old snapshot. Each step returns instantly, but some disks
+/// discard the freed blocks immediately, which blocks other I/O.
 const REMOVAL_PAUSE: Duration = Duration::from_millis(20);
 
-/// Counts the beginnings and the ends of the thread's steps, so that the driver can notice a stalled disk. A step is a
-/// short job, or a short part of a long job.
+/// A progress counter that the driver uses to detect a stalled disk. It is incremented at the start
+/// and end of each step: a short job, or a slice of a long one.
 #[derive(Debug, Default)]
 pub(crate) struct Steps(AtomicU64);
 
 impl Steps {
-    /// The number of the last finished step, and that of the step under way.
+    /// The numbers of the last finished step and of the step in progress.
     pub(crate) fn now(&self) -> (u64, Option<u64>) {
         let count = self.0.load(Ordering::Relaxed);
         let finished = count / 2;
@@ -59,7 +59,8 @@ impl Steps {
     }
 }
 
-/// Runs the jobs in their order, until the queue is closed. `backups` counts the backups that wait for a snapshot.
+/// Runs jobs in order until the queue is closed. `backups` counts the backups waiting for a
+/// snapshot.
 pub(crate) fn run<S: StateMachine>(
     mut store: SnapshotStore,
     jobs: &Arc<Queue<SnapshotJob<S>>>,
@@ -106,8 +107,7 @@ pub(crate) fn run<S: StateMachine>(
 
             match done {
                 Ok(done) if done.full().is_some() => {
-                    // The pause comes before the completion, because a peer repeats its request at
-                    // once when it learns of the failure.
+                    // Back off before reporting the failure, because the peer retries immediately.
                     jobs.pause(FULL_PAUSE);
                     if !was_full && let Some(error) = done.full() {
                         tracing::warn!(%error, "the disk is full: could not store a snapshot");
@@ -117,11 +117,10 @@ pub(crate) fn run<S: StateMachine>(
                 // An error is ignored: the driver no longer receives completions when the process
                 // is about to exit.
                 Ok(done) => drop(completions.blocking_send(Completion::Snapshot(Box::new(done)))),
-                // The node has stopped, and a program that embeds it may have removed the directory.
+                // The node has stopped, and an embedding application may have removed the
+                // directory.
                 Err(_) if jobs.is_closed() => return,
-                Err(error) => {
-                    fatal::end(&error, format_args!("could not work on a snapshot: {error}"))
-                }
+                Err(error) => fatal::end(&error, format_args!("snapshot I/O failed: {error}")),
             }
         }
     }
@@ -147,8 +146,8 @@ fn load<S: StateMachine>(
     })
 }
 
-/// Selects the resumed snapshot transfers that are logged. While the disk is full, the transfer
-/// resumes with each chunk that the leader sends, and makes no progress.
+/// Deduplicates log lines about resumed snapshot transfers. While the disk is full, the transfer
+/// resumes with every chunk, without making progress.
 #[derive(Debug, Default)]
 struct Resumptions {
     /// Whether a resumption was logged since the last chunk was stored.
@@ -169,8 +168,8 @@ impl Resumptions {
     }
 }
 
-/// Returns a function that pauses after each step of a long job, unless a client or a peer waits, or
-/// the log grows too fast.
+/// Returns a throttle that pauses after each step of a long job, unless a client or peer is
+/// waiting, or the log is growing too fast.
 fn pace<S: StateMachine>(
     jobs: Arc<Queue<SnapshotJob<S>>>,
     budget: Arc<MemoryBudget>,
@@ -181,8 +180,9 @@ fn pace<S: StateMachine>(
     move || {
         steps.end();
         let worked = since.map_or(Duration::ZERO, |since| since.elapsed());
-        // Writes without room wait for the next snapshot, which begins only after this job.
-        let delays_writes = !budget.is_building() && budget.room_for_large() == 0;
+        // Writes under backpressure need the next snapshot, which cannot start until this job is
+        // done.
+        let delays_writes = !budget.is_building() && budget.capacity_for_large() == 0;
         if !budget.must_hurry_after_step() && !delays_writes && backups.is_empty() {
             let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
             let pause = worked.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
@@ -200,7 +200,7 @@ mod tests {
     #[test]
     fn a_transfer_without_progress_is_logged_once() {
         let mut resumptions = Resumptions::default();
-        assert!(!resumptions.is_notable(0, 100), "the transfer begins");
+        assert!(!resumptions.is_notable(0, 100), "the transfer starts");
         assert!(resumptions.is_notable(100, 0), "the disk is full");
         assert!(!resumptions.is_notable(100, 0));
         assert!(!resumptions.is_notable(0, 0), "another job");

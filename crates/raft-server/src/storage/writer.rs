@@ -1,15 +1,15 @@
-//! The log's writer and its thread.
+//! The WAL writer thread, which implements group commit.
 //!
-//! A sync takes much longer than a request, so the writer shares it: the data that arrives during one write becomes the
-//! next write, up to a limit in bytes. The more clients there are, the larger the writes become, and no request waits
-//! for a timer. The writer has its own thread, so that a slow disk does not delay heartbeats.
+//! An fsync takes much longer than a request, so the writer amortises it: data that arrives during
+//! one write forms the next batch, up to a size limit. Batches grow with the number of clients, and
+//! no request waits for a timer. A dedicated thread keeps a slow disk from delaying heartbeats.
 //!
 //! # Invariants
 //!
-//! * The writer writes data in the order in which the driver has sent it.
-//! * It hands a message that depends on a write to the driver only after the sync of this write.
-//! * A failed write or sync ends the process. On a full disk, the writer waits for space, and confirms nothing
-//!   meanwhile.
+//! * Data is written in the order in which the driver sent it.
+//! * A message that depends on a write is released to the driver only after that write is fsynced.
+//! * A failed write or fsync is fatal. On a full disk, the writer waits for space, and acknowledges
+//!   nothing until then.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ use crate::latency::{StdInstant, WriteLatency};
 use crate::process::{background, fatal};
 use crate::storage::Completion;
 
-/// A job for the log's writer.
+/// A job for the WAL writer.
 pub(crate) enum Job {
     /// Makes this data durable.
     Persist(Persist, JobTimes),
@@ -33,7 +33,7 @@ pub(crate) enum Job {
     Prepared(Prepared),
 }
 
-/// The times at which a job began.
+/// A job's start timestamps.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct JobTimes {
     /// When the replica requested the write.
@@ -42,7 +42,7 @@ pub(crate) struct JobTimes {
     pub(crate) entries_arrived_at: Option<StdInstant>,
 }
 
-/// Counters of the writer since the start, for the status page.
+/// Writer counters since startup, for the status page.
 #[derive(Debug, Default)]
 pub(crate) struct Stats {
     entries: AtomicU64,
@@ -51,14 +51,14 @@ pub(crate) struct Stats {
     space: AtomicU8,
 }
 
-/// The log's writer. It has a thread of its own. All jobs that arrive during one write become the
-/// next write with a single sync. The messages that had to wait for the sync go to the driver
-/// with its completion, so that the driver's thread wakes only once.
+/// The WAL writer. Jobs that arrive during one write are batched into the next, with a single
+/// fsync. Messages that were waiting for the fsync return to the driver with the completion, so
+/// that the driver wakes only once.
 pub(crate) struct Writer<S: StateMachine> {
     pub(crate) wal: Wal,
     pub(crate) jobs: Arc<Queue<Job>>,
     pub(crate) completions: mpsc::Sender<Completion<S>>,
-    /// Segments that another thread prepares.
+    /// Segments for another thread to preallocate.
     pub(crate) preparations: Arc<Queue<PrepareJob>>,
     pub(crate) stats: Arc<Stats>,
     pub(crate) write_latency: Arc<WriteLatency>,
@@ -72,7 +72,7 @@ pub(crate) struct Writer<S: StateMachine> {
 /// this limit.
 pub(crate) const JOBS_MAX: usize = 1 << 16;
 
-/// How much disk space the log has.
+/// How much disk space the WAL has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Space {
     /// Enough, as far as is known.
@@ -80,13 +80,13 @@ pub(crate) enum Space {
     Enough,
     /// Only enough for small writes such as votes.
     Short,
-    /// None. The writer waits for free space.
+    /// None. The writer is waiting for free space.
     Out,
 }
 
-/// The writer adds no further persist to a write of this size. If one write contained all large
-/// values that have arrived, all their clients would wait for the last value. The network would be
-/// idle during that write, and the disk while the next requests arrive.
+/// A batch is closed once it reaches this size. If one batch held all pending large values, all
+/// their clients would wait for the last one. The network would idle during that write, and the
+/// disk while the next requests arrive.
 const WRITE_BYTES: usize = 1 << 20;
 
 /// Writes that take longer are logged, because clients notice them.
@@ -96,12 +96,12 @@ const WRITE_NOTABLE: Duration = Duration::from_millis(20);
 /// once, and without pauses their removal would slow down other threads' disk accesses.
 const REMOVAL_PAUSE: Duration = Duration::from_millis(50);
 
-/// The interval at which the writer looks for free space when the disk is full.
+/// How often to check for free space when the disk is full.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 impl<S: StateMachine> Writer<S> {
-    /// The thread's work: writes jobs until the queue is closed and either empty or the disk is
-    /// full.
+    /// The thread's main loop. Runs until the queue is closed, and is either drained or blocked by
+    /// a full disk.
     pub(crate) fn run(mut self) {
         self.prepare();
         while let Some(jobs) = self.next_jobs() {
@@ -148,14 +148,14 @@ impl<S: StateMachine> Writer<S> {
         persists
     }
 
-    /// Makes this data durable, in its order and in writes of limited size. Returns false if the
-    /// process exits before there is enough space.
+    /// Persists the data in order, in bounded batches. Returns false if the process is exiting
+    /// before there is enough space.
     fn persist(&mut self, mut persists: Vec<Persist>) -> bool {
         while !persists.is_empty() {
-            let count = first_write(&persists);
+            let count = next_batch_len(&persists);
             if let Err(error) = self.wal.make_room(&persists[..count]) {
                 if !error.is_full() {
-                    fatal::end(&error, format_args!("could not write to the log: {error}"));
+                    fatal::end(&error, format_args!("could not write to the WAL: {error}"));
                 }
                 self.report_space(Space::Out);
                 let Some(more) = self.jobs.take_all_within(POLL_INTERVAL) else { return false };
@@ -164,8 +164,8 @@ impl<S: StateMachine> Writer<S> {
             }
             let rest = persists.split_off(count);
             let Durable { seq, then_send } = self.write(std::mem::replace(&mut persists, rest));
-            // An error is ignored: the driver no longer listens when the process is exiting, and the
-            // data is durable anyway.
+            // An error is ignored: the driver no longer listens when the process is exiting, and
+            // the data is durable anyway.
             drop(self.completions.blocking_send(Completion::Persisted { seq, then_send }));
         }
         true
@@ -183,7 +183,7 @@ impl<S: StateMachine> Writer<S> {
         }
         let length = ended.saturating_duration_since(began);
         if length >= WRITE_NOTABLE {
-            tracing::debug!(ms = length.as_millis(), "a write to the log was slow");
+            tracing::debug!(ms = length.as_millis(), "slow WAL write");
         }
         match written {
             Ok(durable) => {
@@ -191,11 +191,11 @@ impl<S: StateMachine> Writer<S> {
                 self.stats.note(&self.wal);
                 durable
             }
-            Err(error) => fatal::end(&error, format_args!("could not write to the log: {error}")),
+            Err(error) => fatal::end(&error, format_args!("could not write to the WAL: {error}")),
         }
     }
 
-    /// Records how long leaders have waited for the acknowledgements that leave now.
+    /// Records how long leaders waited for the acknowledgements about to be sent.
     fn record_follower_latency(&mut self) {
         if !self.entries_arrived_at.is_empty() {
             let now = StdInstant::now();
@@ -223,19 +223,19 @@ impl<S: StateMachine> Writer<S> {
     }
 }
 
-/// The number of persists that the next write contains.
-fn first_write(persists: &[Persist]) -> usize {
+/// The number of persists in the next batch.
+fn next_batch_len(persists: &[Persist]) -> usize {
     let mut bytes = 0;
     let fits = |persist: &&Persist| {
-        let has_room = bytes < WRITE_BYTES;
+        let has_capacity = bytes < WRITE_BYTES;
         bytes += persist.entries.iter().map(Entry::size).sum::<usize>();
-        has_room
+        has_capacity
     };
     persists.iter().take_while(fits).count()
 }
 
-/// The work of the thread that prepares segments. It ends when the queue is closed. No write waits for
-/// it: if a segment is late, the writer prepares one itself.
+/// The segment preallocation loop. Exits when the queue is closed. Writes never wait for it: if a
+/// segment is late, the writer prepares one itself.
 pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<Job>) {
     background::lower_priority();
     let mut has_warned = false;
@@ -246,40 +246,40 @@ pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<
                     match prepared.full() {
                         Some(error) if !has_warned => tracing::warn!(
                             %error,
-                            "the disk is full: the node will reject writes when the current log file \
-                             is full, too"
+                            "the disk is full: the node will reject writes once the current WAL \
+                             segment fills up"
                         ),
                         None if has_warned => {
-                            tracing::info!("the disk has space for the log again");
+                            tracing::info!("the disk has space for the WAL again");
                         }
                         Some(_) | None => (),
                     }
                     has_warned = prepared.full().is_some();
                     drop(writer.push(Job::Prepared(prepared)));
                 }
-                // The node has stopped, and a program that embeds it may have removed the directory.
+                // The node has stopped, and an embedding application may have removed the
+                // directory.
                 Err(_) if preparations.is_closed() => return,
-                Err(error) => fatal::end(
-                    &error,
-                    format_args!("could not make a segment of the log ready: {error}"),
-                ),
+                Err(error) => {
+                    fatal::end(&error, format_args!("could not preallocate a WAL segment: {error}"))
+                }
             }
         }
     }
 }
 
 impl Stats {
-    /// Number of entries written since the start.
+    /// The number of entries written since startup.
     pub(crate) fn entries(&self) -> u64 {
         self.entries.load(Ordering::Relaxed)
     }
 
-    /// Number of syncs of the log since the start.
+    /// The number of WAL fsyncs since startup.
     pub(crate) fn syncs(&self) -> u64 {
         self.syncs.load(Ordering::Relaxed)
     }
 
-    /// How much disk space the log has.
+    /// How much disk space the WAL has.
     pub(crate) fn space(&self) -> Space {
         let now = self.space.load(Ordering::Relaxed);
         let known = [Space::Enough, Space::Short, Space::Out];

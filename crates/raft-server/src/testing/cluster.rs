@@ -1,4 +1,4 @@
-//! A cluster inside the test's process.
+//! An in-process test cluster.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Write as _};
@@ -22,10 +22,10 @@ use crate::error::ServerError;
 use crate::handle::Handle;
 use crate::start::ServerBuilder;
 
-/// The time limit of the client's operations and of each wait. Many tests may share a small machine.
-const TIME_LIMIT: Duration = Duration::from_secs(30);
+/// The timeout for client operations and waits. Many tests may share a small machine.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The pause between two checks of the nodes.
+/// How often to poll the nodes.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// Frequent snapshots let even a short test restore a state, and send it to a node that was down.
@@ -37,12 +37,12 @@ storage: {dir: 'n{id}', segment: 1MiB}
 nodes:
 ";
 
-/// A cluster of the state machine `S` inside this process, with free ports and a temporary directory. Dropping it
-/// ends the nodes and removes the directory.
+/// An in-process cluster running the state machine `S`, on free ports and in a temporary directory.
+/// Dropping it kills the nodes and removes the directory.
 ///
-/// The nodes have the ids 1, 2, 3 and so on. They use real sockets and files, and take a snapshot every 20 entries. If
-/// the state machine panics on a node, the test fails, at the latest when the cluster is dropped. As in production, a
-/// disk error or a divergence that a node detects ends the process.
+/// Node IDs start at 1. The nodes use real sockets and files, and take a snapshot every 20 entries.
+/// A state machine panic fails the test, at the latest when the cluster is dropped. As in
+/// production, a disk error or detected divergence terminates the process.
 #[derive(Debug)]
 pub struct Cluster<S> {
     nodes: Nodes,
@@ -71,19 +71,19 @@ impl<S: StateMachine + Default> Cluster<S> {
         for id in 1..=nodes {
             cluster.nodes.start::<S>(id).await?;
         }
-        let ready = cluster.nodes.client.ready(TIME_LIMIT).await;
-        ready.map_err(|error| failed("the cluster has not started", error))?;
+        let ready = cluster.nodes.client.ready(TIMEOUT).await;
+        ready.map_err(|error| failed("the cluster failed to start", error))?;
         cluster.nodes.catch_up().await?;
         Ok(cluster)
     }
 
-    /// A client that sends bytes, and manages the cluster. Its time limit for an operation is 30 seconds. Its
-    /// [options](Client::options) have the addresses of all nodes.
+    /// An untyped client, which can also manage the cluster. Operations time out after 30 seconds.
+    /// Its [options](Client::options) list all node addresses.
     pub fn raw_client(&self) -> Client {
         self.nodes.client.clone()
     }
 
-    /// Waits until a running node leads, and returns its id.
+    /// Waits until a running node is leader, and returns its ID.
     ///
     /// # Panics
     ///
@@ -94,28 +94,28 @@ impl<S: StateMachine + Default> Cluster<S> {
             let leaders = views.filter(|(_, view)| view.role == RoleName::Leader);
             leaders.max_by_key(|(_, view)| view.term).map(|(id, _)| id)
         };
-        wait_for("no node leads", find).await.unwrap_or_else(|error| panic!("{error}"))
+        wait_for("there is no leader", find).await.unwrap_or_else(|error| panic!("{error}"))
     }
 
-    /// Ends a node without a message to the other nodes, as a crash would. Its files stay.
+    /// Kills a node without notifying its peers, as a crash would. Its files are kept.
     ///
     /// # Panics
     ///
-    /// If the node does not run.
+    /// If the node is not running.
     #[expect(clippy::unused_async, reason = "a later version may wait without blocking")]
     pub async fn kill(&self, id: u64) {
         let node = self.nodes.running.lock().remove(&id);
-        assert_clean_end(id, node.unwrap_or_else(|| panic!("node {id} does not run")).kill());
+        assert_clean_exit(id, node.unwrap_or_else(|| panic!("node {id} is not running")).kill());
     }
 
-    /// Kills the [leader](Cluster::leader), and returns its id.
+    /// Kills the [leader](Cluster::leader), and returns its ID.
     pub async fn kill_leader(&self) -> u64 {
         let leader = self.leader().await;
         self.kill(leader).await;
         leader
     }
 
-    /// Starts a node again from its files. If the node runs, it is killed first.
+    /// Restarts a node from its files, killing it first if it is running.
     pub async fn restart(&self, id: u64) -> Result<(), ClusterError> {
         if self.nodes.running.lock().contains_key(&id) {
             self.kill(id).await;
@@ -123,12 +123,13 @@ impl<S: StateMachine + Default> Cluster<S> {
         self.nodes.start::<S>(id).await
     }
 
-    /// Stops each node in turn, and starts it with the state machine `New`, as an operator would install a new program.
-    /// Existing clients keep working meanwhile. The cluster keeps its rules until [`Cluster::upgrade`]. A majority
-    /// of the nodes must run.
+    /// Performs a rolling upgrade to the state machine `New`.
     ///
-    /// The update fails if a [`Typed`] state loses a part of an old snapshot, or if a node repeats the end of its log with
-    /// other replies than the old nodes gave.
+    /// Existing clients keep working. The state machine version is unchanged until
+    /// [`Cluster::upgrade`]. A quorum must be running.
+    ///
+    /// Fails if a [`Typed`] state loses part of an old snapshot, or if a node replays its log tail
+    /// with different replies than the old nodes gave.
     pub async fn rolling_update<New: StateMachine + Default>(
         self,
     ) -> Result<Cluster<New>, ClusterError> {
@@ -140,12 +141,12 @@ impl<S: StateMachine + Default> Cluster<S> {
         {
             let checked = New::check_older_image(&image);
             checked
-                .map_err(|error| failed("the new program cannot read an old snapshot", error))?;
+                .map_err(|error| failed("the new version cannot read an old snapshot", error))?;
         }
         for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
             let node = nodes.running.lock().remove(&id);
             if let Some(node) = node {
-                assert_clean_end(id, node.stop().await);
+                assert_clean_exit(id, node.stop().await);
             }
             nodes.start::<New>(id).await?;
             nodes.catch_up().await?;
@@ -153,25 +154,27 @@ impl<S: StateMachine + Default> Cluster<S> {
         Ok(Cluster { nodes, machine: PhantomData })
     }
 
-    /// Lets the log's time jump forward. The next command has the new time: see [`Typed::set_time`].
+    /// Advances the log's clock. The next command sees the new time: see [`Typed::set_time`].
     pub async fn advance_time(&self, by: Duration) {
         let by_ms = u64::try_from(by.as_millis()).expect("the time fits into the log");
         self.nodes.time_offset_ms.fetch_add(by_ms, Ordering::Relaxed);
         self.nodes.share_time_offset().await;
     }
 
-    /// Switches to the newest rules of the state machine, as `raft-client upgrade` does. All nodes must run.
+    /// Switches to the newest state machine version, as `raft-client upgrade` does. All nodes must
+    /// be running.
     pub async fn upgrade(&self) -> Result<(), ClusterError> {
-        let upgraded = self.nodes.client.upgrade(TIME_LIMIT).await;
+        let upgraded = self.nodes.client.upgrade(TIMEOUT).await;
         upgraded.map(drop).map_err(|error| failed("the cluster was not upgraded", error))
     }
 
-    /// Waits until the running nodes have applied the same entries, and compares their states. Let the writes of the
-    /// test end first.
+    /// Waits until the running nodes have applied the same entries, and compares their states. Let
+    /// pending writes complete first.
     ///
     /// # Panics
     ///
-    /// If the states differ, if no node runs, or if the nodes do not reach the same entry within 30 seconds.
+    /// If the states differ, if no node is running, or if the nodes do not reach the same entry
+    /// within 30 seconds.
     pub async fn assert_equal_states(&self) {
         let read = async || {
             let mut states = Vec::new();
@@ -179,7 +182,7 @@ impl<S: StateMachine + Default> Cluster<S> {
                 let (applied, state) = handle.read_machine(comparable::<S>).await?;
                 states.push((format!("node {id}"), applied, state));
             }
-            assert!(!states.is_empty(), "no node runs");
+            assert!(!states.is_empty(), "no node is running");
             let (_, first_applied, _) = states[0];
             states.iter().all(|(_, applied, _)| *applied == first_applied).then_some(states)
         };
@@ -200,14 +203,14 @@ impl<S: StateMachine + Default> Cluster<S> {
 }
 
 impl<T: Typed> Cluster<T> {
-    /// The client of the state machine. Its time limit for an operation is 30 seconds.
+    /// A typed client for the state machine. Operations time out after 30 seconds.
     pub fn client(&self) -> TypedClient<T> {
         self.nodes.client.typed()
     }
 }
 
 impl Cluster<KvStore> {
-    /// The handle for the key-value store. Its time limit for an operation is 30 seconds.
+    /// A key-value client. Operations time out after 30 seconds.
     pub fn kv(&self) -> Kv {
         self.nodes.client.kv()
     }
@@ -229,7 +232,7 @@ struct Nodes {
 impl Nodes {
     fn prepare(count: u64) -> Result<Self, ClusterError> {
         if !(1..=9).contains(&count) {
-            return Err(ClusterError(format!("a cluster has 1 to 9 nodes, not {count}")));
+            return Err(ClusterError(format!("a cluster must have 1 to 9 nodes, not {count}")));
         }
         let unprepared = |error| failed("cannot prepare the cluster", error);
         let mut yaml = SETTINGS.to_owned();
@@ -239,7 +242,7 @@ impl Nodes {
             let client = reserve_port(&mut ports).map_err(unprepared)?;
             let http = reserve_port(&mut ports).map_err(unprepared)?;
             writeln!(yaml, "- {{id: {id}, peer: '{peer}', client: '{client}', http: '{http}'}}")
-                .expect("a string accepts any text");
+                .expect("writing to a String cannot fail");
         }
         let dir = TempDir::with_prefix("raft-cluster-").map_err(unprepared)?;
         let file = dir.path().join("cluster.yaml");
@@ -247,7 +250,7 @@ impl Nodes {
         let spec =
             ClusterSpec::load(&file).map_err(|error| failed("invalid cluster file", error))?;
         let options = Options::new(spec.nodes.iter().map(|node| &node.client));
-        let client = Client::new(Options { operation_timeout: TIME_LIMIT, ..options });
+        let client = Client::new(Options { operation_timeout: TIMEOUT, ..options });
         Ok(Self {
             spec,
             client,
@@ -258,12 +261,12 @@ impl Nodes {
         })
     }
 
-    /// Starts a node, and waits until it serves.
+    /// Starts a node, and waits until it is serving.
     async fn start<S: StateMachine + Default>(&self, id: u64) -> Result<(), ClusterError> {
         if self.spec.node(NodeId(id)).is_none() {
             return Err(ClusterError(format!("the cluster has no node {id}")));
         }
-        let not_started = |error| failed(format_args!("node {id} has not started"), error);
+        let not_started = |error| failed(format_args!("node {id} failed to start"), error);
         let node = Node::start::<S>(ServerBuilder::new(self.spec.clone(), NodeId(id)));
         let node = node.map_err(not_started)?;
         let started = node.started();
@@ -274,7 +277,7 @@ impl Nodes {
             return Ok(());
         }
         let node = self.running.lock().remove(&id);
-        // The node has ended by itself, and `kill` returns its error.
+        // The node has exited on its own, and `kill` returns its error.
         match node {
             Some(node) => node.kill().map_err(not_started),
             None => Ok(()),
@@ -288,17 +291,17 @@ impl Nodes {
         }
     }
 
-    /// The handles of the running nodes. Panics if a node has ended by itself.
+    /// The handles of the running nodes. Panics if a node has exited on its own.
     fn handles(&self) -> Vec<(u64, Handle)> {
         let mut running = self.running.lock();
         for (id, node) in running.extract_if(.., |_, node| node.has_ended()) {
-            assert_clean_end(id, node.kill());
+            assert_clean_exit(id, node.kill());
         }
         running.iter().filter_map(|(id, node)| Some((*id, node.handle()?))).collect()
     }
 
-    /// Waits until each running node has applied the entries that any running node has in its log now. Fails if two
-    /// nodes have given different replies.
+    /// Waits until each running node has applied the entries that any running node has in its log
+    /// now. Fails if two nodes have given different replies.
     async fn catch_up(&self) -> Result<(), ClusterError> {
         let mut goal = Index(u64::MAX);
         let has_reached = async || {
@@ -319,7 +322,7 @@ impl Nodes {
             goal = goal.min(longest);
             hashes.keys().all(|applied| goal <= *applied).then_some(Ok(()))
         };
-        wait_for("a majority does not run, or a node has not caught up", has_reached).await?
+        wait_for("there is no quorum, or a node has not caught up", has_reached).await?
     }
 }
 
@@ -329,15 +332,15 @@ impl Drop for Nodes {
         let ends: Vec<_> = running.into_iter().map(|(id, node)| (id, node.kill())).collect();
         if !thread::panicking() {
             for (id, end) in ends {
-                assert_clean_end(id, end);
+                assert_clean_exit(id, end);
             }
         }
     }
 }
 
-fn assert_clean_end(id: u64, end: Result<(), ServerError>) {
+fn assert_clean_exit(id: u64, end: Result<(), ServerError>) {
     if let Err(error) = end {
-        panic!("node {id} has ended: {error}");
+        panic!("node {id} exited: {error}");
     }
 }
 
@@ -350,18 +353,18 @@ fn reserve_port(reserved: &mut Vec<TcpSocket>) -> io::Result<std::net::SocketAdd
     address
 }
 
-/// Repeats `look` until it finds something. `failure` describes the state after the time limit.
+/// Calls `poll` until it returns a value. `failure` is the message on timeout.
 async fn wait_for<T>(
     failure: &str,
-    mut look: impl AsyncFnMut() -> Option<T>,
+    mut poll: impl AsyncFnMut() -> Option<T>,
 ) -> Result<T, ClusterError> {
-    let deadline = Instant::now() + TIME_LIMIT;
+    let deadline = Instant::now() + TIMEOUT;
     loop {
-        match look().await {
+        match poll().await {
             Some(found) => return Ok(found),
             None if Instant::now() < deadline => sleep(POLL_INTERVAL).await,
             None => {
-                return Err(ClusterError(format!("after {} s, {failure}", TIME_LIMIT.as_secs())));
+                return Err(ClusterError(format!("after {} s, {failure}", TIMEOUT.as_secs())));
             }
         }
     }

@@ -1,4 +1,5 @@
-//! Runs the same commands on copies of a state machine, and compares replies and snapshots.
+//! Differential testing for determinism: runs the same commands on copies of a state machine, and
+//! compares replies and snapshots.
 
 use std::time::Duration;
 
@@ -9,22 +10,27 @@ use raft_sdk::internal::encode_message;
 
 use super::state::{bytes_of, difference};
 
-/// The time between the first copy and the later copies. A clock that counts seconds has another value then.
+/// The delay after the first copy, so that even a clock with one-second resolution has advanced.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// The check takes a snapshot after each of this many commands, and then at growing distances, because the state grows.
+/// This many commands are each followed by a snapshot. After that, the interval increases, because
+/// the state grows.
 const DENSE: usize = 100;
 
-/// Applies the commands to two copies of the state machine, under each version of its rules, and compares their replies,
-/// their snapshots and their answers to the queries. Then it repeats this with a copy that is restored from its own snapshot
-/// between the commands. The log's time advances by a second with each command. The check takes at least a second, and skips the commands that `validate` refuses.
+/// Asserts that a state machine is deterministic.
 ///
-/// It finds only what these commands and queries reach. So use each kind of them, and a few dozen items in each collection.
+/// Applies the commands to two copies, at each state machine version, and compares their replies,
+/// snapshots and query results. Then repeats this with a copy that is restored from its own
+/// snapshot between commands. The log's clock advances by one second per command. The check takes
+/// at least a second, and skips commands that `validate` rejects.
+///
+/// It covers only the code that these commands and queries reach, so include every variant, and put
+/// a few dozen items in each collection.
 ///
 /// # Panics
 ///
-/// If `apply` depends on a clock, on random numbers, on the order of a hash map, or on data that a snapshot loses. The
-/// message names the first command after which the copies differ.
+/// If `apply` depends on a clock, random numbers, hash map iteration order, or data that a snapshot
+/// loses. The message identifies the first command after which the copies diverge.
 #[track_caller]
 pub fn assert_deterministic<T: Typed>(
     commands: impl IntoIterator<Item = T::Command>,
@@ -51,27 +57,27 @@ pub fn assert_deterministic_raw<S: StateMachine + Default>(
     }
 }
 
-/// What a copy has shown for one command.
+/// A copy's observed output for one command.
 struct Step {
-    /// The reply, or the reason why the command was refused.
+    /// The reply, or why the command was rejected.
     reply: Result<Bytes, String>,
     /// Both are empty if no snapshot was due.
     snapshot: Vec<u8>,
-    answers: Vec<u8>,
+    query_results: Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Snapshots {
-    /// The copy writes each snapshot at once.
+    /// The copy writes each snapshot immediately.
     Written,
-    /// The copy writes each snapshot after further commands, as a node does.
+    /// The copy writes each snapshot after more commands, as a node does.
     WrittenLater,
     /// The copy continues from each snapshot.
     Restored,
 }
 
 impl Snapshots {
-    /// The name of such a copy, and the fault if it differs from the first copy.
+    /// The copy's label, and the diagnosis if it diverges from the first copy.
     fn describe(self) -> (&'static str, &'static str) {
         match self {
             Self::Written => (
@@ -85,7 +91,7 @@ impl Snapshots {
             ),
             Self::Restored => (
                 "restored copy",
-                "a snapshot loses a part of the state. Look for a field that is not saved, or not restored",
+                "a snapshot loses part of the state. Look for a field that is not saved, or not restored",
             ),
         }
     }
@@ -102,7 +108,7 @@ fn check<S: StateMachine + Default>(commands: &[Bytes], queries: &[Vec<u8>]) -> 
         let why = replies.next_back().and_then(|reply| reply.clone().err());
         return Err(format!(
             "no command was applied: {}",
-            why.as_deref().unwrap_or("there is none")
+            why.as_deref().unwrap_or("none were given")
         ));
     }
     std::thread::sleep(PAUSE);
@@ -112,7 +118,7 @@ fn check<S: StateMachine + Default>(commands: &[Bytes], queries: &[Vec<u8>]) -> 
             let second = run::<S>(commands, queries, version, snapshots)?;
             for (at, (expected, step)) in first.iter().zip(&second).enumerate() {
                 if let Some(how) = compare(expected, step, name) {
-                    return Err(format!("{fault}.\n{}, {how}", place(commands, at, version)));
+                    return Err(format!("{fault}.\n{}, {how}", position(commands, at, version)));
                 }
             }
         }
@@ -137,13 +143,13 @@ fn run<S: StateMachine + Default>(
         let snapshot_distance = 1 + at / DENSE;
         let is_snapshot_due = at % snapshot_distance == 0 || at + 1 == commands.len();
         if !is_snapshot_due {
-            steps.push(Step { reply, snapshot: Vec::new(), answers: Vec::new() });
+            steps.push(Step { reply, snapshot: Vec::new(), query_results: Vec::new() });
             continue;
         }
         if snapshots == Snapshots::Restored {
             machine = S::restore(&mut &bytes_of(&machine.image())[..]).map_err(|error| {
-                let place = place(commands, at, version);
-                format!("the state machine cannot read its own snapshot.\n{place}: {error}")
+                let position = position(commands, at, version);
+                format!("the state machine cannot read its own snapshot.\n{position}: {error}")
             })?;
             machine.use_version(version);
         } else if snapshots == Snapshots::WrittenLater
@@ -151,9 +157,9 @@ fn run<S: StateMachine + Default>(
         {
             steps[taken_at].snapshot = bytes_of(&image);
         }
-        let answer = |query: &Vec<u8>| machine.query(query).unwrap_or_else(|why| why.0.into());
-        let answers = queries.iter().map(answer).collect::<Vec<_>>().join(&b' ');
-        steps.push(Step { reply, snapshot: bytes_of(&machine.image()), answers });
+        let run_query = |query: &Vec<u8>| machine.query(query).unwrap_or_else(|why| why.0.into());
+        let query_results = queries.iter().map(run_query).collect::<Vec<_>>().join(&b' ');
+        steps.push(Step { reply, snapshot: bytes_of(&machine.image()), query_results });
     }
     Ok(steps)
 }
@@ -162,14 +168,14 @@ fn run<S: StateMachine + Default>(
 fn compare(first: &Step, second: &Step, name: &str) -> Option<String> {
     fn parts(step: &Step) -> [(&str, &[u8]); 3] {
         let reply = step.reply.as_ref().map_or_else(String::as_bytes, |reply| &reply[..]);
-        [("replies", reply), ("snapshots", &step.snapshot), ("answers", &step.answers)]
+        [("replies", reply), ("snapshots", &step.snapshot), ("query results", &step.query_results)]
     }
     parts(first).into_iter().zip(parts(second)).find_map(|((what, first), (_, second))| {
         Some(format!("the {what} differ:{}", difference("first copy", first, name, second)?))
     })
 }
 
-fn place(commands: &[Bytes], at: usize, version: u32) -> String {
+fn position(commands: &[Bytes], at: usize, version: u32) -> String {
     let command: String = String::from_utf8_lossy(&commands[at]).chars().take(200).collect();
-    format!("After command {} (`{command}`) under version {version} of the rules", at + 1)
+    format!("After command {} (`{command}`) at state machine version {version}", at + 1)
 }

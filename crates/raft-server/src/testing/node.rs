@@ -1,4 +1,4 @@
-//! A node on a thread of the test's process.
+//! A node running on a thread in the test process.
 
 use std::sync::{Arc, OnceLock};
 use std::thread::{self, JoinHandle};
@@ -11,7 +11,7 @@ use crate::error::ServerError;
 use crate::handle::Handle;
 use crate::start::{self, ServerBuilder};
 
-/// A node with its own runtime, so that a kill ends all its tasks and closes all its sockets at once.
+/// A node with a dedicated runtime, so that killing it immediately drops all its tasks and sockets.
 #[derive(Debug)]
 pub(super) struct Node {
     handle: Arc<OnceLock<Handle>>,
@@ -51,14 +51,14 @@ impl Node {
         })
     }
 
-    /// Completes when the node serves, or has ended. Returns whether it serves.
+    /// Completes when the node is serving or has exited. Returns whether it is serving.
     pub(super) fn started(&self) -> impl Future<Output = bool> + use<> {
         let serving = self.serving.clone();
         let ended = self.ended.clone();
         async move { ended.run_until_cancelled(serving.cancelled()).await.is_some() }
     }
 
-    /// `None` while the node starts.
+    /// `None` while the node is starting.
     pub(super) fn handle(&self) -> Option<Handle> {
         self.handle.get().cloned()
     }
@@ -74,8 +74,8 @@ impl Node {
         self.kill()
     }
 
-    /// Ends the node without a message to its peers, and waits until it no longer uses its directory. Returns the
-    /// error with which the node has ended before.
+    /// Kills the node without notifying its peers, and waits for it to release its directory.
+    /// Returns its error if it had already failed.
     pub(super) fn kill(self) -> Result<(), ServerError> {
         self.kill.cancel();
         self.thread.join().unwrap_or_else(|panic| Err(start::panic_error(&*panic)))

@@ -16,14 +16,15 @@ pub(super) fn bytes_of(image: &impl Image) -> Vec<u8> {
 
 /// The bytes that are the same on all nodes with this state.
 pub(super) fn comparable<S: StateMachine>(machine: &S) -> Vec<u8> {
-    // The image of the store also has its older history, of which each node keeps another part.
+    // The store's image includes older history, and each node retains a different amount of it.
     match (machine as &dyn Any).downcast_ref::<KvStore>() {
         Some(store) => format!("digest {:?}", store.digest()).into_bytes(),
         None => bytes_of(&machine.image()),
     }
 }
 
-/// Shows the first difference between two named byte strings, in two lines. `None` if they are equal.
+/// Shows the first difference between two named byte strings, in two lines. `None` if they are
+/// equal.
 pub(super) fn difference(
     first_name: &str,
     first: &[u8],

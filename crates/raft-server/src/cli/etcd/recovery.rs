@@ -1,4 +1,4 @@
-//! Makes a new cluster at the start of a member, as etcd's runbooks expect.
+//! Disaster recovery at member startup, as etcd runbooks expect.
 
 use std::sync::Arc;
 
@@ -12,13 +12,13 @@ use raft_replica::{Disk, ReadOnlyDisk, StateMachine, inspect};
 use crate::admin::recover::{RestoreError, RestoreOptions, recover, restore};
 use crate::start::ask_members;
 
-/// Makes this member the only one of a new cluster, unless its cluster needs no recovery.
+/// Creates a new single-member cluster, unless the existing cluster does not need recovery.
 pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Result<(), Failure> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let dir = flags.node_dir();
     let inspection =
         inspect(&disk, &dir).map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
-    // The start reports a directory that cannot be read.
+    // An unreadable directory is reported during startup.
     let Some(identity) = &inspection.identity else { return Ok(()) };
     let Some(membership) = inspection.membership() else { return Ok(()) };
     let others = membership.members().into_iter().filter(|id| *id != identity.node);
@@ -30,7 +30,8 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
 
     let config = flags.recovered_cluster(identity.node)?;
     let answer = ask_members(&config, &addresses)?;
-    if answer.is_some_and(|it| it.is_current && it.cluster == identity.cluster_name) {
+    if answer.is_some_and(|members| members.is_current && members.cluster == identity.cluster_name)
+    {
         tracing::warn!(
             "--force-new-cluster has no effect, because the other members have a leader"
         );
@@ -48,14 +49,15 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
     Ok(())
 }
 
-/// Founds a cluster with the database that `etcdutl snapshot restore` has written.
+/// Bootstraps a cluster from the database written by `etcdutl snapshot restore`.
 pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> Result<(), Failure> {
     let Takeover { database, others } = takeover;
     let id = NodeId(1);
     let config = flags.recovered_cluster(id)?;
     let addresses: Vec<_> = others.iter().map(|member| member.peer.clone()).collect();
     if ask_members(&config, &addresses)?.is_some() {
-        let error = "the data directory is restored, but another of its members runs in a cluster";
+        let error =
+            "the data directory was restored, but another of its members is running in a cluster";
         return Err(Failure::usage(error).hint(
             "stop all members, and restore each of them. To replace one member, use `etcdctl member add`",
         ));
@@ -63,7 +65,7 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
 
     let contacts = others.iter().map(|member| member.encode_to_vec().into());
     let learners = (2..).map(NodeId).zip(contacts).collect();
-    // `etcdutl` has checked the checksum, and removed it.
+    // `etcdutl` has already verified and stripped the checksum.
     let options =
         RestoreOptions { skips_checksum: true, drops_auth: false, has_etcd_flags: true, learners };
     let restored = restore::<S>(&database, id, &config, options).map_err(|error| {
@@ -77,10 +79,10 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
     })?;
     flags.set_restored_aside().map_err(|error| {
         Failure::usage(format!(
-            "could not move the directory of {} away: {error}",
+            "could not move aside the directory containing {}: {error}",
             database.display()
         ))
     })?;
-    tracing::info!(keys = restored.state.items, "took over the data that etcdutl has restored");
+    tracing::info!(keys = restored.state.items, "imported the data restored by etcdutl");
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Shows the content of a backup.
+//! Shows the contents of a backup.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -38,15 +38,13 @@ pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<Exi
 fn text(path: &Path, backup: &BackupInspection) -> String {
     let BackupInspection { meta, cluster_id, level, state_hash, items, sessions, .. } = backup;
     format!(
-        "{path}: a backup of the cluster with the id {cluster_id:016x}\n\
+        "{path}: a backup of cluster {cluster_id:016x}\n\
          contains    all writes up to entry {index} of term {term}\n\
          state       {items}, {size} bytes, state hash {state_hash:016x}\n\
          sessions    {sessions}\n\
          members     {members}\n\
-         level       {level}\n\
-         rules       version {rules}\n\
-         \n\
-         intact: `{program} restore` makes a new cluster from it\n",
+         versions    format version {level}, state machine version {rules}\n\n\
+         intact: `{program} restore` can create a new cluster from it\n",
         path = path.display(),
         program = program::name(),
         index = meta.last.index,

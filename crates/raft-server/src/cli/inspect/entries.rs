@@ -1,4 +1,4 @@
-//! Prints the log of a data directory for programs, with one JSON object per line.
+//! Prints a data directory's Raft log as JSON Lines.
 
 use std::fmt::Write as _;
 
@@ -26,8 +26,7 @@ pub(super) fn show(report: &Report, services: Services) -> String {
     out
 }
 
-/// The first line: the node that owns the log, where the log begins and ends, and whether it is
-/// intact.
+/// The header line: the log's node, its index range, and whether it is intact.
 fn head(report: &Report) -> Value {
     let Report { data_dir, user, inspection, cluster_id, rules: _ } = report;
     let log = &inspection.log;
@@ -147,16 +146,19 @@ fn request_fields(request: &Request) -> Map<String, Value> {
         Request::Put(put) => put_fields(put),
         Request::DeleteRange(delete) => delete_fields(delete),
         Request::Txn(txn) => txn_fields(txn),
-        Request::Compact(it) => fields_of("compact", [("revision", it.revision.into())]),
-        Request::Grant(it) => fields_of("lease_grant", [lease(it.id), ("ttl_s", it.ttl.into())]),
-        Request::Renew(it) => fields_of("lease_renew", [lease(it.id)]),
-        Request::Revoke(it) => {
-            fields_of("lease_revoke", [lease(it.id), ("is_expiry", it.serial.is_some().into())])
+        Request::Compact(compact) => fields_of("compact", [("revision", compact.revision.into())]),
+        Request::Grant(grant) => {
+            fields_of("lease_grant", [lease(grant.id), ("ttl_s", grant.ttl.into())])
         }
+        Request::Renew(renew) => fields_of("lease_renew", [lease(renew.id)]),
+        Request::Revoke(revoke) => fields_of(
+            "lease_revoke",
+            [lease(revoke.id), ("is_expiry", revoke.serial.is_some().into())],
+        ),
     }
 }
 
-/// The fields leave the hash of a password out.
+/// Omits the password hash.
 fn auth_fields(change: AuthChange) -> Map<String, Value> {
     let kind = ("change", format!("{:?}", change.kind()).into());
     fields_of("auth", [kind, ("user", change.user.into()), ("role", change.role.into())])
@@ -175,9 +177,12 @@ fn delete_fields(delete: &DeleteRangeRequest) -> Map<String, Value> {
 }
 
 fn txn_fields(txn: &TxnRequest) -> Map<String, Value> {
-    let compared = txn.compare.iter().map(|it| with_range(Map::new(), &it.key, &it.range_end));
+    let compared =
+        txn.compare.iter().map(|compare| with_range(Map::new(), &compare.key, &compare.range_end));
     let op_fields = |op: &RequestOp| match &op.request {
-        Some(Op::RequestRange(it)) => with_range(fields_of("range", None), &it.key, &it.range_end),
+        Some(Op::RequestRange(range)) => {
+            with_range(fields_of("range", None), &range.key, &range.range_end)
+        }
         Some(Op::RequestPut(put)) => put_fields(put),
         Some(Op::RequestDeleteRange(delete)) => delete_fields(delete),
         Some(Op::RequestTxn(nested)) => txn_fields(nested),
@@ -196,7 +201,7 @@ fn fields_of(
     fields.map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// The field with the id of a lease, which may not fit into a double.
+/// The lease ID field. It is a string, because the ID may not fit in a double.
 fn lease(id: i64) -> (&'static str, Value) {
     ("lease", format!("{id:016x}").into())
 }
@@ -209,8 +214,8 @@ fn with_range(mut fields: Map<String, Value>, key: &[u8], end: &[u8]) -> Map<Str
     fields
 }
 
-/// Adds a field with these bytes as text if they are valid UTF-8, else as hexadecimal digits. If
-/// they are too long, the field contains only their length.
+/// Adds the bytes as text if they are valid UTF-8, and as hex otherwise. If they are too long, adds
+/// only their length.
 fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
     let (name, value) = match bytes {
         None => (name.to_owned(), Value::Null),
@@ -225,7 +230,7 @@ fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) 
 
 fn hex(bytes: &[u8]) -> String {
     bytes.iter().fold(String::new(), |mut out, byte| {
-        write!(out, "{byte:02x}").expect("a string takes whatever is written to it");
+        write!(out, "{byte:02x}").expect("writing to a String cannot fail");
         out
     })
 }

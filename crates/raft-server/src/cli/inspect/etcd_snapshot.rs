@@ -1,4 +1,4 @@
-//! Shows the content of a snapshot of etcd.
+//! Shows the contents of an etcd snapshot.
 
 use std::path::Path;
 use std::process::ExitCode;
@@ -13,14 +13,14 @@ use crate::admin::recover::{importer, read_etcd_snapshot};
 use crate::memory::available::available;
 use crate::program::named;
 
-/// `path` is the argument of the command, and `name` its form for people.
+/// `path` is the command-line argument, and `name` its display name.
 pub(super) fn run(
     file: &dyn DiskFile,
     path: &Path,
     name: &Path,
     format: &JsonFlag,
 ) -> Result<ExitCode, Failure> {
-    // The default quota of a node that is alone on this machine: a third of the memory.
+    // The default quota with one node per machine: a third of the memory.
     let strict = importer(available(1) / 3);
     let mut found = read_etcd_snapshot(&strict, file);
     let mut problem = None;
@@ -40,26 +40,29 @@ pub(super) fn run(
         return Err(Failure::usage(message.unwrap_or_default()));
     }
 
-    let quota = |it: &Imported| strict.bytes_of(&it.store);
+    let quota = |imported: &Imported| strict.bytes_of(&imported.store);
     let shown = if format.is_set() {
         let mut json = json!({"backup": path, "format": "etcd", "whole": problem.is_none()});
         if let Some(message) = message {
             json["problem"] = message.into();
         }
-        if let Some(it) = &found {
-            json["revision"] = it.store.revision().into();
-            json["items"] = it.store.len().into();
-            json["leases"] = it.store.lease_count().into();
-            json["bytes"] = it.store.bytes().into();
-            json["quota_bytes"] = quota(it).into();
-            json["auth"] = it.auth.is_enabled.into();
-            json["users"] = it.auth.users.into();
-            json["roles"] = it.auth.roles.into();
+        if let Some(imported) = &found {
+            json["revision"] = imported.store.revision().into();
+            json["items"] = imported.store.len().into();
+            json["leases"] = imported.store.lease_count().into();
+            json["bytes"] = imported.store.bytes().into();
+            json["quota_bytes"] = quota(imported).into();
+            json["auth"] = imported.auth.is_enabled.into();
+            json["users"] = imported.auth.users.into();
+            json["roles"] = imported.auth.roles.into();
         }
         format!("{json:#}\n")
     } else {
-        let content = found.as_ref().map(|it| text(name, it, quota(it))).unwrap_or_default();
-        let intact = named("intact: `raft-server restore` makes a new cluster from it");
+        let content = found
+            .as_ref()
+            .map(|imported| text(name, imported, quota(imported)))
+            .unwrap_or_default();
+        let intact = named("intact: `raft-server restore` can create a new cluster from it");
         let hint = problem.as_ref().and_then(SnapshotError::hint);
         let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
         format!("{content}{}\n{hint}", message.as_deref().unwrap_or(&intact))
@@ -70,7 +73,7 @@ pub(super) fn run(
 
 fn text(name: &Path, Imported { store, auth }: &Imported, quota: u64) -> String {
     format!(
-        "{name}: a snapshot of etcd\n\
+        "{name}: an etcd snapshot\n\
          revision    {revision}\n\
          state       {keys}, {bytes} bytes, {leases}\n\
          quota       at least {mib} MiB, and three times as much memory\n\

@@ -1,4 +1,4 @@
-//! Prints a data directory for programs. Ids that may not fit into a double are strings.
+//! Prints a data directory as JSON. IDs that may not fit in a double are strings.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ pub(super) fn show(report: &Report) -> Value {
         "can_start": inspection.problems.is_empty(),
         "identity": inspection.identity.as_ref().map(|identity| json!({
             "cluster_name": identity.cluster_name,
-            // `cluster` is the hash of the cluster's name. `cluster_id` is the cluster's random id,
+            // `cluster` is the hash of the cluster's name. `cluster_id` is the cluster's random ID,
             // which also distinguishes clusters with the same name.
             "cluster": identity.cluster.to_string(),
             "cluster_id": cluster_id.map(|id| format!("{id:016x}")),

@@ -1,4 +1,4 @@
-//! Prints a data directory for people.
+//! Prints a human-readable report on a data directory.
 
 use std::fmt::{self, Display, Write as _};
 use std::path::Path;
@@ -11,17 +11,17 @@ use raft_replica::{Identity, Inspection, LogInspection, SegmentInspection, Snaps
 use super::Report;
 use crate::program::named;
 
-/// When a node can start from a directory without damage. The files of a copy do not differ from those
-/// of the original, so the text names both cases.
-const WHO_CAN_START: &str = "a node can start from it if it is the original directory. Never start a node on a \
-    copy: make a new cluster from it with `raft-server recover`";
+/// Explains when a node may start from an intact directory. A copy is indistinguishable from the
+/// original, so the text covers both.
+const WHO_CAN_START: &str = "a node can start from it if it is the original directory. Never start a node on a copy: \
+     create a new cluster from it with `raft-server recover`";
 
-/// The prefix of values from a damaged log. They were valid at the position of the damage.
-const AS_OF_DAMAGE: &str = "unknown; before the damaged part: ";
+/// The prefix for values from a corrupt WAL, which were current at the point of corruption.
+const AS_OF_DAMAGE: &str = "unknown; before the corruption: ";
 
 pub(super) fn show(report: &Report) -> String {
     let mut out = String::new();
-    write(&mut out, report).expect("a string takes whatever is written to it");
+    write(&mut out, report).expect("writing to a String cannot fail");
     out
 }
 
@@ -39,13 +39,15 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
     if inspection.log.broken {
         writeln!(
             out,
-            "\nDAMAGED: the log cannot be read to its end. Term, vote, members and log are shown as they were\n\
-             before the damaged part. Later entries may have changed them.\n"
+            "\n\
+             CORRUPT: the WAL cannot be read to the end. Term, vote, members and log are shown as \
+             they were\n\
+             before the corruption. Later entries may have changed them.\n"
         )?;
     }
     write_hard_state_and_members(out, inspection)?;
     let stale = if inspection.log.broken { AS_OF_DAMAGE } else { "" };
-    writeln!(out, "rules       {stale}version {rules}")?;
+    writeln!(out, "version     {stale}state machine version {rules}")?;
     write_log(out, &inspection.log)?;
     write_snapshots(out, inspection)?;
     for path in inspection.leftovers.iter().chain(&inspection.log.spares) {
@@ -64,7 +66,7 @@ fn write_identity(
     let id = cluster_id.map_or_else(|| "unknown".to_owned(), |id| format!("{id:016x}"));
     writeln!(
         out,
-        "{}: {node} of cluster `{cluster_name}` (id {id}), incarnation {incarnation}",
+        "{}: {node} of cluster `{cluster_name}` (ID {id}), incarnation {incarnation}",
         dir.display()
     )
 }
@@ -81,7 +83,7 @@ fn write_hard_state_and_members(out: &mut String, inspection: &Inspection) -> fm
     match inspection.membership() {
         None => writeln!(out, "members     unknown"),
         Some(members) if members.is_empty() => {
-            writeln!(out, "members     {stale}none: the node waits to be added to a cluster")
+            writeln!(out, "members     {stale}none: the node is waiting to be added to a cluster")
         }
         Some(members) => writeln!(out, "members     {stale}{}", Members(members)),
     }
@@ -116,13 +118,13 @@ fn write_log(out: &mut String, log: &LogInspection) -> fmt::Result {
         writeln!(out, "  {}  {used} of {bytes} bytes {read}, {entries}", name(path))?;
     }
     for path in &log.unread {
-        writeln!(out, "  {}  unknown: it comes after the damaged part", name(path))?;
+        writeln!(out, "  {}  unknown: follows the corruption", name(path))?;
     }
     if let Some(cut) = &log.cut {
         let what = if cut.torn {
-            "an incomplete write"
+            "a torn write"
         } else {
-            "old data of a reused file or damaged writes"
+            "stale data in a recycled segment, or corrupt writes"
         };
         writeln!(
             out,
@@ -140,7 +142,7 @@ fn write_snapshots(out: &mut String, inspection: &Inspection) -> fmt::Result {
     }
     for SnapshotInspection { path, meta, bytes, named, state_hash } in &inspection.snapshots {
         let hash = state_hash
-            .map_or_else(|| "damaged".to_owned(), |hash| format!("state hash {hash:016x}"));
+            .map_or_else(|| "corrupt".to_owned(), |hash| format!("state hash {hash:016x}"));
         let named = match named {
             Some(true) => "",
             Some(false) => "; not needed by the log",
@@ -177,7 +179,7 @@ fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
         writeln!(out, "warning: {flaw}")?;
     }
     if inspection.problems.is_empty() {
-        return writeln!(out, "the damaged files are not needed: {}", named(WHO_CAN_START));
+        return writeln!(out, "the corrupt files are not needed: {}", named(WHO_CAN_START));
     }
     match inspection.safe_up_to() {
         Some(last) => writeln!(
@@ -196,10 +198,10 @@ impl Display for Members<'_> {
         let Membership { voters, outgoing, learners, seats: _ } = self.0;
         write!(f, "{}", List(voters.iter()))?;
         if !outgoing.is_empty() {
-            write!(f, ", leaving {}", List(outgoing.iter()))?;
+            write!(f, ", outgoing {}", List(outgoing.iter()))?;
         }
         if !learners.is_empty() {
-            write!(f, ", learning {}", List(learners.iter()))?;
+            write!(f, ", learners {}", List(learners.iter()))?;
         }
         Ok(())
     }

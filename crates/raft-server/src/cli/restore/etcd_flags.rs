@@ -1,5 +1,5 @@
-//! The flags of `etcdutl snapshot restore`. In `restore` and `recover`, they describe the new member in place
-//! of a cluster file.
+//! The flags of `etcdutl snapshot restore`. In `restore` and `recover`, they describe the new
+//! member in place of a cluster file.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -16,33 +16,33 @@ use crate::admin::recover::{has_served, missing_dirs, remove_empty};
 #[group(id = "etcd", conflicts_with = "config")]
 #[command(next_help_heading = "For a member that starts with etcd's flags")]
 pub(in crate::cli) struct EtcdFlags {
-    /// The name of the member [default: default]
+    /// The member name [default: default]
     #[arg(long)]
     name: Option<String>,
 
-    /// The data directory of the member [default: NAME.etcd]
+    /// The member's data directory [default: NAME.etcd]
     #[arg(long, value_name = "DIR")]
     pub(in crate::cli) data_dir: Option<PathBuf>,
 
-    /// The URL of the member for its peers [default: http://localhost:2380]
+    /// The member's peer URL [default: http://localhost:2380]
     #[arg(long, value_name = "URLS")]
     initial_advertise_peer_urls: Option<String>,
 
-    /// The same with the name. It must list only this member
+    /// The initial cluster, which must list only this member
     #[arg(long, value_name = "NAME=URL", hide_short_help = true)]
     initial_cluster: Option<String>,
 
-    /// A text that makes the name of the cluster unique [default: etcd-cluster]
+    /// A token that makes the cluster name unique [default: etcd-cluster]
     #[arg(long, value_name = "TOKEN", hide_short_help = true)]
     initial_cluster_token: Option<String>,
 
-    /// The quota with which the member will run [default: a third of the memory]
+    /// The member's storage quota [default: a third of the memory]
     #[arg(long, value_name = "N", hide_short_help = true)]
     quota_backend_bytes: Option<u64>,
 }
 
 impl EtcdFlags {
-    /// Returns the new cluster of a recovered member. Leaves no file.
+    /// Returns the new cluster of a recovered member. Leaves no files behind.
     pub(in crate::cli) fn recovered_cluster(self, id: NodeId) -> Result<ClusterSpec, Failure> {
         let flags = self.parse()?;
         let node_dir = flags.node_dir();
@@ -52,16 +52,17 @@ impl EtcdFlags {
         config
     }
 
-    /// Returns the cluster of a restored member, and its id. Leaves no file.
+    /// Returns the cluster of a restored member, and its ID. Leaves no files behind.
     pub(super) fn cluster(self) -> Result<(ClusterSpec, NodeId), Failure> {
         let flags = self.parse()?;
         let node_dir = flags.node_dir();
         if has_served(&node_dir) {
-            let error = format!("{} already contains the data of a member", node_dir.display());
+            let error = format!("{} already contains member data", node_dir.display());
             return Err(Failure::usage(error).hint("start that member, or use another --data-dir"));
         }
         let missing = missing_dirs(&node_dir);
-        // The start writes the cluster file, from all flags and as the member's user.
+        // The cluster file is written at startup, with the full set of flags and as the member's
+        // user.
         let draft = flags.draft();
         remove_empty(&missing);
         let (config, id) = draft?;
@@ -82,7 +83,10 @@ impl EtcdFlags {
             ("--initial-advertise-peer-urls", self.initial_advertise_peer_urls.map(plain)),
             ("--initial-cluster", self.initial_cluster.map(plain)),
             ("--initial-cluster-token", self.initial_cluster_token.map(Into::into)),
-            ("--quota-backend-bytes", self.quota_backend_bytes.map(|it| it.to_string().into())),
+            (
+                "--quota-backend-bytes",
+                self.quota_backend_bytes.map(|bytes| bytes.to_string().into()),
+            ),
         ];
         let given = values.into_iter().filter_map(|(flag, value)| Some([flag.into(), value?]));
         match flags::parse(&given.flatten().collect::<Vec<_>>(), &Environment::new())? {

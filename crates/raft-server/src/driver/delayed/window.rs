@@ -1,23 +1,24 @@
-//! Limits the large writes that a leader has appended and not answered.
+//! A flow-control window for a leader's in-flight large writes, sized by the bandwidth-delay
+//! product.
 //!
-//! A small write waits until the disks and the links have passed the large writes before it, so the window should be
-//! small. But a distant link or a slow disk is idle unless the window covers the time of a commit. So the window
-//! grows with that time.
+//! A small write queues behind earlier large writes on disks and links, so the window should be
+//! small. But a WAN link or a slow disk sits idle unless the window covers the commit latency. The
+//! window therefore grows with that latency.
 //!
-//! The leader measures the time of a commit only with a write during which no other large write is
-//! in progress. Any other write also waits for the bytes in the window, so a larger window would
-//! cause longer measurements, and so a still larger window.
+//! The leader samples commit latency only when no other large write is in flight. Other samples
+//! would include queueing delay and create a feedback loop: a larger window means higher latency,
+//! which means an even larger window.
 
 use std::time::Duration;
 
 use raft_core::Instant;
 
-/// The initial size of the window: without recent small writes, and with them.
+/// The initial window size, without and with recent small writes.
 const ALONE: usize = 8 << 20;
 const BESIDE_SMALL: usize = 1 << 20;
 
-/// The window grows by its initial size for each `STEP` that a commit takes. One [`BESIDE_SMALL`]
-/// for each step fills a link of 1 Gbit/s.
+/// The window grows by its initial size per `STEP` of commit latency. One [`BESIDE_SMALL`] per step
+/// saturates a 1 Gbit/s link.
 const STEP: Duration = Duration::from_millis(8);
 
 /// The largest window. It leaves half of the core's limit for uncommitted entries to small writes.
@@ -26,23 +27,23 @@ const BYTES_MAX: usize = 32 << 20;
 /// How long the smaller window applies after a small write.
 const SMALL_IS_RECENT: Duration = Duration::from_secs(1);
 
-/// If the window has been in use for this time, and for this many commits, the leader lets one large write pass
-/// alone, to measure again.
+/// Once the window has been busy for this long, and for this many commits, the leader sends one
+/// large write on its own to take a new sample.
 const MEASURE_AFTER: Duration = Duration::from_secs(1);
 const MEASURE_AFTER_COMMITS: u32 = 64;
 
-/// What the size of the window depends on.
+/// The inputs that determine the window size.
 #[derive(Debug, Default)]
 pub(super) struct LargeWindow {
-    /// The last measured time of a commit.
+    /// The latest commit latency sample.
     commit_time: Duration,
-    /// Since when large writes have needed more than the initial size, without a measurement.
+    /// When large writes started to exceed the initial size. Reset by each sample.
     busy_since: Option<Instant>,
     last_small: Option<Instant>,
 }
 
 impl LargeWindow {
-    /// The leader appends large writes until the unanswered large writes have this many bytes.
+    /// The current limit on in-flight large writes, in bytes.
     pub(super) fn bytes(&self, now: Instant) -> usize {
         let period = MEASURE_AFTER.max(self.commit_time * MEASURE_AFTER_COMMITS);
         if self.busy_since.is_some_and(|since| period <= now.since(since)) {
@@ -54,7 +55,7 @@ impl LargeWindow {
         self.initial_bytes(now).saturating_mul(factor).min(BYTES_MAX)
     }
 
-    /// Notes the size of the unanswered large writes, and the number of those that wait.
+    /// Records the size of in-flight large writes and the number of queued ones.
     pub(super) fn note_load(&mut self, now: Instant, in_progress: usize, waiting: usize) {
         if self.initial_bytes(now) <= in_progress {
             self.busy_since.get_or_insert(now);
@@ -67,15 +68,16 @@ impl LargeWindow {
         self.last_small = Some(now);
     }
 
-    /// Notes the time of a write during which no other large write was in progress.
+    /// Records the latency of a write that overlapped no other large write.
     pub(super) fn note_commit_time(&mut self, commit_time: Duration) {
         self.commit_time = commit_time;
         self.busy_since = None;
     }
 
     fn initial_bytes(&self, now: Instant) -> usize {
-        let is_beside_small = self.last_small.is_some_and(|last| now.since(last) < SMALL_IS_RECENT);
-        if is_beside_small { BESIDE_SMALL } else { ALONE }
+        let has_recent_small =
+            self.last_small.is_some_and(|last| now.since(last) < SMALL_IS_RECENT);
+        if has_recent_small { BESIDE_SMALL } else { ALONE }
     }
 }
 
@@ -89,13 +91,11 @@ mod tests {
 
     #[test]
     fn window_grows_with_the_time_of_a_commit() {
-        for (commit_ms, beside_small, alone) in
-            [(1, 1, 8), (20, 3, 24), (130, 17, 32), (600, 32, 32)]
-        {
+        for (commit_ms, mixed, alone) in [(1, 1, 8), (20, 3, 24), (130, 17, 32), (600, 32, 32)] {
             let mut window = LargeWindow::default();
             window.note_commit_time(Duration::from_millis(commit_ms));
             window.note_small_write(at(0));
-            assert_eq!(window.bytes(at(999)), beside_small << 20, "{commit_ms} ms");
+            assert_eq!(window.bytes(at(999)), mixed << 20, "{commit_ms} ms");
             assert_eq!(window.bytes(at(1000)), alone << 20, "{commit_ms} ms");
         }
     }
@@ -107,7 +107,7 @@ mod tests {
         window.note_load(at(0), ALONE, 5);
         assert_eq!(window.bytes(at(999)), ALONE);
         window.note_load(at(1000), 0, 5);
-        assert_eq!(window.bytes(at(1000)), 1, "one write passes alone");
+        assert_eq!(window.bytes(at(1000)), 1, "one write is sent on its own");
         window.note_commit_time(Duration::from_millis(100));
         window.note_load(at(1100), BYTES_MAX, 5);
         assert_eq!(window.bytes(at(7499)), BYTES_MAX);

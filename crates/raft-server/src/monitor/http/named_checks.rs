@@ -1,4 +1,5 @@
-//! The checks of `/livez` and `/readyz` under etcd's names. A request can select, exclude and list them.
+//! The `/livez` and `/readyz` checks, under etcd's names. A request can select, exclude or list
+//! them.
 
 use hyper::StatusCode;
 use tokio::time::Instant;
@@ -9,35 +10,35 @@ use super::{ANSWER_MAX, HealthService, HttpAnswer, PLAIN};
 pub(super) enum Check {
     /// The main thread is not stuck.
     Live,
-    /// The node has started, and answers.
-    Answers,
+    /// The node has started and is responsive.
+    Responsive,
     Ready,
-    /// Like [`Check::Answers`], and the node is no learner. A learner can be ready, so only
+    /// Like [`Check::Responsive`], and the node is not a learner. A learner can be ready, so only
     /// `/readyz/non_learner` runs this check.
     Voter,
 }
 
-/// The page and the name of each check. For `data_corruption`, an answer is enough, because a node
-/// exits when it finds damaged data.
+/// The endpoint and name of each check. Any response passes `data_corruption`, because a node exits
+/// when it detects corruption.
 const CHECKS: [(&str, &str, Check); 5] = [
     ("/livez", "serializable_read", Check::Live),
-    ("/readyz", "data_corruption", Check::Answers),
-    ("/readyz", "serializable_read", Check::Answers),
+    ("/readyz", "data_corruption", Check::Responsive),
+    ("/readyz", "serializable_read", Check::Responsive),
     ("/readyz", "linearizable_read", Check::Ready),
     ("/readyz", "non_learner", Check::Voter),
 ];
 
-/// The checks that a path asks for, with their names.
+/// The checks selected by a path, with their names.
 pub(super) fn of(path: &str) -> Vec<(&'static str, Check)> {
-    let is_asked = |&(page, name, check): &(&str, &str, Check)| match path.strip_prefix(page) {
+    let is_selected = |&(page, name, check): &(&str, &str, Check)| match path.strip_prefix(page) {
         Some("") => !matches!(check, Check::Voter),
         rest => rest.and_then(|rest| rest.strip_prefix('/')) == Some(name),
     };
-    CHECKS.into_iter().filter(is_asked).map(|(_, name, check)| (name, check)).collect()
+    CHECKS.into_iter().filter(is_selected).map(|(_, name, check)| (name, check)).collect()
 }
 
 impl HealthService {
-    /// Answers with the first reason for a failure, or with a line for each check if the query has `verbose`.
+    /// Responds with the first failure, or with one line per check if the query has `verbose`.
     pub(super) async fn run_checks(
         &self,
         mut checks: Vec<(&str, Check)>,
@@ -66,7 +67,7 @@ impl HealthService {
         let health = || self.query_until(Instant::now() + ANSWER_MAX);
         match check {
             Check::Live => self.check_live(),
-            Check::Answers => health().await.map(drop),
+            Check::Responsive => health().await.map(drop),
             Check::Ready => self.check_ready().await,
             Check::Voter if health().await?.status.is_learner => {
                 Err("the node is a learner".to_owned())

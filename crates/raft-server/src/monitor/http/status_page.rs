@@ -7,8 +7,8 @@ use crate::driver::NodeHealth;
 use crate::monitor::metrics::Instruments;
 use crate::service::management::Management;
 
-/// Returns the fields that `raft-client status -o json` shows for a node, except those that only the
-/// client can know.
+/// Returns the fields that `raft-client status -o json` shows for a node, except those that only
+/// the client can know.
 pub(super) fn status_page(instruments: &Instruments, health: &NodeHealth) -> Value {
     let management = Management { context: instruments.context.clone() };
     let status = management.status_response(&health.status);

@@ -1,4 +1,4 @@
-//! The metrics that the alerts and the dashboard of etcd's monitoring mixin use, under etcd's names.
+//! etcd-compatible metrics, as used by the alerts and dashboard in etcd's monitoring mixin.
 
 use raft_core::NodeId;
 use raft_etcd::{Backend, MethodCounts, VERSION};
@@ -23,7 +23,7 @@ impl Instruments {
         );
         text.counter(
             "etcd_server_proposals_failed_total",
-            "The writes of etcd's API that the cluster has refused, or has not answered in time.",
+            "etcd API writes that were rejected or timed out.",
             etcd.counters().failed_writes(),
         );
         let help = "The same as raft_state_quota_bytes.";
@@ -34,14 +34,10 @@ impl Instruments {
             text.gauge(name, "The same as raft_state_bytes.", state);
         }
         for (name, help, stage) in [
-            (
-                "etcd_disk_wal_fsync_duration_seconds",
-                "The time that a sync of the log takes.",
-                &node.stages.fsync,
-            ),
+            ("etcd_disk_wal_fsync_duration_seconds", "WAL fsync latency.", &node.stages.fsync),
             (
                 "etcd_disk_backend_commit_duration_seconds",
-                "The time that applying entries takes.",
+                "The latency of applying entries.",
                 &node.stages.apply,
             ),
         ] {
@@ -67,30 +63,22 @@ impl Instruments {
         };
         text.counters(
             "etcd_network_peer_sent_failures_total",
-            "The same as raft_peer_messages_dropped_total, with the id in hexadecimal.",
+            "The same as raft_peer_messages_dropped_total, with the ID in hexadecimal.",
             per_peer(|link| link.dropped),
         );
-        let help = "The bytes of the messages to this peer.";
+        let help = "Message bytes sent to this peer.";
         text.counters("etcd_network_peer_sent_bytes_total", help, per_peer(|link| link.sent_bytes));
         let name = "etcd_network_peer_round_trip_time_seconds";
-        text.begin(
-            name,
-            "histogram",
-            "The time from a heartbeat of this node to the reply of this peer.",
-        );
+        text.begin(name, "histogram", "Heartbeat round-trip time to this peer.");
         for (to, link) in &links {
             let times = link.map(|link| link.round_trips).unwrap_or_default();
             text.histogram(name, to, stage_buckets(&times), times.sum);
         }
         let [clients, peers] = self.ports.each_ref().map(|(_, limit)| &limit.traffic);
         for (name, help, bytes) in [
-            ("peer_received", "The bytes that the port for peers has received.", &peers.received),
-            (
-                "client_grpc_received",
-                "The bytes that the port for clients has received.",
-                &clients.received,
-            ),
-            ("client_grpc_sent", "The bytes that the port for clients has sent.", &clients.sent),
+            ("peer_received", "Bytes received on the peer port.", &peers.received),
+            ("client_grpc_received", "Bytes received on the client port.", &clients.received),
+            ("client_grpc_sent", "Bytes sent on the client port.", &clients.sent),
         ] {
             text.counter(&format!("etcd_network_{name}_bytes_total"), help, read(bytes));
         }
@@ -105,7 +93,11 @@ fn write_member(text: &mut MetricsText, health: &NodeHealth) {
         ("etcd_cluster_version", "cluster_version", minor),
         ("etcd_server_id", "server_id", &format!("{:x}", status.id.0)),
     ] {
-        text.gauges(name, "What etcd's API reports. Always 1.", [(Labels::new(label, value), 1)]);
+        text.gauges(
+            name,
+            "As reported by the etcd API. Always 1.",
+            [(Labels::new(label, value), 1)],
+        );
     }
     text.gauge(
         "etcd_server_is_learner",
@@ -132,25 +124,26 @@ fn write_calls(text: &mut MetricsText, methods: Vec<MethodCounts>) {
             method_name == called
         });
         // The first code is always `OK`.
-        let successes = method.and_then(|it| it.codes.first()).map_or(0, |&(_ok, count)| count);
-        let help = format!("The successful calls of {called} at this node.");
+        let successes =
+            method.and_then(|counts| counts.codes.first()).map_or(0, |&(_ok, count)| count);
+        let help = format!("Successful {called} calls on this node.");
         text.counter(&format!("etcd_mvcc_{name}_total"), &help, successes);
     }
     text.counters(
         "grpc_server_started_total",
-        "The calls of etcd's API that have begun.",
+        "etcd API calls started.",
         methods.iter().map(|method| (labels_of(method), method.started)),
     );
     text.counters(
         "grpc_server_handled_total",
-        "The calls of etcd's API that have ended, by their code.",
+        "etcd API calls completed, by status code.",
         methods.iter().flat_map(|method| {
             let codes = method.codes.iter();
             codes.map(move |(code, count)| (labels_of(method).and("grpc_code", code), count))
         }),
     );
     let name = "grpc_server_handling_seconds";
-    text.begin(name, "histogram", "The time that a call of etcd's service KV takes.");
+    text.begin(name, "histogram", "The latency of etcd KV calls.");
     for method in methods {
         let labels = labels_of(&method);
         if let Some((buckets, sum)) = method.times {

@@ -1,4 +1,4 @@
-//! The space of the file system with the data directory.
+//! Disk space on the data directory's file system.
 
 use std::cell::Cell;
 use std::io;
@@ -12,29 +12,29 @@ use tokio::time::{Instant, timeout_at};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DiskSize {
     pub(super) total: u64,
-    /// The free space for a process without special rights.
+    /// The space available to unprivileged processes.
     pub(super) free: u64,
 }
 
-/// Asks for the space. A disk that hangs may never answer, so another thread waits for it, and only
-/// for one answer at a time.
+/// Queries disk space. A hung disk may never respond, so the query runs on another thread, with at
+/// most one in flight.
 #[derive(Debug, Default)]
 pub(crate) struct FileSystem {
     last: Cell<DiskSize>,
-    asked: Mutex<Option<JoinHandle<io::Result<DiskSize>>>>,
+    query: Mutex<Option<JoinHandle<io::Result<DiskSize>>>>,
 }
 
 impl FileSystem {
-    /// Returns the space, or its last known value if there is no answer before `deadline`.
+    /// Returns the disk space, or the last known value if the query misses `deadline`.
     pub(crate) async fn size(&self, dir: &Path, deadline: Instant) -> DiskSize {
-        let asked = async {
-            let mut asked = self.asked.lock().await;
+        let query = async {
+            let mut query = self.query.lock().await;
             let dir = dir.to_owned();
-            let answer = asked.get_or_insert_with(|| spawn_blocking(move || measure(&dir))).await;
-            *asked = None;
-            answer
+            let result = query.get_or_insert_with(|| spawn_blocking(move || measure(&dir))).await;
+            *query = None;
+            result
         };
-        if let Ok(Ok(Ok(size))) = timeout_at(deadline, asked).await {
+        if let Ok(Ok(Ok(size))) = timeout_at(deadline, query).await {
             self.last.set(size);
         }
         self.last.get()

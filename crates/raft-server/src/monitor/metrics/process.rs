@@ -1,4 +1,4 @@
-//! What the system knows about this process.
+//! The standard Prometheus process metrics.
 
 use std::fs::{read_dir, read_to_string};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -8,8 +8,8 @@ use nix::sys::resource::{UsageWho, getrusage};
 use super::text::MetricsText;
 use crate::memory::available;
 
-/// Returns the time at which this process started, in seconds since 1970. The result of a second call
-/// can differ, because the clock may have been set meanwhile.
+/// Returns the process start time, in seconds since the Unix epoch. The result can change between
+/// calls if the clock is adjusted.
 pub(super) fn start_time() -> f64 {
     let age = age().unwrap_or_default();
     let start =
@@ -17,21 +17,21 @@ pub(super) fn start_time() -> f64 {
     start.unwrap_or_default().as_secs_f64()
 }
 
-/// The time since the start of this process, or `None` if the system does not tell it.
+/// The process uptime, or `None` if it is unavailable.
 fn age() -> Option<Duration> {
     let uptime = read_to_string("/proc/uptime").ok()?;
     let uptime: f64 = uptime.split_ascii_whitespace().next()?.parse().ok()?;
     let process = read_to_string("/proc/self/stat").ok()?;
-    // The name of the program is in parentheses and may contain spaces.
+    // The command name is in parentheses and may contain spaces.
     let (_, fields) = process.rsplit_once(')')?;
-    // `fields` begins with field 3 of proc_pid_stat(5), and the start time is field 22.
+    // `fields` starts at field 3 of proc_pid_stat(5), and the start time is field 22.
     let started: u32 = fields.split_ascii_whitespace().nth(19)?.parse().ok()?;
     let ticks_per_second = u32::try_from(rustix::param::clock_ticks_per_second()).ok()?;
     let started = f64::from(started) / f64::from(ticks_per_second);
     Duration::try_from_secs_f64(uptime - started).ok()
 }
 
-/// The processor time that this process has used.
+/// The CPU time used by this process.
 fn cpu_time() -> Duration {
     let Ok(usage) = getrusage(UsageWho::RUSAGE_SELF) else { return Duration::ZERO };
     let times = [usage.user_time(), usage.system_time()];
@@ -39,29 +39,24 @@ fn cpu_time() -> Duration {
     Duration::from_micros(micros.iter().sum::<i64>().unsigned_abs())
 }
 
-/// Adds the metrics of the process. Their names and meanings are the same in all programs that
-/// Prometheus monitors.
+/// Adds the process metrics, with the standard Prometheus names and semantics.
 pub(super) fn write(text: &mut MetricsText, start_time: f64) {
     text.gauge(
         "process_start_time_seconds",
-        "The time at which the process started, in seconds since 1970.",
+        "The process start time, in seconds since the Unix epoch.",
         start_time,
     );
     text.counter(
         "process_cpu_seconds_total",
-        "The processor time that the process has used.",
+        "Total user and system CPU time.",
         cpu_time().as_secs_f64(),
     );
-    text.gauge(
-        "process_resident_memory_bytes",
-        "The memory that the process occupies.",
-        available::resident(),
-    );
+    text.gauge("process_resident_memory_bytes", "The resident memory size.", available::resident());
     let files = read_dir("/proc/self/fd").map_or(0, Iterator::count);
     text.gauge(
         "process_open_fds",
         "The number of open file descriptors.",
-        // One of them belongs to the list itself.
+        // Exclude the descriptor used to read the directory.
         files.saturating_sub(1),
     );
 }

@@ -1,13 +1,13 @@
-//! The text format of Prometheus.
+//! The Prometheus text exposition format.
 
 use std::fmt::{Display, Write as _};
 use std::time::Duration;
 
-/// A page of metrics. The samples of a metric follow its name, its type and its meaning.
+/// A metrics page. Each metric's samples follow its HELP and TYPE lines.
 #[derive(Debug, Default)]
 pub(super) struct MetricsText(pub(super) String);
 
-/// The label of a sample, or several labels.
+/// A sample's label set.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Labels(String);
 
@@ -25,13 +25,13 @@ impl Labels {
 }
 
 impl MetricsText {
-    /// Adds a metric without labels that can rise and fall.
+    /// Adds an unlabelled gauge.
     pub(super) fn gauge(&mut self, name: &str, help: &str, value: impl Display) {
         self.begin(name, "gauge", help);
         self.line(format_args!("{name} {value}"));
     }
 
-    /// Adds a metric without labels that only rises.
+    /// Adds an unlabelled counter.
     pub(super) fn counter(&mut self, name: &str, help: &str, value: impl Display) {
         self.begin(name, "counter", help);
         self.line(format_args!("{name} {value}"));
@@ -57,13 +57,13 @@ impl MetricsText {
         self.samples(name, samples);
     }
 
-    /// Begins a metric of this type.
+    /// Starts a metric of this type.
     pub(super) fn begin(&mut self, name: &str, kind: &str, help: &str) {
         self.line(format_args!("# HELP {name} {help}"));
         self.line(format_args!("# TYPE {name} {kind}"));
     }
 
-    /// Adds samples to the metric that was begun last.
+    /// Adds samples to the current metric.
     pub(super) fn samples<V: Display>(
         &mut self,
         name: &str,
@@ -75,8 +75,8 @@ impl MetricsText {
         }
     }
 
-    /// Adds the samples of a histogram to the metric that was begun last. Each of `buckets` has its upper limit,
-    /// and does not contain the smaller buckets. The last limit is [`Duration::MAX`].
+    /// Adds histogram samples to the current metric. `buckets` holds upper bounds and
+    /// non-cumulative counts. The last bound is [`Duration::MAX`].
     pub(super) fn histogram(
         &mut self,
         name: &str,
@@ -100,7 +100,7 @@ impl MetricsText {
     }
 
     fn line(&mut self, line: impl Display) {
-        writeln!(self.0, "{line}").expect("a string takes everything");
+        writeln!(self.0, "{line}").expect("writing to a String cannot fail");
     }
 }
 

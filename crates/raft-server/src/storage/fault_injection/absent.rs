@@ -1,5 +1,4 @@
-//! Takes the place of the disk with injected faults in a program that was built without the feature
-//! `fault-injection`.
+//! A stub for builds without the `fault-injection` feature.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,6 +15,6 @@ pub(crate) fn disk(
     dir: Option<&Path>,
 ) -> Result<Arc<dyn Disk>, ServerError> {
     let Some(dir) = dir else { return Ok(real) };
-    let what = "this program was built without fault injection".to_owned();
+    let what = "this binary was built without fault injection".to_owned();
     Err(ServerError::FaultInjection { dir: dir.to_owned(), what })
 }

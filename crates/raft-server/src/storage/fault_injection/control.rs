@@ -1,4 +1,4 @@
-//! Reads the file with the requested faults.
+//! Reads the control file, which specifies the faults to inject.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -20,7 +20,7 @@ impl Source {
         Self { path: dir.join(CONTROL_FILE), last_content: Vec::new(), has_unreported_error: false }
     }
 
-    /// Reads the control at the start. Without a file, there are no faults.
+    /// Reads the initial settings. A missing file means no faults.
     pub(super) fn first(&mut self) -> Result<Control, String> {
         self.last_content = self.read()?;
         if self.last_content.is_empty() { Ok(Control::default()) } else { self.parse() }
@@ -60,7 +60,7 @@ impl Source {
 
 fn check(control: Control) -> Result<Control, String> {
     if let Some(key) = control.unknown.keys().next() {
-        return Err(format!("there is no `{key}`"));
+        return Err(format!("unknown key `{key}`"));
     }
     match control {
         Control { generation: None, .. } => Err("`generation` is missing".to_owned()),

@@ -23,7 +23,7 @@ pub(super) struct LedgerFile {
 const LEDGER_BYTES: usize = 1024;
 
 impl LedgerFile {
-    /// Creates a new ledger. The ledger of the previous process is kept beside it.
+    /// Creates a new ledger, keeping the previous process's ledger next to it.
     pub(super) fn create(dir: &Path, node: NodeId) -> io::Result<Self> {
         let path = dir.join(LEDGER_FILE);
         match std::fs::rename(&path, dir.join("ledger.last.json")) {

@@ -24,8 +24,7 @@ fn job(seq: u64) -> Job {
     Job::Persist(persist, JobTimes { requested_at: StdInstant::now(), entries_arrived_at: None })
 }
 
-/// While the log waits for space, further jobs arrive. They do not overtake the jobs that already
-/// wait.
+/// Jobs that arrive while the WAL is waiting for space do not overtake those already queued.
 #[test]
 fn jobs_keep_their_order_on_a_full_disk() {
     let dir = tempfile::tempdir().unwrap();
@@ -66,7 +65,7 @@ fn jobs_keep_their_order_on_a_full_disk() {
         match completed.blocking_recv() {
             Some(Completion::Persisted { seq, .. }) => durable.push(seq),
             Some(_) => (),
-            None => panic!("the writer ended after {durable:?}"),
+            None => panic!("the writer exited after {durable:?}"),
         }
     }
     jobs.close();
