@@ -12,7 +12,7 @@ mod passwords;
 mod published_key;
 pub(crate) mod root;
 mod service;
-mod stream_rights;
+mod stream_permissions;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -30,7 +30,7 @@ pub use self::key::SigningKey;
 pub(crate) use self::passwords::Passwords;
 pub(crate) use self::published_key::KeyPublication;
 pub(crate) use self::service::AuthService;
-pub(crate) use self::stream_rights::StreamPermissions;
+pub(crate) use self::stream_permissions::StreamPermissions;
 pub use self::tokens::{TokenHash, TokenState, Tokens};
 use crate::caller::Caller;
 use crate::errors::CallError;

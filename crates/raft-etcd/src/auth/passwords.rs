@@ -6,7 +6,7 @@
 //! at most one check in the thread's queue, so a flood of wrong passwords for one user barely
 //! delays the others.
 
-mod remembered;
+mod cache;
 #[cfg(test)]
 mod tests;
 
@@ -23,7 +23,7 @@ use parking_lot::Mutex;
 use raft_rpc::Limit;
 use ring::hmac;
 
-use self::remembered::PasswordCache;
+use self::cache::PasswordCache;
 use crate::NodeError;
 use crate::worker::Worker;
 
@@ -33,7 +33,7 @@ pub(super) const PASSWORD_BYTES_MAX: usize = 72;
 pub(crate) struct Passwords {
     worker: Arc<Worker>,
     cost: u32,
-    remembered: Arc<Mutex<PasswordCache>>,
+    cache: Arc<Mutex<PasswordCache>>,
     /// Pending checks, by user name.
     queues: Mutex<BTreeMap<String, UserQueue>>,
     /// The random key for [`Fingerprint`]s.
@@ -80,7 +80,7 @@ impl Passwords {
     pub(crate) fn start(cost: u32, waiting_bytes_max: &Limit) -> io::Result<Self> {
         let worker = Arc::new(Worker::start("passwords", 1, waiting_bytes_max)?);
         let key = hmac::Key::new(hmac::HMAC_SHA256, &rand::random::<[u8; 32]>());
-        Ok(Self { worker, cost, remembered: Arc::default(), queues: Mutex::default(), key })
+        Ok(Self { worker, cost, cache: Arc::default(), queues: Mutex::default(), key })
     }
 
     /// Hashes a new password.
@@ -105,9 +105,7 @@ impl Passwords {
             fingerprint: fingerprint.as_ref().try_into().expect("a SHA-256 digest is 32 bytes"),
         };
         // A login that joins a pending check repeats a guess, so `accepts` must not count it again.
-        if !self.is_waiting(name, &attempt)
-            && self.remembered.lock().accepts(&attempt, Instant::now())
-        {
+        if !self.is_waiting(name, &attempt) && self.cache.lock().accepts(&attempt, Instant::now()) {
             return Ok(true);
         }
         let _memory = self.worker.admit(2 * name.len() + password.len())?;
@@ -138,13 +136,13 @@ impl Passwords {
         attempt: Attempt,
     ) -> Check {
         let worker = Arc::clone(&self.worker);
-        let remembered = Arc::clone(&self.remembered);
+        let cache = Arc::clone(&self.cache);
         let cost = self.cost;
         // The job itself records the result, so clients that have given up find it when they retry.
         let job = move || {
             let started_at = Instant::now();
             let is_match = verify(&password, &attempt.stored, cost);
-            remembered.lock().record(attempt, is_match, started_at.elapsed());
+            cache.lock().record(attempt, is_match, started_at.elapsed());
             is_match
         };
         let check = async move {

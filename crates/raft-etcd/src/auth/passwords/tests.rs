@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 
-use super::remembered::GUESSES_MAX;
+use super::cache::GUESSES_MAX;
 use super::*;
 use crate::kv::CALL_BYTES;
 
@@ -107,17 +107,17 @@ async fn first_login_waits_for_one_wrong_password_of_another_user() {
 fn cache_allows_one_guess_per_check_time() {
     const CHECK_TIME: Duration = Duration::from_millis(50);
     let attempt = |number| Attempt { stored: "hash".into(), fingerprint: [number; 32] };
-    let mut remembered = PasswordCache::default();
+    let mut cache = PasswordCache::default();
     let mut now = Instant::now();
-    remembered.record(attempt(1), true, 9 * CHECK_TIME);
-    remembered.record(attempt(2), false, CHECK_TIME);
+    cache.record(attempt(1), true, 9 * CHECK_TIME);
+    cache.record(attempt(2), false, CHECK_TIME);
     for guesses in [GUESSES_MAX, 1, 1] {
         for _ in 0..guesses {
-            assert!(remembered.accepts(&attempt(1), now));
-            assert!(!remembered.accepts(&attempt(2), now));
+            assert!(cache.accepts(&attempt(1), now));
+            assert!(!cache.accepts(&attempt(2), now));
         }
-        remembered.record(attempt(1), true, CHECK_TIME);
-        assert!(!remembered.accepts(&attempt(1), now));
+        cache.record(attempt(1), true, CHECK_TIME);
+        assert!(!cache.accepts(&attempt(1), now));
         now += CHECK_TIME;
     }
 }
