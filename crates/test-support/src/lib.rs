@@ -5,12 +5,12 @@
 
 #![expect(clippy::unwrap_used, reason = "only tests use this crate")]
 
+mod binaries;
 mod capabilities;
 #[cfg(feature = "cluster")]
 mod cluster;
 mod permit;
 mod process;
-mod programs;
 mod servers;
 mod startup;
 mod wait;
@@ -18,6 +18,7 @@ mod watchdog;
 
 use std::path::{Path, PathBuf};
 
+pub use binaries::{built, example};
 pub use capabilities::{
     can_chown, chromium, chromium_flags, has_ipv6, has_python, installed, skip, works,
 };
@@ -25,7 +26,6 @@ pub use capabilities::{
 pub use cluster::{Cluster, connect, is_gone};
 pub use permit::Permit;
 pub use process::{KillOnDrop, captured_stderr, finish, output, processes_in, signal, text};
-pub use programs::{built, example};
 pub use servers::{cluster_yaml, free_ports, server};
 pub use wait::{Attempt, SHORT_TIMEOUT, TIME_LIMIT, until, wait_for, within};
 
