@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::exit::{Failure, ProgramExit};
 use crate::plan::{Percent, Target};
 
-pub(crate) use socket::{CommandSocket, PendingCommand, ask};
+pub(crate) use socket::{CommandSocket, PendingCommand, send_command};
 
 /// A command.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -194,14 +194,14 @@ impl fmt::Display for ControlCommand {
 /// The response to a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]
-pub(crate) enum Answer {
+pub(crate) enum ControlResponse {
     /// The command was executed. The lines describe its effect, with evidence.
     Done { lines: Vec<String> },
     /// The command was rejected, and had no effect.
     Refused { why: String, hint: Option<String> },
 }
 
-impl Answer {
+impl ControlResponse {
     pub(crate) fn of(outcome: Result<Vec<String>, Failure>) -> Self {
         match outcome {
             Ok(lines) => Self::Done { lines },
@@ -231,8 +231,9 @@ mod tests {
         let line = |prefix: &str| page.lines().map(str::trim).find(|line| line.starts_with(prefix));
         let order: ControlCommand = serde_json::from_str(line("{\"order\"").unwrap()).unwrap();
         assert_eq!(order.to_string(), "pause leader --for 5s");
-        let answer: Answer = serde_json::from_str(line("{\"outcome\"").unwrap()).unwrap();
-        assert!(answer.lines().unwrap()[0].contains("SIGSTOP, seen stopped"));
+        let response: ControlResponse =
+            serde_json::from_str(line("{\"outcome\"").unwrap()).unwrap();
+        assert!(response.lines().unwrap()[0].contains("SIGSTOP, seen stopped"));
     }
 
     #[test]

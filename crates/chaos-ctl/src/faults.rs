@@ -99,7 +99,7 @@ impl FaultInjector {
     ) -> Result<EndReason, Failure> {
         let mut done = pin!(done);
         loop {
-            self.end_what_is_over().await?;
+            self.end_expired_faults().await?;
             self.supervisor.note_other_fault(self.list.has_other_fault());
             self.report_costs(false).await;
             // Random faults are deferred while another fault is active.
@@ -150,10 +150,10 @@ impl FaultInjector {
         let before = self.observe_writes().await?;
         let view = self.supervisor.observe().await;
         // A running but unresponsive node may be as good as down.
-        let all_answer = view.answers().count() == self.supervisor.members().len();
+        let all_respond = view.responses().count() == self.supervisor.members().len();
         let leader = view.leader().map(|(leader, _)| leader);
         let nodes = self.victims(&draw, leader);
-        if !all_answer
+        if !all_respond
             || leader.is_none()
             || !self.supervisor.is_healthy()
             || !self.is_allowed(&draw.fault, &nodes, MaxDown::Minority)

@@ -53,7 +53,7 @@ impl StatusPoller {
     /// Records that a node has exited, has started or has been paused. Its earlier responses no
     /// longer count, and polls wait only briefly for it until it responds again.
     pub(crate) fn expect_silence(&self, id: NodeId) {
-        self.observer.notify(Change::AnswersOutdated(id, Instant::now()));
+        self.observer.notify(Change::ResponsesStale(id, Instant::now()));
         self.requests.expect_silence(id);
     }
 
@@ -66,11 +66,11 @@ impl StatusPoller {
         lasts: Duration,
     ) -> Vec<View> {
         let deadline = Instant::now() + lasts;
-        let asked = self.nodes.iter().filter(|id| who(**id));
-        let series = asked.map(async |id| {
+        let selected = self.nodes.iter().filter(|id| who(**id));
+        let series = selected.map(async |id| {
             let mut seen = Vec::new();
             while Instant::now() < deadline {
-                let nodes = BTreeMap::from([(*id, self.ask(*id, REQUEST_TIMEOUT).await)]);
+                let nodes = BTreeMap::from([(*id, self.query(*id, REQUEST_TIMEOUT).await)]);
                 seen.push(View { at: Instant::now(), nodes });
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
@@ -87,8 +87,8 @@ impl StatusPoller {
             let mut index = 0;
             let mut grew_at = Instant::now();
             loop {
-                let answer = self.ask(*id, REQUEST_TIMEOUT).await;
-                let latest = answer.map_or(index, |status| status.commit_index);
+                let response = self.query(*id, REQUEST_TIMEOUT).await;
+                let latest = response.map_or(index, |status| status.commit_index);
                 note(latest);
                 if index < latest {
                     index = latest;
@@ -115,10 +115,10 @@ impl StatusPoller {
         all: bool,
         wait_max: Duration,
     ) -> BTreeMap<NodeId, GetMessageTraceResponse> {
-        let answers = view.answers().map(async |(id, _)| {
+        let responses = view.responses().map(async |(id, _)| {
             Some((id, timeout(wait_max, self.observer.trace(id, all)).await.ok()??))
         });
-        join_all(answers).await.into_iter().flatten().collect()
+        join_all(responses).await.into_iter().flatten().collect()
     }
 
     /// Polls the selected nodes concurrently, and waits at most `wait_max` for them.
@@ -127,13 +127,13 @@ impl StatusPoller {
         who: impl Fn(NodeId) -> bool,
         wait_max: Duration,
     ) -> View {
-        let asked = self.nodes.iter().filter(|id| who(**id));
-        let answers = asked.map(async |id| (*id, self.ask(*id, wait_max).await));
-        let nodes = join_all(answers).await.into_iter().collect();
+        let selected = self.nodes.iter().filter(|id| who(**id));
+        let responses = selected.map(async |id| (*id, self.query(*id, wait_max).await));
+        let nodes = join_all(responses).await.into_iter().collect();
         View { at: Instant::now(), nodes }
     }
 
-    async fn ask(&self, id: NodeId, wait_max: Duration) -> Result<NodeReport, String> {
+    async fn query(&self, id: NodeId, wait_max: Duration) -> Result<NodeReport, String> {
         let observer = Arc::clone(&self.observer);
         self.requests.send(id, async move { observer.status(id).await }, wait_max).await
     }
@@ -167,19 +167,19 @@ impl View {
     }
 
     /// The nodes that responded, with their status.
-    pub(crate) fn answers(&self) -> impl Iterator<Item = (NodeId, &NodeReport)> {
-        self.nodes.iter().filter_map(|(id, answer)| Some((*id, answer.as_ref().ok()?)))
+    pub(crate) fn responses(&self) -> impl Iterator<Item = (NodeId, &NodeReport)> {
+        self.nodes.iter().filter_map(|(id, response)| Some((*id, response.as_ref().ok()?)))
     }
 
     /// The full status responses of `raft-server` nodes.
     pub(crate) fn details(&self) -> impl Iterator<Item = (NodeId, &StatusResponse)> {
-        self.answers().filter_map(|(id, status)| Some((id, status.details.as_ref()?)))
+        self.responses().filter_map(|(id, status)| Some((id, status.details.as_ref()?)))
     }
 
     /// The leader. If several nodes claim leadership, the highest term wins; the others are stale
     /// leaders.
     pub(crate) fn leader(&self) -> Option<(NodeId, &NodeReport)> {
-        let claims = self.answers().filter(|(_, status)| status.role == Role::Leader);
+        let claims = self.responses().filter(|(_, status)| status.role == Role::Leader);
         claims.max_by_key(|(_, status)| status.term)
     }
 
@@ -194,7 +194,7 @@ impl View {
         let Some((leader, claim)) = self.leader() else { return false };
         let follows =
             |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
-        let following = self.answers().filter(|(_, status)| follows(status)).count();
+        let following = self.responses().filter(|(_, status)| follows(status)).count();
         let nodes = self.nodes.keys().filter(|id| !self.is_removed(**id)).count();
         claim.commit_index > 0 && nodes < 2 * following
     }
@@ -208,12 +208,12 @@ impl View {
         let follows =
             |status: &NodeReport| status.leader_id == leader.0 && status.term == claim.term;
         let agrees = |status: &NodeReport| status.is_removed() || follows(status);
-        self.nodes.values().all(|answer| answer.as_ref().is_ok_and(agrees))
+        self.nodes.values().all(|response| response.as_ref().is_ok_and(agrees))
     }
 
     /// Describes the nodes that have not applied this index.
     pub(crate) fn short_of(&self, index: u64) -> Vec<String> {
-        let short = self.nodes.iter().filter_map(|(id, answer)| match answer {
+        let short = self.nodes.iter().filter_map(|(id, response)| match response {
             Ok(NodeReport { details: Some(status), .. }) => {
                 let behind = health::behind(status, index)?;
                 Some(status_warnings::full_disk(status).unwrap_or_else(|| behind.to_string()))
@@ -246,7 +246,7 @@ impl CatchUp {
     /// Updates the progress from a view.
     pub(crate) fn note(&mut self, view: &View) {
         let commit = view.leader().map(|(_, claim)| claim.commit_index).filter(|index| *index > 0);
-        for (id, status) in view.answers() {
+        for (id, status) in view.responses() {
             let node = self.nodes.entry(id).or_default();
             let goal = node.goal.or(commit);
             if goal.is_some_and(|goal| goal <= status.applied_index) {
@@ -315,7 +315,7 @@ mod tests {
         let disk_space = raft_api::pb::DiskSpace::Out.into();
         let full = StatusResponse { node_id: 2, disk_space, ..StatusResponse::default() };
         let short = view([status(Role::Leader, 5, 1), full]).short_of(7);
-        assert!(short[1].starts_with("n2 stores nothing: its disk is full"), "{short:?}");
+        assert!(short[1].starts_with("n2 cannot store anything: its disk is full"), "{short:?}");
     }
 
     /// A removed node need not follow the leader, and an unhealthy node does not keep the others

@@ -58,7 +58,7 @@ impl<W> Stream<W> {
 }
 
 /// How long to wait at exit for queued lines to be flushed.
-const LAST_LINES_MAX: Duration = Duration::from_secs(10);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why output was lost, if any was.
 static UNWRITTEN: OnceLock<String> = OnceLock::new();
@@ -95,7 +95,7 @@ pub(crate) fn complain(message: &str) {
     match QueuedWriter::start(io::stderr(), |_dropped| ()) {
         Ok(stderr) => {
             stderr.push(message.as_bytes());
-            stderr.flush(LAST_LINES_MAX);
+            stderr.flush(FLUSH_TIMEOUT);
         }
         Err(_no_thread) => drop(io::stderr().write_all(message.as_bytes())),
     }
@@ -163,7 +163,7 @@ impl Output {
 impl Drop for Output {
     fn drop(&mut self) {
         if let To::Live(queue) = &self.to
-            && !queue.flush(LAST_LINES_MAX)
+            && !queue.flush(FLUSH_TIMEOUT)
         {
             note_unwritten("the last lines were not read");
         }

@@ -2,12 +2,12 @@
 //! cluster's run directory.
 
 pub(crate) mod bench;
+pub(crate) mod binaries;
 pub(crate) mod exit_report;
 mod log_pipe;
 pub(crate) mod new_files;
 pub mod node_process;
 pub mod procfs;
-pub(crate) mod programs;
 pub(crate) mod run_dir;
 pub(crate) mod scratch_cluster;
 pub(crate) mod signals;

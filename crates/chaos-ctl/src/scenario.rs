@@ -374,7 +374,7 @@ async fn end_clients(
             match faults.drive(clients.ended()).await {
                 // Without the Raft logs, only the remaining nodes can show lost writes.
                 Ok(EndReason::GaveUp)
-                    if has_no_logs && faults.supervisor.go_on_without_crashed_nodes() => {}
+                    if has_no_logs && faults.supervisor.continue_without_crashed_nodes() => {}
                 ended => return ended,
             }
         }

@@ -38,7 +38,7 @@ pub(crate) const OPERATIONS_MIN: u64 = 20;
 
 /// How long the workload may take to finish. It needs more than a few seconds only if a lease fails
 /// to expire, or the cluster is unresponsive.
-const ENDING_MAX: Duration = Duration::from_mins(1);
+const FINISH_TIMEOUT: Duration = Duration::from_mins(1);
 /// The interval between the final reads and writes.
 const POLL: Duration = Duration::from_millis(100);
 /// The lease ID that means "no lease" in the etcd API.
@@ -160,14 +160,14 @@ impl Drop for StoreLoad {
 async fn run_until_aborted(state: &LoadState, deadline_clients: Option<&DeadlineClients>) -> bool {
     let all_clients =
         join(run(state), OptionFuture::from(deadline_clients.map(|clients| clients.run(state))));
-    let time_is_over = async {
+    let timed_out = async {
         state.reached(LoadPhase::Finishing).await;
-        sleep(ENDING_MAX).await;
+        sleep(FINISH_TIMEOUT).await;
     };
     tokio::select! {
         (is_offered, _) = Box::pin(all_clients) => is_offered,
         () = state.reached(LoadPhase::Aborted) => true,
-        () = time_is_over => true,
+        () = timed_out => true,
     }
 }
 

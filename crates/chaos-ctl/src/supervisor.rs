@@ -131,7 +131,7 @@ enum Phase {
         /// The applied index of the node before it went down.
         missed_from: u64,
         /// Whether the node has already been logged as lagging.
-        complained: bool,
+        is_reported_late: bool,
     },
 }
 
@@ -273,7 +273,7 @@ impl Supervisor {
         if self.gave_up {
             return Ok(Turn::Ended(EndReason::GaveUp));
         }
-        self.do_what_is_due(REQUEST_TIMEOUT).await?;
+        self.run_due_actions(REQUEST_TIMEOUT).await?;
         let wake = due.into_iter().fold(self.next_wake(), Instant::min);
         tokio::select! { biased;
             signal = self.signals.next() => Ok(Turn::Ended(EndReason::Stopped(signal))),
@@ -296,7 +296,7 @@ impl Supervisor {
         let deadline = Instant::now() + within;
         while !holds(self) && Instant::now() < deadline && !self.signals.has_arrived() {
             let left = deadline.saturating_duration_since(Instant::now());
-            self.do_what_is_due(left.clamp(SILENT_WAIT, REQUEST_TIMEOUT)).await?;
+            self.run_due_actions(left.clamp(SILENT_WAIT, REQUEST_TIMEOUT)).await?;
             tokio::select! { biased;
                 exit = self.cluster.next_exit() => self.on_exit(exit?),
                 () = sleep(Duration::from_millis(2)) => (),
@@ -311,7 +311,7 @@ impl Supervisor {
     }
 
     /// Performs any due restarts and polls. A poll waits at most `wait_max`.
-    async fn do_what_is_due(&mut self, wait_max: Duration) -> Result<(), Failure> {
+    async fn run_due_actions(&mut self, wait_max: Duration) -> Result<(), Failure> {
         let now = Instant::now();
         self.poller.observer.check_clients()?;
         self.restart_due(now).await?;

@@ -7,8 +7,8 @@ pub(crate) mod benches;
 pub(crate) mod channel;
 mod etcd;
 mod file;
+mod layouts;
 mod limits;
-mod places;
 pub(crate) mod raft;
 pub(crate) mod scripted;
 mod scripts;
@@ -27,11 +27,12 @@ use raft_api::cluster::{ClusterSpec, ConfigError, NodeConfig};
 use self::adapter::{Adapter, Injection};
 use self::file::Builtin;
 pub(crate) use self::file::{
-    BUILTIN, ClientKind, NODES_MAX, Operation, Place, Promise, SystemFile, Templates, check_name,
+    BUILTIN, ClientKind, NODES_MAX, NodeLayout, Operation, Promise, SystemFile, Templates,
+    check_name,
 };
+pub(crate) use self::layouts::ids_for_ports;
 pub(crate) use self::limits::fit_load;
-pub(crate) use self::places::ids_for_ports;
-pub(crate) use self::scripts::{own_program, quoted};
+pub(crate) use self::scripts::{own_binary, quoted};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Requirement, Scenario};
@@ -53,7 +54,7 @@ const CLIENT_PORT: &str = "CLIENT";
 pub(crate) struct System {
     pub(crate) file: SystemFile,
     /// The directories and ports of the nodes. Empty if the cluster file alone describes them.
-    places: BTreeMap<u64, Place>,
+    layouts: BTreeMap<u64, NodeLayout>,
     /// The scenario's snapshot threshold, in entries.
     pub(crate) snapshot_entries: u64,
 }
@@ -83,9 +84,9 @@ impl SystemFile {
         self.adapter().timeout(self)
     }
 
-    /// See [`Adapter::server_program`].
+    /// See [`Adapter::server_binary`].
     pub(crate) fn other_server(&self) -> Option<PathBuf> {
-        self.adapter().server_program(self)
+        self.adapter().server_binary(self)
     }
 
     /// Whether a scenario's nodes run under the filter that intercepts their fsyncs.
@@ -102,8 +103,8 @@ impl System {
         config: &ClusterSpec,
         bin: Option<&Path>,
     ) -> Result<Self, Failure> {
-        let places = file.adapter().place(&mut file, config, bin)?;
-        Ok(Self { file, places, ..Self::default() })
+        let layouts = file.adapter().lay_out(&mut file, config, bin)?;
+        Ok(Self { file, layouts, ..Self::default() })
     }
 
     pub(crate) fn adapter(&self) -> &'static dyn Adapter {
@@ -123,7 +124,7 @@ impl System {
     /// The server binary that launchers run, falling back to the system file. `None` without
     /// launchers.
     pub(crate) fn program(&self) -> Option<PathBuf> {
-        if self.places.is_empty() {
+        if self.layouts.is_empty() {
             return None;
         }
         let program = self.file.settings.get(PROGRAM).map(PathBuf::from);
@@ -132,8 +133,8 @@ impl System {
 
     /// Each node's address for the port at this index in the system file.
     pub(crate) fn addresses(&self, port: usize) -> BTreeMap<u64, SocketAddr> {
-        let address = |place: &Place| SocketAddr::new(self.file.host, place.ports[port]);
-        self.places.iter().map(|(id, place)| (*id, address(place))).collect()
+        let address = |layout: &NodeLayout| SocketAddr::new(self.file.host, layout.ports[port]);
+        self.layouts.iter().map(|(id, layout)| (*id, address(layout))).collect()
     }
 
     /// Each node's address for a built-in or template client.
@@ -145,10 +146,10 @@ impl System {
     /// Describes a file that a node wrote after `since`, in its working directory but outside its
     /// data directory. If that file holds the node's data, a power loss proves nothing.
     pub(crate) fn write_outside_data(&self, since: SystemTime) -> Option<String> {
-        self.places.iter().find_map(|(id, place)| {
-            let files = written_files(&place.dir, since).into_iter();
-            let file = files.filter(|file| !file.starts_with(&place.data)).min()?;
-            let name = file.strip_prefix(&place.dir).ok()?.display();
+        self.layouts.iter().find_map(|(id, layout)| {
+            let files = written_files(&layout.dir, since).into_iter();
+            let file = files.filter(|file| !file.starts_with(&layout.data)).min()?;
+            let name = file.strip_prefix(&layout.dir).ok()?.display();
             Some(format!("n{id} writes $DIR/{name}, but a power loss affects only $DATA"))
         })
     }
@@ -162,10 +163,10 @@ impl System {
                 File::open(file).and_then(|file| file.take(SEARCHED_MAX).read_to_end(&mut bytes));
             read.is_ok() && String::from_utf8_lossy(&bytes).contains(TRIAL_PREFIX)
         };
-        for (id, place) in &self.places {
-            let files = written_files(&place.dir, SystemTime::UNIX_EPOCH).into_iter();
+        for (id, layout) in &self.layouts {
+            let files = written_files(&layout.dir, SystemTime::UNIX_EPOCH).into_iter();
             let (inside, outside): (Vec<_>, Vec<_>) =
-                files.partition(|file| file.starts_with(&place.data));
+                files.partition(|file| file.starts_with(&layout.data));
             if let Some(file) = outside.iter().find(|file| has_values(file))
                 && !inside.iter().any(has_values)
             {
@@ -179,18 +180,18 @@ impl System {
     /// Removes launcher and client logs left by an earlier run, because this run reads them at the
     /// end.
     pub(crate) fn clear_logs(&self, config: &ClusterSpec) -> Result<(), Failure> {
-        if self.places.is_empty() {
+        if self.layouts.is_empty() {
             return Ok(());
         }
         // The earlier run may have had more nodes.
-        let ids = self.places.keys().copied().chain(1..=NODES_MAX.into());
+        let ids = self.layouts.keys().copied().chain(1..=NODES_MAX.into());
         let logs = ids.flat_map(|id| logs_of(config, NodeId(id)));
         logs.chain([client_log(config)]).try_for_each(|path| remove(&path))
     }
 
     /// The directories and ports of the nodes that launchers run.
-    pub(crate) fn places(&self) -> &BTreeMap<u64, Place> {
-        &self.places
+    pub(crate) fn layouts(&self) -> &BTreeMap<u64, NodeLayout> {
+        &self.layouts
     }
 }
 

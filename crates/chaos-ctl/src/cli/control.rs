@@ -5,7 +5,9 @@ use clap::Args;
 use raft_console::units::{ByteSize, DurationRange, HumanDuration};
 
 use super::cluster_args::ClusterArgs;
-use crate::control::{ControlCommand, Direction, DiskEffect, KillSignal, LinkEffect, Scope, ask};
+use crate::control::{
+    ControlCommand, Direction, DiskEffect, KillSignal, LinkEffect, Scope, send_command,
+};
 use crate::exit::{Failure, ProgramExit};
 use crate::output::{Output, TextWidth, with_own_name};
 use crate::plan::{Percent, Target};
@@ -14,7 +16,7 @@ use crate::process::run_dir::RunDir;
 /// Sends a command to the cluster's supervisor, and prints the response.
 async fn send(cluster: ClusterArgs, command: ControlCommand) -> Result<ProgramExit, Failure> {
     let config = cluster.load()?;
-    let response = ask(&RunDir::of(&config), &config.name, &command).await?;
+    let response = send_command(&RunDir::of(&config), &config.name, &command).await?;
     let mut output = Output::stdout();
     let width = TextWidth::of_stdout();
     for line in response.lines()? {

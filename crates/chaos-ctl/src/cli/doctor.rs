@@ -20,10 +20,10 @@ use crate::exit::{Failure, ProgramExit};
 use crate::faults::capabilities::faketime;
 use crate::faults::machine::MachineLimits;
 use crate::output::{Output, TextWidth};
+use crate::process::binaries;
 use crate::process::procfs;
-use crate::process::programs;
 use crate::process::run_dir::RunDir;
-use crate::supervisor::cluster::{check_ports, find_program};
+use crate::supervisor::cluster::{check_ports, find_binary};
 
 /// Check whether clusters can run on this machine
 ///
@@ -106,8 +106,8 @@ async fn examine(config: Option<&ClusterSpec>) -> Vec<Finding> {
 
 fn programs(config: Option<&ClusterSpec>) -> (CheckStatus, String) {
     let find = |name: &str| match config {
-        Some(config) => find_program(Path::new(name), config).ok(),
-        None => programs::find(Path::new(name), programs::own_dir()),
+        Some(config) => find_binary(Path::new(name), config).ok(),
+        None => binaries::find(Path::new(name), binaries::own_dir()),
     };
     let missing: Vec<&str> =
         ["raft-server", "raft-client"].into_iter().filter(|name| find(name).is_none()).collect();
@@ -236,7 +236,7 @@ fn clocks() -> (CheckStatus, String) {
 }
 
 fn seccomp(dir: &Path) -> (CheckStatus, String) {
-    match MachineLimits::of_launcher(dir).map(|limits| limits.lines()) {
+    match MachineLimits::for_launcher(dir).map(|limits| limits.lines()) {
         Ok(lines) if lines.is_empty() => {
             (Good, "link and disk faults also work with --system".to_owned())
         }

@@ -19,7 +19,7 @@ use crate::faults::FaultInjector;
 use crate::faults::capabilities::Capabilities;
 use crate::output::{TextWidth, own_name};
 use crate::plan::{Fault, Kill, Pause, RandomFaults, Target, down_max};
-use crate::process::programs::own_dir;
+use crate::process::binaries::own_dir;
 use crate::process::run_dir::RunDir;
 use crate::supervisor::certificates::secure;
 use crate::supervisor::cluster::ClusterSetup;

@@ -126,7 +126,7 @@ mod tests {
 
     /// With mode 777, the other user reaches the file, and with mode 600 the abstract name.
     #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
-    async fn other_user_is_refused_at_both_addresses() {
+    async fn other_user_is_rejected_at_both_addresses() {
         for mode in [0o777, 0o600] {
             let dir = tempfile::tempdir_in("/tmp").unwrap();
             let path = dir.path().join(format!("{mode:o}.sock"));

@@ -13,7 +13,7 @@ use tokio::net::UnixStream;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::private_socket::{PrivateListener, SocketGuard, connect};
-use super::{Answer, ControlCommand};
+use super::{ControlCommand, ControlResponse};
 use crate::exit::{Failure, ProgramExit};
 use crate::process::procfs::Stat;
 use crate::process::run_dir::RunDir;
@@ -26,7 +26,7 @@ const CLIENT_IO_MAX: Duration = Duration::from_secs(10);
 const CONNECTIONS_MAX: usize = 16;
 /// How long a client waits for the response. The command may block until nodes have exited or the
 /// cluster is ready.
-const ANSWER_MAX: Duration = Duration::from_mins(5);
+const RESPONSE_TIMEOUT: Duration = Duration::from_mins(5);
 
 /// How long a client waits while the supervisor process is stopped.
 const STOPPED_MAX: Duration = Duration::from_secs(3);
@@ -52,7 +52,7 @@ pub(crate) struct PendingCommand {
 impl PendingCommand {
     /// Whether the client has closed the connection. After a half-close, it is still waiting for
     /// the response.
-    pub(crate) fn is_given_up(&self) -> bool {
+    pub(crate) fn is_cancelled(&self) -> bool {
         let ready = self.connection.get_ref().ready(Interest::WRITABLE).now_or_never();
         ready.is_some_and(|ready| ready.is_ok_and(Ready::is_write_closed))
     }
@@ -69,9 +69,9 @@ impl CommandSocket {
     /// Waits for the next command. This method is cancel safe.
     pub(crate) async fn next(&mut self) -> PendingCommand {
         loop {
-            let room = self.reading.len() < CONNECTIONS_MAX;
+            let has_capacity = self.reading.len() < CONNECTIONS_MAX;
             tokio::select! {
-                accepted = self.listener.accept(), if room => match accepted {
+                accepted = self.listener.accept(), if has_capacity => match accepted {
                     Ok(stream) => self.read_from(BufReader::new(stream)),
                     Err(error) => {
                         tracing::warn!(%error, "could not accept a connection");
@@ -99,10 +99,10 @@ impl CommandSocket {
     }
 
     /// Sends the response, and then waits for the next command on the connection.
-    pub(crate) async fn answer(&self, asked: PendingCommand, answer: &Answer) {
-        let mut line = serde_json::to_string(answer).expect("plain data serializes to JSON");
+    pub(crate) async fn respond(&self, pending: PendingCommand, response: &ControlResponse) {
+        let mut line = serde_json::to_string(response).expect("plain data serializes to JSON");
         line.push('\n');
-        let mut connection = asked.connection;
+        let mut connection = pending.connection;
         let sent = connection.get_mut().write_all(line.as_bytes());
         // A client that does not read its response is disconnected.
         if let Ok(Ok(())) = timeout(CLIENT_IO_MAX, sent).await {
@@ -113,11 +113,11 @@ impl CommandSocket {
 
 /// Sends a command to a cluster's supervisor, and waits for the response. If the supervisor process
 /// is stopped, the command is cancelled by closing the connection, so it is not executed later.
-pub(crate) async fn ask(
+pub(crate) async fn send_command(
     run_dir: &RunDir,
     cluster: &str,
     command: &ControlCommand,
-) -> Result<Answer, Failure> {
+) -> Result<ControlResponse, Failure> {
     let connected = connect(&run_dir.socket()).await;
     let stream = connected.map_err(|error| not_listening(run_dir, cluster, &error))?;
     let supervisor = stream.peer_cred().ok().and_then(|supervisor| supervisor.pid());
@@ -126,21 +126,21 @@ pub(crate) async fn ask(
     let exchange = async {
         let mut connection = BufReader::new(stream);
         connection.get_mut().write_all(line.as_bytes()).await?;
-        let mut answer = String::new();
-        connection.read_line(&mut answer).await.map(|_bytes| answer)
+        let mut response = String::new();
+        connection.read_line(&mut response).await.map(|_bytes| response)
     };
     let gone = |what: &str| Failure::new(ProgramExit::NotReady, format!("the supervisor {what}"));
-    let answered = tokio::select! { biased;
-        answered = timeout(ANSWER_MAX, exchange) => answered,
+    let result = tokio::select! { biased;
+        result = timeout(RESPONSE_TIMEOUT, exchange) => result,
         pid = wait_until_stopped(supervisor) => {
             let what = format!("process {pid}, which runs cluster {cluster}, is stopped (SIGSTOP)");
             let hint = format!("resume it with `kill -CONT {pid}`, and retry the command");
             return Err(Failure::new(ProgramExit::NotReady, what).hint(hint));
         }
     };
-    match answered {
-        Ok(Ok(answer)) if answer.ends_with('\n') => {
-            let read = serde_json::from_str(&answer);
+    match result {
+        Ok(Ok(response)) if response.ends_with('\n') => {
+            let read = serde_json::from_str(&response);
             read.map_err(|_other| gone("sent an invalid response: it may be a different version"))
         }
         Ok(_) => Err(gone("exited before responding")),
@@ -206,14 +206,14 @@ mod tests {
         let mut socket = CommandSocket::listen(&run_dir).unwrap();
         let mode = fs::metadata(run_dir.socket()).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
-        let done = Answer::Done { lines: vec!["healed".to_owned()] };
+        let done = ControlResponse::Done { lines: vec!["healed".to_owned()] };
         let serve = async {
-            let asked = socket.next().await;
-            assert_eq!(asked.command, Ok(HEAL));
-            socket.answer(asked, &done).await;
+            let pending = socket.next().await;
+            assert_eq!(pending.command, Ok(HEAL));
+            socket.respond(pending, &done).await;
         };
-        let (answer, ()) = tokio::join!(ask(&run_dir, "test", &HEAL), serve);
-        assert_eq!(answer.unwrap(), done);
+        let (response, ()) = tokio::join!(send_command(&run_dir, "test", &HEAL), serve);
+        assert_eq!(response.unwrap(), done);
         drop(socket);
         assert!(!run_dir.socket().exists());
     }
@@ -234,15 +234,15 @@ mod tests {
         let heal = format!("{}\n", serde_json::to_string(&HEAL).unwrap());
         in_runtime(async {
             let mut socket = CommandSocket::listen(&run_dir).unwrap();
-            for (hangs_up, given_up) in [(true, true), (false, false)] {
+            for (hangs_up, cancelled) in [(true, true), (false, false)] {
                 let mut client = UnixStream::connect(run_dir.socket()).await.unwrap();
                 client.write_all(heal.as_bytes()).await.unwrap();
                 // After a half-close, the client can still read the response.
                 client.shutdown().await.unwrap();
                 let client = (!hangs_up).then_some(client);
-                let asked = socket.next().await;
-                assert_eq!(asked.command, Ok(HEAL));
-                assert_eq!(asked.is_given_up(), given_up);
+                let pending = socket.next().await;
+                assert_eq!(pending.command, Ok(HEAL));
+                assert_eq!(pending.is_cancelled(), cancelled);
                 drop(client);
             }
         });
@@ -256,7 +256,7 @@ mod tests {
         drop(UnixDatagram::bind(run_dir.socket()).unwrap());
         assert!(run_dir.socket().exists(), "a closed socket leaves its file behind");
         in_runtime(async {
-            let failure = ask(&run_dir, "test", &HEAL).await.unwrap_err();
+            let failure = send_command(&run_dir, "test", &HEAL).await.unwrap_err();
             assert_eq!(failure.code, ProgramExit::NotReady);
             assert_eq!(failure.error, "chaos-ctl is not running cluster test");
             drop(CommandSocket::listen(&run_dir).unwrap());
@@ -282,14 +282,14 @@ mod tests {
             let stream = UnixStream::connect(run_dir.socket()).await.unwrap();
             let mut connection = BufReader::new(stream);
             connection.get_mut().write_all(b"{\"order\":\"dance\"}\n").await.unwrap();
-            let asked = socket.next().await;
-            let wrong = asked.command.clone().unwrap_err();
+            let pending = socket.next().await;
+            let wrong = pending.command.clone().unwrap_err();
             assert!(wrong.starts_with("invalid command"), "{wrong}");
-            let refused = Answer::Refused { why: wrong, hint: None };
-            socket.answer(asked, &refused).await;
+            let refused = ControlResponse::Refused { why: wrong, hint: None };
+            socket.respond(pending, &refused).await;
             let mut line = String::new();
             connection.read_line(&mut line).await.unwrap();
-            assert_eq!(serde_json::from_str::<Answer>(&line).unwrap(), refused);
+            assert_eq!(serde_json::from_str::<ControlResponse>(&line).unwrap(), refused);
             let heal = serde_json::to_string(&HEAL).unwrap();
             connection.get_mut().write_all(format!("{heal}\n").as_bytes()).await.unwrap();
             assert_eq!(socket.next().await.command, Ok(HEAL));

@@ -18,7 +18,7 @@ use tokio::sync::{SetOnce, broadcast};
 use super::load_total::{LoadSample, LoadTotal};
 use super::slow_motion::SlowMotion;
 use super::status_board::StatusBoard;
-use crate::control::{Answer, ControlCommand, ask};
+use crate::control::{ControlCommand, ControlResponse, send_command};
 use crate::events::{Event, EventSink, Traces, monotonic_us};
 use crate::exit::Failure;
 use crate::faults::FaultInjector;
@@ -255,9 +255,14 @@ impl Feed {
     }
 
     /// Sends a command to the supervisor, and waits for the response.
-    pub(super) async fn ask(&self, command: &ControlCommand) -> Result<Vec<String>, Failure> {
+    pub(super) async fn send_command(
+        &self,
+        command: &ControlCommand,
+    ) -> Result<Vec<String>, Failure> {
         match self.run.get() {
-            Some(run) => ask(&run.run_dir, &run.config.name, command).await.and_then(Answer::lines),
+            Some(run) => send_command(&run.run_dir, &run.config.name, command)
+                .await
+                .and_then(ControlResponse::lines),
             None => Err(Failure::usage("the cluster has not been started yet")),
         }
     }

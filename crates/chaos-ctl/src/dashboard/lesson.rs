@@ -64,7 +64,7 @@ async fn cut_off_leader(
         "1 of 3: The leader is cut off, and receives a write. Watch its messages and the \
          followers' election timers.",
     );
-    feed.ask(&partition("leader", None)).await?;
+    feed.send_command(&partition("leader", None)).await?;
     let (_, write) = writes.start(feed).await?;
     let is_superseded = |slow: &SlowMotion| slow.fate_of(write) == EntryFate::Superseded;
     wait_for_effect(feed, "the other nodes did not elect a leader", is_superseded).await?;
@@ -74,7 +74,7 @@ async fn cut_off_leader(
     sleep(READING).await;
 
     caption.show("3 of 3: The partition is healed. Watch the old leader's log.");
-    feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
+    feed.send_command(&ControlCommand::Heal { what: Scope::Links }).await?;
     let is_settled = |slow: &SlowMotion| slow.fate_of(write) != EntryFate::Superseded;
     wait_until(feed, "the old leader did not catch up", is_settled).await?;
 
@@ -96,7 +96,7 @@ async fn refuse_vote(
          timer.",
     );
     feed.change_slow_motion(|slow| slow.has_refusal = false);
-    feed.ask(&partition("follower", Some(Direction::In))).await?;
+    feed.send_command(&partition("follower", Some(Direction::In))).await?;
     writes.start(feed).await?;
     wait_for_effect(feed, "no node requested a vote", |slow| slow.has_refusal).await?;
 
@@ -107,7 +107,7 @@ async fn refuse_vote(
     sleep(READING).await;
 
     caption.show("3 of 3: The partition is healed. Watch the follower's log.");
-    feed.ask(&ControlCommand::Heal { what: Scope::Links }).await?;
+    feed.send_command(&ControlCommand::Heal { what: Scope::Links }).await?;
     wait_until(feed, "the follower did not catch up", SlowMotion::have_equal_logs).await?;
 
     caption.show("The lesson: only a node with all committed entries can win an election.");

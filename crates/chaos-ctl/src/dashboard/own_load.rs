@@ -13,7 +13,7 @@ use super::feed::Feed;
 use crate::exit::Failure;
 use crate::process::bench::{Bench, Load};
 use crate::process::spawner::Spawner;
-use crate::supervisor::cluster::find_program;
+use crate::supervisor::cluster::find_binary;
 
 /// The number of concurrent clients.
 const CLIENTS: usize = 10;
@@ -51,7 +51,7 @@ impl DashboardLoad {
         }
         let run = self.feed.attached().await;
         let load = Load {
-            client: find_program(Path::new("raft-client"), &run.config)?,
+            client: find_binary(Path::new("raft-client"), &run.config)?,
             events: run.run_dir.events(),
             concurrency: CLIENTS,
             value_bytes: None,

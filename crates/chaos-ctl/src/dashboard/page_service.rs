@@ -228,7 +228,7 @@ impl DashboardService {
         let command = request.command(&self.feed.nodes()).map_err(bad)?;
         // A user command aborts the running lesson.
         self.lesson.lock().abort_all();
-        respond(self.feed.ask(&command).await.map(|lines| lines.join("\n")))
+        respond(self.feed.send_command(&command).await.map(|lines| lines.join("\n")))
     }
 
     fn start_lesson(&self, lesson: Lesson) -> Result<String, Failure> {

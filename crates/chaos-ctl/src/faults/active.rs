@@ -36,7 +36,7 @@ pub(super) struct ActiveFault {
     pub(super) missing_members: BTreeSet<NodeId>,
     pub(super) undo: Undo,
     /// Whether the fault belongs to a scenario, which waits for it to end and keeps its record.
-    pub(super) of_scenario: bool,
+    pub(super) is_from_scenario: bool,
 }
 
 /// What must be undone to heal a fault.
@@ -77,7 +77,7 @@ impl ActiveFault {
             effect: None,
             missing_members,
             undo,
-            of_scenario: false,
+            is_from_scenario: false,
         }
     }
 
@@ -91,7 +91,7 @@ impl ActiveFault {
             effect: None,
             missing_members: BTreeSet::new(),
             undo,
-            of_scenario: false,
+            is_from_scenario: false,
         }
     }
 
@@ -144,7 +144,7 @@ impl FaultInjector {
         match self.inject(draw, &mut record, view).await {
             Ok(Some(undo)) => {
                 let mut active = ActiveFault::new(draw, record, undo);
-                active.of_scenario = true;
+                active.is_from_scenario = true;
                 active.effect = self.effect_of(draw, &active.record.nodes);
                 if let Fault::Partition(partition) = &draw.fault {
                     active.missing_members =
@@ -212,8 +212,8 @@ impl FaultInjector {
 
     /// Why this run cannot inject the fault. `None` if it can.
     fn why_impossible(&self, fault: &Fault) -> Option<String> {
-        let of_system = self.capabilities.system.file.adapter().cannot(fault);
-        if let Some(why) = of_system.or(self.capabilities.machine.cannot(fault)) {
+        let unsupported = self.capabilities.system.file.adapter().cannot(fault);
+        if let Some(why) = unsupported.or(self.capabilities.machine.cannot(fault)) {
             return Some(why.to_owned());
         }
         match fault.needs() {
@@ -239,16 +239,16 @@ impl FaultInjector {
     }
 
     /// Heals the faults that have expired, or whose end condition is met.
-    pub(super) async fn end_what_is_over(&mut self) -> Result<(), Failure> {
+    pub(super) async fn end_expired_faults(&mut self) -> Result<(), Failure> {
         let now = Instant::now();
         self.take_steps(now).await?;
-        let mut place = 0;
-        while place < self.list.active().len() {
-            if self.is_over(place, now).await {
-                let active = self.list.remove(place);
+        let mut index = 0;
+        while index < self.list.active().len() {
+            if self.is_over(index, now).await {
+                let active = self.list.remove(index);
                 self.end(active).await?;
             } else {
-                place += 1;
+                index += 1;
             }
         }
         Ok(())
@@ -272,11 +272,11 @@ impl FaultInjector {
         Ok(())
     }
 
-    async fn is_over(&mut self, place: usize, now: Instant) -> bool {
-        if let Some(until) = self.list.active()[place].until
-            && self.is_met(until, place).await
+    async fn is_over(&mut self, index: usize, now: Instant) -> bool {
+        if let Some(until) = self.list.active()[index].until
+            && self.is_met(until, index).await
         {
-            let active = &mut self.list.active_mut()[place];
+            let active = &mut self.list.active_mut()[index];
             match until {
                 Condition::SnapshotNeeded => active.record.count("snapshots needed", 1),
                 Condition::NewLeader => active.record.count("new leaders", 1),
@@ -285,11 +285,11 @@ impl FaultInjector {
             active.note_length();
             return true;
         }
-        if self.lacks_effect(place, now).await {
+        if self.is_awaiting_effect(index, now).await {
             return false;
         }
-        self.await_need_for_space(place);
-        let ActiveFault { record, ends, undo, .. } = &mut self.list.active_mut()[place];
+        self.await_need_for_space(index);
+        let ActiveFault { record, ends, undo, .. } = &mut self.list.active_mut()[index];
         let due = ends.is_some_and(|ends| ends <= now);
         match undo {
             // The fault lasts until the supervisor has restarted the nodes.
@@ -310,8 +310,8 @@ impl FaultInjector {
     }
 
     /// Whether the end condition of an active fault is met.
-    async fn is_met(&mut self, condition: Condition, place: usize) -> bool {
-        let record = &self.list.active()[place].record;
+    async fn is_met(&mut self, condition: Condition, index: usize) -> bool {
+        let record = &self.list.active()[index].record;
         match condition {
             Condition::LastStep => !self.is_in_sequence,
             Condition::NextStep => !self.is_in_sequence || self.list.has_fault_after(record),
@@ -333,7 +333,7 @@ impl FaultInjector {
     /// Heals a fault, and decides from the evidence whether it took effect. Returns a description
     /// for the user.
     pub(super) async fn end(&mut self, active: ActiveFault) -> Result<Vec<String>, Failure> {
-        let ActiveFault { mut record, undo, of_scenario, .. } = active;
+        let ActiveFault { mut record, undo, is_from_scenario, .. } = active;
         let undo_result = self.undo(undo, &mut record).await;
         if undo_result.is_ok() {
             record.until_us.get_or_insert(monotonic_us());
@@ -352,7 +352,7 @@ impl FaultInjector {
                 lines
             }
         });
-        if of_scenario {
+        if is_from_scenario {
             self.list.add_finished(record);
         }
         lines
@@ -375,7 +375,7 @@ impl FaultInjector {
 
     /// Whether no scenario fault is active.
     pub(crate) fn is_idle(&self) -> bool {
-        self.list.active_of_scenario().next().is_none()
+        self.list.active_scenario_faults().next().is_none()
     }
 
     /// The records of finished scenario faults, in injection order.
@@ -385,7 +385,7 @@ impl FaultInjector {
 
     /// The records of the finished and the active scenario faults.
     pub(crate) fn ended_and_active(&self) -> (&[FaultRecord], Vec<&FaultRecord>) {
-        let active = self.list.active_of_scenario();
+        let active = self.list.active_scenario_faults();
         (self.list.finished(), active.map(|active| &active.record).collect())
     }
 

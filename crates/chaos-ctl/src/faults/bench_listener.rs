@@ -54,9 +54,9 @@ async fn serve(
 ) {
     let mut benches = JoinSet::new();
     loop {
-        let has_room = benches.len() < BENCHES_MAX;
+        let has_capacity = benches.len() < BENCHES_MAX;
         tokio::select! {
-            accepted = listener.accept(), if has_room => match accepted {
+            accepted = listener.accept(), if has_capacity => match accepted {
                 Ok(stream) => {
                     let pid = stream.peer_cred().ok().and_then(|peer| peer.pid());
                     let source = costs.add_source(SourceKind::Bench { pid });

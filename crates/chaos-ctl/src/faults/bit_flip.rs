@@ -57,9 +57,9 @@ impl FaultInjector {
             }
         }
         let report = self.supervisor.cluster().process(id).exit_report();
-        let reports_damage = move |exit: &Exit| report.confirms(exit, ExitKind::DAMAGED);
+        let reports_corruption = move |exit: &Exit| report.confirms(exit, ExitKind::CORRUPT);
         let endless_downtime = Duration::MAX;
-        self.supervisor.expect_exit(id, ExpectedExit::new(endless_downtime, reports_damage));
+        self.supervisor.expect_exit(id, ExpectedExit::new(endless_downtime, reports_corruption));
         self.supervisor.start_now(id).await?;
         let exited = |supervisor: &Supervisor| !supervisor.cluster().process(id).is_running();
         let either = |supervisor: &Supervisor| exited(supervisor) || supervisor.is_healthy();
@@ -98,11 +98,11 @@ fn flip_in(dir: &Path, random_bits: u64) -> io::Result<Option<String>> {
     };
     let chosen = usize::try_from(HEADER_BYTES + random_bits % span).unwrap_or_default();
     // Zeros between frames are only sector padding, where a flipped bit would have no effect.
-    let place =
+    let index =
         bytes.iter().skip(chosen).position(|byte| *byte != 0).map_or(chosen, |n| chosen + n);
-    let offset = u64::try_from(place).unwrap_or_default();
+    let offset = u64::try_from(index).unwrap_or_default();
     let bit = u8::try_from(random_bits % 8).unwrap_or(0);
-    let flipped = [bytes[place] ^ (1 << bit)];
+    let flipped = [bytes[index] ^ (1 << bit)];
     let target = OpenOptions::new().write(true).open(file)?;
     target.write_all_at(&flipped, offset)?;
     target.sync_all()?;

@@ -161,11 +161,11 @@ impl Capabilities {
         }
         if needs_disk {
             let mut disks = SimulatedDisks::prepare(&dir.join("disks"), ids, seed)?;
-            for (id, place) in self.system.places().clone() {
+            for (id, layout) in self.system.layouts().clone() {
                 let is_strict = self.system.file.strict_names || scenario.strict_names;
                 let disk = Disk {
-                    data: place.data,
-                    dir: disks.place(NodeId(id)),
+                    data: layout.data,
+                    dir: disks.control_dir(NodeId(id)),
                     strict_names: is_strict || scenario.strict_renames,
                     keeps_new_files: !is_strict,
                 };
@@ -180,8 +180,8 @@ impl Capabilities {
     fn add_disks(&mut self, dir: &Path, ids: &BTreeSet<u64>, seed: u64) -> Result<(), Failure> {
         let disks = SimulatedDisks::prepare(dir, ids, seed)?;
         for &id in ids {
-            let place = disks.place(NodeId(id)).into_os_string();
-            self.extra(id).args.extend([OsString::from("--debug-faults"), place]);
+            let control_dir = disks.control_dir(NodeId(id)).into_os_string();
+            self.extra(id).args.extend([OsString::from("--debug-faults"), control_dir]);
         }
         self.disks = Some(disks);
         Ok(())

@@ -34,8 +34,9 @@ impl FaultInjector {
         let rate = clock.rate_percent;
         let faster = rate.map(|rate| format!("runs {} times as fast", f64::from(rate) / 100.0));
         let effects: Vec<String> = jump.into_iter().chain(faster).collect();
-        let words = effects.join(" and ");
-        record.what = format!("the wall clock of {} {words}", with_roles(&record.nodes, view));
+        let description = effects.join(" and ");
+        record.what =
+            format!("the wall clock of {} {description}", with_roles(&record.nodes, view));
         record.set_length(clock.lasts.max());
         self.announce(record);
         let jump_s = clock.jump_s.unwrap_or(0);
@@ -86,9 +87,9 @@ impl FaultInjector {
 
 /// Makes clocks jump, and then run at this rate.
 async fn run_clock(jump_s: i64, rate_percent: u32, files: Vec<PathBuf>) {
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
-        let offset = offset_after(jump_s, rate_percent, begun.elapsed());
+        let offset = offset_after(jump_s, rate_percent, started.elapsed());
         for file in &files {
             if let Err(error) = write_offset(file, &offset) {
                 tracing::warn!(%error, "could not update a clock offset");

@@ -18,7 +18,7 @@ use super::cost::MeasuredFault;
 use super::manual_numbers::ManualNumbers;
 use super::record::{FaultRecord, names};
 use crate::NodeId;
-use crate::control::{Answer, CommandSocket, ControlCommand, PendingCommand};
+use crate::control::{CommandSocket, ControlCommand, ControlResponse, PendingCommand};
 use crate::events::{Event, HumanMicros, micros};
 use crate::exit::Failure;
 use crate::observe::View;
@@ -77,28 +77,28 @@ impl FaultInjector {
         match pending.command.clone() {
             Ok(command) => {
                 let what = command.to_string();
-                if pending.is_given_up() {
+                if pending.is_cancelled() {
                     let why = "the client closed the connection".to_owned();
                     self.supervisor.journal().record(&Event::Refused { what, why });
                     return;
                 }
                 self.supervisor.journal().record(&Event::Order { what });
-                self.execute_and_answer(&command, pending).await;
+                self.execute_and_respond(&command, pending).await;
             }
-            Err(why) => self.answer(pending, Answer::Refused { why, hint: None }).await,
+            Err(why) => self.respond(pending, ControlResponse::Refused { why, hint: None }).await,
         }
     }
 
-    pub(super) async fn answer(&mut self, pending: PendingCommand, answer: Answer) {
+    pub(super) async fn respond(&mut self, pending: PendingCommand, response: ControlResponse) {
         if let Ok(command) = &pending.command
-            && let Answer::Refused { why, .. } = &answer
+            && let ControlResponse::Refused { why, .. } = &response
         {
             let what = command.to_string();
             let why = why.clone();
             self.supervisor.journal().record(&Event::Refused { what, why });
         }
         if let Some(socket) = &self.manual.socket {
-            socket.answer(pending, &answer).await;
+            socket.respond(pending, &response).await;
         }
     }
 
@@ -198,13 +198,13 @@ impl FaultInjector {
             }
             self.supervisor.wait_until(Duration::from_millis(50), |_| false).await?;
         };
-        let answers = self.supervisor.members().into_iter().map(|id| match view.nodes.get(&id) {
+        let responses = self.supervisor.members().into_iter().map(|id| match view.nodes.get(&id) {
             Some(Ok(status)) => format!("{id}: {} in term {}", status.role, status.term),
             Some(Err(why)) => format!("{id}: {why}"),
             None => format!("{id}: down"),
         });
-        let answers = answers.collect::<Vec<_>>().join("; ");
-        Err(Failure::usage(format!("there is no leader ({answers})"))
+        let responses = responses.collect::<Vec<_>>().join("; ");
+        Err(Failure::usage(format!("there is no leader ({responses})"))
             .hint("specify a node, or wait until `chaos-ctl status` shows a leader"))
     }
 

@@ -16,7 +16,7 @@ use super::FaultInjector;
 use super::bench_listener::BenchListener;
 use super::record::names;
 use crate::NodeId;
-use crate::control::{Answer, ControlCommand, KillSignal, PendingCommand};
+use crate::control::{ControlCommand, ControlResponse, KillSignal, PendingCommand};
 use crate::events::cost::{PauseSource, SourceKind};
 use crate::events::{Event, monotonic_us};
 use crate::exit::Failure;
@@ -133,27 +133,27 @@ impl FaultInjector {
     /// Executes a manual command and responds. If it injects a fault while clients are writing, the
     /// response is deferred, and its last line reports the cost:
     /// `n2 killed; writes stopped for 48 ms; n1 leads`.
-    pub(super) async fn execute_and_answer(
+    pub(super) async fn execute_and_respond(
         &mut self,
         command: &ControlCommand,
         pending: PendingCommand,
     ) {
         let Some(verb) = verb(command) else {
             let lines = self.execute(command).await;
-            self.answer(pending, Answer::of(lines)).await;
+            self.respond(pending, ControlResponse::of(lines)).await;
             return;
         };
         let before = match self.observe_writes().await {
             Ok(before) => before,
             Err(failure) => {
-                self.answer(pending, Answer::of(Err(failure))).await;
+                self.respond(pending, ControlResponse::of(Err(failure))).await;
                 return;
             }
         };
         let lines = match self.execute(command).await {
             Ok(lines) => lines,
             failed => {
-                self.answer(pending, Answer::of(failed)).await;
+                self.respond(pending, ControlResponse::of(failed)).await;
                 return;
             }
         };
@@ -161,7 +161,7 @@ impl FaultInjector {
         let what = begun.map(|active| active.record.what.clone());
         match self.measure(before, verb, what.unwrap_or_else(|| format!("`{command}` started"))) {
             Some(fault) => fault.command = Some((pending, lines)),
-            None => self.answer(pending, Answer::Done { lines }).await,
+            None => self.respond(pending, ControlResponse::Done { lines }).await,
         }
     }
 
@@ -243,7 +243,7 @@ impl FaultInjector {
                     .record(&Event::Note { text: text.clone(), is_cost: true });
                 if let Some((command, mut lines)) = fault.command.take() {
                     lines.push(text);
-                    self.answer(command, Answer::Done { lines }).await;
+                    self.respond(command, ControlResponse::Done { lines }).await;
                 }
                 fault.is_announced = true;
                 let can_commit = can_elect && has_leader;

@@ -142,9 +142,9 @@ impl FaultInjector {
     /// Updates the deadline of a scenario's disk-full fault. A node first uses its preallocated WAL
     /// space, so a briefly full disk may have no effect. The duration therefore counts from the
     /// first rejected write.
-    pub(super) fn await_need_for_space(&mut self, place: usize) {
-        let ledgers = self.ledgers(&self.list.active()[place].record.nodes);
-        let ActiveFault { ends, undo, .. } = &mut self.list.active_mut()[place];
+    pub(super) fn await_need_for_space(&mut self, index: usize) {
+        let ledgers = self.ledgers(&self.list.active()[index].record.nodes);
+        let ActiveFault { ends, undo, .. } = &mut self.list.active_mut()[index];
         let Undo::Disks(faults) = undo else { return };
         let Some(UnneededSpace { lasts, deadline }) = faults.unneeded else { return };
         faults.note(&ledgers);
@@ -301,9 +301,9 @@ impl FaultInjector {
     pub(super) async fn hang_syncs(
         &mut self,
         nodes: &BTreeSet<NodeId>,
-        time_limit: Duration,
+        timeout: Duration,
     ) -> Result<bool, Failure> {
-        let deadline = Instant::now() + time_limit;
+        let deadline = Instant::now() + timeout;
         loop {
             let generations = self.control_disks(nodes, |control| control.sync_hangs = true)?;
             let disks = self.capabilities.disks.as_ref();

@@ -73,8 +73,8 @@ impl FaultInjector {
 
     /// Whether an active fault must continue because it has not had its effect yet. If it never
     /// does, the fault proves nothing, and its record says why.
-    pub(super) async fn lacks_effect(&mut self, place: usize, now: Instant) -> bool {
-        let active = &mut self.list.active_mut()[place];
+    pub(super) async fn is_awaiting_effect(&mut self, index: usize, now: Instant) -> bool {
+        let active = &mut self.list.active_mut()[index];
         let Some(effect) = &mut active.effect else { return false };
         let Some(ends) = active.ends else { return false };
         if effect.next_poll <= now {

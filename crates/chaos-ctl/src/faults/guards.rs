@@ -52,7 +52,7 @@ impl FaultInjector {
         if fault.target().is_some() && victims.is_empty() {
             return false;
         }
-        if self.list.active_of_scenario().any(|active| active.excludes(fault, victims)) {
+        if self.list.active_scenario_faults().any(|active| active.excludes(fault, victims)) {
             return false;
         }
         if max_down == MaxDown::All {

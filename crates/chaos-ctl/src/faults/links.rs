@@ -45,12 +45,12 @@ impl FaultInjector {
         let nodes = self.member_numbers();
         let victim = record.nodes.first().map_or(0, |id| id.0);
         let shape = partition.shape.first().copied().unwrap_or(plan::Shape::Isolate);
-        let (links, words) = links_cut_by(shape, &nodes, victim, random_bits);
+        let (links, description) = links_cut_by(shape, &nodes, victim, random_bits);
         let (cut, how) = match partition.mode {
             Mode::Hang => (Shape::hang(), ""),
             Mode::Refuse => (Shape::refuse(), ", connections refused"),
         };
-        record.what = format!("{words}{how}");
+        record.what = format!("{description}{how}");
         record.set_length(partition.lasts.max());
         self.announce(record);
         self.shape_links(links.into_iter().map(|link| (link, cut)).collect()).await
@@ -80,7 +80,7 @@ impl FaultInjector {
             let hold = Hold { min: range.min(), max: range.max() };
             faults.holds = chosen.iter().map(|link| (*link, hold)).collect();
         }
-        record.what = format!("{whose} {}", in_words(links));
+        record.what = format!("{whose} {}", describe_links(links));
         record.set_length(links.lasts.max());
         self.announce(record);
         self.begin_link_faults(faults).await
@@ -114,9 +114,9 @@ impl FaultInjector {
         if self.capabilities.is_intercepted {
             touched.extend(touched.clone().into_iter().map(reverse));
         }
-        for (place, net) in self.capabilities.nets.iter().enumerate() {
+        for (index, net) in self.capabilities.nets.iter().enumerate() {
             faults.before.extend(
-                touched.iter().filter_map(|link| Some(((place, *link), net.counters(*link)?))),
+                touched.iter().filter_map(|link| Some(((index, *link), net.counters(*link)?))),
             );
         }
         self.apply_links(Some(&faults)).await?;
@@ -200,14 +200,14 @@ impl FaultInjector {
 
     /// Counts the evidence that link faults took effect.
     pub(super) fn measure_links(&self, record: &mut FaultRecord, links: &LinkFaults) {
-        for ((place, link), before) in &links.before {
-            let Some(now) = self.capabilities.nets[*place].counters(*link) else { continue };
+        for ((index, link), before) in &links.before {
+            let Some(now) = self.capabilities.nets[*index].counters(*link) else { continue };
             for ((counter, then), (_, now)) in before.rows().iter().zip(now.rows()) {
                 // A proxy counts a refusal when it dials its own port. Under a launcher, that is
                 // not evidence, because the nodes may never use the link.
                 let counts = *counter != "refusals_seen" || !self.capabilities.is_intercepted;
-                if counts && let Some(words) = evidence(counter) {
-                    record.count(words, now.saturating_sub(*then));
+                if counts && let Some(description) = evidence(counter) {
+                    record.count(description, now.saturating_sub(*then));
                 }
             }
         }
@@ -274,8 +274,8 @@ pub(super) fn links_cut_by(
 
 /// The links between groups of nodes, and a description: `network split: n1 | n2 n3`.
 pub(super) fn between(nodes: &BTreeSet<u64>, groups: &[BTreeSet<u64>]) -> (BTreeSet<Link>, String) {
-    let words = groups.iter().map(id_list).collect::<Vec<_>>().join(" | ");
-    (partition::between(nodes, groups), format!("network split: {words}"))
+    let description = groups.iter().map(id_list).collect::<Vec<_>>().join(" | ");
+    (partition::between(nodes, groups), format!("network split: {description}"))
 }
 
 fn reverse(link: Link) -> Link {
@@ -330,7 +330,7 @@ pub(super) fn shape_of(links: &Links) -> Shape {
     }
 }
 
-pub(super) fn in_words(links: &Links) -> String {
+pub(super) fn describe_links(links: &Links) -> String {
     let parts = [
         links.delay.map(|delay| format!("delayed by {delay}")),
         links.loss.map(|loss| format!("losing {loss}")),
@@ -357,8 +357,8 @@ fn chosen_links(
         LinksOf::Pair => {
             let mine: Vec<Link> = all.into_iter().filter(touches_victim).collect();
             let count = u64::try_from(mine.len()).unwrap_or(1).max(1);
-            let place = usize::try_from(random_bits % count).unwrap_or_default();
-            let pair = mine.get(place).map(|link| [*link, Link::new(link.to, link.from)]);
+            let index = usize::try_from(random_bits % count).unwrap_or_default();
+            let pair = mine.get(index).map(|link| [*link, Link::new(link.to, link.from)]);
             pair.into_iter().flatten().collect()
         }
     }
@@ -373,10 +373,10 @@ fn swizzle(
 ) -> VecDeque<(Instant, Link, Shape)> {
     // Only one node loses links, so the others keep a quorum.
     let count = u64::try_from(nodes.len()).unwrap_or(1).max(1);
-    let place = usize::try_from(random_bits % count).unwrap_or_default();
-    let Some(victim) = nodes.iter().nth(place) else { return VecDeque::new() };
+    let index = usize::try_from(random_bits % count).unwrap_or_default();
+    let Some(victim) = nodes.iter().nth(index) else { return VecDeque::new() };
     let order = partition::swizzle(&partition::isolate(nodes, *victim), random_bits);
-    let begun = Instant::now();
+    let started = Instant::now();
     let half = time / 2;
     let spread = |links: Vec<Link>, from: Duration, shape: Shape| {
         let count = u32::try_from(links.len()).unwrap_or(1).max(1);
@@ -384,7 +384,7 @@ fn swizzle(
         links
             .into_iter()
             .zip(0_u32..)
-            .map(move |(link, nth)| (begun + from + step * nth, link, shape))
+            .map(move |(link, nth)| (started + from + step * nth, link, shape))
     };
     let cuts = spread(order.cut, Duration::ZERO, Shape::hang());
     cuts.chain(spread(order.heal, half, Shape::clear())).collect()

@@ -48,8 +48,8 @@ impl FaultList {
 
     /// Removes an active fault so that it can be healed. For a scenario fault, the caller must then
     /// pass the record to [`Self::add_finished`].
-    pub(super) fn remove(&mut self, place: usize) -> ActiveFault {
-        self.active.remove(place)
+    pub(super) fn remove(&mut self, index: usize) -> ActiveFault {
+        self.active.remove(index)
     }
 
     /// Like [`Self::remove`], for the most recent fault.
@@ -61,7 +61,7 @@ impl FaultList {
     /// expire. A pause with no nodes left is dropped.
     pub(super) fn forget_pauses_of(&mut self, resumed: &BTreeSet<NodeId>) {
         self.active.retain_mut(|active| {
-            if active.of_scenario || !matches!(active.undo, Undo::Pause) {
+            if active.is_from_scenario || !matches!(active.undo, Undo::Pause) {
                 return true;
             }
             active.record.nodes.retain(|id| !resumed.contains(id));
@@ -69,8 +69,8 @@ impl FaultList {
         });
     }
 
-    pub(super) fn active_of_scenario(&self) -> impl Iterator<Item = &ActiveFault> {
-        self.active.iter().filter(|active| active.of_scenario)
+    pub(super) fn active_scenario_faults(&self) -> impl Iterator<Item = &ActiveFault> {
+        self.active.iter().filter(|active| active.is_from_scenario)
     }
 
     /// Whether a higher-numbered fault was injected or skipped.
@@ -81,7 +81,7 @@ impl FaultList {
 
     /// The records of all scenario faults, active ones last.
     pub(super) fn records_mut(&mut self) -> impl Iterator<Item = &mut FaultRecord> {
-        let active = self.active.iter_mut().filter(|active| active.of_scenario);
+        let active = self.active.iter_mut().filter(|active| active.is_from_scenario);
         self.finished.iter_mut().chain(active.map(|active| &mut active.record))
     }
 
@@ -103,19 +103,19 @@ mod tests {
     fn pause(number: Option<u32>) -> ActiveFault {
         let record = FaultRecord::new(number, FaultKind::Pause, [NodeId(1), NodeId(2)].into());
         let mut fault = ActiveFault::manual(record, None, Undo::Pause);
-        fault.of_scenario = number.is_some();
+        fault.is_from_scenario = number.is_some();
         fault
     }
 
     #[test]
-    fn each_fault_of_a_scenario_has_one_record() {
+    fn each_scenario_fault_has_one_record() {
         let mut list = FaultList::default();
         for number in [None, Some(0), Some(1)] {
             list.add_active(pause(number));
         }
         // The later fault ends first.
-        for place in [2, 1] {
-            let ended = list.remove(place);
+        for index in [2, 1] {
+            let ended = list.remove(index);
             list.add_finished(ended.record);
             assert_eq!(list.records_mut().count(), 2);
         }

@@ -10,7 +10,7 @@ use crate::exit::Failure;
 use crate::output::TextWidth;
 use crate::plan::{Fault, Requirement, Step, Trigger};
 use crate::system::adapter::Injection;
-use crate::system::{SystemFile, own_program};
+use crate::system::{SystemFile, own_binary};
 
 /// For each group of faults, why this machine cannot inject it. The default has no limits.
 #[derive(Clone, Debug, Default)]
@@ -26,15 +26,15 @@ impl MachineLimits {
     /// The limits for a system whose data will be in `dir`, which need not exist yet.
     pub(crate) fn probe(system: &SystemFile, dir: &Path) -> Result<Self, Failure> {
         if system.adapter().injection() == Injection::Launcher {
-            return Self::of_launcher(dir);
+            return Self::for_launcher(dir);
         }
         let clocks = faketime().is_none().then(|| NO_FAKETIME.to_owned());
         Ok(Self { clocks, ..Self::default() })
     }
 
     /// The limits for all systems whose nodes run under a launcher.
-    pub(crate) fn of_launcher(dir: &Path) -> Result<Self, Failure> {
-        let program = own_program()?;
+    pub(crate) fn for_launcher(dir: &Path) -> Result<Self, Failure> {
+        let program = own_binary()?;
         let dir = std::path::absolute(dir).map_err(anyhow::Error::from)?;
         let dir = dir.ancestors().find(|dir| dir.is_dir()).unwrap_or(&dir);
         let power_losses = check_disks(&program, dir).err();

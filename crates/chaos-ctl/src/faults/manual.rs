@@ -12,7 +12,7 @@ use super::active::{ActiveFault, Undo};
 use super::capabilities::Capabilities;
 use super::commands::{Lines, until};
 use super::disks::describe;
-use super::links::{between, in_words, links_cut_by, shape_of};
+use super::links::{between, describe_links, links_cut_by, shape_of};
 use super::manual_numbers::ManualNumbers;
 use super::processes::with_roles;
 use super::record::{FaultRecord, names};
@@ -79,7 +79,7 @@ impl FaultInjector {
             let what = whole.map_or("groups", |(what, _)| what);
             return Err(Failure::usage(format!("--one-way requires a single node, not {what}")));
         }
-        let (links, words) = if has_groups {
+        let (links, description) = if has_groups {
             let groups = partition::groups(&cut.replace('n', ""), &nodes)
                 .map_err(|error| Failure::usage(format!("`{cut}`: {error}")))?;
             between(&nodes, &groups)
@@ -114,7 +114,7 @@ impl FaultInjector {
             if refuse { (Shape::refuse(), ", connections refused") } else { (Shape::hang(), "") };
         self.shape_links_by_command(
             FaultKind::Partition,
-            format!("{words}{how}"),
+            format!("{description}{how}"),
             links,
             shape,
             lasts,
@@ -128,7 +128,7 @@ impl FaultInjector {
         effect: &LinkEffect,
         lasts: Option<Duration>,
     ) -> Lines {
-        let (shape, words) = shape_and_words(effect)?;
+        let (shape, description) = shape_and_description(effect)?;
         let nodes = self.member_numbers();
         let links = match links {
             "leader" | "follower" | "any" => {
@@ -140,7 +140,7 @@ impl FaultInjector {
         };
         let names: Vec<String> =
             links.iter().map(|link| format!("{}>{}", link.from, link.to)).collect();
-        let what = format!("links {} {words}", names.join(" "));
+        let what = format!("links {} {description}", names.join(" "));
         self.shape_links_by_command(FaultKind::Link, what, links, shape, lasts).await
     }
 
@@ -189,8 +189,8 @@ impl FaultInjector {
         let mut so_far = record.clone();
         let active = ActiveFault::manual(record, lasts, undo);
         self.list.add_active(active);
-        let time_limit = EVIDENCE_MAX.min(lasts.unwrap_or(EVIDENCE_MAX));
-        self.supervisor.wait_until(time_limit, |_| false).await?;
+        let timeout = EVIDENCE_MAX.min(lasts.unwrap_or(EVIDENCE_MAX));
+        self.supervisor.wait_until(timeout, |_| false).await?;
         match self.list.active().last().map(|active| &active.undo) {
             Some(Undo::Links(links)) => self.measure_links(&mut so_far, links),
             Some(Undo::Disks(disks)) => self.measure_disks(&mut so_far, disks),
@@ -263,10 +263,11 @@ impl FaultInjector {
     pub(super) async fn heal(&mut self, what: Scope) -> Lines {
         let mut lines = Vec::new();
         let ends = |active: &ActiveFault| {
-            !active.of_scenario && (what != Scope::Links || matches!(active.undo, Undo::Links(_)))
+            !active.is_from_scenario
+                && (what != Scope::Links || matches!(active.undo, Undo::Links(_)))
         };
-        while let Some(place) = self.list.active().iter().position(ends) {
-            let active = self.list.remove(place);
+        while let Some(index) = self.list.active().iter().position(ends) {
+            let active = self.list.remove(index);
             lines.extend(self.end(active).await?);
         }
         if what == Scope::All {
@@ -284,7 +285,7 @@ impl FaultInjector {
 }
 
 /// The link shape for `effect`, and its description.
-fn shape_and_words(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
+fn shape_and_description(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
     let LinkEffect { delay, jitter, loss, rate, hang, reset } = effect.clone();
     if effect == &LinkEffect::default() {
         return Err(Failure::usage("choose a fault: --delay, --loss, --rate, --hang or --reset"));
@@ -311,7 +312,7 @@ fn shape_and_words(effect: &LinkEffect) -> Result<(Shape, String), Failure> {
         lasts: DurationRange::default(),
     };
     let cut = if hang { Cut::Hang } else { Cut::None };
-    let parts = [if hang { "cut".to_owned() } else { String::new() }, in_words(&links)];
+    let parts = [if hang { "cut".to_owned() } else { String::new() }, describe_links(&links)];
     let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
     Ok((Shape { cut, ..shape_of(&links) }, parts.join(", ")))
 }
@@ -368,9 +369,11 @@ mod tests {
     #[test]
     fn link_effect_options_are_checked() {
         let effect = LinkEffect { jitter: Some("3ms".parse().unwrap()), ..LinkEffect::default() };
-        assert!(shape_and_words(&LinkEffect::default()).unwrap_err().error.contains("--delay"));
-        assert!(shape_and_words(&effect).unwrap_err().error.contains("requires --delay"));
+        assert!(
+            shape_and_description(&LinkEffect::default()).unwrap_err().error.contains("--delay")
+        );
+        assert!(shape_and_description(&effect).unwrap_err().error.contains("requires --delay"));
         let narrow = LinkEffect { rate: Some("100B".parse().unwrap()), ..LinkEffect::default() };
-        assert!(shape_and_words(&narrow).unwrap_err().error.contains("below 1KiB"));
+        assert!(shape_and_description(&narrow).unwrap_err().error.contains("below 1KiB"));
     }
 }

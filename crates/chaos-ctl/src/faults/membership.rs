@@ -28,7 +28,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(20);
 /// An in-flight request to the cluster.
 #[derive(Debug)]
 pub(super) struct ClusterRequest {
-    begun: Instant,
+    started: Instant,
     task: JoinSet<Result<(), String>>,
     /// How long the request took to succeed, or why it failed.
     outcome: Option<Result<Duration, String>>,
@@ -44,7 +44,7 @@ impl ClusterRequest {
             let done = timeout(within, request).await;
             done.unwrap_or_else(|_elapsed| Err(format!("timed out after {within:?}")))
         });
-        Self { begun: Instant::now(), task, outcome: None }
+        Self { started: Instant::now(), task, outcome: None }
     }
 
     /// Whether the request has succeeded or failed.
@@ -53,7 +53,7 @@ impl ClusterRequest {
             && let Some(ended) = self.task.try_join_next()
         {
             let outcome = ended.unwrap_or_else(|error| Err(error.to_string()));
-            self.outcome = Some(outcome.map(|()| self.begun.elapsed()));
+            self.outcome = Some(outcome.map(|()| self.started.elapsed()));
         }
         self.outcome.is_some()
     }

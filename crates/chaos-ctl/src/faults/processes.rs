@@ -50,7 +50,7 @@ impl FaultInjector {
         record.what = format!("power loss {}", with_roles(&record.nodes, view));
         // A scenario needs evidence from only one power loss. Later ones do not wait for it,
         // because another fault may prevent writes from reaching their nodes.
-        let time_limit = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
+        let timeout = if self.has_dropped_data { Duration::ZERO } else { UNSYNCED_DATA_MAX };
         // In a sequence, the power must fail immediately. A correct node may have no unsynced data
         // at this moment, so the timing itself counts as evidence.
         record.count(TIMED, self.is_in_sequence.into());
@@ -66,7 +66,7 @@ impl FaultInjector {
             self.hang_large_sync(&record.nodes).await?;
         }
         let is_sync_hanging =
-            !self.is_in_sequence && self.hang_syncs(&record.nodes, time_limit).await?;
+            !self.is_in_sequence && self.hang_syncs(&record.nodes, timeout).await?;
         if self.capabilities.is_intercepted {
             // A system that rarely fsyncs was unaffected until the last attempt to block an fsync,
             // so the fault counts from that attempt.

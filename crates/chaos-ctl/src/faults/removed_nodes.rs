@@ -66,16 +66,16 @@ impl FaultInjector {
             return Ok(());
         }
         let view = self.supervisor.poll_removed_nodes().await;
-        let mut place = 0;
-        while place < self.removed.len() {
-            let removed = self.removed[place].clone();
+        let mut index = 0;
+        while index < self.removed.len() {
+            let removed = self.removed[index].clone();
             let id = removed.node;
             if !self.supervisor.cluster().process(id).is_running()
                 && !self.supervisor.will_restart(id)
             {
                 // The node is permanently down, so it cannot learn of its removal.
                 self.supervisor.retire(id).await?;
-                self.removed.remove(place);
+                self.removed.remove(index);
                 continue;
             }
             let status = view.of(removed.node).and_then(|status| status.details.as_ref());
@@ -84,7 +84,7 @@ impl FaultInjector {
                     let after_us = micros(removed.since.elapsed());
                     let node = removed.node.0;
                     self.supervisor.journal().record(&Event::Told { node, after_us });
-                    self.removed[place].quiet_period = Some(QuietPeriod::begin(status));
+                    self.removed[index].quiet_period = Some(QuietPeriod::begin(status));
                 }
                 (None, _) if removed.since.elapsed() > INFORMED_MAX => {
                     let what = format!(
@@ -100,11 +100,11 @@ impl FaultInjector {
                         );
                         return Err(Failure::new(ProgramExit::NotRecovered, what));
                     }
-                    self.removed[place].quiet_period = Some(QuietPeriod::begin(status));
+                    self.removed[index].quiet_period = Some(QuietPeriod::begin(status));
                 }
                 (Some(quiet_period), Some(_)) if quiet_period.since.elapsed() > QUIET_MIN => {
                     self.supervisor.retire(removed.node).await?;
-                    self.removed.remove(place);
+                    self.removed.remove(index);
                     continue;
                 }
                 (Some(quiet_period), None) if quiet_period.since.elapsed() > INFORMED_MAX => {
@@ -113,7 +113,7 @@ impl FaultInjector {
                 }
                 _ => (),
             }
-            place += 1;
+            index += 1;
         }
         Ok(())
     }
@@ -127,10 +127,10 @@ impl FaultInjector {
         }
         let Ok(mut api) = self.supervisor.client_of(removed.node) else { return false };
         let request = api.get_configuration(GetConfigurationRequest {});
-        let Ok(Ok(answer)) = tokio::time::timeout(Duration::from_secs(1), request).await else {
+        let Ok(Ok(response)) = tokio::time::timeout(Duration::from_secs(1), request).await else {
             return false;
         };
-        let members = answer.into_inner().members;
+        let members = response.into_inner().members;
         !members.is_empty() && members.iter().all(|member| member.id != removed.node.0)
     }
 }
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_election_or_a_restart_begins_the_watch_again() {
+    fn an_election_or_a_restart_resets_the_quiet_period() {
         let status = |campaigns_timeout| StatusResponse { campaigns_timeout, ..Default::default() };
         let quiet_period = QuietPeriod::begin(&status(3));
         assert_eq!(

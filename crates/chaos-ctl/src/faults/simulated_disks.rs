@@ -48,11 +48,11 @@ impl SimulatedDisks {
         let mut disks = Self { dir, controls: BTreeMap::new(), intercepted: BTreeMap::new() };
         for &id in ids {
             let node = NodeId(id);
-            let place = disks.place(node);
+            let control_dir = disks.control_dir(node);
             let failed = |error: io::Error| {
-                Failure::usage(format!("could not write to {}: {error}", place.display()))
+                Failure::usage(format!("could not write to {}: {error}", control_dir.display()))
             };
-            fs::create_dir_all(&place).map_err(failed)?;
+            fs::create_dir_all(&control_dir).map_err(failed)?;
             let seed = Some(seed.wrapping_add(id));
             disks
                 .controls
@@ -101,7 +101,7 @@ impl SimulatedDisks {
     }
 
     /// The control directory of a node.
-    pub(crate) fn place(&self, node: NodeId) -> PathBuf {
+    pub(crate) fn control_dir(&self, node: NodeId) -> PathBuf {
         self.dir.join(node.to_string())
     }
 
@@ -111,7 +111,7 @@ impl SimulatedDisks {
         node: NodeId,
         change: impl FnOnce(&mut Control),
     ) -> Result<u64, Failure> {
-        let place = self.place(node);
+        let control_dir = self.control_dir(node);
         let control = self.controls.entry(node).or_default();
         change(control);
         // A disk reseeds its RNG from each control file. With a fixed seed, it would treat the
@@ -121,7 +121,7 @@ impl SimulatedDisks {
         control.generation = Some(generation);
         let text = serde_json::to_string(control).expect("plain data serializes to JSON");
         // Replace the file atomically, so that the node never sees a partial write.
-        let file = place.join(CONTROL_FILE);
+        let file = control_dir.join(CONTROL_FILE);
         raft_console::files::write_whole(&file, text.as_bytes()).map_err(|error| {
             Failure::usage(format!("could not write {}: {error}", file.display()))
         })?;
@@ -140,7 +140,7 @@ impl SimulatedDisks {
 
     /// The counters of a disk. `None` if the node has not written them.
     pub(crate) fn ledger(&self, node: NodeId) -> Option<Ledger> {
-        read_ledger(&self.place(node))
+        read_ledger(&self.control_dir(node))
     }
 
     /// Expects a node to exit after a failed fsync.
@@ -150,13 +150,13 @@ impl SimulatedDisks {
         report: ExitReport,
         downtime: Duration,
     ) -> ExpectedExit {
-        let place = self.place(node);
+        let control_dir = self.control_dir(node);
         if self.intercepted.contains_key(&node) {
             // Another system may exit in any way.
-            return ExpectedExit::new(downtime, move |exit| has_failed_sync(&place, exit));
+            return ExpectedExit::new(downtime, move |exit| has_failed_sync(&control_dir, exit));
         }
         ExpectedExit::new(downtime, move |exit| {
-            report.confirms(exit, ExitKind::DISK_ERROR) && ended_by_failed_sync(&place, exit)
+            report.confirms(exit, ExitKind::DISK_ERROR) && ended_by_failed_sync(&control_dir, exit)
         })
     }
 
@@ -164,24 +164,24 @@ impl SimulatedDisks {
     /// make the node exit.
     pub(crate) fn is_settled(&self, node: NodeId, pid: i32, generation: u64) -> bool {
         self.ledger(node).is_some_and(|ledger| {
-            let may_go_on = ledger.syncs_failed == 0 || self.intercepted.contains_key(&node);
-            ledger.pid == pid && generation <= ledger.generation && may_go_on
+            let may_continue = ledger.syncs_failed == 0 || self.intercepted.contains_key(&node);
+            ledger.pid == pid && generation <= ledger.generation && may_continue
         })
     }
 }
 
-fn read_ledger(place: &Path) -> Option<Ledger> {
-    serde_json::from_slice(&fs::read(place.join(LEDGER_FILE)).ok()?).ok()
+fn read_ledger(control_dir: &Path) -> Option<Ledger> {
+    serde_json::from_slice(&fs::read(control_dir.join(LEDGER_FILE)).ok()?).ok()
 }
 
 /// Whether a node exited because of a failed fsync, which results in exit code 1. Its counters are
 /// better evidence than its logs, which may be incomplete.
-fn ended_by_failed_sync(place: &Path, exit: &Exit) -> bool {
-    exit.status.code() == Some(1) && has_failed_sync(place, exit)
+fn ended_by_failed_sync(control_dir: &Path, exit: &Exit) -> bool {
+    exit.status.code() == Some(1) && has_failed_sync(control_dir, exit)
 }
 
-fn has_failed_sync(place: &Path, exit: &Exit) -> bool {
-    read_ledger(place)
+fn has_failed_sync(control_dir: &Path, exit: &Exit) -> bool {
+    read_ledger(control_dir)
         .is_some_and(|ledger| ledger.pid == exit.identity.pid && ledger.syncs_failed > 0)
 }
 
@@ -203,7 +203,8 @@ mod tests {
             let ledger = serde_json::json!({
                 "generation": generation, "syncs_running": running, "unsynced_bytes": bytes
             });
-            fs::write(disks.place(NodeId(1)).join("ledger.json"), ledger.to_string()).unwrap();
+            fs::write(disks.control_dir(NodeId(1)).join("ledger.json"), ledger.to_string())
+                .unwrap();
             assert_eq!(disks.holds_back(NodeId(1), 2), expected, "{ledger}");
         }
     }
@@ -211,19 +212,19 @@ mod tests {
     /// With one seed for all files, such as 155921, every power loss attempt can miss the unsynced
     /// data.
     #[test]
-    fn each_control_file_has_another_seed() {
+    fn each_control_file_has_a_different_seed() {
         let dir = tempfile::tempdir().unwrap();
         let mut disks = SimulatedDisks::prepare(dir.path(), &[2].into(), 155_921).unwrap();
         let seeds = (0..20).map(|_| {
             disks.change_control(NodeId(2), |control| control.sync_hangs ^= true).unwrap();
-            let text = fs::read(disks.place(NodeId(2)).join(CONTROL_FILE)).unwrap();
+            let text = fs::read(disks.control_dir(NodeId(2)).join(CONTROL_FILE)).unwrap();
             serde_json::from_slice::<Control>(&text).unwrap().seed.unwrap()
         });
         assert_eq!(seeds.collect::<BTreeSet<_>>().len(), 20);
     }
 
     #[test]
-    fn only_an_exit_after_a_failed_sync_of_the_same_process_is_excused() {
+    fn only_an_exit_after_a_failed_sync_of_the_same_process_is_expected() {
         let dir = tempfile::tempdir().unwrap();
         let pid = i32::try_from(std::process::id()).unwrap();
         let ended = |code: i32| {

@@ -65,11 +65,11 @@ impl Load {
         args.extend(self.more.iter().cloned());
         let mut add = |option: &str, value: OsString| args.extend([option.into(), value]);
         add("-c", self.concurrency.to_string().into());
-        add("-z", ms(lasts.unwrap_or(WITHOUT_END)).into());
+        add("-z", ms(lasts.unwrap_or(UNBOUNDED)).into());
         add("--warmup", "0s".into()); // The first fault may start immediately.
         // The benchmark must not give up on an unresponsive cluster. Checking recovery is left to
         // the run, which knows the faults.
-        add("--give-up", ms(WITHOUT_END).into());
+        add("--give-up", ms(UNBOUNDED).into());
         if let Some(bytes) = self.value_bytes {
             add("--value-size", bytes.to_string().into());
         }
@@ -92,7 +92,7 @@ impl Load {
 }
 
 /// The duration of an unbounded workload. In practice, the run stops it.
-const WITHOUT_END: Duration = Duration::from_hours(365 * 24);
+const UNBOUNDED: Duration = Duration::from_hours(365 * 24);
 
 impl Bench {
     /// Signals the benchmark to stop writing, read all keys back, and report.
@@ -126,8 +126,8 @@ impl Bench {
         let LogLine { message, hint } = last_message(files);
         let message = message.unwrap_or_default();
         // This exit code means that the benchmark rejected its client script.
-        let is_refusal = status.code() == Some(ProgramExit::Usage.exit_code().into());
-        Some(if self.has_script && is_refusal && !message.is_empty() {
+        let is_rejection = status.code() == Some(ProgramExit::Usage.exit_code().into());
+        Some(if self.has_script && is_rejection && !message.is_empty() {
             Failure::usage(message).maybe_hint(hint)
         } else {
             Failure::new(ProgramExit::Inconclusive, exit_text(status, &message))
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn exit_text_names_the_signal_or_the_message() {
+    fn exit_text_reports_the_signal_or_the_message() {
         let text = |status, message| exit_text(ExitStatus::from_raw(status), message);
         assert_eq!(text(9, ""), "the load generator was killed by SIGKILL");
         assert_eq!(text(9, "warming up"), "the load generator was killed by SIGKILL");

@@ -23,7 +23,7 @@ impl ExitKind {
     /// The disk of a running node reported an error.
     pub(crate) const DISK_ERROR: Self = Self { code: 1, cause: "disk_error" };
     /// A node failed to start because a file is corrupt.
-    pub(crate) const DAMAGED: Self = Self { code: 2, cause: "damaged" };
+    pub(crate) const CORRUPT: Self = Self { code: 2, cause: "damaged" };
 }
 
 /// One node's exit report.

@@ -139,7 +139,7 @@ impl Process {
     }
 
     /// Creates a stopped node that runs under a launcher.
-    pub(crate) fn of_launcher(id: NodeId, launch_spec: LaunchSpec) -> Self {
+    pub(crate) fn for_launcher(id: NodeId, launch_spec: LaunchSpec) -> Self {
         Self { is_launcher: true, ..Self::new(id, launch_spec) }
     }
 

@@ -222,7 +222,7 @@ mod tests {
 
     /// The kernel truncates this name after the first byte of its last character.
     #[test]
-    fn a_program_is_known_by_a_name_that_was_cut_in_a_letter() {
+    fn a_name_truncated_mid_character_is_parsed() {
         let dir = tempfile::tempdir().unwrap();
         let program = dir.path().join("raft-server-abé");
         std::os::unix::fs::symlink("/bin/sleep", &program).unwrap();
@@ -243,7 +243,7 @@ mod tests {
 
     /// Signalling group 0 would kill the test's own process group.
     #[test]
-    fn a_damaged_file_names_no_group_to_be_ended() {
+    fn a_corrupt_state_file_yields_no_group_to_kill() {
         for pid in [1, 0, -1, i32::MIN] {
             let identity = ProcessIdentity { pid, start_ticks: 1, boot: boot_id() };
             assert_eq!(identity.group_members(), Vec::<i32>::new(), "{pid}");
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_is_found_by_its_end() {
+    fn a_connection_is_found_by_its_local_address() {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let stream = std::net::TcpStream::connect(listener.local_addr().unwrap()).unwrap();
         let (_accepted, from) = listener.accept().unwrap();

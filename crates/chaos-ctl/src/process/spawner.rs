@@ -74,9 +74,9 @@ impl Spawner {
 
     /// Spawns a process as the leader of a new process group, whose ID is its PID.
     pub async fn spawn(&self, launch: Launch) -> io::Result<Child> {
-        let (answer, outcome) = oneshot::channel();
+        let (reply, outcome) = oneshot::channel();
         let requests = self.requests.as_ref().expect("the channel is open until drop");
-        requests.send((launch, answer)).map_err(|_gone| gone())?;
+        requests.send((launch, reply)).map_err(|_gone| gone())?;
         outcome.await.map_err(|_gone| gone())?
     }
 }
@@ -94,9 +94,9 @@ impl Drop for Spawner {
 fn serve(runtime: &Handle, inbox: &Receiver<SpawnRequest>) {
     let _entered = runtime.enter();
     let parent = getpid();
-    while let Ok((launch, answer)) = inbox.recv() {
+    while let Ok((launch, reply)) = inbox.recv() {
         let child = tokio::process::Command::from(launch.command(parent)).spawn();
-        if let Err(Ok(mut unwanted)) = answer.send(child) {
+        if let Err(Ok(mut unwanted)) = reply.send(child) {
             // The `spawn` future was dropped. Do not leak the process.
             if let Err(error) = unwanted.start_kill() {
                 tracing::error!(%error, "could not kill an orphaned process");

@@ -203,8 +203,10 @@ fn logs_hint(faults: &FaultInjector) -> String {
 /// Checks that a power loss would affect the nodes' files.
 fn check_data(faults: &FaultInjector, has_synced: bool, since: SystemTime) -> Result<(), Failure> {
     let system = &faults.capabilities.system;
-    let empty =
-        system.places().iter().find(|(_, place)| written_files(&place.data, UNIX_EPOCH).is_empty());
+    let empty = system
+        .layouts()
+        .iter()
+        .find(|(_, layout)| written_files(&layout.data, UNIX_EPOCH).is_empty());
     match empty.map(|(id, _)| NodeId(*id)) {
         Some(id) if system.file.promises.contains(&Promise::Durable) => {
             let hint = "a power loss affects only this directory; a system without files should \

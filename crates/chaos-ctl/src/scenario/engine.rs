@@ -112,7 +112,7 @@ impl Engine {
             self.faults.supervisor.poller().observer.notify(Change::LoadRests);
         }
         self.warm_up().await?;
-        if self.faults.capabilities.system.adapter().warm_up() == WarmUp::Answers {
+        if self.faults.capabilities.system.adapter().warm_up() == WarmUp::Responses {
             // The workload starts only once the benchmark has started its clients. Measure fault
             // times from then, as the benchmark does for its findings.
             self.begun_us = self.narrator.load_begun_us().unwrap_or(self.begun_us);
@@ -165,7 +165,7 @@ impl Engine {
     async fn is_warm(&mut self, before: u64) -> bool {
         match self.faults.capabilities.system.adapter().warm_up() {
             WarmUp::Commits => before + WARM_ENTRIES <= self.committed().await,
-            WarmUp::Answers => {
+            WarmUp::Responses => {
                 let costs = &self.faults.supervisor.journal().costs;
                 self.clients.benches() <= costs.benches_with(WARM_RESPONSES)
             }
@@ -186,7 +186,7 @@ impl Engine {
     /// The highest commit index that a node reports.
     async fn committed(&mut self) -> u64 {
         let view = self.faults.supervisor.observe().await;
-        view.answers().map(|(_, status)| status.commit_index).max().unwrap_or(0)
+        view.responses().map(|(_, status)| status.commit_index).max().unwrap_or(0)
     }
 
     /// Runs the cluster for this long.

@@ -19,7 +19,7 @@ use crate::process::run_dir::{Lock, RunDir};
 use crate::process::scratch_cluster::{IDS_MAX, ScratchCluster};
 use crate::store_load;
 use crate::supervisor::certificates::secure;
-use crate::supervisor::cluster::{ClusterSetup, find_program};
+use crate::supervisor::cluster::{ClusterSetup, find_binary};
 use crate::supervisor::{ReadyNodes, Supervisor};
 use crate::system::{self, System, SystemFile};
 use crate::verdict::results::write;
@@ -80,7 +80,7 @@ impl Run {
             None => self.write_cluster_file(ids.max(system::ids_for_ports(&self.system, nodes)))?,
         };
         let config = if self.tls { secure(&config, self.bin.as_deref(), ids)? } else { config };
-        let bench = find_program(Path::new("raft-client"), &config)?;
+        let bench = find_binary(Path::new("raft-client"), &config)?;
         std::fs::create_dir_all(&dir).map_err(|error| {
             Failure::usage(format!("could not create {}: {error}", dir.display()))
         })?;

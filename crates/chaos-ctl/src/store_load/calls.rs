@@ -39,7 +39,7 @@ use crate::system::adapter::StorePromises;
 use crate::system::channel;
 
 /// How long a client waits for a response.
-const ANSWER_MAX: Duration = Duration::from_millis(1500);
+const RESPONSE_TIMEOUT: Duration = Duration::from_millis(1500);
 /// The maximum number of attempts to revoke a lease.
 const REVOCATIONS_MAX: usize = 4;
 /// The interval between a watcher's progress requests.
@@ -252,9 +252,9 @@ pub(super) struct Caller<'a> {
 
 /// Waits for a response, and classifies an error as failed or unknown.
 async fn outcome<T>(call: impl Future<Output = Result<T, Status>>) -> Reply<T> {
-    match timeout(ANSWER_MAX, Box::pin(call)).await {
-        Ok(Ok(answer)) => Reply::Done(answer),
-        Ok(Err(status)) if wire::is_refusal(&status) => Reply::Failed,
+    match timeout(RESPONSE_TIMEOUT, Box::pin(call)).await {
+        Ok(Ok(response)) => Reply::Done(response),
+        Ok(Err(status)) if wire::is_rejection(&status) => Reply::Failed,
         Ok(Err(_)) | Err(_) => Reply::Unknown,
     }
 }
@@ -291,7 +291,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Pins all later calls to the member currently at `position`.
-    pub(super) fn stay_at(&mut self, position: usize) {
+    pub(super) fn pin_to(&mut self, position: usize) {
         self.home = Some(self.state.member(position));
     }
 
@@ -328,13 +328,14 @@ impl<'a> Caller<'a> {
         }]);
         loop {
             let (_, channel) = self.member();
-            let ask = async {
+            let attempt = async {
                 let (result, _) = wire::transact(channel.clone(), &read).await?;
                 let status = MaintenanceClient::new(channel).status(etcd::StatusRequest {}).await?;
                 Ok((result.revision, wire::has_reliable_progress(&status.get_ref().version)))
             };
-            let answer: Result<Result<_, Status>, _> = timeout(ANSWER_MAX, Box::pin(ask)).await;
-            match answer.map(|answer| answer.map_err(|status| status.code())) {
+            let response: Result<Result<_, Status>, _> =
+                timeout(RESPONSE_TIMEOUT, Box::pin(attempt)).await;
+            match response.map(|response| response.map_err(|status| status.code())) {
                 Ok(Ok(found)) => return Some(found),
                 Ok(Err(Code::Unimplemented | Code::FailedPrecondition)) => return None,
                 Ok(Err(_)) | Err(_) => self.pause(50..100).await,
@@ -346,8 +347,8 @@ impl<'a> Caller<'a> {
         let (call, channel) = self.begin(Action::Txn { txn: txn.clone(), reply: Reply::Unknown });
         let term = &mut self.term;
         let reply = outcome(async {
-            let (result, answer_term) = wire::transact(channel, &txn).await?;
-            *term = answer_term;
+            let (result, response_term) = wire::transact(channel, &txn).await?;
+            *term = response_term;
             Ok(result)
         });
         let began = Instant::now();
@@ -426,10 +427,10 @@ impl<'a> Caller<'a> {
         let (call, channel) = self.begin(Action::Renew { lease, reply: Reply::Unknown });
         let requests = stream::iter([etcd::LeaseKeepAliveRequest { id: lease }]);
         let reply = outcome(async {
-            let mut answers = LeaseClient::new(channel).lease_keep_alive(requests).await?;
-            let answer = answers.get_mut().message().await?;
-            let answer = answer.ok_or_else(|| Status::unavailable("the stream was closed"))?;
-            Ok((answer.ttl > 0).then(|| millis(answer.ttl)))
+            let mut responses = LeaseClient::new(channel).lease_keep_alive(requests).await?;
+            let response = responses.get_mut().message().await?;
+            let response = response.ok_or_else(|| Status::unavailable("the stream was closed"))?;
+            Ok((response.ttl > 0).then(|| millis(response.ttl)))
         });
         let reply = match reply.await {
             // A deposed etcd leader is unaware of its successor's leases, so its response does not
@@ -453,7 +454,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Queries a lease's remaining TTL. Returns false if the client needs to query again.
-    pub(super) async fn ask_for_time(&mut self, lease: i64) -> bool {
+    pub(super) async fn query_ttl(&mut self, lease: i64) -> bool {
         // Only `raft-server` promises that a lease lasts for the reported time. etcd's
         // documentation does not.
         if self.state.promises == StorePromises::Documented {
@@ -463,9 +464,10 @@ impl<'a> Caller<'a> {
         let (call, channel) = self.begin(Action::TimeToLive { lease, term, reply: Reply::Unknown });
         let request = etcd::LeaseTimeToLiveRequest { id: lease, keys: false };
         let reply = outcome(async {
-            let answer = LeaseClient::new(channel).lease_time_to_live(request).await?.into_inner();
-            term = answer.header.unwrap_or_default().raft_term;
-            Ok((answer.ttl >= 0).then(|| millis(answer.ttl)))
+            let response =
+                LeaseClient::new(channel).lease_time_to_live(request).await?.into_inner();
+            term = response.header.unwrap_or_default().raft_term;
+            Ok((response.ttl >= 0).then(|| millis(response.ttl)))
         });
         let reply = reply.await;
         let is_reported = matches!(reply, Reply::Done(Some(_)));
@@ -495,9 +497,9 @@ impl<'a> Caller<'a> {
             }
         });
         let reply = reply.await;
-        let is_answered = matches!(reply, Reply::Done(_));
+        let has_response = matches!(reply, Reply::Done(_));
         self.state.complete(call, Action::Revoke { lease, reply });
-        is_answered
+        has_response
     }
 
     /// Requests a lock, and retries on another member after a short deadline. Returns the call that
@@ -508,28 +510,28 @@ impl<'a> Caller<'a> {
         let deadline = Duration::from_millis(self.pick(1..50));
         // Never retry against etcd: when a call fails, etcd deletes the key, even if a retry holds
         // the lock with that key.
-        let repeats = self.state.promises == StorePromises::Strict && self.pick(0..4) > 0;
+        let retries = self.state.promises == StorePromises::Strict && self.pick(0..4) > 0;
         // A cancellation can reach its member late. Then both calls wait until one has succeeded.
-        let first_lasts = if repeats && self.pick(0..2) == 0 { deadline } else { ANSWER_MAX };
+        let first_lasts = if retries && self.pick(0..2) == 0 { deadline } else { RESPONSE_TIMEOUT };
         let first = self.random.next_u32() as usize / 2;
         let others = self.state.member_count().max(2) - 1;
         let second = first + 1 + self.random.next_u32() as usize % others;
 
         let this = &*self;
-        let ask = |position, delay, lasts| async move {
+        let attempt = |position, delay, lasts| async move {
             sleep(delay).await;
             let (node, channel) = this.state.member(position);
             let call = this.record(node, this.state.now_ns(), action(Reply::Unknown));
-            let answer = timeout(lasts, wire::acquire(channel, service, name, lease)).await;
-            let is_held = matches!(answer, Ok(Ok(())));
+            let response = timeout(lasts, wire::acquire(channel, service, name, lease)).await;
+            let is_held = matches!(response, Ok(Ok(())));
             // The fencing token is 0 until `lock` has read it.
             this.state
                 .complete(call, action(if is_held { Reply::Done(0) } else { Reply::Unknown }));
             if is_held { Ok(call) } else { Err(()) }
         };
-        let mut calls = vec![Box::pin(ask(first, Duration::ZERO, first_lasts))];
-        if repeats {
-            calls.push(Box::pin(ask(second, deadline, ANSWER_MAX)));
+        let mut calls = vec![Box::pin(attempt(first, Duration::ZERO, first_lasts))];
+        if retries {
+            calls.push(Box::pin(attempt(second, deadline, RESPONSE_TIMEOUT)));
         }
         select_ok(calls).await.ok().map(|(call, _cancelled)| call)
     }
@@ -554,7 +556,7 @@ impl<'a> Caller<'a> {
     pub(super) async fn watch(
         &mut self,
         mut watch: Watch,
-        asks_for_progress: bool,
+        requests_progress: bool,
         mut on_notice: impl FnMut(&Notice) -> bool,
     ) -> Result<(), Status> {
         // etcd applies this option only after it has started the watch, so the first events may be
@@ -576,7 +578,7 @@ impl<'a> Caller<'a> {
                 sleep(delay).await;
             }
             let request = RequestUnion::ProgressRequest(etcd::WatchProgressRequest {});
-            asks_for_progress.then_some((request, PROGRESS_INTERVAL))
+            requests_progress.then_some((request, PROGRESS_INTERVAL))
         });
         let requests = stream::iter([create]).chain(progress).chain(stream::pending());
         let requests = requests.map(|request| etcd::WatchRequest { request_union: Some(request) });
@@ -599,9 +601,9 @@ impl<'a> Caller<'a> {
                 continue;
             }
             let Some(notice) = wire::notice(&response) else { continue };
-            let goes_on = on_notice(&notice) && !response.canceled;
+            let keep_watching = on_notice(&notice) && !response.canceled;
             self.state.add_response(call, notice);
-            if !goes_on {
+            if !keep_watching {
                 break;
             }
         }

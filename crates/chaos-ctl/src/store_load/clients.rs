@@ -24,8 +24,8 @@ pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
     // The first key, with the mod revision that this client saw last.
     let guard_key = state.key("data/0");
     let mut guard_revision = 0;
-    let mut answered = 0;
-    while !state.is_finishing() || answered < OPERATIONS_MIN {
+    let mut completed = 0;
+    while !state.is_finishing() || completed < OPERATIONS_MIN {
         let first = caller.pick(0..KEYS);
         let second = (first + caller.pick(1..KEYS)) % KEYS;
         let [first, second] = [first, second].map(|number| state.key(&format!("data/{number}")));
@@ -50,7 +50,7 @@ pub(super) async fn transact(mut caller: Caller<'_>, mut revision: i64) {
                 guard_revision = kv.mod_revision;
             }
             revision = result.revision;
-            answered += 1;
+            completed += 1;
         }
         caller.pause(if state.is_finishing() { 5..10 } else { 40..120 }).await;
     }
@@ -62,7 +62,7 @@ pub(super) async fn watch(
     keys: Keys,
     mut next: i64,
     prev_kv: bool,
-    asks_for_progress: bool,
+    requests_progress: bool,
 ) {
     let state = caller.state;
     let mut continues = false;
@@ -84,7 +84,7 @@ pub(super) async fn watch(
             !state.is_past_the_end(next)
         };
         // However the watch ends, the next one resumes it.
-        drop(timeout(lasts, Box::pin(caller.watch(watch, asks_for_progress, on_notice))).await);
+        drop(timeout(lasts, Box::pin(caller.watch(watch, requests_progress, on_notice))).await);
         if has_resumed && state.is_past_the_end(next) {
             return;
         }
@@ -94,13 +94,13 @@ pub(super) async fn watch(
 }
 
 /// Keeps a watch open on the member at `position`, and reopens it as soon as the member is back.
-pub(super) async fn watch_at(mut caller: Caller<'_>, position: usize, asks_for_progress: bool) {
+pub(super) async fn watch_at(mut caller: Caller<'_>, position: usize, requests_progress: bool) {
     let state = caller.state;
     let watching = async {
         loop {
             caller.pause(20..60).await;
-            caller.stay_at(position);
-            watch_until_it_ends(&mut caller, asks_for_progress).await;
+            caller.pin_to(position);
+            watch_until_it_ends(&mut caller, requests_progress).await;
         }
     };
     tokio::select! {
@@ -109,7 +109,7 @@ pub(super) async fn watch_at(mut caller: Caller<'_>, position: usize, asks_for_p
     }
 }
 
-async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
+async fn watch_until_it_ends(caller: &mut Caller<'_>, requests_progress: bool) {
     let state = caller.state;
     let keys = || Keys::One(state.key("data/0"));
     let from = |start_revision| Watch {
@@ -126,8 +126,8 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
     // After this read, the member is past every snapshot that it had received before.
     let Some(current) = caller.read(keys()).await else { return };
     let from_ns = state.now_ns();
-    let goes_on = |_: &Notice| !state.is_full();
-    let ended = caller.watch(from(current.revision + 1), asks_for_progress, goes_on).await;
+    let keep_watching = |_: &Notice| !state.is_full();
+    let ended = caller.watch(from(current.revision + 1), requests_progress, keep_watching).await;
     let to_ns = state.now_ns();
     if ended.is_ok() && snapshots.is_some() && snapshots == caller.snapshots_received().await {
         caller.note_continuous(from_ns, to_ns);
@@ -139,10 +139,10 @@ async fn watch_until_it_ends(caller: &mut Caller<'_>, asks_for_progress: bool) {
 pub(super) async fn read_at(mut caller: Caller<'_>, position: usize) {
     let mut has_read = false;
     while !caller.state.is_finishing() || !has_read {
-        caller.stay_at(position);
-        let is_answered = caller.read_locally(Keys::Prefix(caller.state.key("data/"))).await;
-        has_read |= is_answered;
-        caller.pause(if is_answered { 100..300 } else { 10..30 }).await;
+        caller.pin_to(position);
+        let has_response = caller.read_locally(Keys::Prefix(caller.state.key("data/"))).await;
+        has_read |= has_response;
+        caller.pause(if has_response { 100..300 } else { 10..30 }).await;
     }
 }
 
@@ -169,7 +169,7 @@ async fn abandon(caller: &mut Caller<'_>, lease: i64, ttl: Duration) {
             caller.revoke(lease).await;
             return;
         }
-        caller.ask_for_time(lease).await;
+        caller.query_ttl(lease).await;
         caller.pause(100..300).await;
     }
 }
@@ -196,7 +196,7 @@ pub(super) async fn hold_leases(mut caller: Caller<'_>) {
         }
         if !has_abandoned {
             // This lease is never revoked, so every run includes a lease expiry.
-            has_abandoned = has_keys && is_renewed && caller.ask_for_time(lease).await;
+            has_abandoned = has_keys && is_renewed && caller.query_ttl(lease).await;
         } else if caller.pick(0..3) == 0 {
             caller.revoke(lease).await;
         } else {

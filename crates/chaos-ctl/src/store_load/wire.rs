@@ -26,7 +26,7 @@ pub(super) fn is_no_leader(status: &Status) -> bool {
 }
 
 /// Whether the status guarantees that the request had no effect.
-pub(super) fn is_refusal(status: &Status) -> bool {
+pub(super) fn is_rejection(status: &Status) -> bool {
     let mut causes = std::iter::successors(status.source(), |&error| error.source());
     causes.any(<dyn std::error::Error>::is::<ConnectError>)
         || matches!(status.code(), Code::InvalidArgument | Code::NotFound | Code::OutOfRange)
@@ -126,9 +126,9 @@ mod tests {
     }
 
     #[test]
-    fn timeout_is_no_refusal() {
-        assert!(!is_refusal(&Status::unavailable("etcdserver: request timed out")));
-        assert!(is_refusal(&Status::not_found("etcdserver: requested lease not found")));
-        assert!(is_refusal(&Status::from_error(Box::new(ConnectError("refused".into())))));
+    fn timeout_is_not_a_rejection() {
+        assert!(!is_rejection(&Status::unavailable("etcdserver: request timed out")));
+        assert!(is_rejection(&Status::not_found("etcdserver: requested lease not found")));
+        assert!(is_rejection(&Status::from_error(Box::new(ConnectError("refused".into())))));
     }
 }

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use anyhow::Context as _;
 use raft_api::cluster::ClusterSpec;
 
-use super::cluster::server_program;
+use super::cluster::server_binary;
 use crate::exit::Failure;
 
 /// Creates any missing certificates, and enables TLS in the cluster file. `ids` is the highest node
@@ -16,7 +16,7 @@ pub(crate) fn secure(
     bin: Option<&Path>,
     ids: u16,
 ) -> Result<ClusterSpec, Failure> {
-    let mut command = Command::new(server_program(bin, config)?);
+    let mut command = Command::new(server_binary(bin, config)?);
     command.arg("certs").arg("--config").arg(&config.path).stdin(Stdio::null());
     for id in 1..=ids {
         command.arg("--node").arg(id.to_string());

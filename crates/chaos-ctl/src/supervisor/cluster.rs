@@ -16,10 +16,10 @@ use tokio::runtime::Handle;
 
 use crate::NodeId;
 use crate::exit::Failure;
+use crate::process::binaries;
 use crate::process::exit_report::{self, ExitReport};
 use crate::process::node_process::{Exit, LaunchSpec, Process, end_groups};
 use crate::process::procfs::{self, ProcessIdentity};
-use crate::process::programs;
 use crate::process::run_dir::{Lock, NodeProcess, RunDir, RunState};
 use crate::process::spawner::Spawner;
 use crate::system::System;
@@ -86,7 +86,7 @@ impl Cluster {
         let supervisor = ProcessIdentity::own()?;
         let program = match setup.system.program() {
             Some(program) => program,
-            None => server_program(setup.bin.as_deref(), &config)?,
+            None => server_binary(setup.bin.as_deref(), &config)?,
         };
         let run_dir = RunDir::of(&config);
         let lock = run_dir.lock()?;
@@ -197,7 +197,7 @@ impl Cluster {
         let identity = process.identity().expect("it was just started").clone();
         let pid = identity.pid;
         self.latest.insert(id, identity);
-        self.renew_state()?;
+        self.refresh_state()?;
         Ok(pid)
     }
 
@@ -222,7 +222,7 @@ impl Cluster {
         }
         let (exit, _, _) = select_all(exits).await;
         let exit = exit.context("could not wait for a process")?;
-        self.renew_state()?;
+        self.refresh_state()?;
         Ok(exit)
     }
 
@@ -230,7 +230,7 @@ impl Cluster {
     pub(crate) async fn exit_of(&mut self, id: NodeId) -> Result<Exit, Failure> {
         let process = self.processes.get_mut(&id).expect("IDs come from the configuration");
         let exit = process.exit().await.context("could not wait for a process")?;
-        self.renew_state()?;
+        self.refresh_state()?;
         Ok(exit)
     }
 
@@ -251,7 +251,7 @@ impl Cluster {
     /// Records that no random fault will follow.
     pub(crate) fn end_random_faults(&mut self) -> Result<(), Failure> {
         self.will_kill_leader = None;
-        self.renew_state()
+        self.refresh_state()
     }
 
     /// Kills all remaining processes of the nodes. Returns the processes that are still alive.
@@ -263,7 +263,7 @@ impl Cluster {
     /// Rewrites the state file. Once the cluster has been ready, a failed write (for example on a
     /// full disk) is only a warning. A stale state file is harmless: it identifies processes by
     /// more than their PIDs, so no other process is mistaken for a node.
-    fn renew_state(&self) -> Result<(), Failure> {
+    fn refresh_state(&self) -> Result<(), Failure> {
         match self.write_state() {
             Err(failure) if self.ready => {
                 tracing::warn!(error = %failure.error, "the state file may be stale");
@@ -334,7 +334,7 @@ async fn end_previous(run_dir: &RunDir) -> Result<(), Failure> {
 }
 
 /// Resolves the server binary from the command line, the cluster file, or the search path.
-pub(super) fn server_program(
+pub(super) fn server_binary(
     named: Option<&Path>,
     config: &ClusterSpec,
 ) -> Result<PathBuf, Failure> {
@@ -342,9 +342,9 @@ pub(super) fn server_program(
     let (path, origin) = match (named, configured) {
         (Some(path), _) => (path, "--bin"),
         // Look up a bare name in the search path.
-        (None, Some(name)) if name.components().count() == 1 => return find_program(name, config),
+        (None, Some(name)) if name.components().count() == 1 => return find_binary(name, config),
         (None, Some(path)) => (path, "runner.bin"),
-        (None, None) => return find_program(Path::new("raft-server"), config),
+        (None, None) => return find_binary(Path::new("raft-server"), config),
     };
     let file = fs::canonicalize(path).ok().filter(|file| file.is_file());
     file.ok_or_else(|| Failure::usage(format!("{} from {origin} is not a file", path.display())))
@@ -352,12 +352,12 @@ pub(super) fn server_program(
 
 /// Searches for one of this project's binaries: next to the running binary, in build directories
 /// near the current directory and the cluster file, and in `PATH`.
-pub(crate) fn find_program(name: &Path, config: &ClusterSpec) -> Result<PathBuf, Failure> {
+pub(crate) fn find_binary(name: &Path, config: &ClusterSpec) -> Result<PathBuf, Failure> {
     let here = std::env::current_dir().unwrap_or_default();
     let roots = here.ancestors().chain(config.path.ancestors().skip(1));
     let built =
         roots.flat_map(|root| ["target/release", "target/debug"].map(|profile| root.join(profile)));
-    programs::find(name, programs::own_dir().into_iter().chain(built)).ok_or_else(|| {
+    binaries::find(name, binaries::own_dir().into_iter().chain(built)).ok_or_else(|| {
         let name = name.display();
         Failure::usage(format!("binary {name} not found"))
             .hint("build it with `cargo build --release`")
@@ -387,8 +387,8 @@ pub(crate) fn check_ports<'a>(
 /// Checks that a system file's ports are free. Its formulas may yield ports that are not in the
 /// cluster file.
 fn check_system_ports(system: &System) -> Result<(), Failure> {
-    for (place, name) in system.file.ports.names.iter().enumerate() {
-        for (id, address) in system.addresses(place) {
+    for (index, name) in system.file.ports.names.iter().enumerate() {
+        for (id, address) in system.addresses(index) {
             check_port(&address.to_string(), "change `ports`").map_err(|(problem, hint)| {
                 Failure::usage(format!("n{id}'s {name} address {address} {problem}"))
                     .maybe_hint(hint)

@@ -73,15 +73,15 @@ mod tests {
     }
 
     #[test]
-    fn only_exits_with_evidence_near_the_fault_are_excused() {
+    fn only_exits_with_evidence_near_the_fault_are_expected() {
         let start = Instant::now();
         let downtime = Duration::from_secs(2);
-        let mut excuse = ExpectedExit::new(downtime, |exit| exit.status.code() == Some(1));
+        let mut expected = ExpectedExit::new(downtime, |exit| exit.status.code() == Some(1));
         let later = start + 2 * NOTICED_WITHIN;
-        assert_eq!(excuse.downtime_after(&exit(1), later), Some(downtime), "the fault is active");
-        assert_eq!(excuse.downtime_after(&exit(2), start), None, "another cause");
-        excuse.end(start);
-        assert_eq!(excuse.downtime_after(&exit(1), start + NOTICED_WITHIN), Some(downtime));
-        assert_eq!(excuse.downtime_after(&exit(1), later), None, "long after the fault");
+        assert_eq!(expected.downtime_after(&exit(1), later), Some(downtime), "the fault is active");
+        assert_eq!(expected.downtime_after(&exit(2), start), None, "another cause");
+        expected.end(start);
+        assert_eq!(expected.downtime_after(&exit(1), start + NOTICED_WITHIN), Some(downtime));
+        assert_eq!(expected.downtime_after(&exit(1), later), None, "long after the fault");
     }
 }

@@ -13,7 +13,7 @@ use crate::observe::REQUEST_TIMEOUT;
 use crate::system::adapter::{Change, Hashes};
 
 /// How long a node may take to hash its data.
-const HASHING_MAX: Duration = Duration::from_secs(30);
+const HASH_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// This long after the last write, the latest status of each probe includes all writes.
 const AT_REST: Duration = Duration::from_millis(500);
@@ -63,7 +63,7 @@ impl Supervisor {
         let position = common(&positions)?;
         let mut hashes = BTreeMap::new();
         for id in self.members() {
-            hashes.insert(id, timeout(HASHING_MAX, observer.hash(id, position)).await.ok()??);
+            hashes.insert(id, timeout(HASH_TIMEOUT, observer.hash(id, position)).await.ok()??);
         }
         Some((position, hashes))
     }

@@ -66,7 +66,7 @@ impl Supervisor {
                             since: Instant::now(),
                             goal: None,
                             missed_from: node.applied,
-                            complained: false,
+                            is_reported_late: false,
                         };
                     }
                 }

@@ -211,7 +211,7 @@ impl Supervisor {
 
     /// Continues without the crash-looping nodes. Returns false if no node is running or due to
     /// restart.
-    pub(crate) fn go_on_without_crashed_nodes(&mut self) -> bool {
+    pub(crate) fn continue_without_crashed_nodes(&mut self) -> bool {
         let has_nodes_left =
             self.nodes.keys().any(|id| self.is_running(*id) || self.will_restart(*id));
         self.gave_up = !has_nodes_left;
@@ -381,7 +381,7 @@ impl Supervisor {
             self.poller.expect_silence(id);
             self.set_phase(
                 id,
-                Phase::Joining { since, goal: None, missed_from, complained: false },
+                Phase::Joining { since, goal: None, missed_from, is_reported_late: false },
             );
         }
         Ok(())

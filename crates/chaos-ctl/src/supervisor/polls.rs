@@ -11,7 +11,7 @@ use crate::observe::{REQUEST_TIMEOUT, View};
 use crate::system::adapter::Hashes;
 
 /// If a node takes longer than this to catch up, the supervisor reports it.
-const RETURN_MAX: Duration = Duration::from_secs(10);
+const CATCH_UP_MAX: Duration = Duration::from_secs(10);
 
 impl Supervisor {
     /// Polls the running nodes, and updates the supervisor's state.
@@ -28,7 +28,7 @@ impl Supervisor {
         };
         let view = self.poller.poll_nodes(running, wait_max).await;
         self.polled_at = view.at;
-        for (id, status) in view.answers() {
+        for (id, status) in view.responses() {
             let node = self.nodes.get_mut(&id).expect("only supervised nodes are polled");
             node.applied = status.applied_index;
         }
@@ -61,7 +61,7 @@ impl Supervisor {
         if !reports {
             return;
         }
-        for (id, status) in view.answers() {
+        for (id, status) in view.responses() {
             let found = self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
             let Some(found) = found else { continue };
             self.note_divergence(found.index, found.one, found.other);
@@ -141,7 +141,8 @@ impl Supervisor {
         for id in self.known() {
             let node = self.nodes.get_mut(&id).expect("IDs come from the configuration");
             let is_member = node.membership == MemberStatus::Member;
-            let Phase::Joining { since, goal, missed_from, complained } = &mut node.phase else {
+            let Phase::Joining { since, goal, missed_from, is_reported_late } = &mut node.phase
+            else {
                 continue;
             };
             *goal = goal.or(commit);
@@ -157,9 +158,9 @@ impl Supervisor {
                 }
                 let next_us = self.fault_timer.left_us();
                 self.journal.record(&Event::Healthy { node: id.0, entries, took_us, next_us });
-            } else if is_member && !*complained && since.elapsed() > RETURN_MAX {
-                *complained = true;
-                let text = format!("{id} has not caught up after {RETURN_MAX:?}");
+            } else if is_member && !*is_reported_late && since.elapsed() > CATCH_UP_MAX {
+                *is_reported_late = true;
+                let text = format!("{id} has not caught up after {CATCH_UP_MAX:?}");
                 self.journal.record(&Event::note(text));
             }
         }

@@ -93,11 +93,12 @@ struct StateComparison {
 
 impl StateComparison {
     fn note(&mut self, view: &View, nodes: usize) {
-        if self.index_min.is_none() && view.leader().is_some() && view.answers().count() == nodes {
-            let commits = view.answers().map(|(_, status)| status.commit_index);
+        if self.index_min.is_none() && view.leader().is_some() && view.responses().count() == nodes
+        {
+            let commits = view.responses().map(|(_, status)| status.commit_index);
             self.index_min = commits.max().filter(|commit| *commit > 0);
         }
-        for (id, status) in view.answers() {
+        for (id, status) in view.responses() {
             self.hashes.record_hash(id.0, status.applied_index, status.state_hash);
             let applied = self.applied.entry(id).or_default();
             *applied = status.applied_index.max(*applied);
@@ -144,16 +145,15 @@ impl Supervisor {
     /// Searches for an index at which the state hashes of all nodes are known. The index must not
     /// be below the commit index at the start of the search. If two nodes differ,
     /// this is also recorded as an event.
-    pub(crate) async fn compare(&mut self, time_limit: Duration) -> HashComparison {
+    pub(crate) async fn compare(&mut self, timeout: Duration) -> HashComparison {
         if self.poller.observer.hashes() != Hashes::Always {
-            return self.compare_at_rest(time_limit).await;
+            return self.compare_at_rest(timeout).await;
         }
         let nodes = self.members();
         let among = |id: NodeId| nodes.contains(&id);
         // If a node is unavailable, a long search is unlikely to succeed.
-        let time_limit =
-            if self.is_healthy() { time_limit } else { time_limit.min(COMPARE_BRIEFLY) };
-        let deadline = Instant::now() + time_limit;
+        let timeout = if self.is_healthy() { timeout } else { timeout.min(COMPARE_BRIEFLY) };
+        let deadline = Instant::now() + timeout;
         let mut comparison = StateComparison::default();
         while self.members_running() == nodes.len() && Instant::now() < deadline {
             self.note_frozen_nodes();
@@ -210,7 +210,7 @@ impl Supervisor {
     /// Stops all nodes: sends SIGTERM, and escalates to SIGKILL after the grace period or on the
     /// next signal. Returns the number of processes that are still alive.
     pub(crate) async fn stop(&mut self, reason: &str) -> Result<usize, Failure> {
-        let begun = Instant::now();
+        let started = Instant::now();
         self.journal.record(&Event::Stop { reason: reason.to_owned() });
         self.poller.observer.notify(Change::Stopping);
         let names = self.nodes_with_process();
@@ -218,7 +218,7 @@ impl Supervisor {
         // A paused node cannot handle SIGTERM until it is resumed.
         self.cluster.signal_all(Signal::SIGCONT);
 
-        let grace = begun + self.cluster.config().runner.stop_grace;
+        let grace = started + self.cluster.config().runner.stop_grace;
         let mut killed = false;
         while self.cluster.running() > 0 {
             let must_kill = self.skip_grace
@@ -232,12 +232,13 @@ impl Supervisor {
                 };
             if must_kill && !killed {
                 for id in self.cluster.ids() {
-                    self.record_hung(id, begun);
+                    self.record_hung(id, started);
                 }
                 killed = true;
                 self.skip_grace = false;
                 let left = self.nodes_with_process();
-                let text = format!("{left} killed after {}", HumanMicros(micros(begun.elapsed())));
+                let text =
+                    format!("{left} killed after {}", HumanMicros(micros(started.elapsed())));
                 self.journal.record(&Event::note(text));
                 self.cluster.signal_all(Signal::SIGKILL);
             }
@@ -245,7 +246,7 @@ impl Supervisor {
 
         let leftovers = self.cluster.end_leftovers().await.len();
         self.cluster.run_dir().clear_state().map_err(anyhow::Error::from)?;
-        let took_us = micros(begun.elapsed());
+        let took_us = micros(started.elapsed());
         self.journal.record(&Event::Stopped { took_us, leftovers });
         let took = HumanMicros(took_us);
         let left = left_over(leftovers);

@@ -57,7 +57,7 @@ impl Supervisor {
             seed,
             pid: std::process::id(),
         });
-        let begun = Instant::now();
+        let started = Instant::now();
         let problems = match self.bring_up(enough).await {
             Ok(problems) => problems,
             Err(failure) => {
@@ -73,9 +73,9 @@ impl Supervisor {
         let term = self.shown_term(term);
         self.cluster.set_ready(leader, term, problems)?;
         self.journal.restart_clock(Duration::ZERO);
-        let took_us = micros(begun.elapsed());
+        let took_us = micros(started.elapsed());
         self.journal.record(&Event::Ready { took_us, node: leader.0, term });
-        Ok(begun.elapsed())
+        Ok(started.elapsed())
     }
 
     /// Returns any per-node problems.
@@ -218,8 +218,8 @@ impl Supervisor {
         let timeout = self.cluster.config().runner.ready_timeout;
         let timeout = HumanDuration(timeout);
         let mut lines = vec![format!("the cluster is not ready after {timeout}")];
-        for (id, answer) in &view.nodes {
-            lines.push(match answer {
+        for (id, response) in &view.nodes {
+            lines.push(match response {
                 Ok(status) => {
                     let role = status.role;
                     let term = status.term;

@@ -86,18 +86,18 @@ impl Supervisor {
     /// Records a poll's result, and any new steps and messages in chronological order. The traces
     /// are requested after the poll, so they contain all steps that led to its result.
     pub(super) async fn record(&mut self, view: &View, wait_max: Duration) {
-        let answers = self.poller.traces(view, self.shows_messages(), wait_max).await;
+        let responses = self.poller.traces(view, self.shows_messages(), wait_max).await;
         let mut traces = Traces::new();
         let mut steps = Vec::new();
         let mut messages = Vec::new();
-        for (id, answer) in answers {
+        for (id, response) in responses {
             let recorded =
                 &mut self.nodes.get_mut(&id).expect("only supervised nodes are polled").steps;
-            let trace = answer.trace.unwrap_or_default();
-            let reported = trace.steps.iter().map(|step| step_of(id, step, &answer.messages));
+            let trace = response.trace.unwrap_or_default();
+            let reported = trace.steps.iter().map(|step| step_of(id, step, &response.messages));
             steps.extend(reported.filter(|step| recorded.is_new(step)));
             let new =
-                answer.messages.into_iter().filter(|message| recorded.is_new_message(message));
+                response.messages.into_iter().filter(|message| recorded.is_new_message(message));
             messages.extend(new.map(|message| line_of(id, message)));
             traces.insert(id, trace);
         }
@@ -190,24 +190,24 @@ fn refusal_of(message: &TraceMessage) -> Option<VoteRefusal> {
 }
 
 fn state_of(id: NodeId, node: &Node, view: &View, mono_us: u64) -> StateLine {
-    let answer = view.of(id);
-    let state = match (&node.phase, node.paused_since, answer) {
+    let response = view.of(id);
+    let state = match (&node.phase, node.paused_since, response) {
         (Phase::Down { .. }, _, _) => NodeState::Down,
         (_, Some(_), _) => NodeState::Paused,
         (_, None, Some(_)) => NodeState::Up,
         (_, None, None) => NodeState::Silent,
     };
-    let answer = answer.filter(|_| state == NodeState::Up);
-    let details = answer.and_then(|status| status.details.as_ref());
+    let response = response.filter(|_| state == NodeState::Up);
+    let details = response.and_then(|status| status.details.as_ref());
     StateLine {
         mono_us,
         node: id.0,
         state,
-        role: answer.map_or(Role::Unknown, |status| status.role),
-        term: answer.map_or(0, |status| status.term),
-        commit: answer.map_or(0, |status| status.commit_index),
-        applied: answer.map_or(0, |status| status.applied_index),
-        last: answer.map_or(0, |status| status.last_index),
+        role: response.map_or(Role::Unknown, |status| status.role),
+        term: response.map_or(0, |status| status.term),
+        commit: response.map_or(0, |status| status.commit_index),
+        applied: response.map_or(0, |status| status.applied_index),
+        last: response.map_or(0, |status| status.last_index),
         snapshot_bytes: details.map_or(0, |status| status.snapshot_bytes_received),
         is_cut_off: node.cut_off_since.is_some(),
     }

@@ -20,7 +20,7 @@ use rand::rngs::ChaCha8Rng;
 use super::benches::{Benches, WRITE_ONCE};
 use super::raft::contents::Contents;
 use super::status::NodeReport;
-use super::{Place, System, SystemFile, places};
+use super::{NodeLayout, System, SystemFile, layouts};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Fault, LoadPlan, Scenario};
@@ -40,18 +40,18 @@ pub(crate) trait Adapter: Sync {
 
     /// Assigns directories and ports to each node in a cluster file, and locates the server binary,
     /// which `bin` overrides.
-    fn place(
+    fn lay_out(
         &self,
         file: &mut SystemFile,
         config: &ClusterSpec,
         bin: Option<&Path>,
-    ) -> Result<BTreeMap<u64, Place>, Failure> {
-        places::find_program(file, bin)?;
-        places::of_nodes(file, config)
+    ) -> Result<BTreeMap<u64, NodeLayout>, Failure> {
+        layouts::find_binary(file, bin)?;
+        layouts::assign(file, config)
     }
 
     /// The server binary specified in the file, if the supervisor must locate it.
-    fn server_program(&self, _file: &SystemFile) -> Option<PathBuf> {
+    fn server_binary(&self, _file: &SystemFile) -> Option<PathBuf> {
         None
     }
 
@@ -196,7 +196,7 @@ pub(crate) enum WarmUp {
     /// The commit index has advanced.
     Commits,
     /// The benchmarks have started their clients, and are reporting responses to the supervisor.
-    Answers,
+    Responses,
 }
 
 /// The lease and lock semantics that the nodes guarantee.
@@ -337,7 +337,7 @@ pub(crate) trait Observer: Debug + Send + Sync {
 pub(crate) enum Change {
     NodesStarted,
     /// This node's earlier responses are stale, because it has exited, started or been paused.
-    AnswersOutdated(NodeId, Instant),
+    ResponsesStale(NodeId, Instant),
     /// All nodes must prove again that they are serving, for example after a fault.
     HealthInDoubt,
     /// Whether a fault is waiting for the next election, and must follow it closely.

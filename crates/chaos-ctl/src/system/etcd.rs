@@ -99,11 +99,11 @@ impl Observer for EtcdObserver {
     fn hash(&self, id: NodeId, position: u64) -> BoxFuture<'_, Option<u64>> {
         Box::pin(async move {
             let request = HashKvRequest { revision: position.cast_signed() };
-            let answer = self.nodes[&id].clone().hash_kv(request).await.ok()?.into_inner();
+            let response = self.nodes[&id].clone().hash_kv(request).await.ok()?.into_inner();
             // The hash does not cover compacted revisions. If members have compacted differently,
             // the result must differ.
-            let compacted = u64::try_from(answer.compact_revision).unwrap_or(0);
-            Some(u64::from(answer.hash) | compacted << 32)
+            let compacted = u64::try_from(response.compact_revision).unwrap_or(0);
+            Some(u64::from(response.hash) | compacted << 32)
         })
     }
 
@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_won_election_names_a_term() {
+    fn only_a_won_election_yields_a_term() {
         assert_eq!(won(r#"{"msg":"8e9e05c52164694d became leader at term 12"}"#), Some(12));
         assert_eq!(won(r#"{"msg":"8e9e05c52164694d became candidate at term 12"}"#), None);
     }

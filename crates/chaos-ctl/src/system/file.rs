@@ -15,7 +15,7 @@ pub(crate) use self::document::{
     Builtin, ClientKind, NODES_MAX, Operation, Promise, Templates, check_name,
 };
 use self::document::{Document, List, LoadLimits, Ports};
-pub(crate) use self::variables::Place;
+pub(crate) use self::variables::NodeLayout;
 
 /// The name and the file of each built-in system.
 pub(crate) const BUILTIN: &[(&str, &str)] = &[

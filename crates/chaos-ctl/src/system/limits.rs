@@ -14,7 +14,7 @@ const RATE_MAX: u64 = 400;
 
 /// The fallback duration of a fault that should last until its node needs a snapshot, if the nodes
 /// do not report that.
-const WITHOUT_CONDITION: Duration = Duration::from_secs(5);
+const FALLBACK_DURATION: Duration = Duration::from_secs(5);
 
 /// Adapts a scenario's workload to a system.
 pub(crate) fn fit_load(file: &SystemFile, scenario: &mut Scenario) {
@@ -59,7 +59,7 @@ impl System {
     /// Replaces an end condition that the nodes do not report.
     pub(crate) fn fit_fault(&self, mut draw: Draw) -> Draw {
         if draw.until.take_if(|until| !self.reports(*until)).is_some() {
-            let planned = draw.fault.lasts().map(|range| range.max().min(WITHOUT_CONDITION));
+            let planned = draw.fault.lasts().map(|range| range.max().min(FALLBACK_DURATION));
             draw.fault = draw.fault.lasting(planned.unwrap_or_default());
         }
         draw

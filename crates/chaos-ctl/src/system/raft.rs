@@ -26,11 +26,11 @@ use self::contents::Contents;
 use super::adapter::{Adapter, Hashes, Injection, NodeCommand, NodeStart, Observer, StorePromises};
 use super::benches::{APPEND_TO_LISTS, Benches};
 use super::status::NodeReport;
-use super::{PROGRAM, Place, System, SystemFile, channel};
+use super::{NodeLayout, PROGRAM, System, SystemFile, channel};
 use crate::NodeId;
 use crate::exit::Failure;
 use crate::plan::{Fault, LoadPlan};
-use crate::process::programs;
+use crate::process::binaries;
 
 /// The management client of a node.
 pub(crate) type ManagementClient = ManagementRpcClient<Channel>;
@@ -43,19 +43,19 @@ impl Adapter for Raft {
     }
 
     /// The cluster file already defines the nodes' directories and ports.
-    fn place(
+    fn lay_out(
         &self,
         _: &mut SystemFile,
         _: &ClusterSpec,
         _: Option<&Path>,
-    ) -> Result<BTreeMap<u64, Place>, Failure> {
+    ) -> Result<BTreeMap<u64, NodeLayout>, Failure> {
         Ok(BTreeMap::new())
     }
 
-    fn server_program(&self, file: &SystemFile) -> Option<PathBuf> {
+    fn server_binary(&self, file: &SystemFile) -> Option<PathBuf> {
         let program = file.settings.get(PROGRAM)?;
         let is_usual = SystemFile::default().settings.get(PROGRAM) == Some(program);
-        let found = || programs::find(Path::new(program), None).unwrap_or_else(|| program.into());
+        let found = || binaries::find(Path::new(program), None).unwrap_or_else(|| program.into());
         (!is_usual).then(found)
     }
 
@@ -154,8 +154,8 @@ impl Observer for RaftObserver {
         Box::pin(async move {
             let mut request = GetMessageTraceRequest::default();
             request.all = all;
-            if let Ok(answer) = client.get_message_trace(request).await {
-                return Some(answer.into_inner());
+            if let Ok(response) = client.get_message_trace(request).await {
+                return Some(response.into_inner());
             }
             // A version 0.1.2 server reports only its steps.
             let trace = client.get_trace(GetTraceRequest {}).await.ok()?.into_inner();

@@ -102,7 +102,7 @@ impl Adapter for ScriptedSystem {
     }
 
     fn warm_up(&self) -> WarmUp {
-        WarmUp::Answers
+        WarmUp::Responses
     }
 
     fn blind_spots(&self, file: &SystemFile) -> Vec<(&'static str, &'static str)> {
@@ -183,10 +183,10 @@ impl Observer for Probes {
     fn notify(&self, change: Change) {
         match change {
             Change::NodesStarted => self.enter(ProbePhase::StatusAndWrites),
-            Change::AnswersOutdated(id, since) => self.state().forget(id, since),
+            Change::ResponsesStale(id, since) => self.state().forget(id, since),
             // A probe only vouches for its own write, and the fault may have cut off other nodes.
             Change::HealthInDoubt => self.state().forget_writes(Instant::now()),
-            Change::AwaitsElection(is_awaited) => self.hurry(is_awaited),
+            Change::AwaitsElection(is_awaited) => self.set_fast_polling(is_awaited),
             Change::LoadRests => self.enter(ProbePhase::WithRests),
             Change::LoadEnded => self.enter(ProbePhase::StatusOnly),
             Change::Stopping => self.enter(ProbePhase::Ended),

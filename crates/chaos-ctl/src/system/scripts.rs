@@ -10,12 +10,12 @@ use chaos_intercept::Launcher;
 use raft_api::cluster::{ClusterSpec, NodeConfig};
 
 use super::adapter::NodeCommand;
-use super::places::ports_of;
+use super::layouts::ports_of;
 use super::scripted::template_client;
 use super::{PROGRAM, System};
 use crate::exit::Failure;
 use crate::process::node_process::Process;
-use crate::system::{ClientKind, Place, Templates};
+use crate::system::{ClientKind, NodeLayout, Templates};
 
 const SHELL: &str = "/bin/sh";
 const START: &str = "start.sh";
@@ -24,23 +24,23 @@ const CLIENT: &str = "client.sh";
 impl System {
     /// Creates the node directories and writes their scripts.
     pub(crate) fn write_scripts(&self) -> Result<(), Failure> {
-        for (&id, place) in &self.places {
+        for (&id, layout) in &self.layouts {
             let failed = |error: std::io::Error| {
-                Failure::usage(format!("could not write to {}: {error}", place.dir.display()))
+                Failure::usage(format!("could not write to {}: {error}", layout.dir.display()))
             };
-            fs::create_dir_all(&place.data).map_err(failed)?;
+            fs::create_dir_all(&layout.data).map_err(failed)?;
             // This variable comes first, so that a setting with the same name overrides it.
             let mut variables =
                 vec![("SNAPSHOT_ENTRIES".to_owned(), self.snapshot_entries.to_string())];
-            variables.extend(self.file.variables(id, &self.places));
+            variables.extend(self.file.variables(id, &self.layouts));
             let write = |name, body: &str| {
-                fs::write(place.dir.join(name), script(&variables, &place.dir, body))
+                fs::write(layout.dir.join(name), script(&variables, &layout.dir, body))
             };
             write(START, &self.file.start).map_err(failed)?;
             match &self.file.client {
                 ClientKind::Script(body) => write(CLIENT, body).map_err(failed)?,
                 ClientKind::Templates(Templates { append, list }) => {
-                    let program = own_program()?.display().to_string();
+                    let program = own_binary()?.display().to_string();
                     let node = self.client_addresses()[&id].to_string();
                     let words = [&program, template_client::ARGUMENT, &node, append, list];
                     let body = format!("exec {}", words.map(quoted).join(" "));
@@ -59,9 +59,9 @@ impl System {
         id: u64,
         launcher: &Launcher,
     ) -> Result<NodeCommand, Failure> {
-        let script = self.places[&id].dir.join(START);
+        let script = self.layouts[&id].dir.join(START);
         let args = launcher.args(&[SHELL.into(), script.into()]);
-        Ok(NodeCommand { program: own_program()?, args, process: Process::of_launcher })
+        Ok(NodeCommand { program: own_binary()?, args, process: Process::for_launcher })
     }
 
     /// The command that starts a node that reads the cluster file.
@@ -79,12 +79,15 @@ impl System {
             return Ok(NodeCommand { program: program.to_owned(), args, process: Process::new });
         }
         let dir = config.path.parent().unwrap_or(Path::new("."));
-        let mut places = BTreeMap::new();
+        let mut layouts = BTreeMap::new();
         for node in config.nodes.iter().chain([node]) {
             let ports = ports_of(&self.file, config, node.id)?;
-            places.insert(node.id.0, Place { dir: dir.into(), data: node.data_dir.clone(), ports });
+            layouts.insert(
+                node.id.0,
+                NodeLayout { dir: dir.into(), data: node.data_dir.clone(), ports },
+            );
         }
-        let mut variables = self.file.variables(id, &places);
+        let mut variables = self.file.variables(id, &layouts);
         let paths = [(PROGRAM, program), ("CLUSTER_FILE", &config.path)];
         variables.extend(paths.map(|(name, path)| (name.to_owned(), path.display().to_string())));
         let script = script(&variables, dir, &self.file.start);
@@ -96,28 +99,28 @@ impl System {
     pub(crate) fn start_hint(&self, id: u64, is_success: bool) -> Option<String> {
         // A built-in system has no script for the user to fix.
         self.file.path.as_ref()?;
-        let place = self.places.get(&id)?;
+        let layout = self.layouts.get(&id)?;
         if is_success {
             return Some(
                 "`start` must run as long as the node: run it in the foreground".to_owned(),
             );
         }
-        let variables = self.file.variables(id, &self.places);
-        let is_of_a_node = |name: &str| {
+        let variables = self.file.variables(id, &self.layouts);
+        let is_per_node = |name: &str| {
             let port = name.rsplit_once('_').filter(|(_, id)| id.parse::<u64>().is_ok());
             port.is_some_and(|(port, _)| self.file.ports.names.iter().any(|name| name == port))
         };
         let names = variables.iter().map(|(name, _)| name.as_str());
-        let names: Vec<&str> = names.filter(|name| !is_of_a_node(name)).collect();
-        let script = place.dir.join(START);
+        let names: Vec<&str> = names.filter(|name| !is_per_node(name)).collect();
+        let script = layout.dir.join(START);
         Some(format!("the variables are {}; see {}", names.join(", "), script.display()))
     }
 
     /// The shell command that starts a client, for each node.
     pub(super) fn client_commands(&self) -> Result<BTreeMap<u64, String>, Failure> {
-        let commands = self.places.iter().map(|(id, place)| {
-            let args = Launcher::default().args(&[SHELL.into(), place.dir.join(CLIENT).into()]);
-            let words = [own_program()?.into_os_string()].into_iter().chain(args);
+        let commands = self.layouts.iter().map(|(id, layout)| {
+            let args = Launcher::default().args(&[SHELL.into(), layout.dir.join(CLIENT).into()]);
+            let words = [own_binary()?.into_os_string()].into_iter().chain(args);
             let words: Vec<String> = words.map(|word| quoted(&word.to_string_lossy())).collect();
             // `exit` keeps the shell as the launcher's parent. When the shell is killed, the
             // launcher kills all of the client's processes.
@@ -128,7 +131,7 @@ impl System {
 }
 
 /// The path to this binary, which is also the launcher.
-pub(crate) fn own_program() -> Result<PathBuf, Failure> {
+pub(crate) fn own_binary() -> Result<PathBuf, Failure> {
     let path = std::env::current_exe().context("could not determine the path to this binary")?;
     // Linux appends this suffix if a build or an upgrade has replaced the file.
     let replaced =

@@ -13,7 +13,7 @@ use serde::Deserialize;
 
 use crate::NodeId;
 use crate::events::grouped;
-use crate::process::programs;
+use crate::process::binaries;
 use crate::system::node_of;
 
 /// The result of reading the logs.
@@ -53,7 +53,7 @@ fn try_again(summary: &LogSummary, dir: &Path) -> Result<Logs, String> {
     let config = ClusterSpec::load(&dir.join("cluster.yaml")).map_err(|error| error.to_string())?;
     let history = History::load(dir.join("history.jsonl")).map_err(|error| error.to_string())?;
     // Ignore the binary path recorded in the run's files, which may come from an untrusted source.
-    let binary = programs::find(Path::new("raft-server"), programs::own_dir())
+    let binary = binaries::find(Path::new("raft-server"), binaries::own_dir())
         .ok_or("reading the logs requires raft-server next to this binary")?;
     let ids = summary.nodes.iter().copied().map(NodeId);
     let dirs: Result<Vec<_>, _> =

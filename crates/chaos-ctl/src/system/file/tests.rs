@@ -3,7 +3,7 @@
 use raft_console::exit::ProgramExit;
 
 use super::*;
-use crate::system::{Builtin, Place};
+use crate::system::{Builtin, NodeLayout};
 
 const FILE: &str = r#"version: 1
 name: mine
@@ -20,13 +20,13 @@ fn parse(text: &str) -> Result<SystemFile, ConfigError> {
     SystemFile::parse(Path::new("mine.yaml"), text)
 }
 
-fn places(nodes: u16) -> BTreeMap<u64, Place> {
-    let place = |id| Place {
+fn layouts(nodes: u16) -> BTreeMap<u64, NodeLayout> {
+    let layout = |id| NodeLayout {
         dir: format!("/run/n{id}").into(),
         data: format!("/run/n{id}/data").into(),
         ports: vec![100 + id, 200 + id],
     };
-    (1..=nodes).map(|id| (id.into(), place(id))).collect()
+    (1..=nodes).map(|id| (id.into(), layout(id))).collect()
 }
 
 fn change(name: &str, value: &str) -> [(String, String); 1] {
@@ -91,7 +91,7 @@ fn variables_keep_the_text_of_settings_and_repeat_lists() {
     let file = here.join("mine.yaml");
     std::fs::write(&file, FILE).unwrap();
     let system = SystemFile::load(file.to_str().unwrap(), &change("SYNC", "$ID")).unwrap();
-    let variables = system.variables(2, &places(3));
+    let variables = system.variables(2, &layouts(3));
     let lines: Vec<_> = variables.iter().map(|(name, value)| format!("{name}={value}")).collect();
     let expected = format!(
         "ID=2|DIR=/run/n2|DATA=/run/n2/data|HERE={}|HOST=127.0.0.1|CLIENT=102|PEER=202|\
@@ -102,7 +102,7 @@ fn variables_keep_the_text_of_settings_and_repeat_lists() {
         here.display()
     );
     assert_eq!(lines.join("|"), expected);
-    assert_eq!(system.variables(1, &places(1)).pop(), Some(("REST".to_owned(), String::new())));
+    assert_eq!(system.variables(1, &layouts(1)).pop(), Some(("REST".to_owned(), String::new())));
 }
 
 #[test]
@@ -213,14 +213,14 @@ client:
 "#;
 
 #[test]
-fn templates_bring_the_defaults_of_the_server() {
+fn templates_imply_the_server_defaults() {
     let system = parse(&format!("{BANK}host: '::1'")).unwrap();
     let ClientKind::Templates(templates) = &system.client else { panic!("{system:?}") };
     assert_eq!(templates.command("3-1").unwrap(), r#"{"Note": "3-1", "in": "$"}"#);
     assert_eq!(system.operations, [Operation::Append, Operation::List, Operation::Status].into());
     assert_eq!(system.settings["PROGRAM"], "bank");
-    let place = Place { dir: "/n1".into(), data: "/n1/data".into(), ports: vec![1, 2, 3] };
-    let (_, nodes) = system.variables(1, &[(1, place)].into()).pop().unwrap();
+    let layout = NodeLayout { dir: "/n1".into(), data: "/n1/data".into(), ports: vec![1, 2, 3] };
+    let (_, nodes) = system.variables(1, &[(1, layout)].into()).pop().unwrap();
     assert_eq!(nodes, "{id: 1, peer: '[::1]:2', client: '[::1]:1', http: '[::1]:3'}");
     let own = parse(&format!("{BANK}start: exec mine\nports: [CLIENT]")).unwrap();
     assert_eq!(

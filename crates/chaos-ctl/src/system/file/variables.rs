@@ -11,7 +11,7 @@ pub(crate) const FIXED: [&str; 5] = ["ID", "DIR", "DATA", "HERE", "HOST"];
 
 /// The directories and ports of a node.
 #[derive(Clone, Debug)]
-pub(crate) struct Place {
+pub(crate) struct NodeLayout {
     /// The working directory.
     pub(crate) dir: PathBuf,
     /// The directory that a power loss affects.
@@ -21,44 +21,44 @@ pub(crate) struct Place {
 }
 
 impl SystemFile {
-    /// The names and values of the variables of node `id`, which must be among `places`. For a
+    /// The names and values of the variables of node `id`, which must be among `layouts`. For a
     /// built-in system, `HERE` is the same as `DIR`.
     pub(crate) fn variables(
         &self,
         id: u64,
-        places: &BTreeMap<u64, Place>,
+        layouts: &BTreeMap<u64, NodeLayout>,
     ) -> Vec<(String, String)> {
-        let mut all = self.own_variables(id, &places[&id]);
-        for (node, place) in places {
-            let ports = self.ports.names.iter().zip(&place.ports);
+        let mut all = self.own_variables(id, &layouts[&id]);
+        for (node, layout) in layouts {
+            let ports = self.ports.names.iter().zip(&layout.ports);
             all.extend(ports.map(|(name, port)| (format!("{name}_{node}"), port.to_string())));
         }
         all.extend(self.settings.clone());
         let lists = self.lists.iter();
-        all.extend(lists.map(|(name, list)| (name.clone(), self.list_value(list, id, places))));
+        all.extend(lists.map(|(name, list)| (name.clone(), self.list_value(list, id, layouts))));
         all
     }
 
-    fn own_variables(&self, id: u64, place: &Place) -> Vec<(String, String)> {
+    fn own_variables(&self, id: u64, layout: &NodeLayout) -> Vec<(String, String)> {
         assert_eq!(
-            place.ports.len(),
+            layout.ports.len(),
             self.ports.names.len(),
             "node {id} needs a number for each port"
         );
-        let here = self.path.as_deref().and_then(Path::parent).unwrap_or(&place.dir);
+        let here = self.path.as_deref().and_then(Path::parent).unwrap_or(&layout.dir);
         let [dir, data, here] =
-            [place.dir.as_path(), &place.data, here].map(|path| path.display().to_string());
+            [layout.dir.as_path(), &layout.data, here].map(|path| path.display().to_string());
         let values = [id.to_string(), dir, data, here, self.host.to_string()];
-        let ports = self.ports.names.iter().cloned().zip(place.ports.iter().map(u16::to_string));
+        let ports = self.ports.names.iter().cloned().zip(layout.ports.iter().map(u16::to_string));
         FIXED.map(str::to_owned).into_iter().zip(values).chain(ports).collect()
     }
 
-    fn list_value(&self, list: &List, id: u64, places: &BTreeMap<u64, Place>) -> String {
+    fn list_value(&self, list: &List, id: u64, layouts: &BTreeMap<u64, NodeLayout>) -> String {
         let text = list.all.as_ref().or(list.others.as_ref()).expect("the file was validated");
-        let nodes = places.iter().filter(|(node, _)| list.all.is_some() || **node != id);
-        let items = nodes.map(|(node, place)| {
+        let nodes = layouts.iter().filter(|(node, _)| list.all.is_some() || **node != id);
+        let items = nodes.map(|(node, layout)| {
             let mut values = self.settings.clone();
-            values.extend(self.own_variables(*node, place));
+            values.extend(self.own_variables(*node, layout));
             expand(text, |name| values.get(name).map(String::as_str))
                 .expect("the file was validated")
         });

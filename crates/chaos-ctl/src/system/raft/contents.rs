@@ -29,7 +29,7 @@ pub(crate) type Contents = BTreeMap<NodeId, Result<Content, String>>;
 /// The maximum number of keys per response.
 const PAGE: u32 = 1000;
 /// How long a node may take to respond.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The maximum number of attempts to read identical contents. The last committed entries may not
 /// have reached all members yet.
@@ -64,7 +64,7 @@ pub(crate) async fn check_is_store(config: &ClusterSpec, node: NodeId) -> Result
     let certificate = channel::certificate(config)?;
     let client = connect(&node_of(config, node)?.client, certificate.as_ref());
     let request = RangeRequest { limit: 1, ..RangeRequest::default() };
-    match timeout(ANSWER_MAX, client.map_err(Failure::usage)?.range(request)).await {
+    match timeout(RESPONSE_TIMEOUT, client.map_err(Failure::usage)?.range(request)).await {
         Ok(Err(status)) if status.code() == Code::Unimplemented => {
             let what = "the server has a custom state machine, but the workload requires the key-value \
                  store";
@@ -119,9 +119,10 @@ async fn read_one(
             consistency: Consistency::Stale.into(),
             ..RangeRequest::default()
         };
-        let result = timeout(ANSWER_MAX, client.range(request)).await;
-        let answer = result.map_err(|_elapsed| format!("no response within {ANSWER_MAX:?}"))?;
-        let page = answer.map_err(|status| status.message().to_owned())?.into_inner();
+        let result = timeout(RESPONSE_TIMEOUT, client.range(request)).await;
+        let response =
+            result.map_err(|_elapsed| format!("no response within {RESPONSE_TIMEOUT:?}"))?;
+        let page = response.map_err(|status| status.message().to_owned())?.into_inner();
         for pair in &page.pairs {
             (&pair.key[..], &pair.value[..]).hash(&mut hasher);
             keys += 1;
@@ -138,17 +139,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_member_that_could_not_be_read_is_asked_again() {
+    fn an_unreadable_member_is_retried() {
         let content = |hash| Ok(Content { keys: 2, hash });
         let all = |reads: [Result<Content, String>; 3]| -> Contents {
             (1..).map(NodeId).zip(reads).collect()
         };
         assert!(are_equal(&all([content(1), content(1), content(1)])));
         assert!(!are_equal(&all([content(1), content(2), content(1)])));
-        for place in 0..3 {
+        for index in 0..3 {
             let mut reads = [content(1), content(1), content(1)];
-            reads[place] = Err("no response within 10s".to_owned());
-            assert!(!are_equal(&all(reads)), "node {}", place + 1);
+            reads[index] = Err("no response within 10s".to_owned());
+            assert!(!are_equal(&all(reads)), "node {}", index + 1);
         }
         assert!(!are_equal(&all([(); 3].map(|()| Err(String::new())))));
     }

@@ -15,12 +15,12 @@ const FRESH: Duration = Duration::from_secs(3);
 
 /// If one node accepts writes and all others reject them for this long, the system is assumed to
 /// accept writes only on its leader.
-const REFUSING_MIN: Duration = Duration::from_secs(5);
+const REJECTING_MIN: Duration = Duration::from_secs(5);
 
 /// The probe responses of all nodes.
 #[derive(Debug)]
 pub(super) struct ProbeState {
-    nodes: BTreeMap<NodeId, NodeAnswers>,
+    nodes: BTreeMap<NodeId, NodeResponses>,
     has_status: bool,
     /// The first status, which shows which optional fields the client reports.
     first_status: Option<Status>,
@@ -35,7 +35,7 @@ pub(super) struct ProbeState {
 
 /// One node's responses, timestamped by when the request was sent.
 #[derive(Debug)]
-struct NodeAnswers {
+struct NodeResponses {
     /// Responses to earlier status requests are ignored.
     status_since: Instant,
     /// Responses to earlier writes are ignored.
@@ -45,7 +45,7 @@ struct NodeAnswers {
     claim: u64,
     acknowledged: Option<Instant>,
     /// The first and last in the current streak of rejected writes.
-    refused: Option<(Instant, Instant)>,
+    rejected: Option<(Instant, Instant)>,
     writes: u64,
     error: String,
     /// The error of the last status request, if it failed.
@@ -54,13 +54,13 @@ struct NodeAnswers {
 
 impl ProbeState {
     pub(super) fn new(ids: impl Iterator<Item = NodeId>, has_status: bool, now: Instant) -> Self {
-        let node = || NodeAnswers {
+        let node = || NodeResponses {
             status_since: now,
             writes_since: now,
             status: None,
             claim: 0,
             acknowledged: None,
-            refused: None,
+            rejected: None,
             writes: 0,
             status_error: None,
             error: "the client has not responded".to_owned(),
@@ -76,15 +76,15 @@ impl ProbeState {
         }
     }
 
-    fn node(&mut self, id: NodeId) -> &mut NodeAnswers {
+    fn node(&mut self, id: NodeId) -> &mut NodeResponses {
         self.nodes.get_mut(&id).expect("IDs come from the configuration")
     }
 
     /// Records the response to a `status` request sent at `sent_at`.
-    pub(super) fn note_status(&mut self, id: NodeId, asked: Instant, answer: Answer) {
+    pub(super) fn note_status(&mut self, id: NodeId, sent_at: Instant, response: Answer) {
         let node = self.node(id);
-        let status = match answer {
-            _ if asked < node.status_since => return,
+        let status = match response {
+            _ if sent_at < node.status_since => return,
             Answer::Ok(Reply::Status(status)) => status,
             Answer::Ok(_) => return,
             Answer::Fail(error) | Answer::Unknown(error) => {
@@ -96,7 +96,7 @@ impl ProbeState {
         self.first_status.get_or_insert_with(|| status.clone());
         // A new leadership claim takes the highest number, so it outranks a partitioned leader's
         // claim. If the old leader later becomes the only claimant, its claim is renumbered.
-        let others_claim = self.claimants(asked).any(|other| other != id);
+        let others_claim = self.claimants(sent_at).any(|other| other != id);
         let claim = self.nodes[&id].claim;
         let has_claimed = claim != 0;
         let has_outlasted_rivals = claim < self.claims && !others_claim;
@@ -111,29 +111,29 @@ impl ProbeState {
         };
         let node = self.node(id);
         node.claim = claim;
-        node.status = Some((asked, status));
+        node.status = Some((sent_at, status));
         node.status_error = None;
     }
 
     /// Records the response to a write sent at `sent_at`.
-    pub(super) fn note_write(&mut self, id: NodeId, asked: Instant, answer: Answer) {
+    pub(super) fn note_write(&mut self, id: NodeId, sent_at: Instant, response: Answer) {
         let node = self.node(id);
         // Some clients cannot distinguish a follower's rejection from lost leadership.
-        let is_follower = node.status(asked).is_some_and(|status| !status.leader);
-        match answer {
-            _ if asked < node.writes_since => (),
+        let is_follower = node.status(sent_at).is_some_and(|status| !status.leader);
+        match response {
+            _ if sent_at < node.writes_since => (),
             Answer::Unknown(error) if !is_follower => {
-                node.refused = None;
+                node.rejected = None;
                 node.error = error;
             }
             Answer::Ok(_) => {
-                node.acknowledged = Some(asked);
-                node.refused = None;
+                node.acknowledged = Some(sent_at);
+                node.rejected = None;
                 node.writes += 1;
-                self.first_write.get_or_insert(asked);
+                self.first_write.get_or_insert(sent_at);
             }
             Answer::Fail(error) | Answer::Unknown(error) => {
-                node.refused = Some((node.refused.map_or(asked, |(first, _)| first), asked));
+                node.rejected = Some((node.rejected.map_or(sent_at, |(first, _)| first), sent_at));
                 node.error = error;
             }
         }
@@ -155,7 +155,8 @@ impl ProbeState {
 
     /// The nodes that claim leadership.
     pub(super) fn claimants(&self, now: Instant) -> impl Iterator<Item = NodeId> {
-        let claims = move |node: &NodeAnswers| node.status(now).is_some_and(|status| status.leader);
+        let claims =
+            move |node: &NodeResponses| node.status(now).is_some_and(|status| status.leader);
         self.nodes.iter().filter(move |(_, node)| claims(node)).map(|(id, _)| *id)
     }
 
@@ -167,8 +168,8 @@ impl ProbeState {
         if node.accepts_writes(now) {
             return true;
         }
-        let refuses = node.refused.is_some_and(|(_, last)| now.duration_since(last) < FRESH);
-        let responds = refuses && (!self.has_status || node.status(now).is_some());
+        let rejects = node.rejected.is_some_and(|(_, last)| now.duration_since(last) < FRESH);
+        let responds = rejects && (!self.has_status || node.status(now).is_some());
         let other_writes = || self.nodes.values().any(|other| other.accepts_writes(now));
         self.only_leader_writes && responds && other_writes()
     }
@@ -176,12 +177,12 @@ impl ProbeState {
     /// Whether a new cluster is ready. This also detects whether only the leader accepts writes.
     pub(super) fn is_ready(&mut self, now: Instant) -> bool {
         let first_write = self.first_write.unwrap_or(now);
-        let refuses = |node: &&NodeAnswers| {
-            let length = node.refused.map(|(first, last)| last - first.max(first_write));
-            length.is_some_and(|length| REFUSING_MIN <= length)
+        let rejects = |node: &&NodeResponses| {
+            let length = node.rejected.map(|(first, last)| last - first.max(first_write));
+            length.is_some_and(|length| REJECTING_MIN <= length)
         };
-        let refusing = self.nodes.values().filter(refuses).count();
-        self.only_leader_writes = refusing > 0 && refusing + 1 == self.nodes.len();
+        let rejecting = self.nodes.values().filter(rejects).count();
+        self.only_leader_writes = rejecting > 0 && rejecting + 1 == self.nodes.len();
         let has_leader = !self.has_status || self.claimants(now).count() == 1;
         has_leader && self.nodes.keys().all(|id| self.serves(*id, now))
     }
@@ -250,19 +251,19 @@ impl ProbeState {
     }
 }
 
-impl NodeAnswers {
+impl NodeResponses {
     fn status(&self, now: Instant) -> Option<&Status> {
-        let (asked, status) = self.status.as_ref()?;
-        (now.duration_since(*asked) < FRESH).then_some(status)
+        let (sent_at, status) = self.status.as_ref()?;
+        (now.duration_since(*sent_at) < FRESH).then_some(status)
     }
 
     fn accepts_writes(&self, now: Instant) -> bool {
-        self.acknowledged.is_some_and(|asked| now.duration_since(asked) < FRESH)
+        self.acknowledged.is_some_and(|sent_at| now.duration_since(sent_at) < FRESH)
     }
 
     fn forget_writes(&mut self, now: Instant) {
         self.acknowledged = None;
-        self.refused = None;
+        self.rejected = None;
         self.writes_since = now;
     }
 }
@@ -286,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn latest_claim_to_lead_has_the_highest_term() {
+    fn latest_leadership_claim_has_the_highest_term() {
         let now = Instant::now();
         let mut state = ProbeState::new(IDS.into_iter(), true, now);
         let mut terms = |id: usize, leader| {
@@ -301,13 +302,13 @@ mod tests {
     }
 
     #[test]
-    fn answer_to_a_request_from_before_the_exit_does_not_count() {
-        let asked = Instant::now();
-        let exited = asked + Duration::from_millis(1);
-        let mut state = ProbeState::new(IDS.into_iter(), true, asked);
+    fn response_to_a_request_sent_before_the_exit_is_ignored() {
+        let sent_at = Instant::now();
+        let exited = sent_at + Duration::from_millis(1);
+        let mut state = ProbeState::new(IDS.into_iter(), true, sent_at);
         state.forget(IDS[0], exited);
-        state.note_status(IDS[0], asked, status(true));
-        state.note_write(IDS[0], asked, DONE);
+        state.note_status(IDS[0], sent_at, status(true));
+        state.note_write(IDS[0], sent_at, DONE);
         assert!(state.report(IDS[0], exited).is_err());
         assert!(!state.serves(IDS[0], exited));
         state.note_write(IDS[0], exited, DONE);
@@ -317,46 +318,46 @@ mod tests {
 
     /// n1 is the leader for a second, and then n2. The other nodes reject writes.
     #[test]
-    fn cluster_is_ready_after_an_early_change_of_the_leader() {
-        for refusal in [Answer::Fail(String::new()), Answer::Unknown(String::new())] {
-            let begun = Instant::now();
-            let mut state = ProbeState::new(IDS.into_iter(), true, begun);
-            let answer = |leads| if leads { DONE } else { refusal.clone() };
+    fn cluster_is_ready_after_an_early_leader_change() {
+        for rejection in [Answer::Fail(String::new()), Answer::Unknown(String::new())] {
+            let started = Instant::now();
+            let mut state = ProbeState::new(IDS.into_iter(), true, started);
+            let response = |leads| if leads { DONE } else { rejection.clone() };
             let ready = (0..100).find(|tenths| {
-                let now = begun + Duration::from_millis(100) * *tenths;
+                let now = started + Duration::from_millis(100) * *tenths;
                 let leader = IDS[usize::from(*tenths >= 10)];
                 for id in IDS {
                     state.note_status(id, now, status(id == leader));
-                    state.note_write(id, now, answer(id == leader));
+                    state.note_write(id, now, response(id == leader));
                 }
                 state.is_ready(now)
             });
-            assert_eq!((ready, state.latest_writer()), (Some(60), Some(IDS[1])), "{refusal:?}");
+            assert_eq!((ready, state.latest_writer()), (Some(60), Some(IDS[1])), "{rejection:?}");
         }
     }
 
     #[test]
-    fn cluster_is_ready_if_all_nodes_accept_writes_or_all_but_one_refuse_them() {
-        let refusal = Answer::Fail(String::new());
+    fn cluster_is_ready_if_all_nodes_accept_writes_or_all_but_one_reject_them() {
+        let rejection = Answer::Fail(String::new());
         let doubt = Answer::Unknown(String::new());
         let table = [
             ([DONE, DONE, DONE], Some(0)),
-            ([DONE, refusal.clone(), refusal.clone()], Some(50)),
-            ([DONE, DONE, refusal.clone()], None),
-            ([DONE, refusal.clone(), doubt], None),
-            ([refusal.clone(), refusal.clone(), refusal], None),
+            ([DONE, rejection.clone(), rejection.clone()], Some(50)),
+            ([DONE, DONE, rejection.clone()], None),
+            ([DONE, rejection.clone(), doubt], None),
+            ([rejection.clone(), rejection.clone(), rejection], None),
         ];
-        for (answers, expected) in table {
-            let begun = Instant::now();
-            let mut state = ProbeState::new(IDS.into_iter(), false, begun);
+        for (responses, expected) in table {
+            let started = Instant::now();
+            let mut state = ProbeState::new(IDS.into_iter(), false, started);
             let ready = (0..100).find(|tenths| {
-                let now = begun + Duration::from_millis(100) * *tenths;
-                for (id, answer) in IDS.into_iter().zip(&answers) {
-                    state.note_write(id, now, answer.clone());
+                let now = started + Duration::from_millis(100) * *tenths;
+                for (id, response) in IDS.into_iter().zip(&responses) {
+                    state.note_write(id, now, response.clone());
                 }
                 state.is_ready(now)
             });
-            assert_eq!(ready, expected, "{answers:?}");
+            assert_eq!(ready, expected, "{responses:?}");
         }
     }
 }

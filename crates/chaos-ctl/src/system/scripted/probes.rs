@@ -25,7 +25,7 @@ use crate::system::{Operation, System, client_log};
 const INTERVAL: Duration = Duration::from_millis(100);
 
 /// The status polling interval while a fault is waiting for an election.
-const HURRIED_INTERVAL: Duration = Duration::from_millis(5);
+const FAST_INTERVAL: Duration = Duration::from_millis(5);
 
 /// The probes of all nodes. Dropping the last clone terminates the client processes.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ pub(super) struct Probes {
 struct SharedProbes {
     state: Mutex<ProbeState>,
     phase: watch::Sender<ProbePhase>,
-    is_hurried: AtomicBool,
+    polls_fast: AtomicBool,
     /// The first client error, until the supervisor takes it.
     error: Mutex<Option<ClientError>>,
 }
@@ -75,16 +75,16 @@ impl Probes {
         let shared = Arc::new(SharedProbes {
             state: Mutex::new(ProbeState::new(writers.keys().copied(), has_status, Instant::now())),
             phase: watch::Sender::new(ProbePhase::Waiting),
-            is_hurried: AtomicBool::new(false),
+            polls_fast: AtomicBool::new(false),
             error: Mutex::default(),
         });
         let write =
             if system.offers(Operation::Append) { Operation::Append } else { Operation::Put };
-        let askers = clients(system, config)?.into_iter().filter(|_| has_status);
-        let askers = askers.map(|client| (client, Operation::Status));
+        let pollers = clients(system, config)?.into_iter().filter(|_| has_status);
+        let pollers = pollers.map(|client| (client, Operation::Status));
         let mut tasks = JoinSet::new();
         for ((id, client), operation) in
-            writers.into_iter().map(|client| (client, write)).chain(askers)
+            writers.into_iter().map(|client| (client, write)).chain(pollers)
         {
             tasks.spawn(NodeProbe { id, client, operation, shared: Arc::clone(&shared) }.run());
         }
@@ -96,8 +96,8 @@ impl Probes {
     }
 
     /// Enables or disables fast status polling.
-    pub(super) fn hurry(&self, is_hurried: bool) {
-        self.shared.is_hurried.store(is_hurried, Ordering::Relaxed);
+    pub(super) fn set_fast_polling(&self, polls_fast: bool) {
+        self.shared.polls_fast.store(polls_fast, Ordering::Relaxed);
     }
 
     pub(super) fn state(&self) -> MutexGuard<'_, ProbeState> {
@@ -147,25 +147,25 @@ impl NodeProbe {
 
     async fn probe_forever(&mut self) -> Result<(), ClientError> {
         for number in 1_u64.. {
-            let begun = Instant::now();
+            let started = Instant::now();
             let phase = *self.shared.phase.borrow();
             let value = format!("probe-{}-{number}", self.id);
             let mut interval = INTERVAL;
             if self.operation == Operation::Status && phase != ProbePhase::Waiting {
-                let answer = self.client.ask(&Request::Status).await?;
-                self.shared.state.lock().note_status(self.id, begun, answer);
-                if self.shared.is_hurried.load(Ordering::Relaxed) {
-                    interval = HURRIED_INTERVAL;
+                let response = self.client.ask(&Request::Status).await?;
+                self.shared.state.lock().note_status(self.id, started, response);
+                if self.shared.polls_fast.load(Ordering::Relaxed) {
+                    interval = FAST_INTERVAL;
                 }
             } else if phase.writes_now() {
                 let write = match self.operation {
                     Operation::Append => Request::Append { value },
                     _ => Request::Put { key: "probe".to_owned(), value },
                 };
-                let answer = self.client.ask(&write).await?;
-                self.shared.state.lock().note_write(self.id, begun, answer);
+                let response = self.client.ask(&write).await?;
+                self.shared.state.lock().note_write(self.id, started, response);
             }
-            sleep_until((begun + interval).into()).await;
+            sleep_until((started + interval).into()).await;
         }
         Ok(())
     }

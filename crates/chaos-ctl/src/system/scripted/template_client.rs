@@ -25,7 +25,7 @@ pub(crate) const ARGUMENT: &str = "__client";
 const CALL_MAX: Duration = Duration::from_secs(1);
 const QUERY_MAX: Duration = Duration::from_secs(10);
 
-const ANSWER_BYTES_MAX: usize = 128 << 20;
+const RESPONSE_BYTES_MAX: usize = 128 << 20;
 
 /// The maximum number of characters quoted in a message.
 const QUOTE_CHARS_MAX: usize = 120;
@@ -42,7 +42,7 @@ enum NoResult {
     /// The request may take effect.
     Unknown(String),
     /// The templates do not match the state machine. The second string is the hint.
-    Misfit(String, String),
+    Mismatch(String, String),
 }
 
 /// Runs the client if this process was invoked as one.
@@ -74,16 +74,16 @@ impl TemplateClient {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         for line in io::stdin().lines() {
             let request: Value = serde_json::from_str(&line?)?;
-            let mut answer = match runtime.block_on(self.execute(&request)) {
-                Ok(answer) => answer,
+            let mut response = match runtime.block_on(self.execute(&request)) {
+                Ok(response) => response,
                 Err(NoResult::Fail(error)) => json!({"result": "fail", "error": error}),
                 Err(NoResult::Unknown(error)) => json!({"result": "unknown", "error": error}),
-                Err(NoResult::Misfit(error, hint)) => {
+                Err(NoResult::Mismatch(error, hint)) => {
                     json!({"result": "abort", "error": error, "hint": hint})
                 }
             };
-            answer["id"] = request["id"].clone();
-            writeln!(io::stdout(), "{answer}")?;
+            response["id"] = request["id"].clone();
+            writeln!(io::stdout(), "{response}")?;
         }
         Ok(())
     }
@@ -123,46 +123,47 @@ impl TemplateClient {
     async fn append(&mut self, value: &str) -> Result<String, NoResult> {
         let command = self.templates.command(value).expect("the file was validated");
         let request = pb::ProposeRequest { data: command.clone().into(), session: None };
-        let mut answer = call(CALL_MAX, self.connect(None)?.propose(request.clone())).await?;
-        if answer.refusal() == Refusal::NotLeader && !answer.leader_addr.is_empty() {
-            let mut leader = self.connect(Some(&answer.leader_addr))?;
-            answer = call(CALL_MAX, leader.propose(request)).await?;
+        let mut response = call(CALL_MAX, self.connect(None)?.propose(request.clone())).await?;
+        if response.refusal() == Refusal::NotLeader && !response.leader_addr.is_empty() {
+            let mut leader = self.connect(Some(&response.leader_addr))?;
+            response = call(CALL_MAX, leader.propose(request)).await?;
         }
-        let misfit = |what: String| {
-            NoResult::Misfit(what, format!("{APPEND_HINT}; the command was {}", quote(&command)))
+        let mismatch = |what: String| {
+            NoResult::Mismatch(what, format!("{APPEND_HINT}; the command was {}", quote(&command)))
         };
-        let reply = String::from_utf8_lossy(&answer.result).into_owned();
-        match answer.refusal() {
-            _ if answer.success && content(&reply) == Payload::Error => {
-                Err(misfit(format!("the `append` command returned {}", quote(&reply))))
+        let reply = String::from_utf8_lossy(&response.result).into_owned();
+        match response.refusal() {
+            _ if response.success && content(&reply) == Payload::Error => {
+                Err(mismatch(format!("the `append` command returned {}", quote(&reply))))
             }
-            _ if answer.success => Ok(reply),
-            Refusal::Invalid | Refusal::TooLarge => {
-                Err(misfit(format!("the server rejected the `append` command: {}", answer.message)))
-            }
-            Refusal::NotLeader => Err(NoResult::Fail(answer.message)),
-            _ => Err(NoResult::Unknown(answer.message)),
+            _ if response.success => Ok(reply),
+            Refusal::Invalid | Refusal::TooLarge => Err(mismatch(format!(
+                "the server rejected the `append` command: {}",
+                response.message
+            ))),
+            Refusal::NotLeader => Err(NoResult::Fail(response.message)),
+            _ => Err(NoResult::Unknown(response.message)),
         }
     }
 
     async fn list(&mut self, consistency: Consistency) -> Result<Vec<String>, NoResult> {
         let query = self.templates.query().expect("the file was validated");
-        let misfit = |what: String| {
-            NoResult::Misfit(what, format!("{LIST_HINT}; the query was {}", quote(&query)))
+        let mismatch = |what: String| {
+            NoResult::Mismatch(what, format!("{LIST_HINT}; the query was {}", quote(&query)))
         };
         let request =
             pb::QueryRequest { data: query.clone().into(), consistency: consistency.into() };
-        let answer = call(QUERY_MAX, self.connect(None)?.query(request)).await?;
-        let header = answer.header.unwrap_or_default();
-        let text = String::from_utf8_lossy(&answer.result);
+        let response = call(QUERY_MAX, self.connect(None)?.query(request)).await?;
+        let header = response.header.unwrap_or_default();
+        let text = String::from_utf8_lossy(&response.result);
         match (header.refusal(), content(&text)) {
             (_, Payload::Values(values)) if header.success => Ok(values),
-            _ if header.success => Err(misfit(format!(
+            _ if header.success => Err(mismatch(format!(
                 "the `list` query returned {}, which is not an array of strings",
                 quote(&text)
             ))),
             (Refusal::Invalid | Refusal::TooLarge, _) => {
-                Err(misfit(format!("the server rejected the `list` query: {}", header.message)))
+                Err(mismatch(format!("the server rejected the `list` query: {}", header.message)))
             }
             _ => Err(NoResult::Fail(header.message)),
         }
@@ -175,7 +176,7 @@ impl TemplateClient {
             channel::endpoint(address).map_err(NoResult::Fail)?.connect_timeout(CALL_MAX);
         let channel =
             self.channels.entry(address.to_owned()).or_insert_with(|| endpoint.connect_lazy());
-        Ok(ManagementRpcClient::new(channel.clone()).max_decoding_message_size(ANSWER_BYTES_MAX))
+        Ok(ManagementRpcClient::new(channel.clone()).max_decoding_message_size(RESPONSE_BYTES_MAX))
     }
 }
 
@@ -233,7 +234,7 @@ fn check_recorded(
         quote(reply),
         quote(&end)
     );
-    Err(NoResult::Misfit(what, format!("{APPEND_HINT}; {LIST_HINT}")))
+    Err(NoResult::Mismatch(what, format!("{APPEND_HINT}; {LIST_HINT}")))
 }
 
 fn quote(text: &str) -> String {
@@ -278,7 +279,7 @@ mod tests {
             "probe-v opening probe-1",
             "probe-1 probe-v",
         ] {
-            let Err(NoResult::Misfit(what, _)) = check(after) else { panic!("{after}") };
+            let Err(NoResult::Mismatch(what, _)) = check(after) else { panic!("{after}") };
             assert!(what.contains("the reply was `false`"), "{what}");
         }
     }

@@ -13,7 +13,7 @@ use crate::plan::LoadPlan;
 use crate::system::{Operation, System, TRIAL_PREFIX};
 
 /// How long to retry until the responses are correct. A system's reads may be stale.
-const TRYING_MAX: Duration = Duration::from_secs(10);
+const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a client is given to reach a server before the nodes start.
 const OTHER_SERVER_MAX: Duration = Duration::from_secs(2);
@@ -30,7 +30,7 @@ pub(super) async fn check_no_other_server(
         probes::clients(system, config)?.pop_first().expect("a cluster has a node");
     match timeout(OTHER_SERVER_MAX, client.ask(&read)).await {
         Ok(Ok(Answer::Ok(_))) => {
-            let what = format!("the client responded to {} with `ok`", request_words(&read));
+            let what = format!("the client responded to {} with `ok`", describe_request(&read));
             Err(Failure::usage(format!("{what}, although no node is running")).hint(
                 "the client must use the ports from its variables, and return `fail` or `unknown` \
                  on error",
@@ -49,13 +49,13 @@ pub(super) async fn try_operations(
     probes: &Probes,
 ) -> Result<(), Failure> {
     let mut clients = probes::clients(system, config)?;
-    let deadline = Instant::now() + TRYING_MAX;
+    let deadline = Instant::now() + RETRY_TIMEOUT;
     for attempt in 1.. {
         let id = probes.state().latest_writer().expect("a ready cluster has acknowledged a write");
         let client = clients.get_mut(&id).expect("each node has a client");
         match try_once(system, client, &format!("{TRIAL_PREFIX}{attempt}")).await? {
             None => break,
-            Some(WrongAnswer { what, hint }) if deadline < Instant::now() => {
+            Some(WrongResponse { what, hint }) if deadline < Instant::now() => {
                 let what = format!("with no fault injected, {id}'s client {what}");
                 return Err(Failure::usage(what).hint(hint));
             }
@@ -66,7 +66,7 @@ pub(super) async fn try_operations(
 }
 
 /// An incorrect client response, and the likely fix.
-struct WrongAnswer {
+struct WrongResponse {
     what: String,
     hint: &'static str,
 }
@@ -77,7 +77,7 @@ async fn try_once(
     system: &System,
     client: &mut Client,
     name: &str,
-) -> Result<Option<WrongAnswer>, Failure> {
+) -> Result<Option<WrongResponse>, Failure> {
     // The values are not in alphabetical order, to catch a client that sorts its list.
     let [first, second] = ["z", "a"].map(|suffix| format!("{name}-{suffix}"));
     let get = || Request::Get { key: name.to_owned() };
@@ -119,48 +119,50 @@ async fn try_once(
         steps.extend([(put(&as_in_load), Reply::Done), holds(&as_in_load)]);
     }
 
-    for (place, (request, expected)) in steps.iter().enumerate() {
-        let mut answer = ask(client, request, name).await?;
+    for (index, (request, expected)) in steps.iter().enumerate() {
+        let mut response = ask(client, request, name).await?;
         // A read may lag behind the write before it.
         for _ in 0..10 {
-            if answer != Answer::Ok(expected.clone()) && [get(), Request::List].contains(request) {
+            if response != Answer::Ok(expected.clone()) && [get(), Request::List].contains(request)
+            {
                 sleep(Duration::from_millis(200)).await;
-                answer = ask(client, request, name).await?;
+                response = ask(client, request, name).await?;
             }
         }
-        let given = match answer {
+        let given = match response {
             Answer::Ok(reply) if reply == *expected => continue,
             Answer::Ok(reply) => format!("{} instead of {}", shown(&reply), shown(expected)),
             Answer::Fail(error) => format!("`fail`: {error}"),
             Answer::Unknown(error) => format!("`unknown`: {error}"),
         };
-        let previous =
-            steps[..place].last().map(|(request, _)| format!(", after {}", request_words(request)));
+        let previous = steps[..index]
+            .last()
+            .map(|(request, _)| format!(", after {}", describe_request(request)));
         let what = format!(
             "responded to {} with {given}{}",
-            request_words(request),
+            describe_request(request),
             previous.unwrap_or_default()
         );
-        let hint = if place < short_steps {
+        let hint = if index < short_steps {
             "see docs/reference/systems.md for the expected responses"
         } else {
             "shorter values worked; a system file can limit their size, as in `load: {value: 64}`"
         };
-        return Ok(Some(WrongAnswer { what, hint }));
+        return Ok(Some(WrongResponse { what, hint }));
     }
     Ok(None)
 }
 
 /// Sends a request. A returned list is filtered to the values that start with `name`.
 async fn ask(client: &mut Client, request: &Request, name: &str) -> Result<Answer, Failure> {
-    let mut answer = client.ask(request).await.map_err(wrong_client)?;
-    if let Answer::Ok(Reply::Values(values)) = &mut answer {
+    let mut response = client.ask(request).await.map_err(wrong_client)?;
+    if let Answer::Ok(Reply::Values(values)) = &mut response {
         values.retain(|value| value.starts_with(&format!("{name}-")));
     }
-    Ok(answer)
+    Ok(response)
 }
 
-fn request_words(request: &Request) -> String {
+fn describe_request(request: &Request) -> String {
     match request {
         Request::Put { value, .. } => format!("a `put` of {} bytes", value.len()),
         Request::Get { .. } => "a `get`".to_owned(),

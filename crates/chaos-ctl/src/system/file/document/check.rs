@@ -22,7 +22,7 @@ const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 pub(super) const RAFT_PORTS: [&str; 3] = ["CLIENT", "PEER", "HTTP"];
 
 /// Variables that the shell sets itself, or that control how it finds and runs commands.
-const OF_THE_SHELL: [&str; 16] = [
+const SHELL_VARIABLES: [&str; 16] = [
     "_", "ENV", "EUID", "GROUPS", "HOME", "IFS", "LINENO", "OLDPWD", "OPTIND", "PATH", "PPID",
     "PWD", "RANDOM", "SECONDS", "SHELL", "UID",
 ];
@@ -112,7 +112,7 @@ impl Document {
     fn check_names(&self, source: &Source) -> Result<(), ConfigError> {
         let fixed = FIXED.iter().chain(&["CLUSTER_FILE"]);
         let fixed = fixed.map(|name| (*name, "a variable that chaos-ctl sets"));
-        let shell = OF_THE_SHELL.map(|name| (name, "a shell variable"));
+        let shell = SHELL_VARIABLES.map(|name| (name, "a shell variable"));
         let mut taken: BTreeMap<String, String> =
             fixed.chain(shell).map(|(name, what)| (name.to_owned(), what.to_owned())).collect();
         let mut claim = |at: [Part<'_>; 2], name: &str, meaning: String| {
@@ -122,7 +122,7 @@ impl Document {
             }
             let Some(other) = taken.insert(name.to_owned(), meaning) else { return Ok(()) };
             let error = source.error_at(&at, format!("`{name}` is already {other}"));
-            Err(error.with_hint(if OF_THE_SHELL.contains(&name) {
+            Err(error.with_hint(if SHELL_VARIABLES.contains(&name) {
                 format!("choose another name; a script can change it with `export {name}=...`")
             } else {
                 "choose another name".to_owned()
@@ -151,7 +151,7 @@ impl Document {
         for id in 1..=self.nodes.unwrap_or(SCENARIO_NODES_MAX) {
             // Space the free ports far apart, so that only the formulas can cause a collision.
             let free: Vec<u16> =
-                (0..).map(|place| 7001 + 300 * id + 47 * place).take(PORTS_MAX).collect();
+                (0..).map(|index| 7001 + 300 * id + 47 * index).take(PORTS_MAX).collect();
             let numbers = self.ports.numbers(id.into(), &free).map_err(|(name, what)| {
                 error(name, what)
                     .with_hint("write `any`, or a formula such as 9000 + 10 * ID or CLIENT + 1")

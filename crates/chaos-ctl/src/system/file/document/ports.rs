@@ -38,8 +38,8 @@ impl Ports {
 fn port(formula: &str, known: &BTreeMap<&str, i64>) -> Result<u16, String> {
     let mut sum = 0_i64;
     for terms in formula.split('+') {
-        for (place, term) in terms.split('-').enumerate() {
-            let sign = if place == 0 { 1 } else { -1 };
+        for (index, term) in terms.split('-').enumerate() {
+            let sign = if index == 0 { 1 } else { -1 };
             sum = sum.saturating_add(product(term, known)?.saturating_mul(sign));
         }
     }

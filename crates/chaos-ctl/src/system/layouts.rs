@@ -5,10 +5,10 @@ use std::path::Path;
 
 use raft_api::cluster::ClusterSpec;
 
-use super::{CLIENT_PORT, PROGRAM, Place, SystemFile, node_of};
+use super::{CLIENT_PORT, NodeLayout, PROGRAM, SystemFile, node_of};
 use crate::NodeId;
 use crate::exit::Failure;
-use crate::process::programs;
+use crate::process::binaries;
 
 /// The number of ports that the cluster file assigns to each node.
 const PORTS_PER_ID: usize = 3;
@@ -16,16 +16,16 @@ const PORTS_PER_ID: usize = 3;
 /// How many node IDs must be reserved to provide enough ports for a system.
 pub(crate) fn ids_for_ports(file: &SystemFile, nodes: u16) -> u16 {
     let rounds = file.ports.names.len().div_ceil(PORTS_PER_ID);
-    nodes * u16::try_from(rounds).expect("a file has few ports") * port_distance(file)
+    nodes * u16::try_from(rounds).expect("a file has few ports") * port_stride(file)
 }
 
 /// The stride between two nodes' free ports. It leaves a gap for ports such as `CLIENT + 1`.
-fn port_distance(file: &SystemFile) -> u16 {
+fn port_stride(file: &SystemFile) -> u16 {
     if file.ports.formulas.is_empty() { 1 } else { 5 }
 }
 
 /// Resolves the [`PROGRAM`] setting, if any, to the binary's path.
-pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure> {
+pub(super) fn find_binary(file: &mut SystemFile, bin: Option<&Path>) -> Result<(), Failure> {
     let Some(setting) = file.settings.get_mut(PROGRAM) else {
         if bin.is_none() {
             return Ok(());
@@ -35,7 +35,7 @@ pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<
     };
     let name = bin.unwrap_or(Path::new(setting));
     let found = if bin.is_none() && name.components().count() == 1 {
-        programs::find(name, programs::own_dir())
+        binaries::find(name, binaries::own_dir())
     } else {
         std::path::absolute(name).ok().filter(|path| path.is_file())
     };
@@ -47,17 +47,17 @@ pub(super) fn find_program(file: &mut SystemFile, bin: Option<&Path>) -> Result<
     Ok(())
 }
 
-pub(super) fn of_nodes(
+pub(super) fn assign(
     file: &SystemFile,
     config: &ClusterSpec,
-) -> Result<BTreeMap<u64, Place>, Failure> {
-    let mut places = BTreeMap::new();
+) -> Result<BTreeMap<u64, NodeLayout>, Failure> {
+    let mut layouts = BTreeMap::new();
     for node in &config.nodes {
         let dir = node.data_dir.clone();
         let ports = ports_of(file, config, node.id)?;
-        places.insert(node.id.0, Place { data: dir.join("data"), dir, ports });
+        layouts.insert(node.id.0, NodeLayout { data: dir.join("data"), dir, ports });
     }
-    Ok(places)
+    Ok(layouts)
 }
 
 /// A node's ports, in file order. [`CLIENT_PORT`] is the client port from the cluster file. If
@@ -70,7 +70,7 @@ pub(super) fn ports_of(
     let mut ports = Vec::new();
     for round in 0..file.ports.names.len().div_ceil(PORTS_PER_ID) {
         let slot = id.0 - 1 + (round * config.nodes.len()) as u64;
-        let node = node_of(config, NodeId(1 + slot * u64::from(port_distance(file))))?;
+        let node = node_of(config, NodeId(1 + slot * u64::from(port_stride(file))))?;
         let port = |address: &String| address.rsplit(':').next()?.parse::<u16>().ok();
         let all = [&node.client, &node.peer, &node.http].map(port);
         ports.extend(all.map(|port| port.expect("an address ends with its port")));
