@@ -114,7 +114,7 @@ const KEPT_MS: libc::c_long = i32::MAX as libc::c_long;
 /// single-threaded.
 pub(crate) fn configure() {
     keep_freed_memory();
-    begin_with_small_pages();
+    start_with_small_pages();
 }
 
 /// Retains freed memory for reuse. All threads share one arena for large blocks.
@@ -134,7 +134,7 @@ fn keep_freed_memory() {
 /// Uses small pages for the start of the heap. This only affects performance, so errors are
 /// ignored.
 #[expect(unsafe_code, reason = "madvise has no safe interface")]
-fn begin_with_small_pages() {
+fn start_with_small_pages() {
     // The allocator has already reserved its first gigabyte, and fills it from the start.
     let first = Box::new(0_u8);
     let first = std::ptr::from_ref(first.as_ref());

@@ -205,7 +205,7 @@ const DEV: &str = "`raft-server --dev` runs a single node without a cluster file
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
-    let done = etcd::run::<S>().unwrap_or_else(|| Cli::of_process::<S>().run::<S>());
+    let done = etcd::run::<S>().unwrap_or_else(|| Cli::from_process_args::<S>().run::<S>());
     let code = done.unwrap_or_else(|Failure { code, error, hint }| {
         fatal::report_exit(fatal::Cause::Other, &error);
         report("error", error);
@@ -225,9 +225,9 @@ impl Cli {
     }
 
     /// Parses the process arguments, or prints help or an error and exits.
-    fn of_process<S: StateMachine>() -> Self {
-        let words: Vec<_> = std::env::args_os().collect();
-        let matches = command_line::matches(Self::described::<S>, &HEADINGS, &words);
+    fn from_process_args<S: StateMachine>() -> Self {
+        let args: Vec<_> = std::env::args_os().collect();
+        let matches = command_line::matches(Self::described::<S>, &HEADINGS, &args);
         let parsed = matches.and_then(|matches| Self::from_arg_matches(&matches));
         parsed.unwrap_or_else(|error| error.exit())
     }
@@ -269,7 +269,7 @@ impl Serve {
         } else {
             (load_config(self.config.as_deref())?, None)
         };
-        etcd::warn_of_tls_variables(&config.tls);
+        etcd::warn_about_tls_variables(&config.tls);
         // An invalid node configuration is reported later, during startup.
         if let Some(node) =
             config.node(id).cloned().or_else(|| config.newcomer(id, self.addr.as_deref()).ok())
@@ -333,16 +333,16 @@ impl NodeProcess {
         let runtime =
             runtime.map_err(|error| Failure::usage(format!("could not start: {error}")))?;
         if matches!(options.config.tls, TlsMode::On(_) | TlsMode::Ports(_)) {
-            drop(runtime.spawn(survive_hangups()));
+            drop(runtime.spawn(ignore_sighup()));
         }
         drop(runtime.spawn(service_manager::report_ready(self.serving.clone())));
         let options = ServerBuilder { owns_process: true, connection_threads, ..options };
-        let ended = runtime.block_on(start::run::<S>(options, self.stop, self.serving));
+        let result = runtime.block_on(start::run::<S>(options, self.stop, self.serving));
         runtime.shutdown_background();
-        if let Err(error) = &ended {
+        if let Err(error) = &result {
             fatal::report_exit(error.into(), error);
         }
-        ended.map(|()| ExitCode::SUCCESS).map_err(failure)
+        result.map(|()| ExitCode::SUCCESS).map_err(failure)
     }
 }
 
@@ -466,7 +466,7 @@ fn on_signal(signal: Signal, stop: &CancellationToken, serving: &CancellationTok
 
 /// Keeps SIGHUP from terminating the process. Certificate renewal tools send it to all nodes
 /// simultaneously.
-async fn survive_hangups() -> io::Result<()> {
+async fn ignore_sighup() -> io::Result<()> {
     let mut hangups = signal(SignalKind::hangup())?;
     while hangups.recv().await.is_some() {
         tracing::info!("SIGHUP: certificates will be reloaded within a few seconds");

@@ -120,7 +120,7 @@ pub(crate) struct Driver<S: StateMachine> {
     /// Graceful shutdown progress, or `None` if the node is not shutting down.
     stopping: Option<Stopping>,
     /// Whether a leadership transfer is in progress. Requests then wait for the next leader.
-    handing_over: bool,
+    is_transferring: bool,
 }
 
 /// The receiving ends of the driver's channels.
@@ -153,8 +153,8 @@ pub(crate) struct Outputs<S: StateMachine> {
 /// When the replica started and finished processing a turn.
 #[derive(Clone, Copy, Debug)]
 struct TurnTimes {
-    began: StdInstant,
-    ended: StdInstant,
+    started_at: StdInstant,
+    finished_at: StdInstant,
 }
 
 /// The maximum number of events per type in a turn, so that no type starves the others.
@@ -165,7 +165,7 @@ const ARRIVALS_MAX: usize = 1024;
 const BACKLOG_MAX: usize = 1024;
 
 /// How often to check whether the log has capacity for delayed writes and appends.
-const ROOM_POLL_INTERVAL: Duration = Duration::from_millis(5);
+const CAPACITY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// How long a follower may reconsider a PreVote request. Followers detect the leader's exit within
 /// this time of each other.
@@ -222,7 +222,7 @@ impl<S: StateMachine> Driver<S> {
             committed: Index(0),
             leave,
             stopping: None,
-            handing_over: false,
+            is_transferring: false,
         }
     }
 
@@ -241,7 +241,7 @@ impl<S: StateMachine> Driver<S> {
                 self.write().await;
                 self.turn();
             }
-            if self.leave_if_handed_over() {
+            if self.advance_shutdown() {
                 self.turn();
             }
             self.log_long_turn(before);
@@ -275,13 +275,13 @@ impl<S: StateMachine> Driver<S> {
         let node = self.replica.node();
         let left = node.is_removed() || !node.membership().contains(self.me);
         let settled = self.view.leader.is_some() || left;
-        settled && !self.handing_over
+        settled && !self.is_transferring
     }
 
     /// Waits for the first event or deadline.
     async fn next_event(&mut self, stop: &CancellationToken) {
         self.arm();
-        self.look_for_room();
+        self.refresh_append_capacity();
         let ends = &mut self.inbox.ends;
         tokio::select! {
             biased;
@@ -346,9 +346,9 @@ impl<S: StateMachine> Driver<S> {
         }
 
         // Step the replica, and record its new state.
-        let began = StdInstant::now();
+        let started_at = StdInstant::now();
         let Turn { send, persist, answers, snapshots, events } = self.replica.take();
-        let times = self.record_apply_time(began);
+        let times = self.record_apply_time(started_at);
         self.outputs.budget.publish(&self.replica.memory_use(), self.replica.room());
         self.outputs.budget.check_quota(self.replica.applied() == self.replica.node().last().index);
         self.outputs.identity.learn(self.replica.cluster_id(), used(&self.replica));
@@ -367,8 +367,10 @@ impl<S: StateMachine> Driver<S> {
         self.announce_commit(now);
         if let Some(persist) = persist {
             self.watchdog.started(now, persist.seq);
-            let job_times =
-                JobTimes { requested_at: times.ended, entries_arrived_at: self.entries_arrived_at };
+            let job_times = JobTimes {
+                requested_at: times.finished_at,
+                entries_arrived_at: self.entries_arrived_at,
+            };
             self.unwritten.push((persist, job_times));
         }
         self.entries_arrived_at = None;
@@ -391,10 +393,10 @@ impl<S: StateMachine> Driver<S> {
                 "at most one snapshot build and one chunk per peer are in flight"
             );
         }
-        self.answer_inquiries(now);
+        self.serve_inquiries(now);
     }
 
-    fn answer_inquiries(&mut self, now: Instant) {
+    fn serve_inquiries(&mut self, now: Instant) {
         if !self.inquirers.is_empty() {
             self.outputs.identity.note_unmet(self.replica.node().unmet_founders());
         }
@@ -419,14 +421,14 @@ impl<S: StateMachine> Driver<S> {
     }
 
     /// Returns the turn's start and end times. Records the apply latency if an entry was committed.
-    fn record_apply_time(&mut self, began: StdInstant) -> TurnTimes {
-        let ended = StdInstant::now();
+    fn record_apply_time(&mut self, started_at: StdInstant) -> TurnTimes {
+        let finished_at = StdInstant::now();
         let committed = self.replica.node().commit_index();
         if self.committed != committed {
             self.committed = committed;
-            self.outputs.stages.apply.record_between(began, ended);
+            self.outputs.stages.apply.record_between(started_at, finished_at);
         }
-        TurnTimes { began, ended }
+        TurnTimes { started_at, finished_at }
     }
 
     /// Hands data to the WAL writer thread to persist. The driver keeps running during a slow
@@ -470,8 +472,8 @@ impl<S: StateMachine> Driver<S> {
         for event in &events {
             self.leader_commit.note(event, self.replica.node().leader());
             match event {
-                Event::Transferring { .. } => self.handing_over = true,
-                Event::TransferFailed { .. } | Event::Became { .. } => self.handing_over = false,
+                Event::Transferring { .. } => self.is_transferring = true,
+                Event::TransferFailed { .. } | Event::Became { .. } => self.is_transferring = false,
                 Event::MembershipChanged { membership } => {
                     self.outputs.address_book.learn(membership);
                 }
@@ -606,7 +608,7 @@ impl<S: StateMachine> Driver<S> {
     fn arm(&mut self) {
         let stop_at = self.stopping.map(Stopping::next_deadline);
         let poll_at = (!self.delayed.is_empty() || !self.held_appends.is_empty())
-            .then(|| self.clock.now().after(ROOM_POLL_INTERVAL));
+            .then(|| self.clock.now().after(CAPACITY_POLL_INTERVAL));
         let others = [
             self.requests.next_deadline(),
             self.watchdog.next_deadline(),

@@ -81,7 +81,7 @@ pub(crate) fn used<S: StateMachine>(replica: &Replica<S>) -> Supported {
 
 impl ClusterIdentity {
     /// Creates the identity of a process that does not know its cluster yet.
-    pub(crate) fn of_new_process() -> Self {
+    pub(crate) fn for_new_process() -> Self {
         Self {
             process: rand::random(),
             machine: "",
@@ -226,21 +226,21 @@ impl ClusterIdentity {
     }
 
     /// Returns what blocks an upgrade, or `None` if all `others` are known to support `wanted`.
-    pub(crate) fn obstacle(
+    pub(crate) fn upgrade_blocker(
         &self,
         wanted: Supported,
         others: impl IntoIterator<Item = NodeId>,
     ) -> Option<String> {
         let peers = self.peers.lock();
-        let obstacle = |peer: NodeId| match peers.get(&peer).and_then(|peer| peer.supports) {
+        let upgrade_blocker = |peer: NodeId| match peers.get(&peer).and_then(|peer| peer.supports) {
             Some(supports) if supports.covers(wanted) => None,
             Some(_) => Some(format!("{peer} is running an older version")),
             None => Some(format!(
                 "{peer} has not been heard from, so it may be running an older version"
             )),
         };
-        let obstacles: Vec<String> = others.into_iter().filter_map(obstacle).collect();
-        (!obstacles.is_empty()).then(|| obstacles.join("; "))
+        let blockers: Vec<String> = others.into_iter().filter_map(upgrade_blocker).collect();
+        (!blockers.is_empty()).then(|| blockers.join("; "))
     }
 }
 
@@ -249,10 +249,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_member_must_understand_an_upgrade() {
-        let identity = ClusterIdentity::of_new_process();
+    fn every_member_must_support_an_upgrade() {
+        let identity = ClusterIdentity::for_new_process();
         let wanted = Supported { level: 2, rules: 5 };
-        let obstacle = || identity.obstacle(wanted, [NodeId(2), NodeId(3)]);
+        let upgrade_blocker = || identity.upgrade_blocker(wanted, [NodeId(2), NodeId(3)]);
         let note = |node, level, rules| {
             let process = pb::PeerProcess { level, rules, ..pb::PeerProcess::default() };
             identity.note_peer(NodeId(node), Supported::announced(&process));
@@ -260,19 +260,19 @@ mod tests {
         note(2, 0, 0);
         let expected = "n2 is running an older version; n3 has not been heard from, so it may be running an \
              older version";
-        assert_eq!(obstacle().as_deref(), Some(expected));
+        assert_eq!(upgrade_blocker().as_deref(), Some(expected));
         note(2, 3, 5);
         note(3, 2, 6);
         note(4, 1, 1);
-        assert_eq!(obstacle(), None, "n4 is not a member");
+        assert_eq!(upgrade_blocker(), None, "n4 is not a member");
         for (level, rules) in [(1, 5), (2, 4)] {
             note(3, level, rules);
             assert_eq!(
-                obstacle().as_deref(),
+                upgrade_blocker().as_deref(),
                 Some("n3 is running an older version"),
                 "it was rolled back"
             );
         }
-        assert_eq!(identity.obstacle(wanted, []), None);
+        assert_eq!(identity.upgrade_blocker(wanted, []), None);
     }
 }

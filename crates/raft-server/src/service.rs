@@ -245,7 +245,7 @@ impl ServiceContext {
             RequestError::Replica(Refused::DiskFull)
                 if self.node.stats.space() == Space::Enough =>
             {
-                self.node.budget.note_refusal();
+                self.node.budget.note_quota_rejection();
                 Reason::OverQuota
             }
             _ => Reason::Other,

@@ -62,7 +62,7 @@ use tokio_util::task::TaskTracker;
 use self::addresses::{BoundAddresses, describe};
 pub use self::builder::ServerBuilder;
 use self::data_dir::{identify, note_origin, open, open_error, report_cut, warn_if_slow};
-pub(crate) use self::joining::{ask_members, first_start};
+pub(crate) use self::joining::{first_start, query_members};
 pub(crate) use self::preflight::check_memory;
 pub(crate) use self::running::panic_error;
 use self::running::{FLUSH_MAX, OpenPorts, OpenedNode, Running};
@@ -97,7 +97,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
         let node = find_node(&options)?;
         let lifecycle = Arc::new(Lifecycle::new(&stop));
         preflight::check_former_data_dir(&options.config, &node)?;
-        claims::refuse_claimed(&node.data_dir)?;
+        claims::check_unclaimed(&node.data_dir)?;
         Box::pin(run_once::<S>(&options, &node, &mut disk, &lifecycle, &serving)).await?;
         if !lifecycle.should_bootstrap() || stop.is_cancelled() {
             tracing::info!(node = %node.id, "stopped");
@@ -177,9 +177,9 @@ async fn run_once<S: StateMachine + Default>(
 
     // Open the ports.
     let bound = BoundAddresses { peers: peers.bound(), clients: clients.bound() };
-    preflight::warn_of_ports(config, node, &bound, &me.identity).await;
+    preflight::warn_about_ports(config, node, &bound, &me.identity).await;
     let ports = open_ports(options, peers, clients, &limits, &budget)?;
-    preflight::warn_of_settings(config, id);
+    preflight::warn_about_settings(config, id);
     report_cut(id, &opened.report);
 
     // Start the disk threads, and connect the driver to them and to the network.
@@ -199,11 +199,11 @@ async fn run_once<S: StateMachine + Default>(
 
     // Serve until the node stops.
     let _tasks = announced::spawn(options, node, &running.context, &lifecycle.stop);
-    let ended = running.until_stopped(ports, pages, lifecycle.stop.clone()).await;
+    let result = running.until_stopped(ports, pages, lifecycle.stop.clone()).await;
     if let Some(recording) = recording {
         recording.finish();
     }
-    ended
+    result
 }
 
 /// Returns the disk of an earlier run. The first run creates the disk and stores it in `kept`.

@@ -88,7 +88,9 @@ impl Certs {
                 return Err(Failure::usage(format!("{} sets `tls: off`", config.path.display()))
                     .hint("remove this line to use TLS"));
             }
-            _ if is_usable_cluster(&config.name) => (beside(&config.path), config.name.clone()),
+            _ if is_usable_cluster(&config.name) => {
+                (default_dir(&config.path), config.name.clone())
+            }
             _ => {
                 return Err(Failure::usage(format!(
                     "`{}` is not valid in a certificate name",
@@ -128,7 +130,7 @@ impl Certs {
         let mut text = describe(&wanted, &done, change);
         text.push_str(&left_out(&done));
         if config.tls == TlsMode::Unset {
-            text.push_str(&switch_on(&config)?);
+            text.push_str(&enable_tls(&config)?);
         }
         let rules = &config.access;
         let is_unlisted =
@@ -145,7 +147,7 @@ impl Certs {
     }
 }
 
-fn beside(file: &Path) -> PathBuf {
+fn default_dir(file: &Path) -> PathBuf {
     file.parent().unwrap_or(Path::new("/")).join(DIR)
 }
 
@@ -217,7 +219,7 @@ fn left_out(done: &IssueReport) -> String {
 
 /// Adds `tls` to the cluster file. A cluster with data is probably running without TLS, so its
 /// nodes must initially accept both TLS and plaintext connections.
-fn switch_on(config: &ClusterSpec) -> Result<String, Failure> {
+fn enable_tls(config: &ClusterSpec) -> Result<String, Failure> {
     let path = config.path.display();
     let has_data = config.nodes.iter().any(|node| node.data_dir.exists());
     let optional = if has_data { ", optional: true" } else { "" };

@@ -35,7 +35,7 @@ pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failur
 
 /// A node with a cluster file ignores etcd's environment variables, so they do not secure its
 /// ports.
-pub(super) fn warn_of_tls_variables(tls: &TlsMode) {
+pub(super) fn warn_about_tls_variables(tls: &TlsMode) {
     let environment: Environment = std::env::vars_os().collect();
     let names = flags::tls_variables(&environment).join(", ");
     if !names.is_empty() && [tls.client_scheme(), tls.peer_scheme()].contains(&"http") {

@@ -144,23 +144,23 @@ impl ProbeReport {
 
     fn between(&self, placement: Placement) -> Option<&LatencyStats> {
         let mut all = self.processes.iter();
-        all.find(|(measured, _)| *measured == placement).and_then(|(_, figures)| figures.as_ref())
+        all.find(|(measured, _)| *measured == placement).and_then(|(_, stats)| stats.as_ref())
     }
 
     fn text(&self, dir: &Path, size: u64) -> String {
         let titles = ["p50 us", "p99 us", "max us", "per s"].map(str::to_owned);
         let mut lines = vec![line(&dir.display().to_string(), &titles)];
         let sync = format!("write and fdatasync, {}", ByteSize(size));
-        for (writers, figures) in &self.syncs {
+        for (writers, stats) in &self.syncs {
             let concurrency =
                 if *writers == 1 { "1 writer".to_owned() } else { format!("{writers} writers") };
-            lines.push(line(&format!("{sync}, {concurrency}"), &columns(figures)));
+            lines.push(line(&format!("{sync}, {concurrency}"), &columns(stats)));
         }
         lines.push(line(
             &format!("{MESSAGE_BYTES} B round trip, two threads"),
             &columns(&self.threads),
         ));
-        for (placement, figures) in &self.processes {
+        for (placement, stats) in &self.processes {
             let name = match placement {
                 Placement::Anywhere => "two processes",
                 Placement::Together => "on one CPU",
@@ -168,7 +168,7 @@ impl ProbeReport {
             };
             let name = format!("{MESSAGE_BYTES} B round trip, {name}");
             let none = || ["-"; 4].map(str::to_owned);
-            lines.push(line(&name, &figures.as_ref().map_or_else(none, columns)));
+            lines.push(line(&name, &stats.as_ref().map_or_else(none, columns)));
         }
         let floor = self.write_latency_min().as_micros();
         let means = "two inter-process round trips and one fsync";
@@ -177,8 +177,8 @@ impl ProbeReport {
     }
 
     fn json(&self, dir: &Path, size: u64, count: u64) -> Value {
-        let syncs = self.syncs.iter().map(|(writers, figures)| {
-            let mut shown = object(figures);
+        let syncs = self.syncs.iter().map(|(writers, stats)| {
+            let mut shown = object(stats);
             shown["writers"] = json!(writers);
             shown
         });
@@ -205,14 +205,14 @@ fn line(name: &str, columns: &[String; 4]) -> String {
     format!("{name:<40}{p50:>9}{p99:>9}{max:>9}{per_s:>10}\n")
 }
 
-fn columns(figures: &LatencyStats) -> [String; 4] {
-    let LatencyStats { p50, p99, max, per_s } = figures;
+fn columns(stats: &LatencyStats) -> [String; 4] {
+    let LatencyStats { p50, p99, max, per_s } = stats;
     let [p50, p99, max] = [p50, p99, max].map(|time| time.as_micros().to_string());
     [p50, p99, max, format!("{per_s:.0}")]
 }
 
-fn object(figures: &LatencyStats) -> Value {
-    let LatencyStats { p50, p99, max, per_s } = *figures;
+fn object(stats: &LatencyStats) -> Value {
+    let LatencyStats { p50, p99, max, per_s } = *stats;
     json!({
         "p50_us": micros(p50),
         "p99_us": micros(p99),

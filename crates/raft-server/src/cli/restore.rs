@@ -184,10 +184,10 @@ fn describe(
         Some(EtcdSummary { revision, leases, auth }) => {
             let users = match auth {
                 _ if *auth == AuthSummary::default() => String::new(),
-                _ if drops_auth => format!(".\nDropped {}", users_in_words(auth)),
+                _ if drops_auth => format!(".\nDropped {}", describe_users(auth)),
                 AuthSummary { is_enabled, .. } => {
                     let state = if *is_enabled { "enabled" } else { "disabled" };
-                    format!(".\nIt has {}, and authentication is {state}", users_in_words(auth))
+                    format!(".\nIt has {}, and authentication is {state}", describe_users(auth))
                 }
             };
             let keys = counted(items, "key");
@@ -219,7 +219,7 @@ fn describe(
     )
 }
 
-pub(super) fn users_in_words(auth: &AuthSummary) -> String {
+pub(super) fn describe_users(auth: &AuthSummary) -> String {
     format!("{} and {}", counted(auth.users, "user"), counted(auth.roles, "role"))
 }
 

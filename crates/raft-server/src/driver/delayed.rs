@@ -116,7 +116,7 @@ impl DelayedWrites {
         if large_bytes(&request.operation) == 0 {
             return !self.small.is_empty() || self.capacity_for_small == 0;
         }
-        !self.large.is_empty() || !self.has_room_for_large(in_progress)
+        !self.large.is_empty() || !self.has_capacity_for_large(in_progress)
     }
 
     /// Queues a write.
@@ -141,7 +141,7 @@ impl DelayedWrites {
         {
             return Some(delayed.request);
         }
-        if self.has_room_for_large(in_progress) { self.take_large() } else { None }
+        if self.has_capacity_for_large(in_progress) { self.take_large() } else { None }
     }
 
     /// Removes and returns any write.
@@ -182,7 +182,7 @@ impl DelayedWrites {
         self.small.is_empty() && self.large.is_empty()
     }
 
-    fn has_room_for_large(&self, in_progress: usize) -> bool {
+    fn has_capacity_for_large(&self, in_progress: usize) -> bool {
         let max = self.window.bytes(self.now).min(self.window_max);
         self.capacity_for_large != 0
             && in_progress < max
@@ -243,10 +243,10 @@ mod tests {
         len: usize,
         delay_max: Duration,
     ) -> (ClientRequest, oneshot::Receiver<ReplyMessage>) {
-        let (answer, ended) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         let kind = RequestKind::Command { session: None, command: Bytes::from(vec![0; len]) };
         let write = Write { client: Owner::ANONYMOUS, kind, delay_max };
-        (ClientRequest::new(write.into(), ReplyChannel::Task(answer)), ended)
+        (ClientRequest::new(write.into(), ReplyChannel::Task(sender)), receiver)
     }
 
     const FULL: usize = usize::MAX;
@@ -317,7 +317,7 @@ mod tests {
 
     /// While the log is at capacity, all writes queue in order.
     #[test]
-    fn writes_wait_while_the_log_must_not_grow() {
+    fn writes_wait_while_the_log_is_at_capacity() {
         let mut writes = DelayedWrites {
             capacity_for_small: 0,
             capacity_for_large: 0,
@@ -338,9 +338,9 @@ mod tests {
         for len in [1, 10_000] {
             let mut writes = DelayedWrites::default();
             let [mut long_wait, mut short_wait, gone] = [4, 2, 4].map(|delay_max| {
-                let (request, ended) = write_with_delay_max(len, hours(delay_max));
+                let (request, receiver) = write_with_delay_max(len, hours(delay_max));
                 writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
-                ended
+                receiver
             });
             drop(gone);
             writes.expire(Instant(0).after(hours(1)));

@@ -53,7 +53,7 @@ impl HeldAppends {
 
 impl<S: StateMachine> Driver<S> {
     /// Refreshes the capacity for the next turn's appends.
-    pub(super) fn look_for_room(&mut self) {
+    pub(super) fn refresh_append_capacity(&mut self) {
         // Appends of any size may use the full capacity, including the small-write reserve.
         self.held_appends.capacity = self.outputs.budget.capacity_for_small();
     }
@@ -109,7 +109,7 @@ mod tests {
 
     /// Held appends stay in order and use bounded memory.
     #[test]
-    fn waiting_appends_have_a_limit() {
+    fn held_appends_are_bounded() {
         let mut held = HeldAppends::default();
         (1..100).for_each(|index| held.push(append(index), usize::MAX));
         for index in 1..=32 {

@@ -140,7 +140,8 @@ impl Requests {
             Outcome::Refused(refused) => Err(RequestError::Replica(refused)),
             outcome => Ok(outcome),
         };
-        let mut reply = Some(ReplyMessage { result, applied: is_applied.then_some(turn.ended) });
+        let mut reply =
+            Some(ReplyMessage { result, applied: is_applied.then_some(turn.finished_at) });
 
         // A batch stays pending until all its requests have completed.
         if let ReplyChannel::Batch(batch) = &mut open.reply_channel
@@ -158,7 +159,7 @@ impl Requests {
         if open.applied != 0
             && let Some(since) = open.since
         {
-            let commit_time = turn.began.saturating_duration_since(since);
+            let commit_time = turn.started_at.saturating_duration_since(since);
             stages.commit.record_counted([(commit_time, open.applied)]);
             if is_measured {
                 self.commit_time = Some(commit_time);
@@ -288,13 +289,13 @@ mod tests {
         let mut is_parked = |operation| {
             let (parked, mut receiver) = request(operation);
             requests.park(Instant(0), parked);
-            let refusal = receiver.try_recv().ok().map(|reply| reply.result);
+            let rejection = receiver.try_recv().ok().map(|reply| reply.result);
             assert!(
-                refusal
+                rejection
                     .iter()
                     .all(|result| *result == Err(RequestError::Replica(Refused::Overloaded)))
             );
-            refusal.is_none()
+            rejection.is_none()
         };
         assert!((0..5000).all(|_| is_parked(query())));
         let half = Bytes::from(vec![0; PARKED_BYTES_MAX / 2]);
@@ -315,7 +316,7 @@ mod tests {
             let outcome =
                 Outcome::Applied { id: LogId::ZERO, result: Bytes::new(), duplicate: false };
             let now = StdInstant::now();
-            let turn = TurnTimes { began: now, ended: now };
+            let turn = TurnTimes { started_at: now, finished_at: now };
             requests.answer(Answer { token, outcome }, turn, &WriteLatency::default());
             requests.take_commit_time().is_some()
         };
@@ -332,7 +333,7 @@ mod tests {
 
     /// On exit, a pending write has an unknown outcome, whereas a pending read had no effect.
     #[test]
-    fn shutdown_answers_open_requests_with_their_outcome() {
+    fn shutdown_completes_pending_requests() {
         let mut requests = Requests::default();
         let (write, mut write_receiver) =
             request(Operation::write(RequestKind::OpenSession, Owner::ANONYMOUS));

@@ -23,7 +23,7 @@ pub(super) struct Stopping {
 
 impl Stopping {
     /// Whether the leadership transfer has completed, was abandoned, or is unnecessary.
-    pub(super) fn is_transfer_over(self) -> bool {
+    pub(super) fn is_transfer_done(self) -> bool {
         self.transfer_at.is_none()
     }
 
@@ -37,25 +37,25 @@ impl Stopping {
 const DRAIN_MAX: Duration = Duration::from_secs(1);
 
 /// How long a leader tries to transfer leadership.
-const HAND_OVER_MAX: Duration = Duration::from_secs(3);
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// After this long, leadership is transferred even to a node that would have no quorum. The cluster
 /// has lost too many other nodes for a better successor to exist.
-const HAND_OVER_ANYWAY: Duration = Duration::from_millis(2500);
+const FORCE_TRANSFER_AFTER: Duration = Duration::from_millis(2500);
 
 /// After this long, a leader with no possible successor exits without a transfer, so that a
 /// full-cluster shutdown is quick.
 const ALONE_MAX: Duration = Duration::from_secs(1);
 
 /// The retry interval for leadership transfers.
-const HAND_OVER_AGAIN: Duration = Duration::from_millis(10);
+const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_millis(10);
 
 impl<S: StateMachine> Driver<S> {
     /// Whether the shutdown is complete.
     pub(super) fn is_done(&self) -> bool {
         let now = self.clock.now();
         self.stopping.is_some_and(|stopping| {
-            stopping.is_transfer_over() && (stopping.deadline <= now || self.requests.is_empty())
+            stopping.is_transfer_done() && (stopping.deadline <= now || self.requests.is_empty())
         })
     }
 
@@ -67,21 +67,21 @@ impl<S: StateMachine> Driver<S> {
             self.view.role == RoleName::Leader && self.replica.node().membership().voters.len() > 1;
         let transfer_at = needs_transfer.then_some(now);
         self.stopping =
-            Some(Stopping { since: now, deadline: now.after(HAND_OVER_MAX), transfer_at });
+            Some(Stopping { since: now, deadline: now.after(TRANSFER_TIMEOUT), transfer_at });
     }
 
     /// Requests a leadership transfer, if there is a suitable successor. The driver retries,
     /// because a new leader does not yet know which node could succeed it. While a successor would
-    /// have no quorum, the leader stays on, for up to [`HAND_OVER_ANYWAY`].
-    fn hand_over(&mut self, now: Instant, transfer_readiness: TransferReadiness) {
+    /// have no quorum, the leader stays on, for up to [`FORCE_TRANSFER_AFTER`].
+    fn try_transfer(&mut self, now: Instant, transfer_readiness: TransferReadiness) {
         let Some(stopping) = &mut self.stopping else { return };
-        stopping.transfer_at = Some(now.after(HAND_OVER_AGAIN));
+        stopping.transfer_at = Some(now.after(TRANSFER_RETRY_INTERVAL));
         let may_transfer = match transfer_readiness {
             TransferReadiness::Ready => true,
-            TransferReadiness::NoQuorum => stopping.since.after(HAND_OVER_ANYWAY) <= now,
+            TransferReadiness::NoQuorum => stopping.since.after(FORCE_TRANSFER_AFTER) <= now,
             TransferReadiness::Nobody => false,
         };
-        if may_transfer && !self.handing_over {
+        if may_transfer && !self.is_transferring {
             let (sender, _) = oneshot::channel();
             let reply_channel = ReplyChannel::Task(sender);
             self.submit(ClientRequest::new(Operation::Transfer { to: None }, reply_channel));
@@ -91,7 +91,7 @@ impl<S: StateMachine> Driver<S> {
     /// Ends the transfer phase once another node is leader or the attempt is abandoned. The node
     /// then rejects requests that have not started, and drains the rest with a timeout. Returns
     /// whether the replica may have a transfer request to process.
-    pub(super) fn leave_if_handed_over(&mut self) -> bool {
+    pub(super) fn advance_shutdown(&mut self) -> bool {
         let now = self.clock.now();
         let Some(Stopping { since, deadline, transfer_at }) = self.stopping else { return false };
         if self.leave.is_cancelled() {
@@ -109,7 +109,7 @@ impl<S: StateMachine> Driver<S> {
             self.stopping = Some(Stopping { since, deadline, transfer_at: None });
             self.stop_waiting();
         } else if due {
-            self.hand_over(now, transfer_readiness);
+            self.try_transfer(now, transfer_readiness);
             return true;
         }
         false

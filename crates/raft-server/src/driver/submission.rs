@@ -12,7 +12,7 @@ use crate::identity::{LEVEL_MAX, used};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
-        if self.stopping.is_some_and(Stopping::is_transfer_over) {
+        if self.stopping.is_some_and(Stopping::is_transfer_done) {
             request.reply_channel.send_reply(Err(RequestError::Stopping));
             return;
         }
@@ -112,7 +112,7 @@ impl<S: StateMachine> Driver<S> {
     /// Passes a request to the replica. Writes are batched, and proposed once per turn.
     pub(super) fn submit(&mut self, request: ClientRequest) {
         if matches!(request.operation, Operation::Upgrade)
-            && let Some(why) = self.obstacle_to_upgrade()
+            && let Some(why) = self.upgrade_blocker()
         {
             request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Invalid(why))));
             return;
@@ -153,14 +153,14 @@ impl<S: StateMachine> Driver<S> {
 
     /// Returns why this leader must not raise the format version yet. A follower skips this check,
     /// and redirects the client to the leader.
-    fn obstacle_to_upgrade(&self) -> Option<String> {
+    fn upgrade_blocker(&self) -> Option<String> {
         let node = self.replica.node();
         let wanted = self.outputs.identity.supported();
         if node.leader() != Some(self.me) || used(&self.replica).covers(wanted) {
             return None;
         }
         let others = node.membership().members().into_iter().filter(|&id| id != self.me);
-        self.outputs.identity.obstacle(wanted, others)
+        self.outputs.identity.upgrade_blocker(wanted, others)
     }
 
     /// Submits the parked requests. Returns whether there were any.

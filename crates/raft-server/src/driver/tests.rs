@@ -19,7 +19,7 @@ use super::*;
 use crate::handle::{ClientRequest, Handle, Operation, ReplyChannel, Write};
 
 /// Creates node 1's driver with this initial membership. No other node is running.
-fn lonely(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
+fn isolated_driver(dir: &Path, bootstrap: Membership) -> Driver<KvStore> {
     with_log(dir, bootstrap).0
 }
 
@@ -68,7 +68,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
             &config.nodes[0],
             std::collections::BTreeMap::new(),
         )),
-        identity: Arc::new(ClusterIdentity::of_new_process()),
+        identity: Arc::new(ClusterIdentity::for_new_process()),
         stages,
     };
     let driver = Driver::new(
@@ -90,7 +90,7 @@ async fn a_driver_without_a_deadline_sleeps() {
     let learner = Membership { learners: [NodeId(1)].into(), ..Membership::of_voters([NodeId(2)]) };
     for (who, bootstrap) in [("newcomer", Membership::default()), ("learner", learner)] {
         let dir = tempfile::tempdir().unwrap();
-        let mut driver = pin!(lonely(dir.path(), bootstrap).run(CancellationToken::new()));
+        let mut driver = pin!(isolated_driver(dir.path(), bootstrap).run(CancellationToken::new()));
         let mut wakes = 0;
         let counted = poll_fn(|context| {
             wakes += 1;
@@ -108,17 +108,17 @@ async fn a_driver_without_a_deadline_sleeps() {
 async fn sockets_are_read_between_the_turns_of_a_backlog() {
     const TURNS: usize = 200;
     let dir = tempfile::tempdir().unwrap();
-    let mut driver = lonely(dir.path(), Membership::default());
+    let mut driver = isolated_driver(dir.path(), Membership::default());
     driver.replica.limit_results(0);
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let mut last_response = None;
     for _ in 0..TURNS {
-        let (reply_sender, ended) = oneshot::channel();
+        let (reply_sender, response) = oneshot::channel();
         let read = Operation::query(query.clone(), Consistency::Stale);
         let (token, _) =
             driver.requests.admit(ClientRequest::new(read, ReplyChannel::Task(reply_sender)));
         driver.replica.query(driver.clock.now(), token, query.clone(), Consistency::Stale);
-        last_response = Some(ended);
+        last_response = Some(response);
     }
     // The driver's timer then expires as soon as it is set.
     tokio::time::sleep(Duration::from_millis(5)).await;
@@ -141,9 +141,9 @@ fn used(log: u64) -> MemoryUse {
 
 /// While the log is at capacity, the leader queues writes in order, and still accepts reads.
 #[tokio::test]
-async fn a_leader_delays_writes_while_the_log_must_not_grow() {
+async fn a_leader_delays_writes_while_the_log_is_at_capacity() {
     let dir = tempfile::tempdir().unwrap();
-    let mut driver = lonely(dir.path(), Membership::default());
+    let mut driver = isolated_driver(dir.path(), Membership::default());
     driver.view.leader = Some(driver.me);
     let budget = Arc::clone(&driver.outputs.budget);
     let write = |key: &'static [u8]| {
@@ -152,8 +152,8 @@ async fn a_leader_delays_writes_while_the_log_must_not_grow() {
     };
     let mut responses = Vec::new();
     let mut send = |driver: &mut Driver<KvStore>, operation| {
-        let (reply_sender, ended) = oneshot::channel();
-        responses.push(ended);
+        let (reply_sender, response) = oneshot::channel();
+        responses.push(response);
         driver.on_request(ClientRequest::new(operation, ReplyChannel::Task(reply_sender)));
     };
     let proposed = |driver: &Driver<KvStore>| -> Vec<Bytes> {
@@ -195,9 +195,9 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
     let send = |operation| {
-        let (reply_sender, ended) = oneshot::channel();
+        let (reply_sender, response) = oneshot::channel();
         sender.try_send(ClientRequest::new(operation, ReplyChannel::Task(reply_sender))).unwrap();
-        ended
+        response
     };
     let write = send(Write { delay_max: Duration::from_hours(1), ..write }.into());
     let mut read = send(Operation::query(query, Consistency::Stale));
@@ -215,10 +215,10 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
 /// A follower rejects a PreVote while it has a leader. If it then learns that the leader has
 /// exited, it reconsiders a recent request.
 #[tokio::test]
-async fn a_follower_agrees_to_a_pre_vote_when_its_leader_exits() {
+async fn a_follower_grants_a_pre_vote_when_its_leader_exits() {
     for (is_recent, expected) in [(true, &[false, true][..]), (false, &[false])] {
         let dir = tempfile::tempdir().unwrap();
-        let mut driver = lonely(dir.path(), Membership::of_voters([1, 2, 3].map(NodeId)));
+        let mut driver = isolated_driver(dir.path(), Membership::of_voters([1, 2, 3].map(NodeId)));
         let cluster = ClusterSpec::load(&dir.path().join("cluster.yaml")).unwrap().cluster_id();
         let message = |from, term, body| Message {
             cluster,
@@ -273,7 +273,7 @@ async fn new_leader_is_not_ready_before_it_has_applied_its_log() {
 /// After a restart, the leader's state is empty, and the key is only in its log. It delays a write
 /// that may exceed the quota, and appends any other write immediately.
 #[tokio::test]
-async fn new_leader_applies_its_log_before_it_refuses_a_write() {
+async fn new_leader_applies_its_log_before_rejecting_a_write() {
     let dir = tempfile::tempdir().unwrap();
     for (quota, is_delayed) in [(u64::MAX, false), (1, true), (1 << 20, false)] {
         let (mut driver, mut wal) = new_leader(dir.path());
@@ -281,16 +281,16 @@ async fn new_leader_applies_its_log_before_it_refuses_a_write() {
         let command = raft_kv::Command::Put { key: "key".into(), value: "x".into() }.encode();
         let write = RequestKind::Command { session: None, command };
         let write = Operation::write(write, Owner::ANONYMOUS);
-        let (reply_sender, ended) = oneshot::channel();
+        let (reply_sender, response) = oneshot::channel();
         driver.on_request(ClientRequest::new(write, ReplyChannel::Task(reply_sender)));
         let was_delayed = !driver.delayed.is_empty();
-        while ended.is_empty() {
+        while response.is_empty() {
             driver.submit_delayed();
             driver.turn();
             write_log(&mut driver, &mut wal);
         }
-        let ended = ended.await.unwrap().result;
-        assert!(matches!(ended, Ok(Outcome::Applied { .. })), "quota {quota}: {ended:?}");
+        let response = response.await.unwrap().result;
+        assert!(matches!(response, Ok(Outcome::Applied { .. })), "quota {quota}: {response:?}");
         assert_eq!(was_delayed, is_delayed, "quota {quota}");
     }
 }

@@ -45,7 +45,7 @@ pub(super) struct TraceRecorder {
     appends: BTreeMap<(NodeId, NodeId), (Term, u32)>,
     /// Why each candidate's latest request was rejected. The response may have to wait for the
     /// disk.
-    refusals: BTreeMap<NodeId, &'static str>,
+    rejections: BTreeMap<NodeId, &'static str>,
     /// Whether the node is a new leader that has not yet committed an entry in its term.
     awaits_commit: bool,
 }
@@ -99,7 +99,7 @@ impl TraceRecorder {
             let peer = match &message.body {
                 Body::PreVote(_) | Body::Vote(_) => Some(NO_PEER),
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => {
-                    let refusal = self.refusals.get(&message.to).filter(|_| !reply.granted);
+                    let refusal = self.rejections.get(&message.to).filter(|_| !reply.granted);
                     traced.refusal = refusal.map(ToString::to_string).unwrap_or_default();
                     Some(message.to.0)
                 }
@@ -137,7 +137,7 @@ impl TraceRecorder {
         if !is_founding_question(request)
             && let Some(reason) = node.reason_to_refuse(request)
         {
-            self.refusals.insert(request.from, reason);
+            self.rejections.insert(request.from, reason);
         }
     }
 

@@ -124,12 +124,12 @@ impl<S: StateMachine> Driver<S> {
     /// Reports a stall of the snapshot disk, which may differ from the WAL disk. Without snapshots
     /// the log fills memory, so a leader must transfer leadership.
     fn watch_snapshots(&mut self, now: Instant) {
-        let (finished, under_way) = self.outputs.snapshot_steps.now();
+        let (finished, in_progress) = self.outputs.snapshot_steps.now();
         if let Some(stall) = self.snapshot_watchdog.finished(now, finished) {
             tracing::info!(node = %self.me, seconds = stall.as_secs(), "the snapshot disk has recovered");
             self.replica.set_snapshots_stalled(false);
         }
-        if let Some(step) = under_way
+        if let Some(step) = in_progress
             && self.snapshot_watchdog.backlog() == 0
         {
             self.snapshot_watchdog.started(now, step);
@@ -202,7 +202,7 @@ mod tests {
 
     /// A leaderless node keeps receiving vote requests while its disk is stalled.
     #[test]
-    fn peers_cannot_fill_the_queue_of_the_writer() {
+    fn peers_cannot_fill_the_writer_queue() {
         let pre_vote = Body::PreVote(VoteRequest {
             last: LogId::ZERO,
             since: LogId::ZERO,

@@ -48,7 +48,7 @@ impl AllowanceRule {
 
 impl Allowance {
     /// Logs a warning if the quota does not fit in memory.
-    pub(super) fn warn_of_quota(self, node: NodeId) {
+    pub(super) fn warn_about_quota(self, node: NodeId) {
         let memory = ByteSize(self.budget);
         let quota = ByteSize(self.quota);
         let wanted = ByteSize(self.wanted_quota);

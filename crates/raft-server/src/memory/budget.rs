@@ -129,7 +129,7 @@ impl MemoryBudget {
             nodes_on_host: nodes_on_host(config, node),
         };
         let allowance = rule.apply(Available::read_or_machine());
-        allowance.warn_of_quota(node.id);
+        allowance.warn_about_quota(node.id);
         let budget = Self { rule, free: allowance.budget.into(), ..Self::default() };
         budget.adopt(allowance);
         budget
@@ -164,7 +164,7 @@ impl MemoryBudget {
         let memory = in_whole_kib(allowance.budget);
         let quota = in_whole_kib(allowance.quota);
         tracing::info!(%node, %limit, %memory, %quota, "the process memory limit has changed");
-        allowance.warn_of_quota(node);
+        allowance.warn_about_quota(node);
     }
 
     fn adopt(&self, allowance: Allowance) {
@@ -252,7 +252,7 @@ impl MemoryBudget {
         let has_grown = self.checked_quota.swap(quota, Ordering::Relaxed) < quota;
         if quota - margin < state {
             if has_applied_all {
-                self.note_refusal();
+                self.note_quota_rejection();
             }
         } else if full_at != 0 && (has_grown || state + margin < full_at) {
             set(&self.full_at, 0);
@@ -262,7 +262,7 @@ impl MemoryBudget {
 
     /// Raises the alarm after a quota rejection. While the state is below half the quota, a
     /// rejection means little and is ignored.
-    pub(crate) fn note_refusal(&self) {
+    pub(crate) fn note_quota_rejection(&self) {
         let state = get(&self.state);
         if state <= self.quota() / 2 {
             return;
@@ -367,7 +367,7 @@ impl MemoryBudget {
     /// Records a step of the current job. Returns whether the job is falling behind and must not be
     /// throttled. This applies only to writing a snapshot: deleting an old one unthrottled would
     /// stall disks that discard freed blocks immediately.
-    pub(crate) fn must_hurry_after_step(&self) -> bool {
+    pub(crate) fn is_behind_after_step(&self) -> bool {
         if !self.is_building() {
             return false;
         }
@@ -450,16 +450,16 @@ mod tests {
 
     /// A job is throttled only while it writes faster than the log grows.
     #[test]
-    fn a_growing_log_hurries_the_snapshot() {
+    fn a_growing_log_unthrottles_the_snapshot() {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         publish(&budget, 0, 500);
         budget.begin_job(true);
-        assert!(!budget.must_hurry_after_step(), "the log has not grown");
+        assert!(!budget.is_behind_after_step(), "the log has not grown");
         publish(&budget, 0, 502);
-        let steps: Vec<bool> = (0..4).map(|_| budget.must_hurry_after_step()).collect();
+        let steps: Vec<bool> = (0..4).map(|_| budget.is_behind_after_step()).collect();
         assert_eq!(steps, [true, true, false, false], "4 MiB must be written for 2 MiB");
         budget.begin_job(true);
-        assert!(!budget.must_hurry_after_step(), "the next job starts from the current size");
+        assert!(!budget.is_behind_after_step(), "the next job starts from the current size");
     }
 
     /// While a snapshot is written, the log can grow only half as fast. Small writes may go a
@@ -473,7 +473,7 @@ mod tests {
         publish(&budget, 0, 570);
         assert_eq!((budget.capacity_for_large(), budget.capacity_for_small()), (0, 10 * MIB));
         for _ in 0..20 {
-            budget.must_hurry_after_step();
+            budget.is_behind_after_step();
         }
         assert_eq!(budget.capacity_for_large(), 4 * MIB);
         budget.begin_job(false);
@@ -490,7 +490,7 @@ mod tests {
         budget.begin_job(true);
         for step in 0..50 {
             set(&budget.free, get(&budget.free) - budget.capacity_for_small());
-            budget.must_hurry_after_step();
+            budget.is_behind_after_step();
             assert_ne!(budget.capacity_for_small(), 0, "after {step} MiB");
         }
     }
@@ -511,7 +511,7 @@ mod tests {
         for _ in 0..40 {
             set(&budget.free, get(&budget.free) - budget.capacity_for_large());
             assert_eq!((budget.capacity_for_large(), budget.capacity_for_small()), (0, 2 * MIB));
-            assert!(budget.must_hurry_after_step(), "writes wait");
+            assert!(budget.is_behind_after_step(), "writes wait");
             assert!((1..MIB).contains(&budget.capacity_for_large()));
         }
         set(&budget.free, 0);

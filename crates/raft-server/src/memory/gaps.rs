@@ -28,13 +28,13 @@ pub(super) struct Sample {
     pub(super) unexplained: u64,
     pub(super) drops_history: bool,
     /// Whether a typical history would fit in memory.
-    pub(super) has_room: bool,
+    pub(super) has_headroom: bool,
     /// Whether the replica is building or loading a snapshot.
     pub(super) is_busy: bool,
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Gaps {
+pub(super) struct Fragmentation {
     /// The minimum unexplained memory since the state was loaded.
     unavoidable: Option<u64>,
     phase: Phase,
@@ -50,7 +50,7 @@ enum Phase {
     Reloading(Instant),
 }
 
-impl Gaps {
+impl Fragmentation {
     /// Records that the replica is loading a snapshot, for whatever reason.
     pub(super) fn note_loading(&mut self) {
         self.unavoidable = None;
@@ -60,10 +60,10 @@ impl Gaps {
     }
 
     pub(super) fn advance(&mut self, now: Instant, sample: Sample) {
-        let Sample { limit, state, unexplained, drops_history, has_room, is_busy } = sample;
+        let Sample { limit, state, unexplained, drops_history, has_headroom, is_busy } = sample;
         let unavoidable = self.unavoidable.map_or(unexplained, |lowest| lowest.min(unexplained));
         self.unavoidable = Some(unavoidable);
-        let would_help = !has_room && limit / GAIN_DIVISOR <= unexplained - unavoidable;
+        let would_help = !has_headroom && limit / GAIN_DIVISOR <= unexplained - unavoidable;
         let lasting = LASTING_MIN + Duration::from_secs(state / STATE_BYTES_PER_SECOND);
         self.phase = match self.phase {
             Phase::Reloading(_) if is_busy => Phase::Reloading(now),
@@ -75,11 +75,11 @@ impl Gaps {
         };
     }
 
-    pub(super) fn are_suspected(&self) -> bool {
+    pub(super) fn is_suspected(&self) -> bool {
         matches!(self.phase, Phase::Suspected(_))
     }
 
-    pub(super) fn need_reload(&self) -> bool {
+    pub(super) fn needs_reload(&self) -> bool {
         matches!(self.phase, Phase::Reloading(_))
     }
 }

@@ -12,7 +12,8 @@
 //! | 88 % | closes all client connections |
 //!
 //! If usage stays above the third watermark, the node escalates through the [`Stage`]s. If it stays
-//! near the second, or escalation has not helped, [`Gaps`] decides whether to reload the state.
+//! near the second, or escalation has not helped, [`Fragmentation`] decides whether to reload the
+//! state.
 
 use std::future::poll_fn;
 use std::pin::pin;
@@ -25,7 +26,7 @@ use raft_replica::{MemoryUse, Relief};
 use tokio::sync::{Notify, watch};
 
 use super::available::allocated;
-use super::gaps::{Gaps, Sample};
+use super::gaps::{Fragmentation, Sample};
 use super::release::{release, release_own};
 use crate::logging::throttle::LogThrottle;
 
@@ -38,7 +39,7 @@ const CONNECTIONS_MARK: u64 = 88;
 
 /// If usage exceeds this watermark even without the history, the headroom below [`HISTORY_MARK`] is
 /// smaller than the history of a node with a full quota.
-const ROOM_MARK: u64 = 66;
+const HEADROOM_MARK: u64 = 66;
 
 /// The sampling interval below and above the first watermark.
 const INTERVAL: Duration = Duration::from_millis(10);
@@ -80,9 +81,9 @@ struct GaugeState {
     /// The process size at the last eviction, or 0 once the pressure has subsided.
     used_at_eviction: u64,
     /// The current escalation stage, and when it started.
-    shortage: Option<(Stage, Instant)>,
+    pressure: Option<(Stage, Instant)>,
     replaces_state: bool,
-    gaps: Gaps,
+    gaps: Fragmentation,
 }
 
 /// The replica's memory usage and activity.
@@ -193,7 +194,7 @@ impl MemoryGauge {
         }
         state.used = allocated();
         let is_large = state.mark(RELEASE_MARK) < state.used;
-        let is_short = state.is_above(HISTORY_MARK) || state.gaps.are_suspected();
+        let is_short = state.is_above(HISTORY_MARK) || state.gaps.is_suspected();
         let may_repeat = is_short && state.releases_at.is_none_or(|at| at <= now);
         if is_large && (may_repeat || has_grown(state.used_after_release, state.used)) {
             state.release();
@@ -227,12 +228,13 @@ impl GaugeState {
     }
 
     fn release(&mut self) {
-        let began = Instant::now();
+        let started_at = Instant::now();
         self.releaser.send_replace(Some(thread::current().id()));
         release();
         self.used = allocated();
         self.used_after_release = self.used;
-        self.releases_at = Some(began + RELEASE_PAUSE + began.elapsed() * RELEASE_PAUSE_FACTOR);
+        self.releases_at =
+            Some(started_at + RELEASE_PAUSE + started_at.elapsed() * RELEASE_PAUSE_FACTOR);
     }
 
     /// Advances the escalation. Returns whether it has just reached the last stage.
@@ -244,7 +246,7 @@ impl GaugeState {
             state: estimates.state,
             unexplained: self.used.saturating_sub(estimates.total()),
             drops_history: self.is_above(HISTORY_MARK),
-            has_room: self.used.saturating_sub(estimates.history) < self.mark(ROOM_MARK),
+            has_headroom: self.used.saturating_sub(estimates.history) < self.mark(HEADROOM_MARK),
             is_busy,
         };
         self.gaps.advance(now, sample);
@@ -252,7 +254,7 @@ impl GaugeState {
             self.gaps.note_loading();
         }
 
-        let (stage, since) = self.shortage.unwrap_or((Stage::Clients, now));
+        let (stage, since) = self.pressure.unwrap_or((Stage::Clients, now));
         let (next, next_since) = match stage {
             // These stages take effect only once the snapshot work completes.
             Stage::Log | Stage::State if is_busy => (stage, now),
@@ -261,13 +263,13 @@ impl GaugeState {
             Stage::Log => (Stage::State, now),
             Stage::State | Stage::Exhausted => (Stage::Exhausted, now),
         };
-        self.shortage = self.is_above(CLIENTS_MARK).then_some((next, next_since));
-        self.shortage.is_some() && stage == Stage::State && next == Stage::Exhausted
+        self.pressure = self.is_above(CLIENTS_MARK).then_some((next, next_since));
+        self.pressure.is_some() && stage == Stage::State && next == Stage::Exhausted
     }
 
     fn relief(&self) -> Relief {
-        match self.shortage.map(|(stage, _)| stage) {
-            _ if self.gaps.need_reload() => Relief::Reload,
+        match self.pressure.map(|(stage, _)| stage) {
+            _ if self.gaps.needs_reload() => Relief::Reload,
             Some(Stage::Exhausted) if self.is_above(WRITES_MARK) => Relief::RefuseGrowth,
             Some(Stage::Exhausted) => Relief::ShortenLog,
             Some(Stage::State) => Relief::Reload,
@@ -322,7 +324,7 @@ mod tests {
 
     /// Clients must eventually be able to delete keys.
     #[test]
-    fn lasting_shortage_passes_all_stages_and_admits_writes_again() {
+    fn sustained_pressure_escalates_and_then_admits_writes() {
         let steps = [
             ((80, true), Relief::DropHistory),
             ((80, true), Relief::StopWrites),
@@ -376,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn lasting_gaps_do_not_cost_the_history_for_good() {
+    fn persistent_fragmentation_triggers_a_reload() {
         let mut process = Process::started();
         process.gaps = 37;
         assert_eq!((process.run(1), process.reloads), (Relief::DropHistory, 0));
@@ -404,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn reload_without_success_is_repeated_only_for_new_gaps() {
+    fn ineffective_reload_is_retried_only_for_new_fragmentation() {
         let mut process = Process::started();
         process.other = 42;
         assert_eq!((process.run(3600), process.reloads), (Relief::DropHistory, 1));

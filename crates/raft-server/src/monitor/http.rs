@@ -50,28 +50,29 @@ const CONNECTION_MAX: Duration = Duration::from_secs(5);
 const REQUEST_BYTES_MAX: usize = 8 << 10;
 
 /// How often to ping the driver. Pings are needed because an idle driver does not run.
-const ASK_EVERY: Duration = Duration::from_secs(10);
+const PING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// After this many missed pings, the driver is considered stuck. A count is safer than a timeout,
 /// because a suspended process misses at most one ping.
 const MISSED_MAX: u32 = 3;
 
 /// How long a health check waits for the driver. Common tools wait a second by default.
-const ANSWER_MAX: Duration = Duration::from_millis(800);
+const QUERY_TIMEOUT: Duration = Duration::from_millis(800);
 
-/// The number of election timeouts that a health check waits for a read, on top of [`ANSWER_MAX`].
-/// A follower's read takes up to five round trips, and an election timeout covers at least three.
+/// The number of election timeouts that a health check waits for a read, on top of
+/// [`QUERY_TIMEOUT`]. A follower's read takes up to five round trips, and an election timeout
+/// covers at least three.
 const READ_TIMEOUTS: u32 = 2;
 
 /// How long a request for the metrics or the status waits for the driver and the disk.
 const REPORT_MAX: Duration = Duration::from_secs(1);
 
 /// How often to poll the driver while the state is catching up.
-const ASK_AGAIN: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The bind retry interval, and how long to wait before logging a failure. The previous process may
 /// still be exiting.
-const LISTEN_AGAIN: Duration = Duration::from_millis(500);
+const BIND_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 const WARN_AFTER: Duration = Duration::from_secs(2);
 
 /// The channel to the driver, and its liveness state.
@@ -93,7 +94,7 @@ const NO_LEADER: &str = "no leader is known";
 const STOPPING: &str = "the node is shutting down";
 
 /// A response's status code, content type and body.
-type HttpAnswer = (StatusCode, &'static str, String);
+type HttpResponse = (StatusCode, &'static str, String);
 
 const PLAIN: &str = "text/plain; charset=utf-8";
 const JSON: &str = "application/json";
@@ -121,7 +122,7 @@ pub(crate) fn start(
             missed: Cell::new(0),
             instruments,
             host: HostStats::of_this_process(),
-            read_max: ANSWER_MAX + election_timeout * READ_TIMEOUTS,
+            read_max: QUERY_TIMEOUT + election_timeout * READ_TIMEOUTS,
         };
         runtime.block_on(stop.run_until_cancelled(async {
             let pages = serve_queries(page_queries, &service);
@@ -164,7 +165,7 @@ async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream
         match listener.accept().await {
             Ok((stream, _)) => break stream,
             // There are no free file descriptors, or the client has already disconnected.
-            Err(_) => sleep(ASK_AGAIN).await,
+            Err(_) => sleep(POLL_INTERVAL).await,
         }
     };
     loop {
@@ -178,7 +179,7 @@ async fn accept(listener: &OpenPort, limit: &Arc<ConnectionLimit>) -> (TcpStream
 /// Binds the port, retrying until it succeeds.
 async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
     let address = addresses.join(", ");
-    let began = Instant::now();
+    let started_at = Instant::now();
     let mut has_warned = false;
     loop {
         match OpenPort::bind(addresses).await {
@@ -188,7 +189,7 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
                 }
                 return listener;
             }
-            Err(error) if !has_warned && began.elapsed() >= WARN_AFTER => {
+            Err(error) if !has_warned && started_at.elapsed() >= WARN_AFTER => {
                 has_warned = true;
                 tracing::warn!(
                     %node, address, %error,
@@ -197,7 +198,7 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
             }
             Err(_) => (),
         }
-        sleep(LISTEN_AGAIN).await;
+        sleep(BIND_RETRY_INTERVAL).await;
     }
 }
 
@@ -260,7 +261,7 @@ impl HealthService {
         if self.missed.get() < MISSED_MAX {
             return Ok(());
         }
-        let seconds = ASK_EVERY.as_secs() * u64::from(self.missed.get());
+        let seconds = PING_INTERVAL.as_secs() * u64::from(self.missed.get());
         Err(format!("the node's main thread has not responded for {seconds} s"))
     }
 
@@ -289,7 +290,7 @@ impl HealthService {
 
     /// Checks the node's local state, waiting briefly for it to catch up.
     async fn check_state(&self) -> Result<(), String> {
-        let deadline = Instant::now() + ANSWER_MAX;
+        let deadline = Instant::now() + QUERY_TIMEOUT;
         let mut goal = None;
         loop {
             let health = self.query_until(deadline).await?;
@@ -314,17 +315,17 @@ impl HealthService {
             if goal <= applied {
                 return Ok(());
             }
-            if deadline <= Instant::now() + ASK_AGAIN {
+            if deadline <= Instant::now() + POLL_INTERVAL {
                 let behind = health.committed.0.saturating_sub(applied.0);
                 return Err(format!("the node is {behind} entries behind"));
             }
-            sleep(ASK_AGAIN).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     /// With `serializable=true`, etcd does not require a leader, so this is commonly used as a
     /// liveness probe.
-    async fn health(&self, query: &str) -> HttpAnswer {
+    async fn health(&self, query: &str) -> HttpResponse {
         let is_local = query.split('&').any(|pair| pair == "serializable=true");
         let checked = if is_local { self.check_live() } else { self.check_ready().await };
         let is_healthy = checked.is_ok();
@@ -333,7 +334,7 @@ impl HealthService {
         (status, JSON, json!({ "health": is_healthy.to_string(), "reason": reason }).to_string())
     }
 
-    async fn metrics(&self) -> Result<HttpAnswer, String> {
+    async fn metrics(&self) -> Result<HttpResponse, String> {
         let deadline = Instant::now() + REPORT_MAX;
         let (instruments, health) = self.report(deadline).await?;
         let disk = &self.host.disk;
@@ -342,7 +343,7 @@ impl HealthService {
         Ok((StatusCode::OK, METRICS, text))
     }
 
-    async fn status(&self) -> Result<HttpAnswer, String> {
+    async fn status(&self) -> Result<HttpResponse, String> {
         let (instruments, health) = self.report(Instant::now() + REPORT_MAX).await?;
         let text = format!("{}\n", status_page(instruments, &health));
         Ok((StatusCode::OK, JSON, text))
@@ -379,7 +380,7 @@ impl HealthService {
         loop {
             let mut query = std::pin::pin!(self.ask(HealthQuery::State));
             let response = loop {
-                match timeout(ASK_EVERY, &mut query).await {
+                match timeout(PING_INTERVAL, &mut query).await {
                     Ok(response) => break response,
                     // Before its first response, the node may be reading the WAL, which can take
                     // arbitrarily long.
@@ -392,11 +393,11 @@ impl HealthService {
             if response.is_none() {
                 return;
             }
-            sleep(ASK_EVERY).await;
+            sleep(PING_INTERVAL).await;
         }
     }
 }
 
-fn unavailable(why: String) -> HttpAnswer {
+fn unavailable(why: String) -> HttpResponse {
     (StatusCode::SERVICE_UNAVAILABLE, PLAIN, why + "\n")
 }

@@ -52,7 +52,7 @@ impl Cause {
 
 impl From<&io::Error> for Cause {
     fn from(error: &io::Error) -> Self {
-        if lacks_descriptors(error) { Self::OpenFiles } else { Self::Other }
+        if is_out_of_descriptors(error) { Self::OpenFiles } else { Self::Other }
     }
 }
 
@@ -92,7 +92,7 @@ impl From<&ServerError> for Cause {
 }
 
 /// Whether an error means that the process or the system has no free file descriptor.
-pub(crate) fn lacks_descriptors(error: &io::Error) -> bool {
+pub(crate) fn is_out_of_descriptors(error: &io::Error) -> bool {
     matches!(error.raw_os_error().map(Errno::from_raw), Some(Errno::EMFILE | Errno::ENFILE))
 }
 

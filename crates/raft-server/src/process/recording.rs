@@ -202,7 +202,7 @@ mod tests {
     /// An exiting process does not wait for a hung disk. With a working disk, the whole buffer is
     /// written.
     #[test]
-    fn exit_flush_has_a_limit() {
+    fn exit_flush_times_out() {
         let (shared, may_write, file) = recording();
         BufferSink(Arc::clone(&shared)).write(b"one");
         assert!(!shared.flush(Duration::from_millis(20)), "the disk hangs");
@@ -213,7 +213,7 @@ mod tests {
 
     /// After the disk has failed, a flush does not wait for the recording.
     #[test]
-    fn a_disk_that_fails_ends_the_recording() {
+    fn a_disk_failure_stops_the_recording() {
         let (shared, may_write, _file) = recording();
         BufferSink(Arc::clone(&shared)).write(b"one");
         may_write.send(Err(io::Error::other("broken"))).unwrap();

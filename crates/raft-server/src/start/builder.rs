@@ -121,8 +121,8 @@ impl ServerBuilder {
         stop: CancellationToken,
     ) -> Result<(), ServerError> {
         let threads = self.threads.clone();
-        let ended = Box::pin(super::run::<S>(self, stop, CancellationToken::new())).await;
+        let result = Box::pin(super::run::<S>(self, stop, CancellationToken::new())).await;
         super::wait_for_threads(&threads).await;
-        ended
+        result
     }
 }

@@ -36,7 +36,7 @@ const WRITE_MAX: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Rejects the data directory of a node that has exited because of a claim.
-pub(super) fn refuse_claimed(data_dir: &Path) -> Result<(), ServerError> {
+pub(super) fn check_unclaimed(data_dir: &Path) -> Result<(), ServerError> {
     let file = data_dir.join(FILE);
     let Ok(metadata) = file.symlink_metadata() else { return Ok(()) };
     let has_address = metadata.is_file() && metadata.len() <= ADDRESS_BYTES_MAX;

@@ -133,7 +133,7 @@ fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
 
 /// The identity of a process that has just read its data directory.
 pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity {
-    let mut identity = ClusterIdentity::of_new_process();
+    let mut identity = ClusterIdentity::for_new_process();
     identity.machine = S::NAME;
     identity.note_newest_rules(replica.machine().version());
     identity.learn(replica.cluster_id(), used(replica));
@@ -149,7 +149,7 @@ pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity
 pub(super) fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
     let id = node.id;
     let data_dir = node.data_dir.display();
-    if let Some(original) = origin::of_copy(&node.data_dir) {
+    if let Some(original) = origin::copied_from(&node.data_dir) {
         identity.note_copy();
         tracing::warn!(
             node = %id, %data_dir, %original,
@@ -160,7 +160,7 @@ pub(super) fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
     }
     // Copy detection may rely on ctime, which chmod updates. Modes must therefore change after
     // `ORIGIN` is read and before it is written.
-    if let Err((path, error)) = private_files::narrow(&node.data_dir) {
+    if let Err((path, error)) = private_files::restrict(&node.data_dir) {
         tracing::warn!(node = %id, path = %path.display(), %error, "could not restrict file permissions");
     }
     if let Err(error) = origin::note(&node.data_dir) {

@@ -46,7 +46,7 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
             && let [only_node] = draft.nodes.as_slice()
             && !only_node.peer.starts_with("localhost:")
         {
-            return ask_callers(&draft, id, security).await;
+            return query_callers(&draft, id, security).await;
         }
         let deadline = Instant::now() + JOIN_TIMEOUT;
         loop {
@@ -63,7 +63,7 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
 
 /// Queries the nodes at these addresses once for their membership. `config` provides the
 /// certificates.
-pub(crate) fn ask_members(
+pub(crate) fn query_members(
     config: &ClusterSpec,
     addresses: &[String],
 ) -> Result<Option<ClusterMembers>, ServerError> {
@@ -82,7 +82,7 @@ fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
 
 /// Listens long enough for every running peer to dial. Returns the members of a caller whose
 /// cluster has the same name as `draft`. The inner error says why no caller has provided them.
-async fn ask_callers(
+async fn query_callers(
     draft: &ClusterSpec,
     id: NodeId,
     security: Security,
@@ -90,7 +90,7 @@ async fn ask_callers(
     let only_node = &draft.nodes[0];
     let addresses = draft.listen_lists(only_node).peer;
     let port = Port::bind("peers", &addresses, &[], id).await?.listen()?;
-    let identity = Arc::new(ClusterIdentity::of_new_process());
+    let identity = Arc::new(ClusterIdentity::for_new_process());
     identity.note_newest_rules(raft_kv::RULES_MAX);
     let mut claimant = identity.claimant.subscribe();
     let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);

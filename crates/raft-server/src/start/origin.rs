@@ -18,10 +18,10 @@ use crate::process::private_files::FILE_MODE;
 const FILE: &str = "ORIGIN";
 
 /// Returns the path of the original if this directory is a copy that no node has used yet.
-pub(super) fn of_copy(data_dir: &Path) -> Option<String> {
+pub(super) fn copied_from(data_dir: &Path) -> Option<String> {
     let written: Value = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
     let now = fingerprint(data_dir).ok()?;
-    if !is_of_another_file(&written, &now) {
+    if !is_different_file(&written, &now) {
         return None;
     }
     Some(written["data_dir"].as_str().unwrap_or_default().to_owned())
@@ -33,7 +33,7 @@ pub(super) fn of_copy(data_dir: &Path) -> Option<String> {
 /// Some file systems do not store the creation time, and some of those renumber inodes on each
 /// mount. Without a creation time, both the inode and the ctime must therefore differ. A copy
 /// always has a new ctime, but so does the original after `chown`.
-fn is_of_another_file(written: &Value, now: &Value) -> bool {
+fn is_different_file(written: &Value, now: &Value) -> bool {
     let is_known = |field: &str| !written[field].is_null() && !now[field].is_null();
     let differs = |field: &str| is_known(field) && written[field] != now[field];
     if is_known("created_ns") {
@@ -97,7 +97,7 @@ mod tests {
             // An older version wrote the fingerprint.
             (file(7, None, None), file(8, None, new), false),
         ] {
-            assert_eq!(is_of_another_file(&written, &now), is_copy, "{written} {now}");
+            assert_eq!(is_different_file(&written, &now), is_copy, "{written} {now}");
         }
     }
 }

@@ -89,14 +89,14 @@ pub(super) async fn check_alone(
 }
 
 /// Logs the warnings about the cluster file.
-pub(super) fn warn_of_settings(config: &ClusterSpec, node: NodeId) {
+pub(super) fn warn_about_settings(config: &ClusterSpec, node: NodeId) {
     for warning in config.warnings() {
         tracing::warn!(%node, "{warning}");
     }
 }
 
 /// Logs a warning if other machines cannot reach the node, or if they can without a certificate.
-pub(super) async fn warn_of_ports(
+pub(super) async fn warn_about_ports(
     config: &ClusterSpec,
     node: &NodeConfig,
     bound: &BoundAddresses,
@@ -107,7 +107,7 @@ pub(super) async fn warn_of_ports(
     let is_remote = |address: &SocketAddr| !is_loopback(address.ip());
     let is_open = |port: &Option<PortTls>| {
         let is_closed =
-            |tls: &PortTls| tls.ca.is_some() && tls.plain.iter().all(|at| names_loopback(at));
+            |tls: &PortTls| tls.ca.is_some() && tls.plain.iter().all(|at| is_loopback_literal(at));
         !port.as_ref().is_some_and(is_closed)
     };
     let (open, advice) = match &config.tls {
@@ -135,7 +135,7 @@ pub(super) async fn warn_of_ports(
 /// Logs a warning if other machines cannot reach the node, because it advertises 0.0.0.0 or listens
 /// only on loopback.
 async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[SocketAddr]) {
-    let is_unspecified = names_no_host(&node.peer);
+    let is_unspecified = is_wildcard(&node.peer);
     if !is_unspecified && !bound.iter().all(|address| is_loopback(address.ip())) {
         return;
     }
@@ -152,7 +152,7 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
     } else {
         let why = if config.listen_host.is_some() {
             "`cluster.listen` is a loopback address"
-        } else if names_loopback(address) {
+        } else if is_loopback_literal(address) {
             "this node's address is a loopback address"
         } else {
             "the host name resolves to a loopback address (see /etc/hosts)"
@@ -241,7 +241,7 @@ pub(super) fn security(config: &ClusterSpec, id: NodeId) -> Result<Security, Ser
 /// Returns the address with which this node must be added to a cluster.
 pub(super) fn address_to_add(node: &NodeConfig) -> String {
     match node.peer.rsplit_once(':') {
-        Some((_, port)) if names_no_host(&node.peer) => format!("HOST:{port}"),
+        Some((_, port)) if is_wildcard(&node.peer) => format!("HOST:{port}"),
         _ => node.peer.clone(),
     }
 }
@@ -258,7 +258,7 @@ async fn find_remote<'a>(config: &'a ClusterSpec, node: &NodeConfig) -> Option<&
 
 /// Whether an address resolves only to this machine. False if it does not resolve.
 async fn is_local(address: &str) -> bool {
-    if names_loopback(address) || names_no_host(address) {
+    if is_loopback_literal(address) || is_wildcard(address) {
         return true;
     }
     let Ok(Ok(found)) = timeout(LOOKUP_TIMEOUT, lookup_host(address)).await else { return false };
@@ -267,14 +267,14 @@ async fn is_local(address: &str) -> bool {
 }
 
 /// Whether an address is literally a loopback address, without a DNS lookup.
-fn names_loopback(address: &str) -> bool {
+fn is_loopback_literal(address: &str) -> bool {
     let (host, ip) = host(address);
     host.eq_ignore_ascii_case("localhost") || ip.is_some_and(is_loopback)
 }
 
 /// Whether this is a wildcard address such as 0.0.0.0. A process can listen on it, but another
 /// machine that dials it reaches itself.
-fn names_no_host(address: &str) -> bool {
+fn is_wildcard(address: &str) -> bool {
     let (_, ip) = host(address);
     ip.is_some_and(|ip| ip.to_canonical().is_unspecified())
 }
@@ -305,7 +305,7 @@ mod tests {
             ("10.0.0.1:7001", false, false),
             ("n1.example:7001", false, false),
         ] {
-            let found = (names_loopback(address), names_no_host(address));
+            let found = (is_loopback_literal(address), is_wildcard(address));
             assert_eq!(found, (is_on_loopback, is_unspecified), "{address}");
         }
     }

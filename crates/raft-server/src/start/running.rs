@@ -231,7 +231,7 @@ impl Running {
         driver.spawn(catch_panic(with_batched_wakeups(driver_task)));
 
         // The task is cancelled only if the runtime is shutting down.
-        let ended = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
+        let result = driver.join_next().await.and_then(Result::ok).unwrap_or(Ok(()));
 
         // The WAL writer drains its jobs and exits when its queue is closed.
         drop(self.queues);
@@ -253,7 +253,7 @@ impl Running {
             unreadable = counters.unreadable(),
             "undelivered messages"
         );
-        ended
+        result
     }
 }
 

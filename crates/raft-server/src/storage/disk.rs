@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 use raft_replica::disk::DirLock;
 use raft_replica::{Disk, DiskFile, LockError, RealDisk};
 
-use crate::process::fatal::lacks_descriptors;
+use crate::process::fatal::is_out_of_descriptors;
 
 /// The retry interval when out of descriptors. Retries stop after 10 s.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
@@ -97,7 +97,7 @@ impl Disk for NodeDisk {
 fn retry_without_descriptors<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
     for tries in 1..TRIES_MAX {
         match open() {
-            Err(error) if lacks_descriptors(&error) => {
+            Err(error) if is_out_of_descriptors(&error) => {
                 if tries == 1 {
                     tracing::warn!(%error, "waiting for a free file descriptor: check `ulimit -n`");
                 }

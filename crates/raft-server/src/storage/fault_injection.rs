@@ -118,11 +118,11 @@ impl ControlledFaults {
         // A power loss can kill the process during the delay.
         self.note(|counts| counts.syncs_slowed += 1);
         let pause = Duration::from_millis(self.rng.lock().random_range(least..=most));
-        let began = std::time::Instant::now();
+        let started_at = std::time::Instant::now();
         let generation = control.generation;
         let same = |control: &mut Control| control.generation == generation;
         self.changed.wait_while_for(control, same, pause);
-        Some(began.elapsed())
+        Some(started_at.elapsed())
     }
 }
 

@@ -76,7 +76,7 @@ pub(crate) fn run<S: StateMachine>(
             budget.begin_job(job.is_build());
             let resumed_before = store.resumed_bytes();
             let received = job.received_bytes();
-            let began = Instant::now();
+            let started_at = Instant::now();
             // The thread frees the image after it has sent the result.
             let mut image = None;
             let done = if job.is_load() {
@@ -91,7 +91,7 @@ pub(crate) fn run<S: StateMachine>(
 
             if let Some(meta) = done.as_ref().ok().and_then(SnapshotDone::built) {
                 let last = meta.last;
-                let ms = began.elapsed().as_millis();
+                let ms = started_at.elapsed().as_millis();
                 tracing::info!(%last, bytes = meta.size, ms, "took a snapshot");
             }
             let bytes = store.resumed_bytes() - resumed_before;
@@ -183,7 +183,7 @@ fn pace<S: StateMachine>(
         // Writes under backpressure need the next snapshot, which cannot start until this job is
         // done.
         let delays_writes = !budget.is_building() && budget.capacity_for_large() == 0;
-        if !budget.must_hurry_after_step() && !delays_writes && backups.is_empty() {
+        if !budget.is_behind_after_step() && !delays_writes && backups.is_empty() {
             let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
             let pause = worked.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
             jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);

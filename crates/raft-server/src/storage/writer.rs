@@ -173,15 +173,15 @@ impl<S: StateMachine> Writer<S> {
 
     /// Writes and syncs the data.
     fn write(&mut self, persists: Vec<Persist>) -> Durable {
-        let began = StdInstant::now();
+        let started_at = StdInstant::now();
         let mut synced_from = None;
         let written = self.wal.run_watched(persists, &mut || synced_from = Some(StdInstant::now()));
-        let ended = StdInstant::now();
+        let finished_at = StdInstant::now();
         if let Some(from) = synced_from {
-            self.write_latency.wal_write.record_between(began, from);
-            self.write_latency.fsync.record_between(from, ended);
+            self.write_latency.wal_write.record_between(started_at, from);
+            self.write_latency.fsync.record_between(from, finished_at);
         }
-        let length = ended.saturating_duration_since(began);
+        let length = finished_at.saturating_duration_since(started_at);
         if length >= WRITE_NOTABLE {
             tracing::debug!(ms = length.as_millis(), "slow WAL write");
         }

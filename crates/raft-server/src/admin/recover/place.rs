@@ -54,7 +54,7 @@ pub(super) fn create<T, E: From<RecoveryError>>(
             missing.iter().chain([&dir]).try_for_each(|dir| set_owner(dir, &owner))?;
         }
         // This can fail for a mount point, but the contents are still private.
-        drop(private_files::narrow_one(dir));
+        drop(private_files::restrict_one(dir));
         let filled = fill(unfinished);
         // The owner must be able to rerun the command after a failure.
         let owner_set = set_owner_of_all(unfinished, &owner);
@@ -197,7 +197,7 @@ pub(super) fn replace<T, E: From<RecoveryError>>(
         set_owner_of_all(&unfinished, &old)?;
         let backup = swap(&unfinished, dir)?;
         // Startup normally fixes the mode, but no node will start in the old directory again.
-        drop(private_files::narrow_one(&backup));
+        drop(private_files::restrict_one(&backup));
         Ok((done, backup))
     });
     if done.is_err() {

@@ -10,7 +10,7 @@ use raft_etcd::flags::{Flags, Takeover};
 use raft_replica::{Disk, ReadOnlyDisk, StateMachine, inspect};
 
 use crate::admin::recover::{RestoreError, RestoreOptions, recover, restore};
-use crate::start::ask_members;
+use crate::start::query_members;
 
 /// Creates a new single-member cluster, unless the existing cluster does not need recovery.
 pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Result<(), Failure> {
@@ -29,8 +29,9 @@ pub(super) fn force_new_cluster<S: StateMachine + Default>(flags: &Flags) -> Res
     }
 
     let config = flags.recovered_cluster(identity.node)?;
-    let answer = ask_members(&config, &addresses)?;
-    if answer.is_some_and(|members| members.is_current && members.cluster == identity.cluster_name)
+    let response = query_members(&config, &addresses)?;
+    if response
+        .is_some_and(|members| members.is_current && members.cluster == identity.cluster_name)
     {
         tracing::warn!(
             "--force-new-cluster has no effect, because the other members have a leader"
@@ -55,7 +56,7 @@ pub(super) fn take_over<S: StateMachine>(flags: &Flags, takeover: Takeover) -> R
     let id = NodeId(1);
     let config = flags.recovered_cluster(id)?;
     let addresses: Vec<_> = others.iter().map(|member| member.peer.clone()).collect();
-    if ask_members(&config, &addresses)?.is_some() {
+    if query_members(&config, &addresses)?.is_some() {
         let error =
             "the data directory was restored, but another of its members is running in a cluster";
         return Err(Failure::usage(error).hint(

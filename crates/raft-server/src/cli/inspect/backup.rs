@@ -18,21 +18,21 @@ pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<Exi
         return super::etcd_snapshot::run(&*file, path, source.name(), format);
     }
     let found = inspect_backup::<S>(&source, source.name());
-    let is_damaged = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));
+    let is_corrupt = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));
     let shown = match &found {
         Ok(backup) if format.is_set() => format!("{:#}\n", with_content(path, backup)),
         Ok(backup) => text(source.name(), backup),
-        Err(error) if is_damaged && format.is_set() => {
+        Err(error) if is_corrupt && format.is_set() => {
             format!("{:#}\n", json!({"backup": path, "whole": false, "problem": error.to_string()}))
         }
-        Err(error) if is_damaged => format!("{error}\n"),
+        Err(error) if is_corrupt => format!("{error}\n"),
         Err(error) => {
             let hint = hint_for(error).map(str::to_owned);
             return Err(Failure::usage(error).maybe_hint(hint));
         }
     };
     super::super::emit(&shown)?;
-    Ok(if is_damaged { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    Ok(if is_corrupt { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
 fn text(path: &Path, backup: &BackupInspection) -> String {

@@ -85,6 +85,6 @@ fn text(name: &Path, Imported { store, auth }: &Imported, quota: u64) -> String 
         leases = counted(store.lease_count(), "lease"),
         mib = quota.div_ceil(1 << 20),
         state = if auth.is_enabled { "enabled" } else { "off" },
-        users = super::super::restore::users_in_words(auth),
+        users = super::super::restore::describe_users(auth),
     )
 }

@@ -17,7 +17,7 @@ const WHO_CAN_START: &str = "a node can start from it if it is the original dire
      create a new cluster from it with `raft-server recover`";
 
 /// The prefix for values from a corrupt WAL, which were current at the point of corruption.
-const AS_OF_DAMAGE: &str = "unknown; before the corruption: ";
+const BEFORE_CORRUPTION: &str = "unknown; before the corruption: ";
 
 pub(super) fn show(report: &Report) -> String {
     let mut out = String::new();
@@ -46,7 +46,7 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
         )?;
     }
     write_hard_state_and_members(out, inspection)?;
-    let stale = if inspection.log.broken { AS_OF_DAMAGE } else { "" };
+    let stale = if inspection.log.broken { BEFORE_CORRUPTION } else { "" };
     writeln!(out, "version     {stale}state machine version {rules}")?;
     write_log(out, &inspection.log)?;
     write_snapshots(out, inspection)?;
@@ -75,7 +75,7 @@ fn write_hard_state_and_members(out: &mut String, inspection: &Inspection) -> fm
     let hard_state = &inspection.log.hard_state;
     let vote =
         hard_state.vote.map_or_else(|| "not voted".to_owned(), |vote| format!("voted for {vote}"));
-    let stale = if inspection.log.broken { AS_OF_DAMAGE } else { "" };
+    let stale = if inspection.log.broken { BEFORE_CORRUPTION } else { "" };
     writeln!(out, "hard state  {stale}term {}, {vote}", hard_state.term)?;
     for (node, incarnation) in super::known(inspection) {
         writeln!(out, "            knows {node} as incarnation {incarnation}")?;
@@ -90,7 +90,7 @@ fn write_hard_state_and_members(out: &mut String, inspection: &Inspection) -> fm
 }
 
 fn write_log(out: &mut String, log: &LogInspection) -> fmt::Result {
-    let stale = if log.broken { AS_OF_DAMAGE } else { "" };
+    let stale = if log.broken { BEFORE_CORRUPTION } else { "" };
     match (log.entries.first(), log.entries.last()) {
         (Some(first), Some(last)) => writeln!(
             out,

@@ -14,11 +14,11 @@ use std::time::Duration;
 use raft_core::Instant;
 
 /// The initial window size, without and with recent small writes.
-const ALONE: usize = 8 << 20;
-const BESIDE_SMALL: usize = 1 << 20;
+const INITIAL_BYTES: usize = 8 << 20;
+const INITIAL_BYTES_MIXED: usize = 1 << 20;
 
-/// The window grows by its initial size per `STEP` of commit latency. One [`BESIDE_SMALL`] per step
-/// saturates a 1 Gbit/s link.
+/// The window grows by its initial size per `STEP` of commit latency. One [`INITIAL_BYTES_MIXED`]
+/// per step saturates a 1 Gbit/s link.
 const STEP: Duration = Duration::from_millis(8);
 
 /// The largest window. It leaves half of the core's limit for uncommitted entries to small writes.
@@ -77,7 +77,7 @@ impl LargeWindow {
     fn initial_bytes(&self, now: Instant) -> usize {
         let has_recent_small =
             self.last_small.is_some_and(|last| now.since(last) < SMALL_IS_RECENT);
-        if has_recent_small { BESIDE_SMALL } else { ALONE }
+        if has_recent_small { INITIAL_BYTES_MIXED } else { INITIAL_BYTES }
     }
 }
 
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn window_grows_with_the_time_of_a_commit() {
+    fn window_grows_with_commit_latency() {
         for (commit_ms, mixed, alone) in [(1, 1, 8), (20, 3, 24), (130, 17, 32), (600, 32, 32)] {
             let mut window = LargeWindow::default();
             window.note_commit_time(Duration::from_millis(commit_ms));
@@ -104,8 +104,8 @@ mod tests {
     #[test]
     fn steady_load_does_not_prevent_a_new_measurement() {
         let mut window = LargeWindow::default();
-        window.note_load(at(0), ALONE, 5);
-        assert_eq!(window.bytes(at(999)), ALONE);
+        window.note_load(at(0), INITIAL_BYTES, 5);
+        assert_eq!(window.bytes(at(999)), INITIAL_BYTES);
         window.note_load(at(1000), 0, 5);
         assert_eq!(window.bytes(at(1000)), 1, "one write is sent on its own");
         window.note_commit_time(Duration::from_millis(100));
@@ -115,10 +115,10 @@ mod tests {
     }
 
     #[test]
-    fn burst_after_a_rest_needs_no_measurement() {
+    fn burst_after_idling_does_not_force_a_sample() {
         let mut window = LargeWindow::default();
-        window.note_load(at(0), ALONE, 5);
+        window.note_load(at(0), INITIAL_BYTES, 5);
         window.note_load(at(60_000), 0, 0);
-        assert_eq!(window.bytes(at(60_000)), ALONE);
+        assert_eq!(window.bytes(at(60_000)), INITIAL_BYTES);
     }
 }

@@ -4,7 +4,7 @@
 use hyper::StatusCode;
 use tokio::time::Instant;
 
-use super::{ANSWER_MAX, HealthService, HttpAnswer, PLAIN};
+use super::{HealthService, HttpResponse, PLAIN, QUERY_TIMEOUT};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Check {
@@ -43,7 +43,7 @@ impl HealthService {
         &self,
         mut checks: Vec<(&str, Check)>,
         query: &str,
-    ) -> HttpAnswer {
+    ) -> HttpResponse {
         let pairs = || query.split('&').map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         checks.retain(|(name, _)| !pairs().any(|pair| pair == ("exclude", name)));
         let results =
@@ -64,7 +64,7 @@ impl HealthService {
     }
 
     async fn run_check(&self, check: Check) -> Result<(), String> {
-        let health = || self.query_until(Instant::now() + ANSWER_MAX);
+        let health = || self.query_until(Instant::now() + QUERY_TIMEOUT);
         match check {
             Check::Live => self.check_live(),
             Check::Responsive => health().await.map(drop),
