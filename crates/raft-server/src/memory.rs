@@ -3,6 +3,6 @@
 pub(crate) mod allowance;
 pub(crate) mod available;
 pub(crate) mod budget;
-mod gaps;
+mod fragmentation;
 pub(crate) mod gauge;
 mod release;

@@ -37,12 +37,12 @@
 
 mod addresses;
 mod announced;
+mod bootstrap;
 mod builder;
 mod claims;
 mod connection_threads;
 mod data_dir;
 mod disk_threads;
-mod founder;
 mod joining;
 mod origin;
 mod preflight;
@@ -111,7 +111,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
             return Ok(());
         }
         let disk = disk.as_ref().expect("the first run has created the disk");
-        founder::prepare_directory(&options.config, &node, disk)?;
+        bootstrap::prepare_directory(&options.config, &node, disk)?;
     }
 }
 

@@ -26,7 +26,7 @@ use raft_replica::{MemoryUse, Relief};
 use tokio::sync::{Notify, watch};
 
 use super::available::allocated;
-use super::gaps::{Fragmentation, Sample};
+use super::fragmentation::{Fragmentation, Sample};
 use super::release::{release, release_own};
 use crate::logging::throttle::LogThrottle;
 
@@ -83,7 +83,7 @@ struct GaugeState {
     /// The current escalation stage, and when it started.
     pressure: Option<(Stage, Instant)>,
     replaces_state: bool,
-    gaps: Fragmentation,
+    fragmentation: Fragmentation,
 }
 
 /// The replica's memory usage and activity.
@@ -168,7 +168,7 @@ impl MemoryGauge {
     /// Releases freed memory if a state of a third of the limit would not otherwise fit.
     pub(crate) fn release_before_loading(&self) {
         let mut state = self.state.lock();
-        state.gaps.note_loading();
+        state.fragmentation.note_loading();
         if state.limit / 4 < allocated() {
             state.release();
         }
@@ -194,7 +194,7 @@ impl MemoryGauge {
         }
         state.used = allocated();
         let is_large = state.mark(RELEASE_MARK) < state.used;
-        let is_short = state.is_above(HISTORY_MARK) || state.gaps.is_suspected();
+        let is_short = state.is_above(HISTORY_MARK) || state.fragmentation.is_suspected();
         let may_repeat = is_short && state.releases_at.is_none_or(|at| at <= now);
         if is_large && (may_repeat || has_grown(state.used_after_release, state.used)) {
             state.release();
@@ -249,9 +249,9 @@ impl GaugeState {
             has_headroom: self.used.saturating_sub(estimates.history) < self.mark(HEADROOM_MARK),
             is_busy,
         };
-        self.gaps.advance(now, sample);
+        self.fragmentation.advance(now, sample);
         if is_loading {
-            self.gaps.note_loading();
+            self.fragmentation.note_loading();
         }
 
         let (stage, since) = self.pressure.unwrap_or((Stage::Clients, now));
@@ -269,7 +269,7 @@ impl GaugeState {
 
     fn relief(&self) -> Relief {
         match self.pressure.map(|(stage, _)| stage) {
-            _ if self.gaps.needs_reload() => Relief::Reload,
+            _ if self.fragmentation.needs_reload() => Relief::Reload,
             Some(Stage::Exhausted) if self.is_above(WRITES_MARK) => Relief::RefuseGrowth,
             Some(Stage::Exhausted) => Relief::ShortenLog,
             Some(Stage::State) => Relief::Reload,
@@ -343,7 +343,7 @@ mod tests {
     struct Process {
         gauge: GaugeState,
         now: Instant,
-        gaps: u64,
+        fragmentation: u64,
         /// The binary and client buffers.
         other: u64,
         reloads: usize,
@@ -352,7 +352,8 @@ mod tests {
     impl Process {
         fn started() -> Self {
             let gauge = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
-            let mut process = Self { gauge, now: Instant::now(), gaps: 0, other: 5, reloads: 0 };
+            let mut process =
+                Self { gauge, now: Instant::now(), fragmentation: 0, other: 5, reloads: 0 };
             process.run(1);
             process
         }
@@ -363,13 +364,13 @@ mod tests {
             replica.estimates.state = 30;
             for _ in 0..10 * seconds {
                 self.now += Duration::from_millis(100);
-                self.gauge.used = replica.estimates.state + self.gaps + self.other;
+                self.gauge.used = replica.estimates.state + self.fragmentation + self.other;
                 let before = self.gauge.relief();
                 self.gauge.advance(self.now, replica);
                 replica.is_loading =
                     before != Relief::Reload && self.gauge.relief() == Relief::Reload;
                 if replica.is_loading {
-                    self.gaps = 0;
+                    self.fragmentation = 0;
                     self.reloads += 1;
                 }
             }
@@ -380,21 +381,21 @@ mod tests {
     #[test]
     fn persistent_fragmentation_triggers_a_reload() {
         let mut process = Process::started();
-        process.gaps = 37;
+        process.fragmentation = 37;
         assert_eq!((process.run(1), process.reloads), (Relief::DropHistory, 0));
         assert_eq!((process.run(9), process.reloads), (Relief::None, 1));
 
         // The process falls just below the watermark whenever it has dropped its history.
-        process.gaps = 35;
+        process.fragmentation = 35;
         process.run(1);
-        process.gaps = 34;
+        process.fragmentation = 34;
         assert_eq!((process.run(9), process.reloads), (Relief::None, 2));
     }
 
     #[test]
     fn short_peaks_and_harmless_gaps_cause_no_reload() {
         let mut process = Process::started();
-        process.gaps = 20;
+        process.fragmentation = 20;
         for _ in 0..100 {
             process.other = 24;
             process.run(1);
@@ -412,7 +413,7 @@ mod tests {
         assert_eq!((process.run(3600), process.reloads), (Relief::DropHistory, 1));
         process.other = 5;
         process.run(1);
-        process.gaps = 37;
+        process.fragmentation = 37;
         assert_eq!((process.run(10), process.reloads), (Relief::None, 2));
     }
 
