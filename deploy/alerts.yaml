@@ -1,23 +1,23 @@
-# Alerts for Prometheus. docs/reference/monitoring.md says what to do for each of them.
-# The name of each scrape job must begin with `raft`, and each cluster needs a job of its own.
+# Prometheus alerting rules. docs/reference/monitoring.md has a runbook for each alert.
+# Use a separate scrape job for each cluster. Job names must start with `raft`.
 groups:
   - name: raft
     rules:
-      # A cluster of which no node answers has no series but `up`.
+      # If all nodes are down, `up` is the cluster's only series.
       - alert: RaftNoLeader
         expr: |
           (max by (job) (raft_has_leader) or 0 * max by (job) (up{job=~"raft.*"})) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: no node knows a leader, so clients cannot write"
+          summary: "{{ $labels.job }}: the cluster has no leader, so clients cannot write"
           runbook: docs/reference/monitoring.md#raftnoleader
       - alert: RaftNodeDown
         expr: up{job=~"raft.*"} == 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: node {{ $labels.instance }} does not answer"
+          summary: "{{ $labels.job }}: node {{ $labels.instance }} is not responding"
           runbook: docs/reference/monitoring.md#raftnodedown
       - alert: RaftNodeRestarts
         expr: changes(process_start_time_seconds{job=~"raft.*"}[15m]) >= 3
@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: "{{ $labels.job }}: the leader has changed {{ $value | printf \"%.0f\" }} times in 15 minutes"
           runbook: docs/reference/monitoring.md#raftleaderchanges
-      # The leader also knows the members that have left the targets. RaftNodeDown reports a target that does not answer.
+      # The leader also tracks members that are no longer scrape targets. RaftNodeDown covers targets that are down.
       - alert: RaftPeerUnreachable
         expr: |
           raft_peer_heard_seconds > 10 unless on (job, peer)
@@ -40,7 +40,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: node {{ $labels.peer }} does not answer the leader"
+          summary: "{{ $labels.job }}: node {{ $labels.peer }} is not responding to the leader"
           runbook: docs/reference/monitoring.md#raftpeerunreachable
       - alert: RaftPeerBehind
         expr: |
@@ -49,7 +49,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: node {{ $labels.peer }} lacks {{ $value | printf \"%.0f\" }} entries and does not catch up"
+          summary: "{{ $labels.job }}: node {{ $labels.peer }} is {{ $value | printf \"%.0f\" }} entries behind and is not catching up"
           runbook: docs/reference/monitoring.md#raftpeerbehind
       - alert: RaftSyncSlow
         expr: |
@@ -57,14 +57,14 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: one in a hundred syncs on node {{ $labels.instance }} takes {{ $value | humanizeDuration }} or more"
+          summary: "{{ $labels.job }}: p99 fsync latency on node {{ $labels.instance }} is {{ $value | humanizeDuration }}"
           runbook: docs/reference/monitoring.md#raftsyncslow
       - alert: RaftOverloaded
         expr: sum by (job, instance) (rate(raft_requests_total{end="overloaded"}[5m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: node {{ $labels.instance }} refuses requests, because too many wait"
+          summary: "{{ $labels.job }}: node {{ $labels.instance }} is overloaded and is rejecting requests"
           runbook: docs/reference/monitoring.md#raftoverloaded
       - alert: RaftDiskFills
         expr: |
@@ -73,19 +73,19 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} will be full within a day"
+          summary: "{{ $labels.job }}: the disk on node {{ $labels.instance }} will be full within a day"
           runbook: docs/reference/monitoring.md#raftdiskfills
       - alert: RaftDiskFull
         expr: raft_disk_short > 0
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} is full"
+          summary: "{{ $labels.job }}: the disk on node {{ $labels.instance }} is full"
           runbook: docs/reference/monitoring.md#raftdiskfull
       - alert: RaftDiskStalled
         expr: raft_disk_wait_seconds > 30
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: the disk of node {{ $labels.instance }} finishes no writes"
+          summary: "{{ $labels.job }}: the disk on node {{ $labels.instance }} has stalled"
           runbook: docs/reference/monitoring.md#raftdiskstalled
       - alert: RaftQuota
         expr: max by (job) (raft_state_bytes / raft_state_quota_bytes) > 0.8
@@ -99,31 +99,31 @@ groups:
         for: 12h
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: the nodes run different versions"
+          summary: "{{ $labels.job }}: the nodes are running different versions"
           runbook: docs/reference/monitoring.md#raftversionsdiffer
       - alert: RaftTlsFilesUnusable
         expr: raft_tls_files_unusable == 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: node {{ $labels.instance }} cannot use its changed certificates or rights"
+          summary: "{{ $labels.job }}: node {{ $labels.instance }} cannot reload its certificates or permissions"
           runbook: docs/reference/monitoring.md#rafttlsfilesunusable
       - alert: RaftRightsDiffer
         expr: count by (job) (count_values by (job) ("checksum", raft_rights_checksum > 0)) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.job }}: the nodes give different rights to clients"
+          summary: "{{ $labels.job }}: the nodes grant different permissions to clients"
           runbook: docs/reference/monitoring.md#raftrightsdiffer
       - alert: RaftCertificateExpired
         expr: (raft_certificate_expiry_seconds > 0) <= time()
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the authority in ca.crt{{ else }}the certificate{{ end }} of node {{ $labels.instance }} has expired'
+          summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the CA certificate in ca.crt{{ else }}the certificate{{ end }} on node {{ $labels.instance }} has expired'
           runbook: docs/reference/monitoring.md#raftcertificateexpired
       - alert: RaftCertificateExpires
         expr: (raft_certificate_expiry_seconds > time()) - time() < 30 * 24 * 3600
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the authority in ca.crt{{ else }}the certificate{{ end }} of node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
+          summary: '{{ $labels.job }}: {{ if eq $labels.of "ca" }}the CA certificate in ca.crt{{ else }}the certificate{{ end }} on node {{ $labels.instance }} expires in {{ $value | humanizeDuration }}'
           runbook: docs/reference/monitoring.md#raftcertificateexpires

@@ -2,7 +2,7 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
-  - name: a leader is lost for a moment, and later for good
+  - name: the leader is lost briefly, then permanently
     interval: 30s
     input_series:
       - {series: 'raft_has_leader{job="raft", instance="a"}', values: '1 1 0 1 1 0x20'}
@@ -16,10 +16,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: raft}
             exp_annotations:
-              summary: "raft: no node knows a leader, so clients cannot write"
+              summary: "raft: the cluster has no leader, so clients cannot write"
               runbook: docs/reference/monitoring.md#raftnoleader
 
-  - name: one node does not answer, and later no node
+  - name: one node goes down, then all nodes
     interval: 1m
     input_series:
       - {series: 'up{job="raft", instance="a"}', values: '1x10 0x10'}
@@ -34,17 +34,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
-              summary: "raft: node b does not answer"
+              summary: "raft: node b is not responding"
               runbook: docs/reference/monitoring.md#raftnodedown
       - eval_time: 14m
         alertname: RaftNoLeader
         exp_alerts:
           - exp_labels: {severity: critical, job: raft}
             exp_annotations:
-              summary: "raft: no node knows a leader, so clients cannot write"
+              summary: "raft: the cluster has no leader, so clients cannot write"
               runbook: docs/reference/monitoring.md#raftnoleader
 
-  - name: node a restarts once, and node b again and again
+  - name: node a restarts once, and node b repeatedly
     interval: 1m
     input_series:
       - {series: 'process_start_time_seconds{job="raft", instance="a"}', values: '1x5 2x20'}
@@ -73,7 +73,7 @@ tests:
               summary: "raft-2: the leader has changed 15 times in 15 minutes"
               runbook: docs/reference/monitoring.md#raftleaderchanges
 
-  - name: node 2 runs without a connection, node 3 does not run, and node 4 has left the targets
+  - name: node 2 is partitioned, node 3 is down, and node 4 is no longer a scrape target
     interval: 1m
     input_series:
       - {series: 'raft_node_info{job="raft", instance="a", cluster="c", node="1"}', values: '1x30'}
@@ -94,21 +94,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "2"}
             exp_annotations:
-              summary: "raft: node 2 does not answer the leader"
+              summary: "raft: node 2 is not responding to the leader"
               runbook: docs/reference/monitoring.md#raftpeerunreachable
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "4"}
             exp_annotations:
-              summary: "raft: node 4 does not answer the leader"
+              summary: "raft: node 4 is not responding to the leader"
               runbook: docs/reference/monitoring.md#raftpeerunreachable
       - eval_time: 20m
         alertname: RaftPeerBehind
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: a, peer: "2"}
             exp_annotations:
-              summary: "raft: node 2 lacks 1000000 entries and does not catch up"
+              summary: "raft: node 2 is 1000000 entries behind and is not catching up"
               runbook: docs/reference/monitoring.md#raftpeerbehind
 
-  - name: a node catches up
+  - name: a node is catching up
     interval: 1m
     input_series:
       - {series: 'raft_node_info{job="raft", instance="b", cluster="c", node="2"}', values: '1x30'}
@@ -116,7 +116,7 @@ tests:
     alert_rule_test:
       - {eval_time: 25m, alertname: RaftPeerBehind}
 
-  - name: one sync in ten is slow on node a, and one in a thousand on node b
+  - name: one fsync in ten is slow on node a, and one in a thousand on node b
     interval: 1m
     input_series:
       - {series: 'raft_stage_seconds_bucket{job="raft", instance="a", stage="fsync", le="0.1"}', values: '0+90x30'}
@@ -131,7 +131,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: a}
             exp_annotations:
-              summary: "raft: one in a hundred syncs on node a takes 235ms or more"
+              summary: "raft: p99 fsync latency on node a is 235ms"
               runbook: docs/reference/monitoring.md#raftsyncslow
 
   - name: node a is overloaded for a minute, and node b permanently
@@ -146,10 +146,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
-              summary: "raft: node b refuses requests, because too many wait"
+              summary: "raft: node b is overloaded and is rejecting requests"
               runbook: docs/reference/monitoring.md#raftoverloaded
 
-  - name: the disk of node a is nearly full, and the disk of node b fills
+  - name: the disk is nearly full on node a, and filling up on node b
     interval: 1m
     input_series:
       - {series: 'raft_disk_free_bytes{job="raft", instance="a"}', values: '250-0.1x600'}
@@ -166,17 +166,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
-              summary: "raft: the disk of node b will be full within a day"
+              summary: "raft: the disk on node b will be full within a day"
               runbook: docs/reference/monitoring.md#raftdiskfills
       - eval_time: 500m
         alertname: RaftDiskFull
         exp_alerts:
           - exp_labels: {severity: critical, job: raft, instance: b}
             exp_annotations:
-              summary: "raft: the disk of node b is full"
+              summary: "raft: the disk on node b is full"
               runbook: docs/reference/monitoring.md#raftdiskfull
 
-  - name: the disk of node a pauses for a moment, and the disk of node b stalls
+  - name: the disk pauses briefly on node a, and stalls on node b
     interval: 1m
     input_series:
       - {series: 'raft_disk_wait_seconds{job="raft", instance="a"}', values: '0 9 0'}
@@ -188,10 +188,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: raft, instance: b}
             exp_annotations:
-              summary: "raft: the disk of node b finishes no writes"
+              summary: "raft: the disk on node b has stalled"
               runbook: docs/reference/monitoring.md#raftdiskstalled
 
-  - name: the data fills the quota
+  - name: the data approaches the quota
     interval: 1m
     input_series:
       - {series: 'raft_state_bytes{job="raft", instance="a"}', values: '70x20 90x20'}
@@ -206,7 +206,7 @@ tests:
               summary: "raft: keys and values use 90% of the quota"
               runbook: docs/reference/monitoring.md#raftquota
 
-  - name: an update that nobody finishes
+  - name: an unfinished rolling upgrade
     interval: 1m
     input_series:
       - {series: 'raft_build_info{job="raft", instance="a", version="1", level="2"}', values: '1x900'}
@@ -218,10 +218,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft}
             exp_annotations:
-              summary: "raft: the nodes run different versions"
+              summary: "raft: the nodes are running different versions"
               runbook: docs/reference/monitoring.md#raftversionsdiffer
 
-  - name: node a has unusable files for a moment, and node b for good
+  - name: the TLS files are unusable briefly on node a, and permanently on node b
     interval: 1m
     input_series:
       - {series: 'raft_tls_files_unusable{job="raft", instance="a"}', values: '1 0x20'}
@@ -233,7 +233,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b}
             exp_annotations:
-              summary: "raft: node b cannot use its changed certificates or rights"
+              summary: "raft: node b cannot reload its certificates or permissions"
               runbook: docs/reference/monitoring.md#rafttlsfilesunusable
 
   - name: a revocation reaches node a, and node b after five minutes, but never node c of the other cluster
@@ -250,10 +250,10 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft-2}
             exp_annotations:
-              summary: "raft-2: the nodes give different rights to clients"
+              summary: "raft-2: the nodes grant different permissions to clients"
               runbook: docs/reference/monitoring.md#raftrightsdiffer
 
-  - name: a certificate and an authority expire after ten minutes, and node c does not use TLS
+  - name: a certificate and a CA expire after ten minutes, and node c does not use TLS
     interval: 1m
     input_series:
       - {series: 'raft_certificate_expiry_seconds{job="raft", instance="a", of="node"}', values: '600x20'}
@@ -267,14 +267,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: raft, instance: a, of: node}
             exp_annotations:
-              summary: "raft: the certificate of node a has expired"
+              summary: "raft: the certificate on node a has expired"
               runbook: docs/reference/monitoring.md#raftcertificateexpired
           - exp_labels: {severity: critical, job: raft, instance: b, of: ca}
             exp_annotations:
-              summary: "raft: the authority in ca.crt of node b has expired"
+              summary: "raft: the CA certificate in ca.crt on node b has expired"
               runbook: docs/reference/monitoring.md#raftcertificateexpired
 
-  - name: the certificate of node b expires after 30 days and 2 hours, and node c does not use TLS
+  - name: node b's certificate expires after 30 days and 2 hours, and node c does not use TLS
     interval: 1h
     input_series:
       - {series: 'raft_certificate_expiry_seconds{job="raft", instance="b", of="node"}', values: '2599200x10'}
@@ -286,5 +286,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raft, instance: b, of: node}
             exp_annotations:
-              summary: "raft: the certificate of node b expires in 29d 22h 0m 0s"
+              summary: "raft: the certificate on node b expires in 29d 22h 0m 0s"
               runbook: docs/reference/monitoring.md#raftcertificateexpires

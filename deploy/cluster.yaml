@@ -3,7 +3,7 @@
 version: 1
 
 cluster:
-  name: sample           # Nodes of clusters with different names refuse each other.
+  name: sample           # Nodes reject peers with a different cluster name.
   host: 127.0.0.1
   base_port: 7000        # Node 1 uses 7001 for peers, 7101 for clients, 7201 for health checks.
 
@@ -11,8 +11,8 @@ nodes:
   - id: 1
   - id: 2
   - id: 3
-  # For several machines, give each node its address instead:
+  # To run on several machines, give each node an address instead:
   #   - {id: 1, addr: 10.0.0.1:7001}
 
 storage:
-  dir: data/n{id}        # Relative to this file. The system service needs /var/lib/raft/n{id}.
+  dir: data/n{id}        # Relative to this file. The systemd unit requires /var/lib/raft/n{id}.

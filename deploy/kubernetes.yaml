@@ -1,5 +1,5 @@
-# A cluster of three nodes for Kubernetes 1.28 or later: docs/guides/helm.md describes its use.
-# scripts/check-chart --write generates this file from the Helm chart.
+# A three-node cluster for Kubernetes 1.28 or later. See docs/guides/helm.md.
+# Generated from the Helm chart by scripts/check-chart --write.
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -16,7 +16,7 @@ spec:
     - ports: [{port: 7101}]
     - ports: [{port: 7201}]
 ---
-# A cluster of three nodes survives the failure of one, so only one pod at a time may leave its machine for maintenance.
+# A three-node cluster tolerates one failure, so only one pod at a time may be evicted.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -47,7 +47,7 @@ data:
       - {id: 2, addr: "raft-2.raft:7001"}
       - {id: 3, addr: "raft-3.raft:7001"}
 ---
-# Gives each pod a name. The names must exist before the pods are ready, because a node needs the other nodes to become ready.
+# The headless Service gives each pod a DNS name. Names must resolve before pods are ready, because readiness depends on the peers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -62,7 +62,7 @@ spec:
     - {name: client, port: 7101}
     - {name: http, port: 7201}
 ---
-# Leads clients to the nodes that are ready.
+# Routes clients to ready nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -72,14 +72,14 @@ spec:
   selector: {app: raft}
   ports: [{name: client, port: 7101}]
 ---
-# Keeps the members equal to the cluster file, and lets a node that has lost its volume join again. It never founds a cluster.
+# Reconciles the membership with the cluster file, and lets a node rejoin after losing its volume. It never bootstraps a cluster.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: raft-members
   labels: {app: raft}
 spec:
-  # Two pods with different files must not run at the same time.
+  # Two pods with different cluster files must not run concurrently.
   strategy: {type: Recreate}
   selector: {matchLabels: {app: raft-members}}
   template:
@@ -134,13 +134,13 @@ spec:
   serviceName: raft
   replicas: 3
   ordinals: {start: 1}
-  # A single node never becomes ready, so the pods must not wait for each other.
+  # A node cannot become ready without its peers, so the pods must start in parallel.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector: {matchLabels: {app: raft}}
   template:
     metadata:
-      # A change of the settings restarts the pods. Running nodes follow changes of the members and of the rights.
+      # A configuration change restarts the pods. Membership and permission changes apply without a restart.
       labels: {"app":"raft"}
       annotations: {"checksum":"35c5120aa503c0a0"}
     spec:
@@ -186,7 +186,7 @@ spec:
             - {name: peer, containerPort: 7001}
             - {name: client, containerPort: 7101}
             - {name: http, containerPort: 7201}
-          # An update ignores the disruption budget, so the pod itself waits until the cluster can spare it.
+          # Rolling updates ignore the disruption budget, so the pod itself waits until it is safe to stop.
           lifecycle:
             preStop:
               exec:
@@ -219,7 +219,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: 20Gi}}
 ---
-# Founds the cluster if all nodes answer and none has data. It is no hook, because Helm may wait for ready pods before a hook.
+# Bootstraps the cluster if all nodes respond and none has data. This is not a hook, because Helm may wait for ready pods before a hook.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,49 +1,49 @@
-# docs/guides/helm.md describes the chart. The name of the release is the name of the cluster and of its objects.
+# See docs/guides/helm.md. The cluster and its Kubernetes objects are named after the release.
 image: raft:0.1.4
 imagePullSecrets: []
 
 # The number of nodes, from 1 to 9.
 replicas: 3
 
-# The end of the full host names. With "", the names work only in the namespace of the cluster. Do not change it after the installation.
+# The Kubernetes DNS domain. If empty, hostnames resolve only within the release namespace. Do not change it after installation.
 clusterDomain: cluster.local
 
-# Further keys of the cluster file (docs/reference/settings.md), such as `access` or `raft`.
-# For pods with IPv6 addresses only, write `cluster: {listen: "::"}`.
+# Additional cluster file settings (docs/reference/settings.md), such as `access` or `raft`.
+# For IPv6-only pods, set `cluster: {listen: "::"}`.
 config: {}
 
 tls:
-  # The secret with the certificates. The default is NAME-certs.
+  # The Secret that holds the certificates. Defaults to NAME-certs.
   secret: ""
-  # An issuer of cert-manager, such as {name: raft-ca, kind: Issuer}. It then writes this secret, and the secret NAME-admin.
+  # A cert-manager issuer, such as {name: raft-ca, kind: Issuer}. If set, cert-manager creates the Secret above and NAME-admin.
   issuer: {}
 
-# A secret with the password of the user root. With it, clients need a user, unless `config.access` lists them.
+# A Secret that holds the root user's password. If set, clients must authenticate as a user, unless `config.access` lists them.
 rootPassword:
   secret: ""
   key: password
 
-# The volume of each node. Kubernetes refuses later changes.
+# Each node's persistent volume. Kubernetes rejects changes after installation.
 storage:
   size: 20Gi
   className: ""
 
-# The resources of each node, and of the job that recovers or restores its data. The limit of the memory determines how much data the
-# cluster takes, and Kubernetes reserves all of it. Limit the processor only if a quota demands it: a leader that has to pause loses
+# Resources for each node, and for the recovery and restore jobs. The memory limit determines how much data the cluster can store,
+# and Kubernetes reserves all of that memory. Set a CPU limit only if a resource quota requires one: a throttled leader loses
 # its leadership.
 resources:
   requests: {cpu: "1"}
   limits: {memory: 2Gi}
 
-# The resources of all other jobs, and of the pod NAME-members.
+# Resources for all other jobs, and for the NAME-members pod.
 jobResources:
   requests: {cpu: 10m, memory: 32Mi}
   limits: {memory: 512Mi}
 
-# The next four values apply to all pods, including those of jobs.
+# The next four values apply to all pods, including job pods.
 podLabels: {}
 podAnnotations: {}
-# If the cluster assigns the ids, as OpenShift does, set runAsUser, runAsGroup and fsGroup to null.
+# If the platform assigns user and group IDs, as OpenShift does, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -56,49 +56,49 @@ containerSecurityContext:
   readOnlyRootFilesystem: true
   capabilities: {drop: [ALL]}
 
-# Each node needs a machine of its own. Write false for a trial on fewer machines.
+# Schedules each node on a separate machine (pod anti-affinity). Set to false to try the chart on fewer machines.
 separateMachines: true
 nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# How long a pod that should stop waits until the cluster can spare it.
+# The maximum time that a terminating pod waits until it is safe to stop.
 terminationGracePeriodSeconds: 3600
 
-# Only nodes reach the port for peers. The lists are the `from` of a NetworkPolicy, and an empty list admits everybody.
+# Only nodes can reach the peer port. Each list is the `from` field of a NetworkPolicy rule. An empty list allows all sources.
 networkPolicy:
   enabled: true
   clients: []
   monitoring: []
 
-# Objects for the Prometheus Operator, with the labels by which it selects them.
+# Prometheus Operator resources, and the labels that it selects them by.
 monitoring:
   podMonitor: false
   # The alerts cover all clusters that a Prometheus scrapes, so enable them in one release only.
   prometheusRule: false
   labels: {}
 
-# Writes backups to an existing PersistentVolumeClaim, if `claim` names one.
+# Scheduled backups. To enable them, set `claim` to an existing PersistentVolumeClaim.
 backup:
   claim: ""
   schedule: "0 3 * * *"
   keep: 7
 
-# At the installation, makes a new cluster from the claim of this node, after a majority is lost. It changes no running cluster.
+# Disaster recovery after quorum loss: on install, creates a new cluster from this node's volume. A running cluster is not affected.
 # While this value is set, Helm fails unless the cluster has a leader.
 recover:
   node: 0
 
-# The same from this backup, on an existing PersistentVolumeClaim.
+# Like `recover`, but creates the cluster from a backup file on an existing PersistentVolumeClaim.
 restore:
   claim: ""
   file: ""
 
-# `helm install` founds the cluster by itself. With `helm template` and tools that build on it, set this value for the first apply only:
-# each apply with it founds an empty cluster if all volumes are empty.
+# `helm install` bootstraps the cluster automatically. With `helm template` or tools based on it, set this for the first apply only:
+# while it is set, any apply bootstraps an empty cluster if all volumes are empty.
 found: false
 
-# The load of `helm test`, with its requests per second.
+# The `helm test` workload. The rate is in requests per second.
 verify:
   duration: 1m
   rate: 100

@@ -1,4 +1,4 @@
-# Kills the process of node 1. Kubernetes starts it again.
+# Kills node 1. Kubernetes restarts it.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: PodChaos
 metadata: {name: raft-kill}

@@ -1,4 +1,4 @@
-# Cuts node 1 off from the other nodes for 30 seconds. Clients still reach all nodes.
+# Partitions node 1 from its peers for 30 seconds. Clients can still reach all nodes.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: NetworkChaos
 metadata: {name: raft-partition}

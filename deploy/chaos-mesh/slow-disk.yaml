@@ -1,4 +1,4 @@
-# Delays every sync of node 1 by 200 ms, for 30 seconds. The pod needs `readOnlyRootFilesystem: false`.
+# Delays every fsync on node 1 by 200 ms, for 30 seconds. The pod needs `readOnlyRootFilesystem: false`.
 apiVersion: chaos-mesh.org/v1alpha1
 kind: IOChaos
 metadata: {name: raft-slow-disk}

@@ -1,7 +1,7 @@
-# The load for the faults in this directory.
-# scripts/check-chart --write generates this file from the Helm chart.
+# The workload for these Chaos Mesh faults.
+# Generated from the Helm chart by scripts/check-chart --write.
 ---
-# Writes, reads all writes back, and deletes its keys. The job fails if the cluster has lost an acknowledged write or applied one twice.
+# Writes keys, reads them all back, and deletes them. The job fails if the cluster has lost an acknowledged write or applied one twice.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,11 +1,11 @@
-{{/* The metadata of an object. The arguments are the root and the end of its name. */}}
+{{/* Object metadata. Takes the root context and a name suffix. */}}
 {{- define "raft.metadata" -}}
 {{- $name := (first .).Release.Name -}}
 name: {{ $name }}{{ last . }}
 labels: {app: {{ $name }}}
 {{- end }}
 
-{{/* The end of the host names of Services. */}}
+{{/* The DNS suffix for Services. */}}
 {{- define "raft.domain" -}}
 {{ with .Values.clusterDomain }}.{{ $.Release.Namespace }}.svc.{{ . }}{{ end }}
 {{- end }}
@@ -14,7 +14,7 @@ labels: {app: {{ $name }}}
 {{ .Values.tls.secret | default (print .Release.Name "-certs") }}
 {{- end }}
 
-{{/* The cluster file without its nodes. The certificates keep the name of the release if the cluster gets another name. */}}
+{{/* The cluster file without `nodes`. Certificates keep the release name even if the cluster is renamed. */}}
 {{- define "raft.settings" -}}
 {{- $settings := dict
   "cluster" (dict "name" .Release.Name "listen" "0.0.0.0")
@@ -26,7 +26,7 @@ labels: {app: {{ $name }}}
 {{- mergeOverwrite $settings .Values.config | toYaml }}
 {{- end }}
 
-{{/* The cluster file. The arguments are the root and the list of the ids. */}}
+{{/* The cluster file. Takes the root context and a list of node IDs. */}}
 {{- define "raft.file" -}}
 {{- $root := first . -}}
 {{ include "raft.settings" $root }}
@@ -41,12 +41,12 @@ nodes:
 {{ include "raft.file" (list . (untilStep 1 (add1 .Values.replicas | int) 1)) }}
 {{- end }}
 
-{{/* Not empty if Helm sees the cluster. `helm template` does not, and its output may be applied again at any time. */}}
+{{/* Non-empty if Helm can query Kubernetes. `helm template` cannot, and its output may be reapplied at any time. */}}
 {{- define "raft.seesCluster" -}}
 {{ if lookup "batch/v1" "Job" .Release.Namespace "" }}true{{ end }}
 {{- end }}
 
-{{/* The annotations of a hook, by its events. Helm prints the log of a failed job, and deletes it, so that it holds no claim. */}}
+{{/* Hook annotations for the given events. Helm prints a failed job's logs, then deletes the job to release its PVCs. */}}
 {{- define "raft.hook" -}}
 annotations:
   helm.sh/hook: {{ . }}
@@ -54,7 +54,7 @@ annotations:
   helm.sh/hook-output-log-policy: hook-failed
 {{- end }}
 
-{{/* `helm upgrade --reuse-values` ignores values.yaml, so a release of an older chart lacks these values. */}}
+{{/* Defaults for releases installed from an older chart, because `helm upgrade --reuse-values` ignores values.yaml. */}}
 {{- define "raft.newerValues" -}}
 jobResources:
   requests: {cpu: 10m, memory: 32Mi}
@@ -72,14 +72,14 @@ containerSecurityContext:
   capabilities: {drop: [ALL]}
 {{- end }}
 
-{{/* One of these values. The arguments are the root and the key. */}}
+{{/* Looks up one of these values. Takes the root context and the key. */}}
 {{- define "raft.newerValue" -}}
 {{- $key := last . -}}
 {{- $default := get (include "raft.newerValues" . | fromYaml) $key -}}
 {{ get (first .).Values $key | default $default | toYaml }}
 {{- end }}
 
-{{/* The metadata of a pod. The arguments are the root, and the chart's own labels and annotations. */}}
+{{/* Pod metadata. Takes the root context, and the labels and annotations that the chart sets. */}}
 {{- define "raft.podMetadata" -}}
 {{- $values := (first .).Values -}}
 labels: {{ merge (index . 1) ($values.podLabels | default dict) | toJson }}
@@ -88,7 +88,7 @@ annotations: {{ toJson . }}
 {{- end }}
 {{- end }}
 
-{{/* What the specs of all pods have in common. */}}
+{{/* Fields shared by all pod specs. */}}
 {{- define "raft.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -101,7 +101,7 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{/* What all containers have in common. It ends with the list `env`. */}}
+{{/* Fields shared by all containers. The `env` list comes last. */}}
 {{- define "raft.container" -}}
 image: {{ .Values.image }}
 terminationMessagePolicy: FallbackToLogsOnError
@@ -112,7 +112,7 @@ env:
   - {name: RAFT_CERT, value: /etc/raft-admin{{ if not .Values.tls.issuer }}/admin.pem{{ end }}}
 {{- end }}
 
-{{/* The volume with the certificate of the client `admin`. */}}
+{{/* The volume that holds the `admin` client certificate. */}}
 {{- define "raft.admin" -}}
 {{- if .Values.tls.issuer -}}
 {name: admin, secret: {secretName: {{ .Release.Name }}-admin}}
@@ -122,13 +122,13 @@ env:
 {{- end }}
 
 {{/*
-The template of a pod that runs one command. The keys of the argument:
+A pod template that runs one command. Takes a dict with these keys:
   root, name, command, restartPolicy
-  claims    claims to mount, by the name of their directory
-  file      for a hook, which runs before Helm writes the ConfigMap: its own cluster file
-  replicas  restarts the pod if the number changes: a running pod would get a changed cluster file only after a minute
-  env       one more environment variable
-  offline   the command gets an empty directory instead of certificates
+  claims    PVCs to mount, keyed by directory name
+  file      an inline cluster file, for hooks that run before Helm writes the ConfigMap
+  replicas  restarts the pod when the count changes: a running pod would take a minute to see the new cluster file
+  env       an extra environment variable
+  offline   mounts an empty directory instead of the certificates
 */}}
 {{- define "raft.command" -}}
 {{- $release := .root.Release.Name -}}
@@ -180,7 +180,7 @@ spec:
     {{- end }}
 {{- end }}
 
-{{/* The claims of a StatefulSet. */}}
+{{/* The StatefulSet's volume claim templates. */}}
 {{- define "raft.claims" -}}
 volumeClaimTemplates:
   - metadata: {name: data}

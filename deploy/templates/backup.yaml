@@ -6,7 +6,7 @@ metadata:
   {{- include "raft.metadata" (list $ "-backup") | nindent 2 }}
 spec:
   schedule: {{ quote $.Values.backup.schedule }}
-  # A job that cannot start must not hold back the later backups.
+  # A job that cannot start must not block later backups.
   concurrencyPolicy: Replace
   jobTemplate:
     spec:

@@ -1,7 +1,7 @@
 {{- with .Values.tls.issuer }}
 {{- $name := $.Release.Name }}
 {{- $cluster := (include "raft.settings" $ | fromYaml).tls.name -}}
-# All nodes share this certificate. It names as many nodes as `replicas` allows, so that new nodes need no new certificate.
+# All nodes share this certificate. It covers the maximum value of `replicas`, so scaling up does not require a new one.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -19,7 +19,7 @@ spec:
     {{- range $id := untilStep 1 10 1 }}
     - n{{ $id }}.{{ $cluster }}.raft-node.internal
     {{- end }}
-    # Other gRPC clients check the host name.
+    # Third-party gRPC clients verify the hostname.
     - "*.{{ $name }}{{ include "raft.domain" $ }}"
     - {{ $name }}-client.{{ $.Release.Namespace }}.svc
     - {{ $name }}-client{{ include "raft.domain" $ }}

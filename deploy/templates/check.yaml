@@ -5,20 +5,20 @@
 {{- $cronJob := lookup "batch/v1" "CronJob" .Release.Namespace (print $name "-backup") }}
 {{- range list $statefulSet $deployment $cronJob }}
 {{- if dig "metadata" "deletionTimestamp" "" . }}
-{{- $hint := "Repeat the command when its pods are gone. A pod on a dead machine remains until the machine has the taint node.kubernetes.io/out-of-service" }}
+{{- $hint := "Retry once its pods are gone. A pod on a dead machine remains until you taint the machine with node.kubernetes.io/out-of-service" }}
 {{- fail (printf "the %s %s is being deleted. %s" .kind .metadata.name $hint) }}
 {{- end }}
 {{- end }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- $present := index .data "cluster.yaml" | fromYaml | dig "cluster" "name" "" }}
 {{- if ne $present (include "raft.settings" $ | fromYaml).cluster.name }}
-{{- fail (printf "the cluster `%s` cannot get another name: `recover` and `restore` need `helm uninstall` first" $present) }}
+{{- fail (printf "the cluster `%s` cannot be given another name: run `helm uninstall` before using `recover` or `restore`" $present) }}
 {{- end }}
 {{- end }}
 {{- $pod := include "raft.command" (dict "root" . "name" "check" "command" (list "raft-server" "certs") "restartPolicy" "Never"
   "file" (include "raft.wholeFile" .) "offline" true) -}}
-# Lets the new image read the new cluster file before a running pod gets it. If the job fails, Helm changes nothing. The command
-# `certs` only serves to read the file: its certificates end with the pod.
+# Validates the new cluster file with the new image before any running pod sees it. If the job fails, Helm changes nothing.
+# `certs` is only used to parse the file: the certificates are discarded with the pod.
 apiVersion: batch/v1
 kind: Job
 metadata:

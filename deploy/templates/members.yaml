@@ -1,25 +1,25 @@
 {{- $name := .Release.Name }}
 {{- $command := list "raft-client" "set-config" "--file" "/etc/raft/cluster.yaml" -}}
-# Keeps the members equal to the cluster file, and lets a node that has lost its volume join again. It never founds a cluster.
+# Reconciles the membership with the cluster file, and lets a node rejoin after losing its volume. It never bootstraps a cluster.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "raft.metadata" (list . "-members") | nindent 2 }}
 spec:
-  # Two pods with different files must not run at the same time.
+  # Two pods with different cluster files must not run concurrently.
   strategy: {type: Recreate}
   selector: {matchLabels: {app: {{ $name }}-members}}
   template:
     {{- include "raft.command" (dict "root" . "name" "members" "command" (append $command "--watch") "restartPolicy" "Always"
       "replicas" .Values.replicas) | nindent 4 }}
 
-{{- /* An upgrade founds the cluster only if the installation has not, for example because its image was wrong. */}}
+{{- /* An upgrade bootstraps the cluster only if the install failed to, for example because of a wrong image. */}}
 {{- $isOpen := false }}
 {{- $suffix := printf "-found-%d" .Release.Revision }}
 {{- range (lookup "batch/v1" "Job" .Release.Namespace "").items }}
 {{- if and (eq (dig "metadata" "labels" "app" "" .) $name) (hasPrefix (print $name "-found-") .metadata.name) }}
 {{- $isOpen = or $isOpen (and $.Release.IsUpgrade (not (dig "status" "succeeded" 0 .))) }}
-{{- /* After a refused upgrade, `helm uninstall` leaves the job of the installation. */}}
+{{- /* After a rejected upgrade, `helm uninstall` leaves the original bootstrap job behind. */}}
 {{- if and $.Release.IsInstall (eq .metadata.name (print $name $suffix)) }}{{ $suffix = print $suffix "-" (randNumeric 4) }}{{ end }}
 {{- end }}
 {{- end }}
@@ -32,7 +32,7 @@ spec:
 {{- $_ := set $job "env" (dict "name" "OPTION" "valueFrom" (dict "configMapKeyRef" (dict "name" (print $name "-found") "key" "option"))) }}
 {{- range $events, $option := dict "pre-install,pre-upgrade" "--found" "pre-rollback" "--help" }}
 ---
-# A rollback to this revision repeats the next job, which must then do nothing.
+# A rollback to this revision reruns the job below, which must then be a no-op.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -42,7 +42,7 @@ data: {option: {{ quote $option }}}
 {{- end }}
 {{- end }}
 ---
-# Founds the cluster if all nodes answer and none has data. It is no hook, because Helm may wait for ready pods before a hook.
+# Bootstraps the cluster if all nodes respond and none has data. This is not a hook, because Helm may wait for ready pods before a hook.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -53,11 +53,11 @@ spec:
     {{- include "raft.command" $job | nindent 4 }}
 {{- end }}
 
-{{- /* No other upgrade waits for the cluster, so that it can repair one that does not answer. */}}
+{{- /* Only a scale-down waits for the cluster, so that other upgrades can repair an unresponsive one. */}}
 {{- $present := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "replicas" 0 }}
 {{- if gt (int $present) (int .Values.replicas) }}
 ---
-# Removes the surplus members while their pods still run. If it fails, Helm changes nothing.
+# Removes the surplus members while their pods are still running. If the job fails, Helm changes nothing.
 apiVersion: batch/v1
 kind: Job
 metadata:

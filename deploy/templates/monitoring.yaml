@@ -8,7 +8,7 @@ spec:
   selector: {matchLabels: {app: {{ .Release.Name }}}}
   podMetricsEndpoints:
     - port: http
-      # The alerts need a job for each cluster, whose name begins with `raft`. The name of a pod outlasts its address.
+      # The alerts require one job per cluster, with a name that starts with `raft`. Pod names are stable, unlike pod IPs.
       relabelings:
         - {action: replace, targetLabel: job, replacement: raft/{{ .Release.Namespace }}/{{ .Release.Name }}}
         - {action: replace, targetLabel: instance, sourceLabels: [__meta_kubernetes_pod_name]}
@@ -19,5 +19,5 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata: {name: {{ .Release.Name }}, labels: {{ toJson $labels }}}
 spec:
-  {{- .Files.Get "alerts.yaml" | required "the chart lacks alerts.yaml" | nindent 2 }}
+  {{- .Files.Get "alerts.yaml" | required "alerts.yaml is missing from the chart" | nindent 2 }}
 {{- end }}

@@ -1,5 +1,5 @@
 {{- $name := .Release.Name -}}
-# Gives each pod a name. The names must exist before the pods are ready, because a node needs the other nodes to become ready.
+# The headless Service gives each pod a DNS name. Names must resolve before pods are ready, because readiness depends on the peers.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
     - {name: client, port: 7101}
     - {name: http, port: 7201}
 ---
-# Leads clients to the nodes that are ready.
+# Routes clients to ready nodes.
 apiVersion: v1
 kind: Service
 metadata:

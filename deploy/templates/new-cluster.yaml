@@ -3,13 +3,13 @@
 {{- $restore := .Values.restore }}
 {{- $survivor := .Values.recover | default dict | dig "node" 0 | int }}
 {{- if ne (empty $restore.claim) (empty $restore.file) }}
-{{- fail "a start from a backup needs both restore.claim and restore.file" }}
+{{- fail "restoring a backup requires both restore.claim and restore.file" }}
 {{- end }}
 {{- if and $survivor $restore.file }}
-{{- fail "`recover` and `restore` exclude each other: remove the one that is done" }}
+{{- fail "`recover` and `restore` are mutually exclusive: remove the one that has completed" }}
 {{- end }}
 
-{{- /* The ConfigMap is missing until such a job has succeeded, so an upgrade can repeat a failed installation. */}}
+{{- /* The ConfigMap does not exist until this job has succeeded, so an upgrade can retry a failed install. */}}
 {{- if and (or $survivor $restore.file) (include "raft.seesCluster" .) (not (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
 {{- $id := $survivor | default 1 }}
 {{- $data := printf "data-%s-%d" $name $id }}
@@ -17,7 +17,7 @@
 {{- $job := dict "root" . "restartPolicy" "Never" "file" (include "raft.file" (list . (list $id))) "offline" true }}
 {{- if $survivor }}
 {{- if gt $id (int .Values.replicas) }}
-{{- fail (printf "recover.node is %d, but `replicas` ends before this node" $id) }}
+{{- fail (printf "recover.node is %d, which is greater than `replicas`" $id) }}
 {{- else if not $hasClaim }}
 {{- fail (printf "recover.node is %d, but the claim %s does not exist" $id $data) }}
 {{- end }}
@@ -27,14 +27,14 @@
 {{- range $other := untilStep 2 10 1 }}
 {{- $claim := printf "data-%s-%d" $name $other }}
 {{- if lookup "v1" "PersistentVolumeClaim" $.Release.Namespace $claim }}
-{{- fail (printf "a start from a backup needs new volumes, but the claim %s exists. If a claim has data, use `recover`, or install without `restore`" $claim) }}
+{{- fail (printf "restoring a backup requires new volumes, but the claim %s exists. If a claim has data, use `recover`, or install without `restore`" $claim) }}
 {{- end }}
 {{- end }}
 {{- $command := list "raft-server" "restore" (print "/backup/" (trimPrefix "/backup/" $restore.file)) "--id" "1" }}
 {{- $job = merge $job (dict "name" "restore" "command" $command "claims" (dict "backup" $restore.claim "data" $data)) }}
 {{- end }}
 {{- if not $hasClaim }}
-# Lets Kubernetes create the claim of node 1, so that no tool owns this claim. The pod never starts.
+# Makes Kubernetes create node 1's PVC, so that no deployment tool owns it. The pod never starts.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -58,7 +58,7 @@ spec:
   {{- include "raft.claims" . | nindent 2 }}
 {{- end }}
 ---
-# `restore` refuses a volume with data. `recover` refuses one without data, and keeps the old directory.
+# `restore` rejects a volume that has data. `recover` rejects an empty one, and keeps the old directory.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -73,7 +73,7 @@ spec:
 {{- if and $survivor (include "raft.seesCluster" .) }}
 {{- $command := list "raft-client" "get-leader" "--wait" "4m" }}
 ---
-# Lets Helm fail unless the new cluster has a leader. `helm --wait` cannot do this, because the other pods are not ready yet.
+# Makes Helm fail unless the new cluster has a leader. `helm --wait` cannot do this, because the other pods are not ready yet.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,6 +1,6 @@
 {{- $name := .Release.Name }}
 {{- if not (regexMatch "^[a-z]([-a-z0-9]{0,38}[a-z0-9])?$" $name) }}
-{{- fail "the name of the release must begin with a letter, and have up to 40 letters, digits and hyphens" }}
+{{- fail "invalid release name: it must start with a letter, and contain at most 40 letters, digits and hyphens" }}
 {{- end -}}
 apiVersion: v1
 kind: ConfigMap
@@ -10,7 +10,7 @@ data:
   cluster.yaml: |
     {{- include "raft.wholeFile" . | nindent 4 }}
 ---
-# A cluster of three nodes survives the failure of one, so only one pod at a time may leave its machine for maintenance.
+# A three-node cluster tolerates one failure, so only one pod at a time may be evicted.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -27,7 +27,7 @@ spec:
   serviceName: {{ $name }}
   replicas: {{ .Values.replicas }}
   ordinals: {start: 1}
-  # A single node never becomes ready, so the pods must not wait for each other.
+  # A node cannot become ready without its peers, so the pods must start in parallel.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector: {matchLabels: {app: {{ $name }}}}
@@ -35,7 +35,7 @@ spec:
     metadata:
       {{- $settings := include "raft.settings" . | fromYaml }}
       {{- $checksum := list (omit $settings "access") (hasKey $settings "access") | toJson | sha256sum | trunc 16 }}
-      # A change of the settings restarts the pods. Running nodes follow changes of the members and of the rights.
+      # A configuration change restarts the pods. Membership and permission changes apply without a restart.
       {{- include "raft.podMetadata" (list . (dict "app" $name) (dict "checksum" $checksum)) | nindent 6 }}
     spec:
       {{- include "raft.pod" . | nindent 6 }}
@@ -63,7 +63,7 @@ spec:
             - {name: peer, containerPort: 7001}
             - {name: client, containerPort: 7101}
             - {name: http, containerPort: 7201}
-          # An update ignores the disruption budget, so the pod itself waits until the cluster can spare it.
+          # Rolling updates ignore the disruption budget, so the pod itself waits until it is safe to stop.
           lifecycle:
             preStop:
               exec:

@@ -1,5 +1,5 @@
 {{- $command := list "raft-client" "bench" "--verify" "--clean" "--no-files" "--duration" .Values.verify.duration "--rate" (int .Values.verify.rate | toString) -}}
-# Writes, reads all writes back, and deletes its keys. The job fails if the cluster has lost an acknowledged write or applied one twice.
+# Writes keys, reads them all back, and deletes them. The job fails if the cluster has lost an acknowledged write or applied one twice.
 apiVersion: batch/v1
 kind: Job
 metadata:
