@@ -1,31 +1,31 @@
 #!/usr/bin/env bash
-# Builds, starts, shows and stops a cluster on this machine. Run it with --help.
+# Builds and manages a local cluster. Run it with --help.
 set -euo pipefail
 
 usage() {
     cat <<'TEXT'
 Usage: scripts/local-cluster.sh [COMMAND] [-f FILE]
 
-Runs a cluster on this machine. `start` and `demo` build the programs first,
-unless RAFT_BIN=DIR names a directory that has them.
+Runs a cluster on this machine. `start` and `demo` build the binaries first,
+unless RAFT_BIN=DIR points to prebuilt ones.
 
-  demo [OPTIONS]  load a separate cluster, pause and kill its leader, check the
-                  result, and compare it with a run without faults; takes the
-                  options of `chaos-ctl run`, which `demo --help` lists
+  demo [OPTIONS]  run a separate cluster under load, pause and kill its leader,
+                  check the result, and compare it with a fault-free baseline;
+                  accepts `chaos-ctl run` options (see `demo --help`)
   start           start the nodes in the background, and wait until they are
-                  ready (default); exit code 8 if a node has a problem
+                  ready (default); exit code 8 if a node is unhealthy
   start NODE      start a node that is down
   stop            stop all nodes
-  kill NODE       end a node with SIGKILL; it stays down until `start NODE`
-  restart [NODE]  stop a node, or the whole cluster, and start it again
-  status          show the nodes; exit code 8 if one is missing, 3 if none runs
+  kill NODE       send SIGKILL to a node; it stays down until `start NODE`
+  restart [NODE]  restart a node, or the whole cluster
+  status          show node status; exit code 8 if one is down, 3 if all are
   logs [N]        show the logs of all nodes, or of node N
-  clean [--yes]   list the files of a stopped cluster; with --yes, remove them
+  clean [--yes]   list a stopped cluster's files; with --yes, remove them
 
-  -f FILE         cluster file, except for `demo` (default: the variable
-                  CLUSTER, or configs/cluster.yaml)
+  -f FILE         cluster file, except for `demo` (default: $CLUSTER, or
+                  configs/cluster.yaml)
 
-NODE: an id, a list such as 1,3, leader, follower, any, minority, majority, all
+NODE: an ID, a list such as 1,3, leader, follower, any, minority, majority, all
 TEXT
 }
 
@@ -37,25 +37,25 @@ fail() {
     exit 2
 }
 
-# The target directory of cargo. Cargo resolves a relative path from its working directory.
+# Cargo's target directory. Cargo resolves a relative path against its working directory.
 target="${CARGO_TARGET_DIR:-${CARGO_BUILD_TARGET_DIR:-$here/target}}"
 if [[ $target != /* ]]; then target=$here/$target; fi
 bin="${RAFT_BIN:-$target/release}"
 
-# Checks that the directory RAFT_BIN has these programs. The script never uses another directory in its place.
+# Checks that RAFT_BIN contains the given binaries. If it is set, the script never falls back to another directory.
 check_named() {
     if [[ -z "${RAFT_BIN:-}" ]]; then return; fi
     local program
     [[ -d "$bin" ]] || fail "RAFT_BIN: $bin is not a directory"
     for program in "$@"; do
         [[ -f "$bin/$program" && -x "$bin/$program" ]] ||
-            fail "RAFT_BIN: $bin does not contain the program $program"
+            fail "RAFT_BIN: $bin does not contain the $program binary"
     done
 }
 
 need_tools() {
-    # After the installation of Rust, the PATH of this shell may not contain cargo yet.
-    # Unlike $HOME, the tilde also works if HOME is unset.
+    # If Rust was just installed, cargo may not be in this shell's PATH yet.
+    # Unlike $HOME, the tilde works even if HOME is unset.
     local cargo_bin=${CARGO_HOME:-~/.cargo}/bin
     if ! command -v cargo >/dev/null && [[ -x $cargo_bin/cargo ]]; then
         PATH="$cargo_bin:$PATH"
@@ -67,7 +67,7 @@ need_tools() {
         'Debian, Ubuntu: apt-get install gcc libc6-dev; Fedora: dnf install gcc'
 }
 
-# Builds the programs, as `cargo build --release` does. Cargo names each crate that it compiles.
+# Builds the binaries with `cargo build --release`, and shows cargo's progress.
 build() {
     check_named raft-server raft-client chaos-ctl
     if [[ -n "${RAFT_BIN:-}" ]]; then return; fi
@@ -78,7 +78,7 @@ build() {
     (cd "$here" && cargo build --release --locked --target-dir "$target")
 }
 
-# Finds chaos-ctl, and sets `tool`. A chaos-ctl of another build can manage the cluster, too.
+# Finds chaos-ctl, and sets `tool`. A chaos-ctl from another build can manage the cluster, too.
 find_tool() {
     check_named chaos-ctl
     local dir
@@ -90,12 +90,12 @@ find_tool() {
     return 1
 }
 
-# Prints the processes that may belong to a cluster, by name. Fails if /proc is not available.
+# Prints the PIDs of possible cluster processes, matched by name. Fails if /proc is not available.
 suspects() {
     local file name
     [[ -r /proc/self/comm ]] || return 1
     for file in /proc/[0-9]*/comm; do
-        # The process may have ended meanwhile.
+        # The process may have exited in the meantime.
         name=$(cat "$file" 2>/dev/null) || continue
         case $name in raft-server | chaos-ctl)
             file=${file#/proc/}
@@ -106,7 +106,7 @@ suspects() {
 }
 
 cannot_tell() {
-    local more="build it with \`cargo build --release\`, or name its directory with RAFT_BIN=DIR"
+    local more="build it with \`cargo build --release\`, or specify its directory with RAFT_BIN=DIR"
     if [[ -n "${1:-}" ]]; then more+="; these processes may belong to a cluster:$1"; fi
     fail "could not check the cluster: $bin does not contain chaos-ctl" "$more"
 }
@@ -125,7 +125,7 @@ start() {
     "$bin/chaos-ctl" up -f "$cluster" --detach --wait
 }
 
-# Runs a command of chaos-ctl for a node.
+# Runs a chaos-ctl command on a node.
 order() {
     find_tool || cannot_tell "$(suspects)"
     "$tool" "$1" -f "$cluster" "$2"
@@ -146,7 +146,7 @@ stop() {
     if find_tool; then
         "$tool" down -f "$cluster"
     elif found=$(suspects) && [[ -z $found ]]; then
-        printf 'the cluster does not run: this machine has no process raft-server or chaos-ctl\n'
+        printf 'the cluster is not running: no raft-server or chaos-ctl process found on this machine\n'
     else
         cannot_tell "$found"
     fi
@@ -178,7 +178,7 @@ demo() {
         esac
     done
     if [[ $bin != /* ]]; then bin=$PWD/$bin; fi
-    # Without --dir, the run uses .raft/run-kill-leader, and keeps an earlier run that failed. Other programs may read the
+    # Without --dir, the run uses .raft/run-kill-leader, and keeps any earlier failed run. Other tools may read the
     # results at .raft/demo-run.
     if [[ -n $link ]]; then
         mkdir -p "$here/.raft"
@@ -186,11 +186,11 @@ demo() {
         # The demo works without the link, which a shared folder may not support.
         ln -sfn "$home/.raft/run-kill-leader" "$link" || true
     fi
-    # chaos-ctl repeats its own path in the command that runs the demo again.
+    # chaos-ctl prints its own path in the command to rerun the demo.
     if [[ $home == "$PWD" ]]; then bin=${bin#"$PWD"/}; fi
     scenario=${scenario#"$home"/}
     cd -- "$home"
-    # `exec` gives Ctrl-C to chaos-ctl only, and its exit code to the caller.
+    # With `exec`, only chaos-ctl receives Ctrl-C, and the caller sees its exit code.
     exec "$bin/chaos-ctl" run "$scenario" ${place[@]+"${place[@]}"} --against-calm "$@"
 }
 
@@ -213,7 +213,7 @@ while [[ $# -gt 0 ]]; do
     case $1 in
         -h | --help) helped=yes ;;
         -f | --config)
-            [[ $# -ge 2 && -n $2 ]] || fail "\`$1\` needs a file name"
+            [[ $# -ge 2 && -n $2 ]] || fail "\`$1\` requires a file name"
             file=$2
             shift
             ;;
@@ -231,13 +231,13 @@ if [[ -n $helped ]]; then
 fi
 cluster=${file:-${CLUSTER:-$here/configs/cluster.yaml}}
 command=${command:-start}
-if [[ $(uname -s) != Linux ]]; then fail 'the programs run only on Linux: for macOS and Windows, see docs/start/install.md'; fi
+if [[ $(uname -s) != Linux ]]; then fail 'the binaries run only on Linux: for macOS and Windows, see docs/start/install.md'; fi
 case $command in
     start | kill | restart)
-        [[ ${rest[0]:-} != -* ]] || fail "\`$command\` has no option \`${rest[0]}\`" \
+        [[ ${rest[0]:-} != -* ]] || fail "unknown option \`${rest[0]}\` for \`$command\`" \
             '`chaos-ctl up --kill-interval 15-30s` runs a cluster, and kills random nodes'
         [[ ${#rest[@]} -le 1 ]] || fail "\`$command\` takes one node: unexpected \`${rest[1]}\`" \
-            'write several nodes as 1,3; scripts/local-cluster.sh --help explains the command'
+            'separate multiple nodes with commas, as in 1,3; see scripts/local-cluster.sh --help'
         if [[ ${#rest[@]} -eq 1 ]]; then
             order "$command" "${rest[0]}"
         elif [[ $command == kill ]]; then
@@ -254,10 +254,10 @@ case $command in
         ;;
     logs) logs ${rest[@]+"${rest[@]}"} ;;
     demo)
-        [[ -z $file ]] || fail '`demo` starts a separate cluster and takes no cluster file' \
-            '`chaos-ctl up -f FILE --kill-interval 15-30s` kills the nodes of your own cluster'
+        [[ -z $file ]] || fail '`demo` starts a separate cluster and does not accept a cluster file' \
+            '`chaos-ctl up -f FILE --kill-interval 15-30s` kills nodes in your own cluster'
         demo ${rest[@]+"${rest[@]}"}
         ;;
-    --chaos) fail 'there is no option `--chaos`' '`chaos-ctl up --kill-interval 15-30s` runs a cluster, and kills random nodes' ;;
+    --chaos) fail 'unknown option `--chaos`' '`chaos-ctl up --kill-interval 15-30s` runs a cluster, and kills random nodes' ;;
     *) fail "unknown command \`$command\`" 'scripts/local-cluster.sh --help lists the commands' ;;
 esac

@@ -29,7 +29,7 @@ def without_repetitions(text: str, command: str, described: dict[str, str]) -> s
 
     def shortened(option: re.Match[str]) -> str:
         first = described.setdefault(option[0], command)
-        return option[0] if first == command or "\n" not in option[2] else f"{option[1]}          As in `{first}`"
+        return option[0] if first == command or "\n" not in option[2] else f"{option[1]}          See `{first}`"
 
     return OPTION.sub(shortened, text)
 
@@ -77,9 +77,9 @@ def rows(root: Schema, schema: Schema, path: str, seen: dict[str, str]) -> Itera
     meaning, _, default = schema.get("description", "").partition(" Default: ")
     values = kind.get("enum") or [choice["const"] for choice in kind.get("oneOf", []) if "const" in choice]
     if name in seen and "properties" in kind:
-        meaning += f" It has the same keys as `{seen[name]}`."
+        meaning += f" Takes the same keys as `{seen[name]}`."
     elif name == "Target" and not meaning:
-        meaning = "The nodes that the fault [hits](#scenario-files)."
+        meaning = "The fault's [target nodes](#scenario-files)."
     meaning = meaning or kind.get("description", "")
     if values and '"properties"' not in json.dumps(schema):
         meaning += f" Values: {', '.join(f'`{value}`' for value in values)}."
@@ -96,7 +96,7 @@ def settings(name: str) -> Iterator[str]:
     simple = [found[0] for found in sections.values() if len(found) == 1]
     for title, found in [("", simple), *((f"### {key}\n\n", found) for key, found in sections.items() if len(found) > 1)]:
         width = 3 if any(row[2] for row in found) else 2
-        yield title + table(["key", "meaning", "default"][:width], [row[:width] for row in found])
+        yield title + table(["key", "description", "default"][:width], [row[:width] for row in found])
 
 
 def generate(programs: Path, name: str) -> list[str]:

@@ -32,7 +32,7 @@ jobs:
       - run: apt-get update && apt-get install --yes gcc-aarch64-linux-gnu libc6-dev-arm64-cross
       - run: rustup target add x86_64-pc-windows-msvc aarch64-apple-darwin aarch64-unknown-linux-gnu
       - name: Check the client library for Windows and macOS
-        # The feature `tls` would need a C compiler for each target.
+        # The `tls` feature would need a C compiler for each target.
         run: >-
           cargo check --locked -p raft-sdk --no-default-features --features typed
           --target x86_64-pc-windows-msvc --target aarch64-apple-darwin
