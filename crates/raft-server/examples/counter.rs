@@ -1,10 +1,10 @@
-//! An example of your own state machine: a replicated counter with its own queries.
+//! A custom state machine: a replicated counter.
 //!
 //! ```text
 //! cargo run --example counter -- --id 1 --config cluster.yaml
 //! ```
 //!
-//! Commands are the texts `add 5` and `add -2`, with any number. The result is the new value.
+//! Commands are strings such as `add 5` or `add -2`, and return the new value.
 //! Queries are `value` and `largest`.
 
 #![forbid(unsafe_code)]
@@ -13,7 +13,7 @@ use std::io::{self, Read, Write};
 
 use raft_server::{Bytes, Image, Invalid, StateMachine};
 
-/// The state. Its frozen copy has the same type.
+/// The state, which doubles as its snapshot image.
 #[derive(Clone, Debug, Default)]
 struct Counter {
     value: i64,
@@ -26,7 +26,7 @@ impl StateMachine for Counter {
     const NAME: &'static str = "counter";
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
-        // The command is already in the log of every node, so an invalid command must have the same
+        // The command is already in every node's log, so an invalid command must produce the same
         // result on all nodes.
         let Ok(amount) = parse(command) else { return Bytes::from_static(b"not a command") };
         self.value = self.value.saturating_add(amount);
@@ -73,7 +73,7 @@ impl Image for Counter {
 fn parse(command: &[u8]) -> Result<i64, Invalid> {
     let text = std::str::from_utf8(command).ok().and_then(|text| text.strip_prefix("add "));
     let amount = text.and_then(|text| text.parse().ok());
-    amount.ok_or_else(|| Invalid::new("a command is `add`, a blank and a number"))
+    amount.ok_or_else(|| Invalid::new("a command is `add`, a space and a number"))
 }
 
 raft_server::main!(Counter);

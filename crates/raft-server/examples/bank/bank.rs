@@ -1,4 +1,4 @@
-//! The state and the rules of the bank.
+//! The bank's state machine.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 pub(crate) struct Bank {
     balances: BTreeMap<String, u64>,
     notes: BTreeMap<String, Vec<String>>,
-    /// The snapshots of the older program do not have this field.
+    /// Absent from version 1 snapshots.
     #[serde(default)]
     fees: u64,
 }
@@ -22,7 +22,7 @@ pub(crate) enum Command {
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) enum Refusal {
+pub(crate) enum BankError {
     Overdrawn,
 }
 
@@ -45,9 +45,9 @@ impl Bank {
         *balance
     }
 
-    fn debit(&mut self, account: &str, amount: u64) -> Result<(), Refusal> {
-        let balance = self.balances.get_mut(account).ok_or(Refusal::Overdrawn)?;
-        *balance = balance.checked_sub(amount).ok_or(Refusal::Overdrawn)?;
+    fn debit(&mut self, account: &str, amount: u64) -> Result<(), BankError> {
+        let balance = self.balances.get_mut(account).ok_or(BankError::Overdrawn)?;
+        *balance = balance.checked_sub(amount).ok_or(BankError::Overdrawn)?;
         Ok(())
     }
 }
@@ -56,8 +56,8 @@ impl Typed for Bank {
     const NAME: &str = "bank";
     const VERSION: u32 = 2;
     type Command = Command;
-    /// The new balance of the account that gets the money.
-    type Reply = Result<u64, Refusal>;
+    /// The new balance of the credited account.
+    type Reply = Result<u64, BankError>;
     type Query = Query;
     type Answer = Answer;
 
@@ -89,8 +89,8 @@ impl Typed for Bank {
 
     fn query(&self, query: Query) -> Answer {
         match query {
-            Query::Balance(of) => Answer::Balance(self.balances.get(&of).copied().unwrap_or(0)),
-            Query::Notes(of) => Answer::Notes(self.notes.get(&of).cloned().unwrap_or_default()),
+            Query::Balance(id) => Answer::Balance(self.balances.get(&id).copied().unwrap_or(0)),
+            Query::Notes(id) => Answer::Notes(self.notes.get(&id).cloned().unwrap_or_default()),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The server of a replicated bank.
+//! A replicated bank server.
 
 mod bank;
 #[cfg(test)]

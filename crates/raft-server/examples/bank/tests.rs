@@ -1,11 +1,11 @@
-//! The tests of the bank.
+//! Tests for the bank.
 
 use raft_server::testing::{Cluster, assert_deterministic};
 
-use crate::bank::{Answer, Bank, Command, Query, Refusal};
+use crate::bank::{Answer, Bank, BankError, Command, Query};
 use crate::previous;
 
-type Outcome = Result<(), Box<dyn std::error::Error>>;
+type TestResult = Result<(), Box<dyn std::error::Error>>;
 
 fn deposit(account: &str, amount: u32) -> Command {
     Command::Deposit { account: account.into(), amount, note: "cash".into() }
@@ -27,22 +27,22 @@ fn the_bank_is_deterministic() {
 }
 
 #[tokio::test]
-async fn money_survives_the_leader() -> Outcome {
+async fn balances_survive_leader_failure() -> TestResult {
     let cluster = Cluster::<Bank>::start(3).await?;
     let bank = cluster.client();
     assert_eq!(bank.propose(deposit("a", 5)).await?, Ok(5));
     let killed = cluster.kill_leader().await;
     assert_eq!(bank.propose(deposit("a", 5)).await?, Ok(10));
-    assert_eq!(bank.propose(transfer("a", "b", 10)).await?, Err(Refusal::Overdrawn));
+    assert_eq!(bank.propose(transfer("a", "b", 10)).await?, Err(BankError::Overdrawn));
     cluster.restart(killed).await?;
     cluster.assert_equal_states().await;
     Ok(())
 }
 
 #[tokio::test]
-async fn fees_begin_with_the_upgrade() -> Outcome {
+async fn fees_apply_after_the_upgrade() -> TestResult {
     let cluster = Cluster::<previous::Bank>::start(3).await?;
-    // The nodes take a snapshot every 20 entries, so the new program must read old snapshots.
+    // The nodes take a snapshot every 20 entries, so the new version must read old snapshots.
     for _ in 0..50 {
         let deposit =
             previous::Command::Deposit { account: "a".into(), amount: 2, note: "cash".into() };
