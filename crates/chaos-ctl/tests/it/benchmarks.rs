@@ -216,7 +216,7 @@ fn leaders_are_paused_and_killed_with_data_in_both_systems() {
     assert!(!work_dir.exists());
 }
 
-/// A page includes this output, so the output must contain no other part of the benchmark.
+/// A page embeds this output, so it must not contain any other part of the benchmark.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn the_cross_region_benchmark_runs_alone() {

@@ -1,4 +1,4 @@
-//! Runs without faults, alone and beside a run with faults.
+//! Fault-free runs, on their own and as the baseline for a run with faults.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::Child;
@@ -13,12 +13,12 @@ const CALM: &str =
     "version: 1\nname: short\nshows: Little.\nwarmup: 200ms\nload: {concurrency: 4, rate: 300}\n";
 const KILL: &str = "schedule: [{at: 0s, kill: {target: leader, downtime: 100ms}}]\n";
 
-/// Starts `chaos-ctl` in the directory of the test.
+/// Starts `chaos-ctl` in the test directory.
 fn start(cluster: &Cluster, args: &[&str]) -> Child {
     chaos_ctl_in(&cluster.dir, args).spawn().unwrap()
 }
 
-/// Starts a scenario with these additional lines, and with a server under a path of its own.
+/// Starts a scenario with additional YAML lines, and a server binary at a custom path.
 fn start_run(cluster: &Cluster, yaml: &str, args: &[&str]) -> Child {
     built("raft-client");
     write_script(
@@ -54,7 +54,7 @@ fn the_same_load_runs_with_faults_and_without() {
     assert!(printed.contains(" --seed 7 --bin ./my-server --against-calm\n"), "{printed}");
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let lines: Vec<&str> =
-        printed.lines().skip_while(|it| words(it) != "calm chaos change").collect();
+        printed.lines().skip_while(|line| words(line) != "baseline chaos change").collect();
     let [_header, figures @ .., "", cost, lost, "", verdict] = &lines[..] else {
         panic!("{printed}")
     };
@@ -62,32 +62,36 @@ fn the_same_load_runs_with_faults_and_without() {
     assert!(cost.starts_with("1 leader kill: writes stopped for "), "{printed}");
     assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{printed}");
     assert!(!printed.contains("linearizable"), "passed checks need -v: {printed}");
-    assert!(figures.iter().all(|line| !line.contains(" - ")), "all is measured: {printed}");
+    assert!(
+        figures.iter().all(|line| !line.contains(" - ")),
+        "a measurement is missing: {printed}"
+    );
     assert!(verdict.starts_with("PASS  short  1 fault took effect"), "{printed}");
 
     let chaos = results(&cluster, "run");
     let calm = &chaos["calm"];
     assert_eq!(*calm, results(&cluster, "run/calm"));
     assert_eq!((&calm["verdict"], &calm["seed"]), (&"PASS".into(), &7.into()));
-    assert_eq!([&chaos, calm].map(|it| it["faults"].as_array().unwrap().len()), [1, 0]);
-    let time =
-        |it: &Value| it["ended_mono_us"].as_u64().unwrap() - it["begun_mono_us"].as_u64().unwrap();
+    assert_eq!([&chaos, calm].map(|run| run["faults"].as_array().unwrap().len()), [1, 0]);
+    let time = |run: &Value| {
+        run["ended_mono_us"].as_u64().unwrap() - run["begun_mono_us"].as_u64().unwrap()
+    };
     assert!(chaos["faults"][0]["whole_us"].as_u64().unwrap() < time(calm), "{chaos:#}");
 
     std::fs::remove_file(cluster.path("run/report.html")).unwrap();
     expect(0, start(&cluster, &["report", "run"]));
     let page = std::fs::read_to_string(cluster.path("run/report.html")).unwrap();
-    assert!(page.contains("Timeline of calm: ") && page.contains("Timeline of chaos: "));
+    assert!(page.contains("Timeline of baseline: ") && page.contains("Timeline of chaos: "));
     assert!(page.contains("per second, all clients") && !page.contains("clients only"));
     let compared = expect(0, start(&cluster, &["compare", "run/calm", "run"]));
     assert!(words(&compared).contains(&words(figures[1])), "{compared}");
 
-    // The files of the calm run are checked again, too.
+    // The baseline run's files are verified too.
     expect(0, start(&cluster, &["verify", "run"]));
     std::fs::rename(cluster.path("run/calm"), cluster.path("own")).unwrap();
     std::os::unix::fs::symlink(".", cluster.path("run/calm")).unwrap();
     let printed = expect(10, start(&cluster, &["verify", "run"]));
-    assert!(printed.ends_with("  calm run: run/calm belongs to another run\n"), "{printed}");
+    assert!(printed.ends_with("  baseline run: run/calm belongs to another run\n"), "{printed}");
     std::fs::remove_file(cluster.path("run/calm")).unwrap();
     std::fs::rename(cluster.path("own"), cluster.path("run/calm")).unwrap();
     let path = cluster.path("run/calm/load/lists.json");
@@ -110,16 +114,16 @@ fn an_interrupted_calm_run_is_no_pass() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let child = start_run(&cluster, &KILL.replace("at: 0s", "at: 2s"), &["--against-calm", "-v"]);
-    wait_for("the calm run", || cluster.path("run/calm/load/lists.log").exists());
-    assert_eq!(results(&cluster, "run")["verdict"], "INCONCLUSIVE", "if the program is killed now");
+    wait_for("the baseline run", || cluster.path("run/calm/load/lists.log").exists());
+    assert_eq!(results(&cluster, "run")["verdict"], "INCONCLUSIVE", "the verdict is provisional");
     signal(&child, Signal::SIGINT);
     let printed = expect(130, child);
-    assert!(printed.contains("SIGKILL"), "the events: {printed}");
-    assert!(printed.ends_with("\nINCONCLUSIVE  short  calm run: interrupted\n"), "{printed}");
+    assert!(printed.contains("SIGKILL"), "events are missing: {printed}");
+    assert!(printed.ends_with("\nINCONCLUSIVE  short  baseline run: interrupted\n"), "{printed}");
     assert_eq!(of_kind(&events(&cluster.path("run/calm/events.jsonl")), "stopped").len(), 1);
 
-    // The next run prints its fault long before its end. If the run is interrupted then, no calm
-    // run follows, and the earlier calm run is gone.
+    // The next run prints its fault long before it finishes. Interrupting it at that point skips
+    // the baseline run, and the previous baseline is already deleted.
     let mut child = start_run(&cluster, &format!("{KILL}duration: 1m\n"), &["--against-calm"]);
     let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
     assert!(lines.any(|line| line.unwrap().contains(" killed; writes ")));
@@ -138,7 +142,10 @@ fn a_scenario_without_faults_passes() {
     assert!(printed.contains("every request served"), "{printed}");
     let skipped = "\nskipped  recovered, the faults took effect, enough load before the faults\n";
     assert!(printed.contains(skipped), "{printed}");
-    assert!(printed.ends_with("the load ran without faults, and all checks passed\n"), "{printed}");
+    assert!(
+        printed.ends_with("the workload ran without faults, and all checks passed\n"),
+        "{printed}"
+    );
     expect(0, start(&cluster, &["verify", "run"]));
     expect(0, start(&cluster, &["plan", "run/executed.yaml"]));
 }

@@ -1,4 +1,4 @@
-//! `raft-client` with real servers: while a server is suspended, and with the commands in
+//! `raft-client` against real servers: with one server suspended, and with the commands in
 //! docs/guides/command-line.md.
 
 use std::process::{Child, Output};
@@ -45,15 +45,15 @@ impl Drop for SuspendedProcess {
     }
 }
 
-/// Whether the leader has refused a transfer for lack of a successor. One slow sync of the machine's
-/// disk is enough for that: the node then counts as slow for ten election timeouts.
+/// Whether the leader rejected a transfer because it has no successor. A single slow fsync can
+/// cause this: the node is then considered slow for ten election timeouts.
 fn finds_no_successor(output: &Output) -> bool {
     text(&output.stderr).contains("no other voter is up to date")
 }
 
-/// Every command must work while a server accepts connections and never answers. The server is
-/// first a follower and then the leader. The other servers answer, and status commands list the
-/// suspended server with the reason.
+/// Every command must work while a server accepts connections but never responds. That server is
+/// first a follower and then the leader. The other servers respond, and status commands list the
+/// suspended server with its error.
 #[test]
 fn a_server_that_is_stopped_holds_up_no_command() {
     let cluster = up();
@@ -81,7 +81,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
                 (!finds_no_successor(&output)).then_some(output)
             });
             let stderr = text(&output.stderr);
-            // The last command is invalid, and only a leader that answers can report this.
+            // The last command is invalid, which only a responsive leader can report.
             let expected = if command[0] == "set-config" { 2 } else { 0 };
             assert_eq!(output.status.code(), Some(expected), "{command:?}: {stderr}");
         }
@@ -90,7 +90,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
             let (code, report) = json(&cluster, &[command, "-o", "json"]);
             let nodes = report["nodes"].as_array().unwrap();
             let node = nodes.iter().find(|node| node["id"] == id).unwrap();
-            assert!(node["error"].to_string().contains("no answer in time"), "{report}");
+            assert!(node["error"].to_string().contains("timed out"), "{report}");
             // All three nodes are listed. The other two are healthy, or an election is in progress.
             assert_eq!((code, nodes.len()), (Some(8), 3), "{command}: {report}");
         }
@@ -99,8 +99,8 @@ fn a_server_that_is_stopped_holds_up_no_command() {
     assert!(cluster.run_chaos_ctl(&["down"]).status.success());
 }
 
-/// A bench that saw no fault says so, and advises how to see one. After the cluster's last fault,
-/// the bench gives no such advice, because a longer run would not help.
+/// A benchmark that saw no fault says so, and suggests how to catch one. It omits this hint after
+/// the cluster's last fault, because a longer run would not help.
 #[test]
 fn a_bench_says_that_it_missed_the_faults() {
     let cluster = Cluster::supervised();
@@ -115,11 +115,11 @@ fn a_bench_says_that_it_missed_the_faults() {
         text(&output.stdout)
     };
     let report = bench(&["--kill-interval", "10m"], &|| true);
-    assert!(report.contains("\nno fault fell into this run"), "{report}");
+    assert!(report.contains("\nno fault occurred during this run"), "{report}");
     assert!(report.contains("until chaos-ctl has killed a leader:\n"), "{report}");
     assert!(report.contains(" bench --wait 1m --until-faults 1\n"), "{report}");
     let report = bench(&["--kill-interval", "10m", "--kill-target", "follower"], &|| true);
-    assert!(report.contains("and then `chaos-ctl kill leader`"), "{report}");
+    assert!(report.contains("then run `chaos-ctl kill leader`"), "{report}");
 
     let is_over = || {
         let events = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();

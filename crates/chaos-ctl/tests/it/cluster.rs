@@ -1,5 +1,4 @@
-//! Real servers that run for a few seconds: killed by faults, killed from outside, and in the
-//! background.
+//! Short-lived clusters of real servers: with injected faults, with external kills, and detached.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -32,8 +31,8 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
     let output = cluster.run_chaos_ctl(&with_server(&[&args[..], &rest[..]].concat()));
     let stdout = text(&output.stdout);
     assert_eq!(code(&output), 0, "{stdout}{}", text(&output.stderr));
-    for part in ["seed 7", "KILL", "LEADER", "START", "HEALTHY", "all processes ended"] {
-        assert!(stdout.contains(part), "{part} is in:\n{stdout}");
+    for part in ["seed 7", "KILL", "LEADER", "START", "HEALTHY", "all processes exited"] {
+        assert!(stdout.contains(part), "{part} not found in:\n{stdout}");
     }
 
     let seen = events(&cluster.path(".raft/test/events.jsonl"));
@@ -49,7 +48,7 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
     wait_until_gone(&pids_of(&seen));
 }
 
-/// The disk with the output is full. The cluster does not need its output.
+/// The cluster keeps running when its output goes to a full disk.
 #[test]
 fn a_cluster_outlives_the_disk_of_its_output() {
     let cluster = Cluster::supervised();
@@ -79,12 +78,12 @@ fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
         let file = file.clone();
         move || file.exists() && !of_kind(&events(&file), kind).is_empty()
     };
-    wait_for("a cluster that is ready", seen("ready"));
+    wait_for("the cluster to become ready", seen("ready"));
     let record = std::fs::read_to_string(cluster.path(".raft/test/state.json")).unwrap();
     let record: Value = serde_json::from_str(&record).unwrap();
     let victim = i32::try_from(record["nodes"][1]["process"]["pid"].as_i64().unwrap()).unwrap();
     kill(Pid::from_raw(victim), Signal::SIGABRT).unwrap();
-    wait_for("its return", seen("healthy"));
+    wait_for("the node to recover", seen("healthy"));
     signal(&child, Signal::SIGINT);
     let output = finish(child);
     assert_eq!(code(&output), 9, "{output:?}");
@@ -129,7 +128,7 @@ fn nodes_without_a_supervisor_are_left_alone() {
         node.stderr(Stdio::null()).spawn().unwrap()
     };
     let nodes = [1, 2].map(start);
-    wait_for("two nodes that answer", || {
+    wait_for("two nodes to respond", || {
         let status: Value =
             serde_json::from_slice(&cluster.run_chaos_ctl(&["status", "-o", "json"]).stdout)
                 .ok()?;
@@ -140,15 +139,15 @@ fn nodes_without_a_supervisor_are_left_alone() {
     let pids = nodes.each_ref().map(std::process::Child::id);
     for node in nodes {
         signal(&node, Signal::SIGTERM);
-        assert!(finish(node).status.success(), "down left it alone, so it could end cleanly");
+        assert!(finish(node).status.success(), "`down` must not have killed the node");
     }
     assert_eq!(code(&down), 8, "{down:?}");
-    let expected = format!("(process ids: n1 {}, n2 {})", pids[0], pids[1]);
+    let expected = format!("(PIDs: n1 {}, n2 {})", pids[0], pids[1]);
     assert!(text(&down.stdout).contains(&expected), "{down:?}");
     assert_eq!(code(&cluster.run_chaos_ctl(&["down"])), 0);
 }
 
-/// A run whose planned faults never came must not pass, even if everything else is fine.
+/// A run whose planned faults never occurred must not pass, even if everything else is fine.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn run_without_evidence_says_so() {

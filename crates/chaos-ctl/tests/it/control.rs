@@ -1,4 +1,4 @@
-//! Commands from another terminal must be executed in a running cluster, shown, and recorded.
+//! A running cluster must execute, report and record commands from another terminal.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -10,10 +10,10 @@ use test_support::{Cluster, KillOnDrop, built, finish, signal, text, wait_for};
 
 use super::support::{CHAOS_CTL, code, events, of_kind, wait_until_gone};
 
-/// The tests start the program by its path, so its messages contain this path in commands that the
-/// user may type. This replaces the path by the name.
+/// The tests start the binary by its path, which therefore appears in the commands that it
+/// suggests. This replaces the path with the bare name.
 pub(crate) fn by_name(printed: &str) -> String {
-    assert!(!printed.contains("`chaos-ctl "), "without the path: {printed}");
+    assert!(!printed.contains("`chaos-ctl "), "the path is missing: {printed}");
     printed.replace(&format!("`{CHAOS_CTL} "), "`chaos-ctl ")
 }
 
@@ -41,7 +41,7 @@ impl DetachedCluster {
         by_name(&stdout)
     }
 
-    /// The error of a command that must be refused.
+    /// The error of a command that must be rejected.
     fn refused(&self, args: &[&str], exit_code: i32) -> String {
         let output = self.inner.run_chaos_ctl(args);
         assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
@@ -58,7 +58,7 @@ impl DetachedCluster {
     }
 
     fn wait_until_healthy(&self) {
-        wait_for("a cluster that is whole", || code(&self.inner.run_chaos_ctl(&["status"])) == 0);
+        wait_for("a healthy cluster", || code(&self.inner.run_chaos_ctl(&["status"])) == 0);
     }
 
     fn pid(&self, node: usize) -> Option<i64> {
@@ -85,13 +85,13 @@ fn commands_stop_start_and_pause_nodes() {
 
     let pid = cluster.pid(2).unwrap();
     let printed = cluster.succeed(&["stop", "n2"]);
-    assert!(printed.contains(&format!("pid {pid}, SIGTERM; ended after")), "{printed}");
+    assert!(printed.contains(&format!("pid {pid}, SIGTERM; exited after")), "{printed}");
     assert!(
         printed.contains("exit code 0\n2 of 3 nodes up; down until `chaos-ctl start n"),
         "{printed}"
     );
     assert!(cluster.pid(2).is_none());
-    assert_eq!(cluster.succeed(&["stop", "2"]), "n2 is already down, and stays down\n");
+    assert_eq!(cluster.succeed(&["stop", "2"]), "n2 is already down, and will stay down\n");
     let hint = cluster.refused(&["kill", "n2"], 2);
     assert!(hint.starts_with("error: n2 is already down\n\nhint: "), "{hint}");
     let printed = cluster.succeed(&["start", "n2"]);
@@ -103,8 +103,8 @@ fn commands_stop_start_and_pause_nodes() {
     let leader = cluster.leader();
     let printed = cluster.succeed(&["kill", "leader", "--restart-after", "200ms"]);
     assert!(printed.starts_with(&format!("n{leader} leader, pid ")), "{printed}");
-    assert!(printed.contains("SIGKILL; ended after"), "{printed}");
-    assert!(printed.contains("starts again 200 ms after the signal"), "{printed}");
+    assert!(printed.contains("SIGKILL; exited after"), "{printed}");
+    assert!(printed.contains("restarting 200 ms after the signal"), "{printed}");
     cluster.wait_until_healthy();
     let printed = cluster.succeed(&["kill", "n1", "--signal", "abrt", "--restart-after", "0s"]);
     assert!(printed.contains("SIGABRT"), "{printed}");
@@ -112,7 +112,7 @@ fn commands_stop_start_and_pause_nodes() {
 
     let printed = cluster.succeed(&["restart", "follower"]);
     assert!(
-        printed.contains("SIGTERM; ended after") && printed.contains("started, pid"),
+        printed.contains("SIGTERM; exited after") && printed.contains("started, pid"),
         "{printed}"
     );
     cluster.wait_until_healthy();
@@ -123,18 +123,18 @@ fn commands_stop_start_and_pause_nodes() {
     assert_eq!((&paused["role"], paused["pid"].is_u64()), (&"stands still".into(), true));
     assert!(cluster.refused(&["pause", "n3"], 2).contains("already paused"));
     let printed = cluster.succeed(&["kill", "n2"]);
-    assert!(printed.contains("\n1 of 3 nodes up"), "a paused node does not answer: {printed}");
-    wait_for("the loss of the leader", || cluster.status()["leader"].is_null());
+    assert!(printed.contains("\n1 of 3 nodes up"), "a paused node is not up: {printed}");
+    wait_for("the cluster to lose its leader", || cluster.status()["leader"].is_null());
     let printed = cluster.refused(&["kill", "leader"], 2);
     assert!(printed.starts_with("error: there is no leader (n1: "), "{printed}");
-    assert!(printed.contains("; n2: down; n3: no answer in 100 ms)\n"), "{printed}");
+    assert!(printed.contains("; n2: down; n3: no response within 100 ms)\n"), "{printed}");
     cluster.succeed(&["start", "n2"]);
     let printed = cluster.succeed(&["resume", "n3"]);
     assert!(printed.contains("SIGCONT; was paused"), "{printed}");
     assert!(cluster.refused(&["resume", "n3"], 2).contains("n3 is not paused"));
     cluster.succeed(&["pause", "n3", "--for", "100ms"]);
     let resumed = || of_kind(&cluster.events(), "resume").len() == 2;
-    wait_for("the end of the pause", resumed);
+    wait_for("the node to resume", resumed);
 
     let hint = cluster.refused(&["kill", "n9"], 2);
     assert_eq!(hint, "error: there is no node n9; the nodes are n1 n2 n3\n");
@@ -142,10 +142,10 @@ fn commands_stop_start_and_pause_nodes() {
         let hint = cluster.refused(lab, 2);
         assert!(hint.ends_with("hint: start it with `chaos-ctl up --lab`\n"), "{hint}");
     }
-    assert_eq!(cluster.succeed(&["heal"]), "there are no faults to end\n");
+    assert_eq!(cluster.succeed(&["heal"]), "there are no faults to heal\n");
 
     let seen = cluster.events();
-    assert_eq!(of_kind(&seen, "crash").len(), 0, "an order is no crash: {seen:?}");
+    assert_eq!(of_kind(&seen, "crash").len(), 0, "a requested exit is not a crash: {seen:?}");
     let orders = of_kind(&seen, "order");
     assert_eq!(orders[0]["what"], "stop n2");
     assert_eq!(of_kind(&seen, "refused").len(), 8, "{seen:?}");
@@ -176,26 +176,26 @@ fn commands_break_and_heal_links_and_disks() {
     let printed = cluster.succeed(&["partition", "1/n2,n3", "--refuse", "--for", "300ms"]);
     assert!(printed.contains("n1 | n2 n3, connections refused, for 300 ms"), "{printed}");
     let over = || of_kind(&cluster.events(), "over").len() == 2;
-    wait_for("the end of the partition", over);
+    wait_for("the partition to heal", over);
     cluster.wait_until_healthy();
 
     let printed = cluster.succeed(&["link", "all", "--delay", "5ms", "--jitter", "3ms"]);
     assert!(printed.contains("delayed by 5-8ms"), "{printed}");
     assert!(printed.contains("chunks delayed"), "{printed}");
     let printed = cluster.succeed(&["disk", "all", "--slow-fsync", "1-2ms"]);
-    assert!(printed.contains("in force on n1 n2 n3"), "{printed}");
+    assert!(printed.contains("active on n1 n2 n3"), "{printed}");
     let printed = cluster.succeed(&["heal", "faults"]);
     assert!(printed.contains("link 3 ended") && printed.contains("slow_disk 4 ended"), "{printed}");
 
     let printed = cluster.succeed(&["disk", "n2", "--full", "--for", "20s"]);
-    assert!(printed.contains("the disk of n2 ") && printed.contains("in force on n2"), "{printed}");
+    assert!(printed.contains("the disk of n2 ") && printed.contains("active on n2"), "{printed}");
     assert!(cluster.succeed(&["heal", "faults"]).starts_with("disk_full 5 ended after "));
     let printed = cluster.succeed(&["disk", "all", "--io-error", "--for", "5s"]);
-    assert!(printed.contains("in force on n1 n2 n3"), "{printed}");
-    // A write makes the nodes sync. It may fail, because all syncs fail.
+    assert!(printed.contains("active on n1 n2 n3"), "{printed}");
+    // A write triggers an fsync. The write may fail, because every fsync does.
     cluster.inner.run_client(&["put", "a", "b"]);
     let gone = || !of_kind(&cluster.events(), "ended").is_empty();
-    wait_for("a node that ended for want of a sync", gone);
+    wait_for("a node to exit after a failed fsync", gone);
     cluster.wait_until_healthy();
 
     let printed = cluster.succeed(&["power-loss", "follower"]);
@@ -206,9 +206,9 @@ fn commands_break_and_heal_links_and_disks() {
 
     for (args, what) in [
         (&["partition", "1,2"][..], "`1,2` is not a single node"),
-        (&["partition", "1/2"], "`1/2`: node 3 is in no group"),
+        (&["partition", "1/2"], "`1/2`: node 3 is not in any group"),
         (&["partition", "sideways"], "`sideways` is not a partition: use groups"),
-        (&["partition", "ring", "--one-way", "in"], "--one-way needs a single node, not a ring"),
+        (&["partition", "ring", "--one-way", "in"], "--one-way requires a single node, not a ring"),
         (&["link", "1", "--hang"], "`1` is not a link: use '1>2' (in quotes"),
         (&["link", "1:2"], "choose a fault"),
     ] {
@@ -232,10 +232,10 @@ fn invalid_commands_are_refused() {
     };
     assert_eq!(
         refused(&["kill", "leader"], 3),
-        "error: chaos-ctl does not run cluster test\n\nhint: start it with `chaos-ctl up`, or choose another cluster with -f FILE\n"
+        "error: chaos-ctl is not running cluster test\n\nhint: start it with `chaos-ctl up`, or choose another cluster with -f FILE\n"
     );
     let several = refused(&["kill", "n1", "n2", "--restart-after", "1s"], 3);
-    assert!(several.starts_with("error: chaos-ctl does not run cluster test"), "{several}");
+    assert!(several.starts_with("error: chaos-ctl is not running cluster test"), "{several}");
     for args in [
         &["kill"][..],
         &["kill", "somebody"],
@@ -254,24 +254,24 @@ fn invalid_commands_are_refused() {
     fs::create_dir_all(cluster.path(".raft/test")).unwrap();
     drop(std::os::unix::net::UnixListener::bind(cluster.path(".raft/test/control.sock")).unwrap());
     let printed = refused(&["heal"], 3);
-    assert!(printed.starts_with("error: chaos-ctl does not run cluster test"), "{printed}");
+    assert!(printed.starts_with("error: chaos-ctl is not running cluster test"), "{printed}");
 }
 
-/// Starts clients that write. A bench reports nothing during its warm-up, so that the supervisor must
-/// measure with the commit index.
+/// Starts a write workload. A benchmark reports nothing during its warm-up, which forces the
+/// supervisor to measure outages from the commit index.
 fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
     let mut bench = cluster.inner.client(&["bench", "-c", "2", "--rate", "100"]);
     bench.args(["-z", "10m", "--warmup", warmup, "--no-files"]);
     KillOnDrop(bench.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap())
 }
 
-/// If clients write, the answer tells how long they could not, and who leads now.
+/// Under load, the response reports the length of the write outage and the new leader.
 #[test]
 fn the_cost_of_a_fault_under_load_is_told() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
     let _bench = bench(&cluster, "10m");
-    // On a busy machine, a single fault may find too little load.
+    // On a busy machine, there may be too little load during any one fault.
     let cost = wait_for("a fault under load", || {
         let printed = cluster.succeed(&["kill", "leader", "--restart-after", "1s"]);
         cluster.wait_until_healthy();
@@ -289,36 +289,36 @@ fn the_log_tells_the_cost_of_random_faults() {
     let _bench = bench(&cluster, "0s");
     wait_for("the cost of a random fault", || {
         let seen = cluster.events();
-        let mut notes = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
+        let mut notes = of_kind(&seen, "note").into_iter().filter_map(|note| note["text"].as_str());
         notes.any(|text| text.contains(" killed; writes "))
     });
 }
 
-/// If an outage lasts until the user starts nodes, the command answers without its length. The
-/// event log reports the length later.
+/// If an outage lasts until the user restarts nodes, the command returns without its duration. The
+/// event log reports the duration later.
 #[test]
 fn the_log_tells_the_length_of_an_outage_after_its_end() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
     let _bench = bench(&cluster, "10m");
-    // On a busy machine, a single fault may find too little load.
-    wait_for("the length of an outage", || {
+    // On a busy machine, there may be too little load during any one fault.
+    wait_for("an ongoing outage", || {
         let printed = cluster.succeed(&["kill", "majority"]);
         cluster.succeed(&["heal"]);
         cluster.wait_until_healthy();
         let is_stopped = printed.contains("; writes have been stopped for ");
         is_stopped && printed.contains(", with 1 of 3 nodes up")
     });
-    wait_for("its length", || {
+    wait_for("the outage duration", || {
         let seen = cluster.events();
-        let texts = of_kind(&seen, "note").into_iter().filter_map(|it| it["text"].as_str());
+        let texts = of_kind(&seen, "note").into_iter().filter_map(|note| note["text"].as_str());
         let mut after = texts.skip_while(|text| !text.contains(", with 1 of 3 nodes up"));
         after.any(|text| text.contains("; writes stopped for "))
     });
 }
 
-/// A supervisor that is stopped with SIGSTOP answers no command, and must not execute later what its
-/// client has given up.
+/// A supervisor stopped by SIGSTOP does not respond to commands. Once resumed, it must not execute
+/// commands that their clients have abandoned.
 #[test]
 fn command_to_a_stopped_supervisor_fails() {
     let cluster = DetachedCluster::start(&[]);
@@ -336,13 +336,13 @@ fn command_to_a_stopped_supervisor_fails() {
         assert_eq!(code(&output), 3, "{output:?}");
         let expected = format!(
             "error: process {supervisor}, which runs cluster test, is stopped (SIGSTOP)\n\n\
-             hint: continue it with `kill -CONT {supervisor}`, and repeat the command\n"
+             hint: resume it with `kill -CONT {supervisor}`, and retry the command\n"
         );
         assert_eq!(text(&output.stderr), expected);
     }
     let refused = || of_kind(&cluster.events(), "refused").len() == 4;
-    wait_for("four orders that have no effect", refused);
-    assert_eq!(cluster.succeed(&["heal"]), "there are no faults to end\n");
+    wait_for("four rejected commands", refused);
+    assert_eq!(cluster.succeed(&["heal"]), "there are no faults to heal\n");
     let seen = cluster.events();
     for kind in ["kill", "terminate", "pause"] {
         assert_eq!(of_kind(&seen, kind).len(), 0, "{seen:?}");
@@ -361,19 +361,19 @@ fn random_faults_wait_for_manual_faults() {
     let file = cluster.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
     let kills = || of_kind(&seen(), "kill").len();
-    wait_for("a first kill by the schedule", || kills() > 0);
-    // The node must stay down even if a random fault has taken it down at the moment.
+    wait_for("the first scheduled kill", || kills() > 0);
+    // The node must stay down even if it is currently down because of a random fault.
     let output = cluster.run_chaos_ctl(&["stop", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let stopped = kills();
-    wait_for("the others", || code(&cluster.run_chaos_ctl(&["status"])) == 8);
+    wait_for("a degraded cluster", || code(&cluster.run_chaos_ctl(&["status"])) == 8);
     let since = seen().len();
     let output = cluster.run_chaos_ctl(&["start", "n1"]);
     assert_eq!(code(&output), 0, "{output:?}");
     let between = &seen()[..since];
-    assert_eq!(of_kind(between, "kill").len(), stopped, "nobody was killed meanwhile");
+    assert_eq!(of_kind(between, "kill").len(), stopped, "a node was killed while n1 was down");
     wait_for("another kill", || stopped < kills());
-    wait_for("a recovery with a next fault", || {
+    wait_for("a recovery that schedules the next fault", || {
         of_kind(&seen(), "healthy").iter().any(|event| event["next_us"].is_u64())
     });
     signal(&child, Signal::SIGINT);
@@ -389,8 +389,8 @@ fn random_faults_wait_for_manual_faults() {
     assert!(!cluster.path(".raft/test/control.sock").exists());
 }
 
-/// After a failed sync, the exit of the node is no crash. Later exits are crashes, even if the node
-/// was down when syncs began to work again.
+/// An exit after a failed fsync is not a crash. Later exits are, even if the node was down when the
+/// disk recovered.
 #[test]
 fn a_crash_after_a_disk_error_counts() {
     let cluster = DetachedCluster::start(&["--lab"]);
@@ -398,7 +398,7 @@ fn a_crash_after_a_disk_error_counts() {
     cluster.succeed(&["disk", "n2", "--io-error", "--for", "2s"]);
     // Without load, the node may not have noticed the error yet.
     cluster.inner.run_chaos_ctl(&["kill", "n2"]);
-    wait_for("syncs that work", || !of_kind(&cluster.events(), "over").is_empty());
+    wait_for("the disk to recover", || !of_kind(&cluster.events(), "over").is_empty());
     cluster.inner.run_chaos_ctl(&["start", "n2"]);
     cluster.wait_until_healthy();
     assert_eq!(of_kind(&cluster.events(), "crash").len(), 0);

@@ -1,5 +1,5 @@
-//! The dashboard of a real cluster: it must check the access, show the events and execute commands.
-//! No page may keep a run from ending.
+//! The dashboard of a real cluster must enforce access control, show events and execute commands.
+//! An open dashboard must never block shutdown.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -23,18 +23,19 @@ pub(super) struct Page {
 }
 
 impl Page {
-    /// Reads the address from the output of a process. Another thread prints the failures in the
-    /// rest of the output.
+    /// Reads the address from the process's output. A background thread prints any failures in the
+    /// remaining output.
     pub(super) fn of(child: &mut Child) -> Self {
         let mut lines = BufReader::new(child.stdout.take().unwrap()).lines();
         let url = lines
             .find_map(|line| Some(line.unwrap().strip_prefix("dashboard  http://")?.to_owned()));
         let url = url.expect("the address is printed");
-        let bad =
-            |line: &str| ["INCONCLUSIVE", "FAIL", "HARNESS"].iter().any(|it| line.contains(it));
+        let bad = |line: &str| {
+            ["INCONCLUSIVE", "FAIL", "HARNESS"].iter().any(|verdict| line.contains(verdict))
+        };
         std::thread::spawn(move || {
             for line in lines.map_while(Result::ok).filter(|line| bad(line)) {
-                eprintln!("the run said: {line}");
+                eprintln!("run output: {line}");
             }
         });
         let (address, token) = url.split_once("/?token=").unwrap();
@@ -81,7 +82,7 @@ impl Page {
     }
 }
 
-/// The next event that meets this condition.
+/// The next event that matches the predicate.
 pub(super) fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool) -> Value {
     let mut line = String::new();
     let start = Instant::now();
@@ -89,9 +90,9 @@ pub(super) fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool)
         // The stream is never idle, so its read timeout is not enough.
         assert!(start.elapsed() < 2 * TIME_LIMIT, "timed out waiting for an event");
         line.clear();
-        assert_ne!(feed.read_line(&mut line).unwrap(), 0, "the stream ended before");
+        assert_ne!(feed.read_line(&mut line).unwrap(), 0, "the stream closed early");
         let data = line.strip_prefix("data: ").map(|data| serde_json::from_str(data).unwrap());
-        if let Some(found) = data.filter(|it| is(it)) {
+        if let Some(found) = data.filter(|event| is(event)) {
             return found;
         }
     }
@@ -110,7 +111,7 @@ fn page_checks_access_shows_events_and_executes_commands() {
     let (status, whole) = page.get(&own);
     assert_eq!(status, 200, "{whole}");
     assert!(whole.contains("content-security-policy: frame-ancestors 'none'"), "{whole}");
-    assert!(whole.contains("<title>A cluster, live</title>"), "{whole}");
+    assert!(whole.contains("<title>Cluster dashboard</title>"), "{whole}");
     let by_name = format!("localhost:{}", page.address.port());
     assert_eq!(page.ask(&format!("GET {own} HTTP/1.1"), &by_name, "").0, 200);
     for path in ["/", "/?token=", "/?token=0", "/events", "/events?token=00", "/other"] {
@@ -126,8 +127,8 @@ fn page_checks_access_shows_events_and_executes_commands() {
     assert_eq!(page.get(&format!("/do?token={}", page.token)).0, 405);
 
     let mut feed = page.events();
-    next(&mut feed, |it| it["kind"] == "ready");
-    let leads = next(&mut feed, |it| it["state"] == "up" && it["role"] == "leader");
+    next(&mut feed, |event| event["kind"] == "ready");
+    let leads = next(&mut feed, |event| event["state"] == "up" && event["role"] == "leader");
     assert!(leads["term"].as_u64() > Some(0), "{leads}");
     let evil = "\r\nOrigin: http://evil.example";
     assert_eq!(page.order("pause", "n2", evil).0, 403);
@@ -147,31 +148,31 @@ fn page_checks_access_shows_events_and_executes_commands() {
 
     let (status, done) = page.order("pause", "n2", &format!("\r\nOrigin: http://{host}"));
     assert!(status == 200 && done.contains("seen stopped"), "{done}");
-    assert_eq!(next(&mut feed, |it| it["kind"] == "pause")["node"], 2);
-    next(&mut feed, |it| it["node"] == 2 && it["state"] == "paused");
+    assert_eq!(next(&mut feed, |event| event["kind"] == "pause")["node"], 2);
+    next(&mut feed, |event| event["node"] == 2 && event["state"] == "paused");
     assert_eq!(page.order("heal", "n2", "").0, 200);
-    assert_eq!(next(&mut feed, |it| it["kind"] == "resume")["node"], 2);
+    assert_eq!(next(&mut feed, |event| event["kind"] == "resume")["node"], 2);
     assert_eq!(page.order("kill", "n3", "").0, 200);
-    assert_eq!(next(&mut feed, |it| it["kind"] == "kill")["node"], 3);
-    next(&mut feed, |it| it["node"] == 3 && it["state"] == "down");
-    // A new page also receives earlier events. The number of pages is limited.
+    assert_eq!(next(&mut feed, |event| event["kind"] == "kill")["node"], 3);
+    next(&mut feed, |event| event["node"] == 3 && event["state"] == "down");
+    // A new subscriber also receives past events. The number of subscribers is limited.
     let mut open: Vec<_> = (0..7).map(|_| page.events()).collect();
     for stream in &mut open {
-        next(stream, |it| it["kind"] == "kill");
+        next(stream, |event| event["kind"] == "kill");
     }
-    assert_eq!(page.get(&format!("/events?token={}", page.token)).0, 503, "no seat is left");
+    assert_eq!(page.get(&format!("/events?token={}", page.token)).0, 503, "subscriber limit");
     signal(&child, Signal::SIGINT);
     let output = finish(child);
-    assert!(output.status.code().is_some(), "it ended by itself: {output:?}");
-    next(&mut feed, |it| it["kind"] == "stopped");
+    assert!(output.status.code().is_some(), "killed by a signal: {output:?}");
+    next(&mut feed, |event| event["kind"] == "stopped");
     let seen = events(&cluster.path(".raft/test/events.jsonl"));
-    let orders: Vec<&Value> = of_kind(&seen, "order").iter().map(|it| &it["what"]).collect();
+    let orders: Vec<&Value> = of_kind(&seen, "order").iter().map(|event| &event["what"]).collect();
     assert_eq!(orders, ["partition leader", "pause n2", "resume n2", "kill n3"]);
     let kept = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
-    assert!(!kept.contains(&page.token), "the token stands in no file");
+    assert!(!kept.contains(&page.token), "the token leaked into the event log");
 }
 
-/// A load and a killed leader, as a user sees them on a wide screen and on a phone.
+/// A leader kill under load, as a user sees it on a wide screen and on a phone.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn the_page_says_what_a_fault_has_cost() {
@@ -185,14 +186,14 @@ fn the_page_says_what_a_fault_has_cost() {
     let page = Page::of(&mut child);
     let url = page.url();
     let mut browser = Browser::start(&program, &cluster.path("browser"));
-    // On a laptop with 768 rows of pixels, the browser leaves about 650 of them to the page.
+    // On a laptop screen that is 768 pixels high, the viewport is about 650.
     let tabs = [[1366, 650], [390, 900]].map(|size| browser.open(&url, size));
     let [wide, narrow] = &tabs;
 
-    browser.text(wide, "button", |first| first == "start a load");
+    browser.text(wide, "button", |first| first == "start workload");
     browser.click(wide, "#load");
     browser.text(narrow, "#rate", |text| text.parse::<u64>().is_ok_and(|rate| rate > 0));
-    browser.text(wide, "#load", |text| text == "stop the load");
+    browser.text(wide, "#load", |text| text == "stop workload");
     browser.text(narrow, "#state", |text| text.contains(" leads (term "));
     browser.click(narrow, "[data-do=kill][data-target=leader]");
     let is_whole =
@@ -204,19 +205,19 @@ fn the_page_says_what_a_fault_has_cost() {
     assert!(!leader.starts_with(killed), "{cost}, but {leader}");
     browser.text(wide, "#state.degraded b", |text| text.ends_with("; 2 of 3 nodes up"));
     browser.text(wide, "header.degraded #verdict", |text| text == "DEGRADED");
-    wait_for("the whole chart in the window", || {
+    wait_for("the chart to fit in the viewport", || {
         let fits = "document.querySelector('#live .fault') && \
             document.querySelector('#live').getBoundingClientRect().bottom <= innerHeight";
         browser.value(wide, fits) == true
     });
 
-    // Without a majority, both pages say so. A node that is down can only be started.
+    // Both tabs report the loss of quorum. A node that is down can only be started.
     browser.click(wide, "[data-do=kill][data-target=leader]");
     for tab in &tabs {
         browser.text(tab, "#state b", |text| text.ends_with(": 1 of 3 nodes up, 2 needed"));
         browser.text(tab, "#cost", |text| {
             text.contains(&format!(
-                " killed while {killed} was missing; writes have been stopped for "
+                " killed while {killed} was unavailable; writes have been stopped for "
             ))
         });
         browser.text(tab, "#verdict", |text| text == "NO LEADER");
@@ -229,7 +230,7 @@ fn the_page_says_what_a_fault_has_cost() {
     browser.text(narrow, "#nodes", |text| !text.contains("down") && text.contains("leader"));
     browser.text(wide, "header.pass #verdict", |text| text == "LIVE");
     browser.click(narrow, "#load");
-    browser.text(wide, "#load", |text| text == "start a load");
+    browser.text(wide, "#load", |text| text == "start workload");
     for tab in &tabs {
         let overflow = "document.documentElement.scrollWidth - innerWidth";
         assert!(browser.value(tab, overflow).as_i64() <= Some(0), "the page scrolls sideways");
@@ -249,7 +250,7 @@ fn page_needs_an_address_and_a_terminal() {
     let cluster = Cluster::supervised();
     let output = cluster.run_chaos_ctl(&["up", "--dashboard=x"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
-    assert!(text(&output.stderr).contains("write a port such as 8080"), "{output:?}");
+    assert!(text(&output.stderr).contains("expected a port such as 8080"), "{output:?}");
     let output = cluster.run_chaos_ctl(&["up", "--detach", "--dashboard"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
 }
@@ -258,7 +259,7 @@ fn page_needs_an_address_and_a_terminal() {
 fn scenario(cluster: &Cluster, args: &[&str]) -> (Child, Page) {
     built("raft-client");
     let mut command = Command::new(CHAOS_CTL);
-    // etcd may need longer for a failover than the load lasts after the last fault.
+    // An etcd failover may outlast the workload that follows the last fault.
     let rounds = if args.contains(&"etcd") { "2" } else { "1" };
     command.arg("run").args(args).args([
         "--dashboard",
@@ -284,7 +285,7 @@ fn results(cluster: &Cluster) -> Value {
     serde_json::from_slice(&results).unwrap()
 }
 
-/// The part of the page's sentence that has the cost of a fault, as soon as it is known.
+/// Waits for the dashboard to report the cost of a fault, and returns that clause.
 fn cost_on_page(stream: &mut BufReader<TcpStream>) -> String {
     let cost = |line: &Value| cost_in(line["status"]["fault"]["text"].as_str()?);
     cost(&next(stream, |line| cost(line).is_some())).unwrap()
@@ -294,10 +295,11 @@ fn cost_in(sentence: &str) -> Option<String> {
     sentence.split("; ").find(|part| part.starts_with("writes stopped for ")).map(str::to_owned)
 }
 
-/// The length of the failover after a kill, in the report of a bench.
+/// The failover time after a kill, according to a benchmark report.
 fn failover_us(report: &[u8]) -> u64 {
     let report: Value = serde_json::from_slice(report).unwrap();
-    let kill = report["failovers"].as_array().unwrap().iter().find(|it| it["fault"] == "kill");
+    let kill =
+        report["failovers"].as_array().unwrap().iter().find(|failover| failover["fault"] == "kill");
     kill.unwrap_or_else(|| panic!("{report:#}"))["outage_us"].as_u64().unwrap()
 }
 
@@ -310,11 +312,11 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
     let args = ["up", "--dashboard", "--duration", "2m", "--bin", server.to_str().unwrap()];
     let mut supervisor = cluster.chaos_ctl(&args).spawn().unwrap();
     let mut stream = Page::of(&mut supervisor).events();
-    next(&mut stream, |it| it["kind"] == "ready");
+    next(&mut stream, |event| event["kind"] == "ready");
     bench.arg("-f").arg(cluster.config());
     bench.args(["bench", "-c", "4", "-z", "2m", "--no-files", "--json"]);
     let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-    next(&mut stream, |it| it["ok"].as_u64() > Some(0));
+    next(&mut stream, |event| event["ok"].as_u64() > Some(0));
 
     let answer = text(&cluster.run_chaos_ctl(&["kill", "leader"]).stdout);
     let on_page = cost_on_page(&mut stream);
@@ -357,26 +359,26 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
     let cluster = Cluster::supervised();
     let (child, page) = scenario(&cluster, &[&paced(&cluster, "kill-random")]);
     let mut feed = page.events();
-    next(&mut feed, |it| it["kind"] == "ready");
-    wait_for("an order that is taken", || page.order("heal", "all", "").0 == 200);
+    next(&mut feed, |event| event["kind"] == "ready");
+    wait_for("a command to be accepted", || page.order("heal", "all", "").0 == 200);
     let (status, why) = page.order("partition", "leader", "");
-    assert!(status == 409 && why.contains("no proxies on its links (a scenario has"), "{why}");
-    // The pages receive the measurements of the clients, even if they connect later.
-    let has_answers = |it: &Value| it["ok"].as_u64() > Some(0);
+    assert!(status == 409 && why.contains("no link proxies (a scenario has"), "{why}");
+    // Dashboards receive the client measurements, even if they connect late.
+    let has_answers = |event: &Value| event["ok"].as_u64() > Some(0);
     let seen = next(&mut feed, has_answers);
     assert_eq!(next(&mut page.events(), has_answers), seen);
-    let verdict = next(&mut feed, |it| it["kind"] == "verdict");
+    let verdict = next(&mut feed, |event| event["kind"] == "verdict");
     let output = finish(child);
     let results = results(&cluster);
     assert!(results["orders_by_hand"].as_u64() > Some(0), "{results:#}");
     let why = results["why"].as_str().unwrap();
-    assert!(why.contains("were given by hand"), "{why}");
+    assert!(why.contains("were issued manually"), "{why}");
     assert_eq!((&verdict["verdict"], &verdict["why"]), (&results["verdict"], &results["why"]));
     assert!(output.status.code().is_some(), "{output:?}");
 }
 
-/// Links that the user cuts stay cut whatever the scenario does with links. At the end they are
-/// healed.
+/// Manually cut links stay cut regardless of the scenario's link faults. They are healed at the
+/// end.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
@@ -384,21 +386,21 @@ fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
     let cluster = Cluster::supervised();
     let (child, page) = scenario(&cluster, &["minority-partition"]);
     let mut feed = page.events();
-    let own = next(&mut feed, |it| it["kind"] == "fault");
+    let own = next(&mut feed, |event| event["kind"] == "fault");
     assert!(own["number"].as_u64() < Some(1000), "{own}");
     let (status, done) = page.order("partition", "n1", "");
     assert_eq!(status, 200, "{done}");
     assert!(done.contains("n1 cut off from all others") && done.contains("8 links"), "{done}");
-    let by_hand = next(&mut feed, |it| it["kind"] == "fault");
+    let by_hand = next(&mut feed, |event| event["kind"] == "fault");
     assert!(by_hand["number"].as_u64() > Some(1000), "{by_hand}");
-    let over = next(&mut feed, |it| it["kind"] == "over");
+    let over = next(&mut feed, |event| event["kind"] == "over");
     assert_eq!((&over["number"], &over["outcome"]), (&own["number"], &"installed".into()));
-    // The scenario may have ended already. Then it accepts no commands, and heals the links itself.
+    // If the scenario has already finished, it rejects commands and heals the links itself.
     let (status, why) = page.order("heal", "all", "");
     assert!(status == 200 || status == 409, "{why}");
-    let over = next(&mut feed, |it| it["kind"] == "over");
+    let over = next(&mut feed, |event| event["kind"] == "over");
     assert_eq!((&over["number"], &over["outcome"]), (&by_hand["number"], &"installed".into()));
-    next(&mut feed, |it| it["kind"] == "verdict");
+    next(&mut feed, |event| event["kind"] == "verdict");
     let output = finish(child);
     assert!(output.status.code().is_some(), "{output:?}");
     let results = results(&cluster);

@@ -1,5 +1,5 @@
-//! A node whose data directory was replaced. The node answers, but the others refuse it. No command
-//! may report that the cluster is healthy.
+//! A node whose data directory was replaced. It responds, but its peers reject it. No command may
+//! report that the cluster is healthy.
 
 use std::fs;
 use std::path::PathBuf;
@@ -9,8 +9,8 @@ use test_support::{Cluster, built, finish, signal, text, wait_for};
 
 use super::support::{events, of_kind};
 
-/// Runs a cluster, ends it, and removes the data of one node. The ready timeout is short, because
-/// this node will not become ready.
+/// Starts a cluster, stops it, and deletes one node's data. The ready timeout is short, because
+/// that node will never become ready.
 pub(crate) fn wiped() -> (Cluster, PathBuf) {
     let cluster = Cluster::supervised();
     let server = built("raft-server");
@@ -34,17 +34,19 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     let output = cluster.run_chaos_ctl(&["up", "--duration", "5s", "--bin", server]);
     assert_eq!(output.status.code(), Some(3), "{output:?}");
     let printed = text(&output.stderr);
-    assert!(printed.contains("n2 answers, but is at index 0 of "), "{printed}");
+    assert!(printed.contains("n2 responds, but is at index 0 of "), "{printed}");
     assert!(printed.contains(": its data directory may have been replaced"), "{printed}");
 
-    // In the foreground, the supervisor reports the node and goes on.
+    // In the foreground, the supervisor reports the node and continues.
     let child = cluster.chaos_ctl(&["up", "--bin", server]).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
     let since = events(&file).len();
-    wait_for("a cluster that is ready", || !of_kind(&events(&file)[since..], "ready").is_empty());
+    wait_for("the cluster to become ready", || {
+        !of_kind(&events(&file)[since..], "ready").is_empty()
+    });
     let seen = events(&file);
     let note = of_kind(&seen[since..], "note")[0]["text"].as_str().unwrap().to_owned();
-    assert!(note.starts_with("n2 answers, but is at index 0 of "), "{note}");
+    assert!(note.starts_with("n2 responds, but is at index 0 of "), "{note}");
     signal(&child, Signal::SIGINT);
     let printed = text(&finish(child).stdout);
     assert!(printed.contains(&note), "{printed}");
@@ -53,9 +55,9 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     let output = cluster.run_chaos_ctl(&["up", "--detach", "--wait", "--bin", server]);
     let printed = text(&output.stdout);
     assert_eq!(output.status.code(), Some(8), "{output:?}");
-    assert!(printed.contains("n2 answers, but is at index 0 of "), "{printed}");
+    assert!(printed.contains("n2 responds, but is at index 0 of "), "{printed}");
     assert!(printed.contains("--join"), "{printed}");
-    // The majority needs both other nodes, so a short stall of either one causes an election.
+    // A quorum needs both other nodes, so a short stall on either one causes an election.
     wait_for("a leader", || {
         let status = cluster.run_chaos_ctl(&["status"]);
         assert_eq!(status.status.code(), Some(8), "{status:?}");
@@ -65,7 +67,8 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
     expect_status_while_it_starts(&cluster, server);
 }
 
-/// The supervisor is still waiting for the cluster to become ready, because the others refuse a node.
+/// The supervisor is still waiting for the cluster to become ready, because one node is rejected by
+/// its peers.
 fn expect_status_while_it_starts(cluster: &Cluster, server: &str) {
     let yaml = fs::read_to_string(cluster.config()).unwrap();
     fs::write(cluster.config(), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();
@@ -80,24 +83,24 @@ fn expect_status_while_it_starts(cluster: &Cluster, server: &str) {
         });
         (child, line)
     };
-    let (child, line) = status_with("n2 answers, but ");
+    let (child, line) = status_with("n2 responds, but ");
     assert!(line.contains(": its data directory may have been replaced"), "{line}");
     signal(&child, Signal::SIGINT);
     let output = finish(child);
     assert_eq!(output.status.code(), Some(130), "{output:?}");
 
-    // Two of three nodes have new data directories. The third refuses them, so there is no leader.
+    // Two of three nodes have new data directories. The third rejects them, so there is no leader.
     // `raft-client status` explains this, and `chaos-ctl status` must give the same explanation.
     fs::remove_dir_all(cluster.path(".raft/test/n3")).unwrap();
     let (child, line) = status_with("n2, n3 have new data directories");
     assert!(line.contains("only n1 has the earlier log"), "{line}");
     let status = cluster.run_client(&["status"]);
-    assert!(text(&status.stdout).lines().any(|it| it == line), "{status:?}");
+    assert!(text(&status.stdout).lines().any(|printed| printed == line), "{status:?}");
     signal(&child, Signal::SIGINT);
     finish(child);
 }
 
-/// The data of a node is removed while the cluster runs and the node is down.
+/// A node's data is deleted while it is down and the rest of the cluster is running.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
@@ -117,7 +120,7 @@ fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
     let output = finish(child);
     let stdout = text(&output.stdout);
     assert_eq!(output.status.code(), Some(6), "{stdout}{}", text(&output.stderr));
-    let expected = format!("n{victim} answers, but is at index 0 of ");
+    let expected = format!("n{victim} responds, but is at index 0 of ");
     let seen = events(&file);
     let mut notes = of_kind(&seen, "note").into_iter().map(|note| note["text"].as_str().unwrap());
     assert!(notes.any(|note| note.starts_with(&expected)), "{stdout}");

@@ -1,4 +1,4 @@
-//! The same faults, load and checks with etcd as the system under test, if it is installed.
+//! The same faults, workload and checks with etcd as the system under test, if it is installed.
 
 use std::process::{Command, Output};
 
@@ -50,7 +50,7 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
     ] {
         assert_eq!(claim(&results, name)["verdict"], "pass", "{results:#}");
     }
-    // Checks that are not possible are listed, and do not count as passed.
+    // Unsupported checks are listed, and do not count as passed.
     for name in ["no write applied twice", "gaps as short as expected"] {
         assert_eq!(claim(&results, name)["verdict"], "not_exercised", "{results:#}");
     }
@@ -66,8 +66,8 @@ fn leaders_of_etcd_are_killed_and_its_promises_kept() {
     }
 }
 
-/// Runs stale reads while a follower is cut off. With only two keys, even a slow load changes each
-/// key that the follower then reads. The follower also misses the deadline `answers_within`.
+/// Runs stale reads while a follower is cut off. With only two keys, even a slow workload modifies
+/// every key that the follower serves. The follower also misses the `answers_within` deadline.
 fn run_stale_reads(system: &str) -> (Output, Value) {
     let cluster = Cluster::supervised();
     let file = cluster.path("stale.yaml");
@@ -78,8 +78,7 @@ fn run_stale_reads(system: &str) -> (Output, Value) {
     run(&cluster, &[file.to_str().unwrap(), "--system", system, "--consistency", "stale"])
 }
 
-/// An etcd member that is cut off answers serializable reads from its own state, which may be
-/// outdated.
+/// A partitioned etcd member serves serializable reads from its local state, which may be stale.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn stale_reads_of_etcd_are_caught_during_a_partition() {
@@ -95,12 +94,12 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
     for part in ["client ", "read ", " node ", "(acknowledged at "] {
         assert!(words.contains(part), "{words}");
     }
-    // No write is lost all the same, and the partition took effect.
+    // Even so, no write is lost, and the partition took effect.
     assert_eq!(claim(&results, "no acknowledged write lost")["verdict"], "pass", "{results:#}");
     assert_eq!(claim(&results, "the faults bit")["verdict"], "pass", "{results:#}");
 }
 
-/// `raft-server` also answers stale reads if the client asks for them.
+/// `raft-server` also serves stale reads on request.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn stale_reads_of_raft_server_are_caught() {

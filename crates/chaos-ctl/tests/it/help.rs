@@ -1,5 +1,5 @@
-//! The help pages in wide and narrow terminals. `-h` must fit a screen, and a line that the source has
-//! already broken must not be broken again.
+//! Help output in wide and narrow terminals. `-h` must fit on one screen, and preformatted lines
+//! must not be rewrapped.
 
 use std::path::Path;
 use std::process::Command;
@@ -18,11 +18,11 @@ fn page(program: &Path, command: &str, option: &str, width: usize) -> String {
     text(&output.stdout)
 }
 
-/// A command and all visible commands below it, each with its `--help` in 100 columns. The empty
-/// command is the program itself.
+/// A command and all its visible subcommands, each with its `--help` at 100 columns. The empty
+/// command is the binary itself.
 fn commands(program: &Path, command: &str) -> Vec<(String, String)> {
     let page = page(program, command, "--help", 100);
-    // The lists of commands stand between the usage and the first argument or option.
+    // Subcommands are listed between the usage and the first argument or option.
     let listed = page.lines().skip_while(|line| !line.starts_with("Usage:"));
     let listed = listed.take_while(|line| !["Arguments:", "Options:"].contains(line));
     // The second line of a description is indented further.
@@ -80,12 +80,12 @@ fn the_examples_of_the_simulator_fit_80_columns() {
     assert_preformatted_help_fits(&path, &commands(&path, ""));
 }
 
-/// Each pair is a spelling and its older form. Both must have the same result, and help must show only
-/// the first.
+/// Each pair is a spelling and its older alias. Both must behave identically, and the help must
+/// show only the first.
 #[test]
 fn old_spellings_work_and_are_hidden() {
     let cluster = Cluster::supervised();
-    // Exit code 2 follows, because a cluster of one node has no minority.
+    // These options exit with code 2, because a single-node cluster cannot tolerate a failure.
     let one = "--nodes 1 --kill-interval 1s";
     for (command, new, old, rest) in [
         ("chaos-ctl list-faults", "--json", "--output json", ""),

@@ -1,4 +1,4 @@
-//! The files of `chaos-ctl init` work as they are, and replace no other file.
+//! `chaos-ctl init` generates files that work unmodified, and never overwrites a file.
 
 use std::fs;
 use std::path::Path;

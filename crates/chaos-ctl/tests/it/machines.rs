@@ -1,4 +1,4 @@
-//! `chaos-ctl` says what a machine lacks.
+//! `chaos-ctl` reports missing host features.
 
 use std::fs;
 use std::path::Path;
@@ -9,8 +9,8 @@ use test_support::{output, skip, text, works};
 
 const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
 
-/// Below a launcher with a seccomp filter, the kernel refuses a second listener. The user skips the
-/// faults that need none, so no scenario is left.
+/// Under a launcher with a seccomp filter, the kernel rejects a second listener. The faults that
+/// work without one are skipped, so no scenario is left.
 #[test]
 fn search_says_first_what_the_machine_lacks_and_does_not_pass() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,5 @@
-//! The commands of the manual must succeed, in the given order. Its links and its generated text must be right.
+//! The manual's commands must succeed in order. Its links must resolve, and its generated text must
+//! be up to date.
 
 use std::path::Path;
 use std::process::Command;
@@ -11,8 +12,7 @@ use super::no_file::usual_ports;
 use super::readme::commands;
 use super::support::intercepts_disks;
 
-/// Imitates systemd on the machines of the guides. `scripts/try_guides.py` follows the guides with
-/// the real systemd.
+/// A systemd stub for the guides. `scripts/try_guides.py` runs them with the real systemd.
 const SYSTEMD: &str = r#"
 set -eu
 stop() {
@@ -56,7 +56,7 @@ fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
     bash(&cluster, bin, &script);
 }
 
-/// `chaos-ctl init` prints the defaults, so the reference must name the same values.
+/// `chaos-ctl init` prints the defaults, so the reference must list the same values.
 #[test]
 fn the_reference_has_the_defaults_of_the_cluster_file() {
     let bin = built("raft-server");
@@ -77,7 +77,7 @@ fn the_reference_has_the_defaults_of_the_cluster_file() {
     assert!(compared >= 15, "{file}");
 }
 
-/// Runs a script in the directory of the test, which is also the home directory.
+/// Runs a script in the test directory, which is also the home directory.
 fn bash(cluster: &Cluster, bin: &Path, lines: &[String]) -> String {
     let script = &lines.join("\n");
     let path = format!("{}:{}", bin.display(), std::env::var("PATH").unwrap());
@@ -116,21 +116,22 @@ fn the_commands_of_the_installation_page_work() {
     assert!(out.contains("cluster local, 3 nodes"), "{out}");
 }
 
-/// The YAML blocks of a page, also those in a list.
+/// The YAML blocks on a page, including those nested in lists.
 fn files(page: &str) -> Vec<String> {
     let blocks = page.split("```yaml\n").skip(1).map(|rest| rest.split("```").next().unwrap());
     let unindent = |block: &str| format!("\n{block}").replace("\n   ", "\n");
     blocks.map(unindent).collect()
 }
 
-/// The first three parts of IP addresses that only this test process uses, so that it can use the ports
-/// of the pages.
+/// The first three octets of a subnet that is private to this test process, so that it can use the
+/// documented ports.
 fn own_network() -> String {
     let process = std::process::id();
     format!("127.{}.{}.", 1 + process / 250 % 250, process % 250)
 }
 
-/// Returns the commands under a heading as a script. `machines` has the values of `$N` for each command.
+/// Returns the commands under a heading as a script. `machines` has the values of `$N` for each
+/// command.
 fn follow(pages: &str, heading: &str, machines: &[&str]) -> String {
     let (_, rest) = pages.split_once(&format!("# {heading}\n")).expect(heading);
     let commands = console_commands(rest.split("\n#").next().unwrap());
@@ -180,12 +181,12 @@ fn the_commands_of_the_guides_for_operators_work() {
     ];
     let out = bash(&cluster, bin.parent().unwrap(), &script.map(str::to_owned));
     for shown in [
-        "founded the cluster on n1",
+        "bootstrapped the cluster on n1",
         "the members are n1, n2, n3, n4",
         "removed n2, to replace a lost data directory",
-        "n2 can stop: the other voters are a healthy majority",
-        "intact: `raft-server restore` makes a new cluster from it",
-        "n1 has an empty data directory of the cluster `prod-2`.",
+        "n2 can stop: the other voters form a healthy quorum",
+        "intact: `raft-server restore` can create a new cluster from it",
+        "n1 has an empty data directory for cluster `prod-2`.",
     ] {
         assert!(pages.contains(shown) && out.contains(shown), "{shown}\n{out}");
     }
@@ -223,7 +224,7 @@ fn the_commands_of_the_guide_to_tls_work() {
     let mut script = vec!["set -e; trap 'chaos-ctl down' EXIT".to_owned(), commands[0].clone()];
     script.push("cat access.yaml >> cluster.yaml; chaos-ctl up --detach --wait".to_owned());
     script.extend_from_slice(&commands[1..]);
-    // The nodes need a moment to read the certificates of the new authority.
+    // The nodes need a moment to load the certificates from the new CA.
     script.push(
         "until raft-client --cert certs/web.pem get web/greeting; do sleep 0.2; done".to_owned(),
     );
@@ -232,7 +233,7 @@ fn the_commands_of_the_guide_to_tls_work() {
     assert!(out.contains("hello") && out.contains("web may not read"), "{out}");
 }
 
-/// Runs the commands of a guide beside a cluster, with these replacements.
+/// Runs a guide's commands against a cluster, after applying the replacements.
 fn beside_a_cluster(cluster: &Cluster, page: &str, replacements: &[(&str, &str)]) -> String {
     let bin = built("raft-server");
     built("raft-client");
@@ -283,7 +284,7 @@ fn the_guide_to_testing_a_system_finds_lost_writes() {
     );
 }
 
-/// The secret of the page must contain all files that the cluster file in the manifest needs.
+/// The documented secret must contain every file that the manifest's cluster file needs.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {

@@ -1,4 +1,4 @@
-//! Clusters for which the user writes no cluster file: `chaos-ctl up` and `raft-server --dev`.
+//! Clusters without a user-written cluster file: `chaos-ctl up` and `raft-server --dev`.
 //! `raft-client` must find them without options.
 
 use std::fs;
@@ -11,7 +11,8 @@ use nix::sys::signal::Signal;
 use raft_api::cluster::ClusterSpec;
 use test_support::{KillOnDrop, built, finish, signal, text, wait_for};
 
-/// These clusters take the usual ports if they are free, so only one test at a time may start them.
+/// These clusters use the default ports if they are free, so only one test at a time may start
+/// them.
 pub(super) fn usual_ports() -> MutexGuard<'static, ()> {
     static PORTS: Mutex<()> = Mutex::new(());
     PORTS.lock().unwrap_or_else(PoisonError::into_inner)
@@ -42,7 +43,7 @@ fn refused(dir: &Path, line: &str) -> String {
     text(&output.stderr)
 }
 
-/// Starts a program in the foreground, and waits until its output contains `ready`.
+/// Starts a process in the foreground, and waits until its output contains `ready`.
 fn start(dir: &Path, line: &str, ready: &str) -> (KillOnDrop, String) {
     let log = fs::File::create(dir.join("log")).unwrap();
     let child = command(dir, line).stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
@@ -57,7 +58,7 @@ fn start(dir: &Path, line: &str, ready: &str) -> (KillOnDrop, String) {
 
 fn stop(mut node: KillOnDrop) {
     signal(&node.0, Signal::SIGTERM);
-    let status = wait_for("the exit", || node.0.try_wait().unwrap());
+    let status = wait_for("the process to exit", || node.0.try_wait().unwrap());
     assert!(status.success(), "{status}");
 }
 
@@ -67,18 +68,18 @@ fn up_starts_three_nodes_in_an_empty_directory() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     built("raft-server");
-    let (up, banner) = start(dir, "chaos-ctl up --kill-interval 15-30s", "Ctrl-C stops all");
+    let (up, banner) = start(dir, "chaos-ctl up --kill-interval 15-30s", "Press Ctrl-C to stop");
     assert!(
         banner.contains("cluster local, 3 nodes") && banner.contains("SIGKILL one of 3"),
         "{banner}"
     );
     assert!(banner.contains("chaos-ctl status\n") && !banner.contains("cluster.yaml"), "{banner}");
     succeed(dir, "raft-client put greeting hello");
-    assert!(refused(dir, "chaos-ctl up").contains("already runs this cluster"));
+    assert!(refused(dir, "chaos-ctl up").contains("is already running this cluster"));
     stop(up);
     assert!(succeed(dir, "chaos-ctl logs n1").contains("ready"), "the logs outlast the cluster");
 
-    let (up, _) = start(dir, "chaos-ctl up", "Ctrl-C stops all");
+    let (up, _) = start(dir, "chaos-ctl up", "Press Ctrl-C to stop");
     assert_eq!(succeed(dir, "raft-client get greeting").trim_end(), "hello");
     stop(up);
 }
@@ -89,18 +90,22 @@ fn dev_runs_one_node_and_keeps_its_data() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     let (node, log) = start(dir, "raft-server --dev", "ready");
-    assert!(log.contains("Its data is in .raft/dev-node"), "{log}");
-    assert!(refused(dir, "raft-server --dev").contains("already runs in this directory"));
+    assert!(log.contains("Data persists in .raft/dev-node"), "{log}");
+    assert!(refused(dir, "raft-server --dev").contains("already running in this directory"));
     succeed(dir, "raft-client put greeting hello");
     let cleaned = succeed(dir, "chaos-ctl clean --yes");
-    assert!(cleaned.contains("kept: a process has locked it"), "{cleaned}");
+    assert!(cleaned.contains("kept: locked by another process"), "{cleaned}");
     stop(node);
 
     let config = ClusterSpec::load(&dir.join(".raft/dev-node/cluster.yaml")).unwrap();
     let [only] = config.nodes.as_slice() else { panic!("{config:?}") };
-    assert!([&only.peer, &only.client, &only.http].iter().all(|it| it.starts_with("127.0.0.1:")));
+    assert!(
+        [&only.peer, &only.client, &only.http]
+            .iter()
+            .all(|address| address.starts_with("127.0.0.1:"))
+    );
     let taken = TcpListener::bind(&only.client).unwrap();
-    assert!(refused(dir, "raft-server --dev").contains("keeps the ports of its first start"));
+    assert!(refused(dir, "raft-server --dev").contains("reuses the ports from its first start"));
     // A first start in another directory avoids the port.
     let other = tempfile::tempdir().unwrap();
     let (node, _) = start(other.path(), "raft-server --dev", "ready");
@@ -130,23 +135,23 @@ fn dev_refuses_other_clusters_and_their_files() {
     // Another node has locked the directory, and has not written its files yet.
     let lock = fs::File::open(dir.join(".raft/dev-node")).unwrap();
     lock.lock().unwrap();
-    assert!(refused(dir, "raft-server --dev").contains("already runs in this directory"));
+    assert!(refused(dir, "raft-server --dev").contains("already running in this directory"));
     lock.unlock().unwrap();
     assert!(refused(dir, "raft-server --dev").contains("was not created by --dev"));
 }
 
-/// A named file that is missing is taken from `configs/`, and each program says so.
+/// If the specified file is missing, each binary falls back to `configs/` and says so.
 #[test]
 fn a_file_from_configs_is_announced() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     fs::create_dir(dir.join("configs")).unwrap();
     fs::write(dir.join("configs/one.yaml"), "nodes: [{id: 1}]").unwrap();
-    // Each command ends after it has read the file, and does not connect to a node.
+    // Each command exits after reading the file, without connecting to a node.
     for line in
         ["raft-server --id 9 -f", "raft-client completions bash -f", "chaos-ctl logs --config"]
     {
-        let note = "one.yaml does not exist, so the cluster file is configs/one.yaml";
+        let note = "one.yaml does not exist; using configs/one.yaml as the cluster file";
         let error = text(&run(dir, &format!("{line} one.yaml")).stderr);
         assert!(error.contains(note), "{line}: {error}");
         let error = text(&run(dir, &format!("{line} configs/one.yaml")).stderr);

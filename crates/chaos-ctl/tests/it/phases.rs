@@ -50,7 +50,7 @@ fn bench_reports_the_phases_and_the_recovery_of_each_fault() {
         let seen: Vec<Health> = health.by_ref().take(3).collect();
         assert_eq!(seen, [during, Health::CatchingUp, Health::Healthy], "{fault:?}");
     }
-    // The response comes after the bench has measured this fault, which does not end.
+    // This fault is never healed. The command returns once the benchmark has measured it.
     chaos_ctl(&["kill", "follower"]);
     signal(&bench, Signal::SIGINT);
     let report: Value = serde_json::from_slice(&finish(bench).stdout).unwrap();

@@ -1,4 +1,4 @@
-//! The picture of the nodes and their messages, in the slow motion and in the replay of a report.
+//! The diagram of nodes and messages, in slow-motion mode and in a report's replay.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -19,7 +19,8 @@ fn chaos_ctl(cluster: &Cluster, args: &[&str]) -> Child {
     command.spawn().unwrap()
 }
 
-/// Moves the slider from its end back to its start, and returns what an attribute of some elements was on the way.
+/// Drags the slider from the end to the start, and collects every value of `attribute` on the
+/// matching elements.
 fn seen_while_rewinding(
     browser: &mut Browser,
     tab: &Tab,
@@ -32,7 +33,7 @@ fn seen_while_rewinding(
             for (let at = Number(slider.max); at >= Number(slider.min); at -= 100000) {{
                 slider.value = at;
                 slider.dispatchEvent(new Event('input'));
-                for (const it of document.querySelectorAll('{elements}')) seen.add(it.getAttribute('{attribute}'));
+                for (const node of document.querySelectorAll('{elements}')) seen.add(node.getAttribute('{attribute}'));
             }}
             return [...seen];
         }})(document.querySelector('.player input'))"
@@ -44,17 +45,18 @@ fn is_answer_of_vote(kind: &str) -> bool {
     ["pre_vote", "pre_vote_refused", "vote", "vote_refused"].contains(&kind)
 }
 
-/// The answers to requests for votes that the picture draws, each as kind, sender, recipient and term.
+/// The PreVote and RequestVote responses in the diagram, each as type, sender, recipient and term.
 fn drawn_votes(browser: &mut Browser, tab: &Tab) -> BTreeSet<String> {
     let mut messages = seen_while_rewinding(browser, tab, ".message", "data-message");
     messages.retain(|message| is_answer_of_vote(message.split(' ').next().unwrap()));
     messages
 }
 
-/// The steps that the nodes have reported, in the order of their times.
+/// The steps reported by the nodes, in chronological order.
 fn steps(events_file: &Path) -> Vec<Value> {
     let all = events(events_file);
-    let mut steps: Vec<Value> = of_kind(&all, "step").iter().map(|it| it["step"].clone()).collect();
+    let mut steps: Vec<Value> =
+        of_kind(&all, "step").iter().map(|event| event["step"].clone()).collect();
     steps.sort_by_key(|step| step["mono_us"].as_u64());
     steps
 }
@@ -67,13 +69,14 @@ fn votes_in(steps: &[Value]) -> BTreeSet<String> {
     steps.iter().filter_map(vote).collect()
 }
 
-/// Lets the page keep up with the cluster. The tests of `chaos-report` cover its normal pace.
+/// Makes the page keep up with the cluster. The `chaos-report` tests cover its normal pace.
 fn skip_reading_time(browser: &mut Browser, tab: &Tab) {
     browser.text(tab, ".slow-motion #cost", |text| !text.is_empty());
     browser.value(tab, "void (readingMs = () => 0)");
 }
 
-/// Waits until an element contains a text. Split votes can need several elections, but the clock of the page runs on.
+/// Waits until an element contains `part`. Split votes may cause several elections, but the page's
+/// clock keeps running.
 fn await_text(browser: &mut Browser, tab: &Tab, element: &str, part: &str) {
     let mut seen = String::new();
     let appears = (0..3000).any(|_| {
@@ -94,7 +97,7 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
     let tab = browser.open(&page.url(), [1280, 800]);
     let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
         let boxes = format!("[...document.querySelectorAll('{class} b')]");
-        let boxes = format!("{boxes}.filter(it => it.textContent === '{name}').length");
+        let boxes = format!("{boxes}.filter(box => box.textContent === '{name}').length");
         wait_for(&format!("{count} × {class} {name}"), || browser.value(&tab, &boxes) == count);
     };
 
@@ -102,8 +105,8 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
     await_text(&mut browser, &tab, "#election", "commits the first entry");
     browser.click(&tab, "[data-lesson=leader]");
     await_boxes(&mut browser, ".apart .entry:not(.committed)", "x=1", 1);
-    let why = "was cut off, so only 1 of 3 nodes stored it, and a commit needs 2.";
-    await_text(&mut browser, &tab, "main", &format!("{why} Its client must write again."));
+    let why = "was cut off, so only 1 of 3 nodes stored it, but a commit needs 2.";
+    await_text(&mut browser, &tab, "main", &format!("{why} The client must retry."));
     await_boxes(&mut browser, ".entry", "x=1", 0);
 
     browser.click(&tab, "#write");
@@ -112,11 +115,11 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
 
     let drawn = drawn_votes(&mut browser, &tab);
     assert_eq!(drawn, votes_in(&steps(&cluster.path(".raft/slow-motion/events.jsonl"))));
-    assert!(drawn.iter().filter(|it| it.starts_with("vote ")).count() >= 2, "{drawn:?}");
+    assert!(drawn.iter().filter(|message| message.starts_with("vote ")).count() >= 2, "{drawn:?}");
     let shown = browser.text(&tab, "main", |_| true);
-    assert!(shown.contains("They know no leader") && !shown.contains("x=1"), "{shown}");
+    assert!(shown.contains("There is no leader yet") && !shown.contains("x=1"), "{shown}");
     let dropped = seen_while_rewinding(&mut browser, &tab, ".dropped", "data-message");
-    assert!(dropped.iter().any(|it| it.starts_with("append ")), "{dropped:?}");
+    assert!(dropped.iter().any(|message| message.starts_with("append ")), "{dropped:?}");
 
     assert!(browser.console.is_empty(), "{:?}", browser.console);
     signal(&child, Signal::SIGINT);
@@ -157,7 +160,7 @@ pub(super) fn expect_votes_replayed(cluster: &Cluster) {
 
     let drawn = drawn_votes(&mut browser, &tab);
     let reported = votes_in(&steps(&cluster.path("run/events.jsonl")));
-    assert!(drawn.iter().any(|it| it.starts_with("vote ")), "{drawn:?}");
+    assert!(drawn.iter().any(|message| message.starts_with("vote ")), "{drawn:?}");
     assert!(drawn.is_subset(&reported), "{drawn:?} {reported:?}");
     let modes = seen_while_rewinding(&mut browser, &tab, ".node", "class");
     assert!(modes.contains("node is-candidate") && modes.contains("node is-leader"), "{modes:?}");

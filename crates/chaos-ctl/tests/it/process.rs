@@ -1,5 +1,4 @@
-//! A process must be started, signalled together with its own children, and classified by the way
-//! it exits.
+//! Starting a process, signalling it together with its children, and classifying its exit.
 
 use std::ffi::OsString;
 use std::future::Future;
@@ -33,7 +32,7 @@ async fn run(cluster: &Cluster, script: &str, signals: &[Signal]) -> Exit {
     let spawner = Spawner::start(Handle::current()).unwrap();
     let mut process = shell(cluster, script);
     process.start(&spawner).await.unwrap();
-    wait_for("its first words", || process.tail().first().map(|_| ()));
+    wait_for("the first log line", || process.tail().first().map(|_| ()));
     for signal in signals {
         process.signal(*signal);
     }
@@ -86,7 +85,7 @@ fn children_end_with_their_process() {
         format!("sleep 1000 & echo $! >> {0}; echo $$ >> {0}; echo up; wait", pids.display());
     in_runtime(run(&cluster, &script, &[Signal::SIGKILL]));
     wait_until_gone(&script_pids(&cluster, 2));
-    // The same, if the leader of the process group exits by itself and its child still runs.
+    // The same applies if the process group leader exits while its child is still running.
     let script = format!("sleep 1000 & echo $! >> {}; echo up; exit 1", pids.display());
     let exit = in_runtime(run(&cluster, &script, &[]));
     wait_until_gone(&script_pids(&cluster, 3));

@@ -13,13 +13,14 @@ pub(super) fn commands(page: &str) -> Vec<String> {
     console_commands(&std::fs::read_to_string(root().join(page)).unwrap())
 }
 
-/// How the test runs a command. It shortens the command and uses the programs that it has built.
+/// How the test runs a command. It shortens the run and uses the binaries that it has built.
 enum Plan {
     /// Run the command with these replacements.
     Run(String),
     /// Run the command until the page starts another cluster, and then interrupt it.
     Background(String),
-    /// Skip the command, because it builds the programs or runs this test, or because another test runs it for longer.
+    /// Skip the command, because it builds the binaries or runs this test, or because another test
+    /// runs it for longer.
     Skip,
 }
 
@@ -28,7 +29,7 @@ fn plan(command: &str) -> Plan {
         _ if command.starts_with("cargo ") || command.starts_with("export PATH") => Plan::Skip,
         _ if command.starts_with("python3 ") && !has_python() => Plan::Skip,
         _ if command.contains("--consistency stale") => Plan::Skip,
-        // The README names the demo twice.
+        // The README mentions the demo twice.
         _ if command.starts_with("scripts/local-cluster.sh demo  ") => Plan::Skip,
         "scripts/local-cluster.sh demo" => Plan::Run(format!("{command} --rounds 2")),
         _ if command.contains("chaos-ctl up") => Plan::Background(command.replace("15-30s", "3s")),
@@ -42,8 +43,8 @@ fn plan(command: &str) -> Plan {
     }
 }
 
-/// Runs a command in a shell. Environment variables select the cluster of the test, so that no
-/// other cluster on this machine is used.
+/// Runs a command in a shell. Environment variables select the test's cluster, so that no other
+/// cluster on this machine is used.
 pub(super) fn shell(cluster: &Cluster, bin: &Path, command: &str) -> Child {
     let command = command.replace("target/release/", &format!("{}/", bin.display()));
     let config = cluster.config();
@@ -64,7 +65,7 @@ pub(super) fn shell(cluster: &Cluster, bin: &Path, command: &str) -> Child {
         .unwrap()
 }
 
-/// Presses Ctrl-C for a command that runs a cluster.
+/// Sends Ctrl-C to a command that is running a cluster.
 fn interrupt(chaos: Child) {
     signal(&chaos, Signal::SIGINT);
     let output = finish(chaos);
@@ -73,7 +74,7 @@ fn interrupt(chaos: Child) {
     assert!(output.status.success(), "{out}{err}{}", output.status);
 }
 
-/// Runs the commands of a page, which must have this many.
+/// Runs the commands on a page, which must have exactly `count` of them.
 fn follow(page: &str, count: usize) {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
@@ -91,7 +92,7 @@ fn follow(page: &str, count: usize) {
     for command in typed {
         let starts_cluster = ["chaos-ctl up", "chaos-ctl run", "local-cluster.sh"]
             .iter()
-            .any(|it| command.contains(it));
+            .any(|starter| command.contains(starter));
         if starts_cluster && let Some(supervisor) = background.take() {
             interrupt(supervisor);
         }
@@ -102,12 +103,12 @@ fn follow(page: &str, count: usize) {
             }
             Plan::Run(command) => run(&command),
         }
-        // A person waits until the fault is over.
+        // A user would wait for the cluster to recover.
         if background.is_some() {
             run("sh -c 'until chaos-ctl status > /dev/null; do sleep 0.1; done'");
         }
     }
-    assert!(background.is_none(), "{page} ends its cluster");
+    assert!(background.is_none(), "{page} leaves its cluster running");
 }
 
 #[test]
@@ -122,7 +123,7 @@ fn the_commands_of_the_experiment_work() {
     follow("docs/start/experiment.md", 10);
 }
 
-/// Debug binaries get a fifth of the load, for the same time.
+/// Debug binaries run a fifth of the load, for the same duration.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn the_experiment_of_the_readme_shows_a_failover_and_the_recovery() {

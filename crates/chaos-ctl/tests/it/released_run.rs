@@ -1,5 +1,5 @@
-//! A run of release 931546b still opens. Its directory has the files that the commands read, as that
-//! release wrote them, except for shortened paths.
+//! Backward compatibility with a run recorded by release 931546b. The fixture contains the files
+//! that the commands read, unchanged except for shortened paths.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -31,9 +31,9 @@ fn released_run_opens_in_verify_report_and_compare() {
     for line in [
         "ok       no acknowledged write lost",
         "ok       one leader per term",
-        "then ok  equal states",
+        "was ok   equal states",
     ] {
-        assert!(checks.lines().any(|it| it == line), "{checks}");
+        assert!(checks.lines().any(|check| check == line), "{checks}");
     }
 
     chaos(&["report", "run"]);
@@ -47,7 +47,7 @@ fn released_run_opens_in_verify_report_and_compare() {
     ] {
         assert!(page.contains(part), "{part}");
     }
-    assert!(!page.contains("damaged line") && !page.contains("cannot be read"));
+    assert!(!page.contains("corrupt line") && !page.contains("cannot be read"));
 
     let comparison: Value =
         serde_json::from_str(&chaos(&["compare", "run", "run", "--json"])).unwrap();
@@ -89,7 +89,7 @@ fn written_files_keep_the_released_fields() {
         let [old, new] = [old, new].map(|json| serde_json::from_str(json).unwrap());
         assert_extends(&old, &new, "");
     };
-    // Reading removes the name of a check from its evidence.
+    // Parsing strips the check's name from its evidence.
     let results = read("results.json").replace("\"linearizable: ", "\"");
     compare(&results, &Results::of_run(&released()).unwrap().json());
     for line in read("events.jsonl").lines() {

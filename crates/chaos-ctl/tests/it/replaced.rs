@@ -14,7 +14,7 @@ fn code_and_output(cluster: &Cluster, args: &[&str]) -> (Option<i32>, String) {
 }
 
 /// A member is bound to its data directory. If the directory was replaced, adding the node again
-/// fails, and the error names the node and the necessary steps.
+/// fails, and the error identifies the node and explains the fix.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn member_with_a_lost_disk_stays_a_member() {
@@ -30,12 +30,15 @@ fn member_with_a_lost_disk_stays_a_member() {
     assert_eq!(cluster.run_client(&["set-config", "--demote", "2"]).status.code(), Some(0));
     let (code, printed) = code_and_output(&cluster, &["set-config", "--add", "2"]);
     assert_eq!(code, Some(4), "{printed}");
-    assert!(printed.contains("hint: n2 answers at ") && printed.contains(advice), "{printed}");
+    assert!(
+        printed.contains("hint: n2 is responding at ") && printed.contains(advice),
+        "{printed}"
+    );
     assert_eq!(cluster.run_chaos_ctl(&["down"]).status.code(), Some(0));
 }
 
-/// A cluster whose members have been replaced. `cluster.yaml` names n1 to n3, which still run. The
-/// members are n4 to n6. `all.yaml` names all six.
+/// A cluster whose members have been replaced. `cluster.yaml` lists n1 to n3, which are still
+/// running. The members are n4 to n6. `all.yaml` lists all six.
 fn replaced() -> Cluster {
     let mut cluster = Cluster::with_newcomers(3, 3);
     for id in 1..=3 {
@@ -52,8 +55,8 @@ fn replaced() -> Cluster {
     cluster
 }
 
-/// A client that knows only removed nodes must find the current members through them, and accept
-/// answers only from the members.
+/// A client configured with only removed nodes must discover the current members through them, and
+/// accept responses only from members.
 #[test]
 fn removed_nodes_lead_to_their_replacements() {
     let cluster = replaced();
@@ -72,7 +75,7 @@ fn removed_nodes_lead_to_their_replacements() {
         printed.contains("\nn1 is listed in ") && printed.contains(" but is not a member\n"),
         "{printed}"
     );
-    let printed = wait_for("a status without a flaw", || {
+    let printed = wait_for("a healthy cluster", || {
         let (code, printed) = code_and_output(&cluster, &["status"]);
         (code == Some(0)).then_some(printed)
     });
@@ -81,8 +84,8 @@ fn removed_nodes_lead_to_their_replacements() {
     assert!(printed.contains("   3/3 up   "), "{printed}");
 }
 
-/// If the current members are gone, the removed nodes form no cluster. The client must show their
-/// last known members as outdated.
+/// If the current members are gone, the removed nodes do not form a cluster. The client must mark
+/// their last known membership as stale.
 #[test]
 fn answers_of_removed_nodes_are_marked() {
     let mut cluster = replaced();
@@ -91,16 +94,20 @@ fn answers_of_removed_nodes_are_marked() {
     }
     let (code, printed) = code_and_output(&cluster, &["get-config"]);
     assert_eq!(code, Some(8), "{printed}");
-    assert!(printed.contains("\nn4 ") && printed.contains("knew when it was removed"), "{printed}");
+    assert!(
+        printed.contains("\nn4 ") && printed.contains("the membership at the time n"),
+        "{printed}"
+    );
     let (code, printed) = code_and_output(&cluster, &["status"]);
     assert_eq!(code, Some(8), "{printed}");
     assert!(printed.contains("  removed  "), "{printed}");
-    for part in ["\nn4 ", "  DOWN  ", "   no leader", "knew when it was removed"] {
+    for part in ["\nn4 ", "  DOWN  ", "   no leader", "the membership at the time n"] {
         assert!(printed.contains(part), "no {part} in:\n{printed}");
     }
 }
 
-/// If no node in the cluster file runs any more, a single error must say so and explain what to do.
+/// If none of the nodes in the cluster file is running, a single error must say so and explain what
+/// to do.
 #[test]
 fn cluster_file_with_only_removed_nodes() {
     let mut cluster = replaced();
@@ -111,7 +118,7 @@ fn cluster_file_with_only_removed_nodes() {
         let (code, printed) = code_and_output(&cluster, &[command, &["--timeout", "1s"]].concat());
         assert_eq!(code, Some(3), "{printed}");
         assert!(printed.contains("no node could be reached in 1"), "{printed}");
-        let hint = "If all these nodes were replaced by others, name one of those with --endpoints";
+        let hint = "If all these nodes have been replaced, pass a new one with --endpoints";
         assert!(printed.trim_end().ends_with(hint), "{printed}");
     }
     let address = cluster.client_address(5);

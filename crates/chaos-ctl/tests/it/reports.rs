@@ -8,7 +8,7 @@ use test_support::{output, text};
 
 use super::support::chaos_ctl_in;
 
-/// Runs `chaos-ctl COMMAND RUN_DIR ARGS…` in this directory. `RUN` stands for the directory of a run.
+/// Runs `chaos-ctl COMMAND RUN_DIR ARGS…` in `dir`. `RUN` is a placeholder for a run directory.
 fn chaos(dir: &Path, args: &[&str]) -> Output {
     let run = Path::new(env!("CARGO_MANIFEST_DIR")).join("../chaos-report/tests/run");
     let args = args.iter().map(|arg| if *arg == "RUN" { run.as_os_str() } else { arg.as_ref() });
@@ -47,7 +47,7 @@ fn two_runs_are_compared_in_the_terminal_and_on_a_page() {
         assert!(dir.path().join(page).exists(), "{option}");
     }
 
-    // A program that reads the figures gets no page, unless it asks for one.
+    // With `--json`, the page is written only on request.
     let empty = tempfile::tempdir().unwrap();
     let output = chaos(empty.path(), &["compare", "RUN", "RUN", "--json"]);
     let json: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -68,13 +68,12 @@ fn report_hint_names_the_missing_file() {
     };
     assert!(error().contains("RUN_DIR is a directory that"), "{}", error());
     std::fs::write(dir.path().join("events.jsonl"), "").unwrap();
-    assert!(error().contains("it is still going on, or it was killed"), "{}", error());
+    assert!(error().contains("it is still in progress, or it was killed"), "{}", error());
     std::fs::write(dir.path().join("results.json"), "{").unwrap();
-    assert!(error().contains("which a run writes at its end"), "{}", error());
+    assert!(error().contains("which is written when a run completes"), "{}", error());
 }
 
-/// The directory of a bench has `events.jsonl` and no `results.json`, like that of an unfinished
-/// run.
+/// Like an unfinished run, a benchmark directory has `events.jsonl` but no `results.json`.
 #[test]
 fn a_bench_is_not_taken_for_an_unfinished_run() {
     let dir = tempfile::tempdir().unwrap();

@@ -1,5 +1,5 @@
-//! Rules for the supervisor: it ends all processes that it started, leaves other processes alone,
-//! and keeps data unless the user decides otherwise.
+//! Supervisor guarantees: it terminates every process that it started, leaves other processes
+//! alone, and keeps data unless told otherwise.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -35,7 +35,7 @@ fn children_of_nodes_end_with_them() {
     assert_eq!(of_kind(&seen, "stopped")[0]["leftovers"], 0, "{seen:?}");
 }
 
-/// The kernel reuses pids. So the pid in the state file may belong to another process.
+/// The kernel reuses PIDs, so the PID in the state file may belong to another process.
 #[test]
 fn reused_pid_gets_no_signal() {
     let cluster = Cluster::supervised();
@@ -52,8 +52,8 @@ fn reused_pid_gets_no_signal() {
         fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();
         let down = cluster.run_chaos_ctl(&["down"]);
         assert_eq!(code(&down), 0, "{down:?}");
-        assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
-        assert_eq!(code(&cluster.run_chaos_ctl(&["kill", "n1"])), 3, "nothing runs");
+        assert!(text(&down.stdout).contains("all processes exited"), "{down:?}");
+        assert_eq!(code(&cluster.run_chaos_ctl(&["kill", "n1"])), 3, "the cluster is not running");
         // The next run finds the same state file.
         fs::write(cluster.path(".raft/test/state.json"), record.to_string()).unwrap();
         let server = write_script(&cluster, "server", "exit 2");
@@ -76,10 +76,10 @@ fn a_second_signal_does_not_wait_for_the_grace() {
     let pids = script_pids(&cluster, 3);
     let file = cluster.path(".raft/test/events.jsonl");
     signal(&child, Signal::SIGINT);
-    wait_for("the first one heard", || !of_kind(&events(&file), "stop").is_empty());
+    wait_for("the first signal to be handled", || !of_kind(&events(&file), "stop").is_empty());
     assert_alive(&pids);
     // A signal that arrives together with the first one does not count.
-    wait_for("its exit", || {
+    wait_for("the supervisor to exit", || {
         signal(&child, Signal::SIGTERM);
         child.try_wait().unwrap()
     });
@@ -104,7 +104,7 @@ fn data_is_kept_without_fresh() {
     up(&[]);
     assert!(kept.exists());
     cluster.run_chaos_ctl(&["clean", "--dir", cluster.path(".raft").to_str().unwrap()]);
-    assert!(kept.exists(), "what is listed is still there");
+    assert!(kept.exists(), "listing must not delete anything");
     up(&["--fresh"]);
     assert!(!kept.exists());
 }
@@ -121,7 +121,7 @@ fn faults_are_drawn_counted_and_end() {
     wait_for("the last fault", || {
         fs::read_to_string(&file).is_ok_and(|log| log.contains("that was the last fault"))
     });
-    wait_for("the end of both pauses", || of_kind(&events(&file), "resume").len() >= 2);
+    wait_for("both pauses to end", || of_kind(&events(&file), "resume").len() >= 2);
     wait_for("a healthy cluster", || cluster.run_chaos_ctl(&["status"]).status.success());
     signal(&child, Signal::SIGINT);
     let output = finish(child);
@@ -130,7 +130,7 @@ fn faults_are_drawn_counted_and_end() {
     for part in
         ["empty data directories", "SIGSTOP one of 3 every 100ms", "2 times", "0 kills, 2 pauses"]
     {
-        assert!(stdout.contains(part), "{part} is in:\n{stdout}");
+        assert!(stdout.contains(part), "{part} not found in:\n{stdout}");
     }
     let seen = events(&file);
     assert_eq!((of_kind(&seen, "pause").len(), of_kind(&seen, "resume").len()), (2, 2), "{stdout}");
@@ -139,7 +139,7 @@ fn faults_are_drawn_counted_and_end() {
     assert!(times.is_sorted() && seen.iter().all(|event| event["wall"].is_string()));
 }
 
-/// Before the cluster is checked at the end of a run, all manual faults must end.
+/// All manual faults must be healed before the final checks.
 #[test]
 fn a_run_heals_before_its_end() {
     let cluster = Cluster::supervised();
@@ -148,7 +148,7 @@ fn a_run_heals_before_its_end() {
     let child = cluster.chaos_ctl(&args).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
-    wait_for("a cluster that serves", || !of_kind(&seen(), "ready").is_empty());
+    wait_for("the cluster to become ready", || !of_kind(&seen(), "ready").is_empty());
     for order in [&["stop", "n1"][..], &["partition", "n2"], &["pause", "n3"]] {
         let output = cluster.run_chaos_ctl(order);
         assert_eq!(code(&output), 0, "{output:?}");

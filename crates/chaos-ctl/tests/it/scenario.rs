@@ -1,6 +1,6 @@
-//! Short runs of all kinds of scenarios with real servers. Each run must end, each fault must leave
-//! evidence, and no guarantee may be broken. The speed is not checked, because the machine may be
-//! busy.
+//! Short runs of each type of scenario against real servers. Each run must finish, each fault must
+//! leave evidence, and no guarantee may be violated. Timing is not checked, because the machine may
+//! be busy.
 
 mod tampering;
 
@@ -43,11 +43,11 @@ fn expect_pass(output: &Output, results: &Value) {
     let stderr = text(&output.stderr);
     assert_eq!(output.status.code(), Some(0), "{results:#}{stderr}");
     assert_eq!(results["verdict"], "PASS", "{results:#}");
-    for it in results["claims"].as_array().unwrap() {
-        // Times are not checked in debug builds.
-        let times = it["claim"] == "gaps as short as expected" && results["debug_build"] == true;
+    for check in results["claims"].as_array().unwrap() {
+        // Timing is not checked in debug builds.
+        let times = check["claim"] == "gaps as short as expected" && results["debug_build"] == true;
         let expected = if times { "not_exercised" } else { "pass" };
-        assert_eq!(it["verdict"], expected, "{results:#}");
+        assert_eq!(check["verdict"], expected, "{results:#}");
     }
     for fault in faults(results) {
         assert_eq!(fault["outcome"], "installed", "{fault:#}");
@@ -60,7 +60,7 @@ fn faults(results: &Value) -> Vec<&Value> {
     results["faults"].as_array().unwrap().iter().collect()
 }
 
-/// All checks that need the files of a finished run share this one.
+/// All checks that need a finished run share this test's run.
 #[test]
 fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     let cluster = Cluster::supervised();
@@ -81,8 +81,8 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     expect_replay_replaces_the_run(&cluster, &results);
 }
 
-/// The executed faults can be repeated on the same nodes. A run that begins replaces the files in
-/// its directory: earlier events would count as its own.
+/// The executed faults can be replayed on the same nodes. A new run replaces the files in its
+/// directory, because earlier events would otherwise be attributed to it.
 fn expect_replay_replaces_the_run(cluster: &Cluster, results: &Value) {
     let run = cluster.path("run");
     let executed = std::fs::read_to_string(run.join("executed.yaml")).unwrap();
@@ -129,7 +129,7 @@ fn steps_of_a_sequence_follow_an_election() {
     assert!(text(&plan.stdout).contains(" after a new leader "), "{plan:?}");
 }
 
-/// The short form of the long tests of kills, restarts, pauses, partitions and flipped bits.
+/// A quick version of the long tests for kills, restarts, pauses, partitions and bit flips.
 #[test]
 fn faults_of_processes_links_and_files_take_effect_in_one_run() {
     let cluster = Cluster::supervised();
@@ -149,7 +149,7 @@ fn faults_of_processes_links_and_files_take_effect_in_one_run() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
-/// Nobody sees the results of a run whose output is on a full disk, so the run ends early.
+/// A run whose output goes to a full disk aborts, because nobody would see its results.
 #[test]
 fn a_run_that_cannot_write_its_output_says_so() {
     let cluster = Cluster::supervised();
@@ -229,11 +229,11 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
-/// A run that cannot begin must keep the files of the earlier run. The same is true if another run
-/// uses the directory.
+/// A run that cannot start must keep the previous run's files. The same applies if another run is
+/// using the directory.
 fn expect_refused_runs_keep_the_files(cluster: &Cluster) {
-    let files =
-        ["results.json", "history.jsonl", "scenario.yaml"].map(|it| cluster.path("run").join(it));
+    let files = ["results.json", "history.jsonl", "scenario.yaml"]
+        .map(|name| cluster.path("run").join(name));
     let kept = || files.clone().map(|path| std::fs::read(path).unwrap());
     let before = kept();
     let run = |scenario: &str, more: &[&str]| {
@@ -243,9 +243,9 @@ fn expect_refused_runs_keep_the_files(cluster: &Cluster) {
     };
     let output = run("pause-leader", &["--bin", "/dev/null"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
-    assert!(before == kept(), "the files of the run before are not there any more");
+    assert!(before == kept(), "the previous run's files were modified");
 
-    // The run of an existing cluster uses this directory, too.
+    // A run against an existing cluster uses this directory too.
     let config = cluster.path("mine.yaml");
     let yaml = std::fs::read_to_string(cluster.path("run/cluster.yaml")).unwrap();
     std::fs::write(&config, yaml.replace("'n{id}'", "'mine{id}'").replace("logs}", "mine/logs}"))
@@ -276,12 +276,12 @@ fn a_refused_run_leaves_nothing() {
     let output = run();
     let stderr = text(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(stderr.contains("is used by process"), "{stderr}");
+    assert!(stderr.contains("is in use by process"), "{stderr}");
     assert!(stderr.contains("run the scenario without --config"), "{stderr}");
     assert!(!stderr.contains("--port-offset"), "`run` has no such option: {stderr}");
     assert!(!cluster.path(".raft").exists());
 
-    // Earlier versions have left these files.
+    // Earlier versions left these files behind.
     std::fs::create_dir_all(cluster.path(".raft/run-power-loss/disks/n1")).unwrap();
     std::fs::write(cluster.path(".raft/run-power-loss/lock"), "").unwrap();
     drop(holder);
@@ -290,8 +290,8 @@ fn a_refused_run_leaves_nothing() {
     assert_eq!(output.status.code(), Some(0), "{output:?}");
 }
 
-/// With `--config`, the supervisor writes its events into the directory of the cluster. `verify`
-/// must work without that directory.
+/// With `--config`, the supervisor writes its events to the cluster directory. `verify` must work
+/// without that directory.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_run_of_a_cluster_with_a_file_is_judged_again() {
@@ -319,7 +319,7 @@ fn power_loss_drops_only_unsynced_data() {
     assert_eq!(processes_in(cluster.dir.path()), []);
 }
 
-/// After a failed sync, a node exits a moment later. By then, a short fault is over.
+/// A node exits shortly after a failed fsync. A brief fault has already ended by then.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn an_exit_that_outlasts_its_disk_error_is_no_crash() {

@@ -17,7 +17,7 @@ fn expect(code: i32, words: &[&str], output: &Output) {
     let printed = text(&output.stdout) + &text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{printed}");
     for words in words {
-        assert!(printed.contains(words), "{words} is in:\n{printed}");
+        assert!(printed.contains(words), "{words} not found in:\n{printed}");
     }
 }
 
@@ -56,7 +56,7 @@ fn the_script_stops_at_once_on_another_system() {
     let output = output(command.arg("demo").env("PATH", path));
     let stderr = text(&output.stderr);
     assert!(
-        stderr.starts_with("error: the programs run only on Linux") && stderr.lines().count() == 1,
+        stderr.starts_with("error: the binaries run only on Linux") && stderr.lines().count() == 1,
         "{stderr}"
     );
     assert_eq!(output.status.code(), Some(2));
@@ -78,13 +78,13 @@ fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
     expect(8, &["down"], &run_script("status"));
     expect(8, &["already running", "down", "start NODE"], &run_script("start"));
     expect(0, &["n2 started"], &run_script("start 2"));
-    wait_for("a whole cluster", || run_script("status").status.success());
+    wait_for("a healthy cluster", || run_script("status").status.success());
     expect(0, &["already running"], &run_script("start"));
     expect(0, &["n1", "SIGTERM", "n1 started"], &run_script("restart 1"));
     let home = cluster.path(".raft/test");
     expect(0, &["kept", "removed 0"], &run_script("clean --yes"));
     assert!(home.is_dir());
-    expect(0, &["all processes ended"], &run_script("stop"));
+    expect(0, &["all processes exited"], &run_script("stop"));
     expect(0, &["--yes removes"], &run_script("clean"));
     assert!(home.is_dir());
     expect(0, &["removed 1"], &run_script("clean --yes"));

@@ -1,5 +1,5 @@
-//! `chaos-ctl up` with scripts in place of servers. No process may be left, in whatever way the
-//! command ends.
+//! `chaos-ctl up` with scripts in place of servers. No process may be left behind, however the
+//! command exits.
 
 use std::io::{Write as _, pipe};
 use std::net::TcpListener;
@@ -53,8 +53,8 @@ fn killed_supervisor_ends_its_nodes() {
     signal(&child, Signal::SIGKILL);
     finish(child);
     wait_until_gone(&pids);
-    // The killed supervisor has left a state file behind. Other commands must not take it for a running
-    // cluster.
+    // The killed supervisor left a stale state file. Other commands must not mistake it for a
+    // running cluster.
     let output = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&output), 0, "{output:?}");
 }
@@ -81,7 +81,7 @@ fn a_closed_output_does_not_keep_nodes_alive() {
     wait_until_gone(&pids);
 }
 
-/// The reader of the output hangs, as a terminal does after Ctrl-S.
+/// The output is blocked, as on a terminal after Ctrl-S.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn blocked_output_does_not_keep_nodes_alive() {
@@ -112,10 +112,10 @@ fn second_supervisor_is_refused() {
 
     let down = cluster.run_chaos_ctl(&["down"]);
     assert_eq!(code(&down), 0, "{down:?}");
-    assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
+    assert!(text(&down.stdout).contains("all processes exited"), "{down:?}");
     assert_eq!(code(&finish(child)), 130);
     wait_until_gone(&pids);
-    assert!(text(&cluster.run_chaos_ctl(&["down"]).stdout).contains("nothing runs"));
+    assert!(text(&cluster.run_chaos_ctl(&["down"]).stdout).contains("cluster test is not running"));
 }
 
 #[test]
@@ -139,8 +139,8 @@ fn detached_start_reports_its_failure() {
     assert!(stderr.starts_with("error: n") && stderr.contains("no such luck"), "{stderr}");
 }
 
-/// The supervisor cannot log the reason of its end if the disk with its log is full. A limit on the size
-/// of files stands for the full disk.
+/// The supervisor cannot log why it exited if its log is on a full disk. A file size limit
+/// simulates the full disk.
 #[test]
 fn detached_start_reports_an_unwritable_log() {
     if installed("prlimit").is_none() {
@@ -171,7 +171,7 @@ fn killed_detached_supervisor_ends_its_nodes() {
     let output = cluster.run_chaos_ctl(&["up", "-d", "--bin", server.to_str().unwrap()]);
     assert_eq!(code(&output), 0, "{output:?}");
     let pids = script_pids(&cluster, 3);
-    let supervisor = wait_for("the supervisor's record", || {
+    let supervisor = wait_for("the supervisor's state file", || {
         let text = std::fs::read_to_string(cluster.path(".raft/test/state.json")).ok()?;
         let record: serde_json::Value = serde_json::from_str(&text).ok()?;
         i32::try_from(record["runner"]["pid"].as_i64()?).ok()
@@ -190,7 +190,7 @@ fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
     assert_eq!(code(&output), 2, "{output:?}");
     let stderr = text(&output.stderr);
     let expected =
-        format!("n2's client address {client} is used by process {}", std::process::id());
+        format!("n2's client address {client} is in use by process {}", std::process::id());
     assert!(stderr.contains(&expected), "{stderr}");
     assert!(
         stderr.contains("hint: stop that process") && stderr.contains("--port-offset"),
@@ -220,7 +220,7 @@ fn invalid_start_is_a_usage_error() {
     std::fs::write(cluster.config(), two.join("\n")).unwrap();
     let output = cluster.run_chaos_ctl(&["up", "--kill-interval", "1s"]);
     assert_eq!(code(&output), 2, "{output:?}");
-    assert!(text(&output.stderr).contains("a cluster of 2 nodes"), "{output:?}");
+    assert!(text(&output.stderr).contains("a 2-node cluster"), "{output:?}");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Helpers that only the tests of `chaos-ctl` need.
+//! Helpers specific to the `chaos-ctl` tests.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -12,7 +12,7 @@ use test_support::{Cluster, output, root, text, wait_for};
 
 pub(crate) const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
 
-/// The command `chaos-ctl ARGS…` in this directory, with piped output. It names no cluster file.
+/// The command `chaos-ctl ARGS…` in `dir`, with piped output. It does not specify a cluster file.
 pub(crate) fn chaos_ctl_in(dir: impl AsRef<Path>, args: &[&str]) -> Command {
     let mut command = Command::new(CHAOS_CTL);
     command.args(args).current_dir(dir).env_remove("COLUMNS");
@@ -20,14 +20,14 @@ pub(crate) fn chaos_ctl_in(dir: impl AsRef<Path>, args: &[&str]) -> Command {
     command
 }
 
-/// Runs [`chaos_ctl_in`] to its end.
+/// Runs [`chaos_ctl_in`] to completion.
 #[track_caller]
 pub(crate) fn run_in(dir: impl AsRef<Path>, args: &[&str]) -> Output {
     output(&mut chaos_ctl_in(dir, args))
 }
 
-/// `PATH` with the directory of the Python interpreter in front. A run starts many Python
-/// processes, and the shim of a version manager costs more than each of them.
+/// `PATH` with the Python interpreter's directory prepended. A run starts many Python processes,
+/// and a version manager's shim would cost more than the process itself.
 pub(crate) fn path_with_python() -> &'static str {
     static PATH: LazyLock<String> = LazyLock::new(|| {
         let script = "import os, sys; print(os.path.dirname(sys.executable), end='')";
@@ -37,7 +37,7 @@ pub(crate) fn path_with_python() -> &'static str {
     &PATH
 }
 
-/// Probes whether link faults work on other systems than `raft-server`. Skips the test if not.
+/// Probes whether link faults work on systems other than `raft-server`. Skips the test if not.
 pub(crate) fn intercepts_links() -> bool {
     chaos_intercept::check_links(Path::new(CHAOS_CTL)).map_err(test_support::skip).is_ok()
 }
@@ -48,13 +48,13 @@ pub(crate) fn intercepts_disks() -> bool {
     checked.map_err(test_support::skip).is_ok()
 }
 
-/// The exit code of a process that no signal has killed.
+/// The exit code. Panics if the process was killed by a signal.
 pub(crate) fn code(output: &Output) -> i32 {
     output.status.code().unwrap_or_else(|| panic!("{output:?}"))
 }
 
-/// Copies a built-in scenario, with a fixed rate in place of a load at full speed. Its warm-up ends
-/// as soon as enough entries are committed. Returns the path of the copy.
+/// Copies a built-in scenario, and limits its workload to a fixed rate. Its warm-up ends as soon as
+/// enough entries are committed. Returns the path of the copy.
 pub(crate) fn paced(cluster: &Cluster, scenario: &str) -> String {
     let name = format!("{scenario}.yaml");
     let yaml = fs::read_to_string(root().join("configs/scenarios").join(&name)).unwrap();

@@ -1,4 +1,5 @@
-//! The laboratory tests a system from a file. The system is `systems/star.py`, with selectable errors.
+//! Chaos testing of a system defined by a system file. The system is `systems/star.py`, which has
+//! selectable bugs.
 
 mod errors;
 mod processes;
@@ -22,7 +23,7 @@ client: exec python3 -S "$HERE/star.py" client
 operations: [put, get, status]
 "#;
 
-/// The arguments for a run of the scenario of [`Lab::scenario`].
+/// The arguments that run the scenario written by [`Lab::scenario`].
 const RUN: [&str; 8] =
     ["run", "short.yaml", "--system", "star.yaml", "--dir", "run", "--seed", "7"];
 
@@ -39,7 +40,7 @@ impl Lab {
         Self { cluster: Cluster::supervised(), path: None }
     }
 
-    /// Each change replaces a text of [`SYSTEM`]. Returns `None` if the test must skip.
+    /// Each change replaces a substring of [`SYSTEM`]. Returns `None` if the test must be skipped.
     fn new(changes: &[(&str, &str)]) -> Option<Self> {
         let path = has_python().then(path_with_python)?;
         let lab = Self { path: Some(path), ..Self::empty() };
@@ -82,9 +83,9 @@ impl Lab {
         command
     }
 
-    /// Waits for the expected exit code, and returns the output with single blanks between words.
+    /// Waits for the expected exit code, and returns the output with whitespace collapsed.
     fn expect_of(&self, code: i32, program: &str, args: &[&str]) -> String {
-        let runs_load = args.iter().any(|it| ["short.yaml", "replay", "search"].contains(it));
+        let runs_load = args.iter().any(|arg| ["short.yaml", "replay", "search"].contains(arg));
         let _permit = runs_load.then(Permit::load);
         let output = finish(self.command(program, args).spawn().unwrap());
         let printed = text(&output.stdout) + &text(&output.stderr);
@@ -108,10 +109,11 @@ impl Lab {
         serde_json::from_str(&self.read(&format!("{dir}/results.json"))).unwrap()
     }
 
-    /// The result of a check of the run.
+    /// The verdict of one of the run's checks.
     fn check(&self, claim: &str) -> Value {
         let results = self.results("run");
-        let check = results["claims"].as_array().unwrap().iter().find(|it| it["claim"] == claim);
+        let check =
+            results["claims"].as_array().unwrap().iter().find(|check| check["claim"] == claim);
         check.unwrap_or_else(|| panic!("{results:#}"))["verdict"].clone()
     }
 }
@@ -119,9 +121,9 @@ impl Lab {
 #[track_caller]
 fn assert_output(printed: &str, present: &[&str], absent: &[&str]) {
     for words in present {
-        assert!(printed.contains(words), "`{words}` is missing in: {printed}");
+        assert!(printed.contains(words), "`{words}` not found in: {printed}");
     }
     for words in absent {
-        assert!(!printed.contains(words), "`{words}` is in: {printed}");
+        assert!(!printed.contains(words), "unexpected `{words}` in: {printed}");
     }
 }

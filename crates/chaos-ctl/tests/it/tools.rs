@@ -1,5 +1,5 @@
-//! Commands that run no cluster: they print example files and schemas, examine the machine, and
-//! remove old files. Also clusters without a cluster file.
+//! Commands that do not run a cluster: they print example files and schemas, inspect the machine,
+//! and remove old files. Also covers clusters without a cluster file.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -32,8 +32,9 @@ pub(super) fn refused(dir: &Path, args: &[&str], exit_code: i32) -> String {
 fn files(dir: &str) -> Vec<PathBuf> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let entries = fs::read_dir(root.join(dir)).unwrap().flatten().map(|entry| entry.path());
-    let files: Vec<_> =
-        entries.filter(|path| path.extension().is_some_and(|it| it == "yaml")).collect();
+    let files: Vec<_> = entries
+        .filter(|path| path.extension().is_some_and(|extension| extension == "yaml"))
+        .collect();
     assert!(!files.is_empty());
     files
 }
@@ -107,7 +108,7 @@ fn init_prints_a_cluster_file() {
     assert!(yaml.starts_with("# yaml-language-server: $schema=cluster.schema.json\n"), "{yaml}");
     fs::write(dir.path().join("cluster.yaml"), &yaml).unwrap();
     let status = run_in(dir.path(), &["status"]);
-    assert_eq!(code(&status), 3, "it is read: {status:?}");
+    assert_eq!(code(&status), 3, "the file must be valid: {status:?}");
     assert!(text(&status.stdout).contains("cluster mine,") && yaml.contains("9001 for peers"));
     for wrong in
         [&["init", "-n", "0"][..], &["init", "--base-port", "70000"], &["init", "--name", "a b"]]
@@ -130,7 +131,7 @@ fn completions_and_manual_pages() {
     }
     fs::write(dir.path().join("file"), "").unwrap();
     let hint = refused(dir.path(), &["man", "file"], 2);
-    assert!(hint.contains("hint: choose a directory in which you can write"), "{hint}");
+    assert!(hint.contains("hint: choose a writable directory"), "{hint}");
     assert!(refused(dir.path(), &["completions", "cobol"], 2).starts_with("error: "));
 }
 
@@ -141,7 +142,7 @@ fn doctor_and_list_faults_describe_the_machine() {
     assert_eq!(listed.lines().count(), 17, "{listed}");
     let faults: Value =
         serde_json::from_str(&succeed(dir.path(), &["list-faults", "-o", "json"])).unwrap();
-    let clock = faults.as_array().unwrap().iter().find(|it| it["fault"] == "clock").unwrap();
+    let clock = faults.as_array().unwrap().iter().find(|entry| entry["fault"] == "clock").unwrap();
     assert!(clock["how"].as_str().unwrap().contains("libfaketime"), "{clock}");
 
     let cluster = Cluster::supervised();
@@ -153,22 +154,25 @@ fn doctor_and_list_faults_describe_the_machine() {
     };
     let about = |found: &Value, what: &str| {
         let all = found.as_array().unwrap();
-        all.iter().find(|it| it["about"] == what).unwrap().clone()
+        all.iter().find(|finding| finding["about"] == what).unwrap().clone()
     };
     let (_, found) = findings(&cluster);
-    assert_eq!(about(&found, "ports")["text"], "all 9 of cluster test are free");
+    assert_eq!(about(&found, "ports")["text"], "all 9 ports of cluster test are free");
     assert_eq!(about(&found, "programs")["verdict"], "good", "{found}");
-    assert!(found.as_array().unwrap().iter().all(|it| it["about"] != "browser"), "{found}");
+    assert!(
+        found.as_array().unwrap().iter().all(|finding| finding["about"] != "browser"),
+        "{found}"
+    );
     let port = cluster.client_address(1);
     let _holder = std::net::TcpListener::bind(&port).unwrap();
     let (code, found) = findings(&cluster);
     let ports = about(&found, "ports");
     assert_eq!((code, &ports["verdict"]), (8, &json!("bad")), "{found}");
-    let own = format!("n1's client address {port} is used by process {}", std::process::id());
+    let own = format!("n1's client address {port} is in use by process {}", std::process::id());
     assert!(ports["text"].as_str().unwrap().starts_with(&own), "{ports}");
 }
 
-/// Below a launcher with a seccomp filter, the kernel refuses a second filter.
+/// Under a launcher with a seccomp filter, the kernel rejects a second filter.
 #[test]
 fn doctor_says_whether_the_machine_forbids_the_filter() {
     if !intercepts_links() || !intercepts_disks() {
@@ -179,7 +183,7 @@ fn doctor_says_whether_the_machine_forbids_the_filter() {
         let args = launcher.args(&[CHAOS_CTL, "doctor", "-o", "json"].map(Into::into));
         let output = output(chaos_ctl_in(&dir, &[]).args(args));
         let found: Vec<Value> = serde_json::from_slice(&output.stdout).unwrap();
-        found.into_iter().find(|it| it["about"] == "seccomp").unwrap()
+        found.into_iter().find(|finding| finding["about"] == "seccomp").unwrap()
     };
     assert_eq!(seccomp(chaos_intercept::Launcher::default())["verdict"], "good");
     let redirects = [(1, "127.0.0.1:1".parse().unwrap())].into();
@@ -210,14 +214,14 @@ fn clean_lists_before_it_removes() {
     let held = fs::File::open(here("by-hand/n2/LOCK")).unwrap();
     held.lock().unwrap();
     let listed = succeed(dir.path(), &["clean"]);
-    let expected = "     10 B      2 files  by-hand                  kept: a process has locked \
-                    it\n     10 B      2 files  demo                     a cluster and its \
+    let expected = "     10 B      2 files  by-hand                  kept: locked by another \
+                    process\n     10 B      2 files  demo                     a cluster and its \
                     data\n      5 B       1 file  photos                   kept: not created by \
                     this project\n     15 B      3 files  run-old                  a run\n\nremovable \
                     2, 25 B; --yes removes them\n";
     assert_eq!(listed, expected);
     assert!(
-        refused(dir.path(), &["clean", "nothing"], 2).starts_with("error: there is no nothing")
+        refused(dir.path(), &["clean", "nothing"], 2).starts_with("error: nothing not found in")
     );
     let one = succeed(dir.path(), &["clean", "run-old", "--yes"]);
     assert!(one.ends_with("\nremoved 1, 15 B\n"), "{one}");
@@ -230,7 +234,7 @@ fn clean_lists_before_it_removes() {
     }
 }
 
-/// The name becomes part of a path. An invalid name must be refused before anything is created.
+/// The name becomes part of a path. An invalid name must be rejected before anything is created.
 #[test]
 fn a_cluster_with_an_invalid_name_creates_no_directory() {
     let dir = tempfile::tempdir().unwrap();
@@ -241,33 +245,36 @@ fn a_cluster_with_an_invalid_name_creates_no_directory() {
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
 }
 
-/// A cluster without a file gets a generated file. Every command must find the cluster, its data
-/// must be kept, and `--fresh` must begin again.
+/// Without a cluster file, one is generated. Every command must find the cluster, its data must be
+/// kept, and `--fresh` must start from scratch.
 #[test]
 fn a_cluster_needs_no_file() {
     let dir = tempfile::tempdir().unwrap();
     let program = built("raft-server");
     let server = program.to_str().unwrap();
-    assert!(refused(dir.path(), &["status"], 2).contains("`chaos-ctl up` needs none"));
+    assert!(refused(dir.path(), &["status"], 2).contains("`chaos-ctl up` works without one"));
     let up = succeed(dir.path(), &["up", "--nodes", "3", "-d", "--wait", "--bin", server]);
     assert!(up.contains("cluster local, 3 nodes"), "{up}");
     let outcome = std::panic::catch_unwind(|| {
         assert!(succeed(dir.path(), &["status"]).contains(" leads (term "));
         let live = succeed(dir.path(), &["clean", "--yes"]);
-        assert!(live.contains("kept: process ") && live.ends_with("removed 0, 0 B\n"), "{live}");
+        assert!(
+            live.contains("kept: in use by process ") && live.ends_with("removed 0, 0 B\n"),
+            "{live}"
+        );
         assert!(succeed(dir.path(), &["stop", "n3"]).contains("SIGTERM"));
         assert!(succeed(dir.path(), &["heal"]).contains("n3 started"));
         assert!(!succeed(dir.path(), &["logs", "n1", "-n", "1"]).is_empty());
     });
     // The command finds the cluster only through the current directory.
-    assert!(succeed(dir.path(), &["down"]).contains("all processes ended"));
+    assert!(succeed(dir.path(), &["down"]).contains("all processes exited"));
     outcome.unwrap();
     let hint = refused(dir.path(), &["up", "--nodes", "5"], 2);
     assert!(hint.contains("contains a cluster of 3 nodes"), "{hint}");
     assert!(dir.path().join(".raft/local/n1").is_dir(), "the data is kept");
 }
 
-/// Two clusters of the same file must run at the same time, and commands must find each of them.
+/// Two clusters from the same file must run side by side, and commands must find each of them.
 #[test]
 fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
     let cluster = Cluster::supervised();
@@ -288,7 +295,9 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
         serde_json::from_slice(&output.stdout).unwrap()
     };
     let await_healthy = |args: &[&str]| {
-        wait_for("a whole cluster", || status(args)["healthy"].as_bool().filter(|it| *it))
+        wait_for("a healthy cluster", || {
+            status(args)["healthy"].as_bool().filter(|healthy| *healthy)
+        })
     };
     await_healthy(&[]);
     await_healthy(&["--port-offset", "2000"]);
@@ -299,7 +308,7 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
     for args in [&["down"][..], &["down", "--port-offset", "2000"]] {
         let down = cluster.run_chaos_ctl(args);
         assert_eq!(code(&down), 0, "{down:?}");
-        assert!(text(&down.stdout).contains("all processes ended"), "{down:?}");
+        assert!(text(&down.stdout).contains("all processes exited"), "{down:?}");
     }
 }
 
@@ -316,5 +325,5 @@ fn status_watch_ends_with_its_reader() {
     }
     drop(lines);
     let output = finish(child);
-    assert_eq!(code(&output), 3, "it ends as soon as nobody reads: {output:?}");
+    assert_eq!(code(&output), 3, "it exits once its output is closed: {output:?}");
 }

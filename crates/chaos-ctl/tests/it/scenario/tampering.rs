@@ -1,4 +1,4 @@
-//! Changes the files of a finished run. `chaos-ctl verify` must detect each change.
+//! Tampers with the files of a finished run. `chaos-ctl verify` must detect each change.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -30,7 +30,7 @@ fn tampered(cluster: &Cluster, change: impl FnOnce(&mut Vec<Value>)) -> PathBuf 
     for name in VERIFIED_FILES {
         std::fs::copy(from.join(name), to.join(name)).unwrap();
     }
-    // The Raft logs are not copied. The new cluster file refers to their old place.
+    // The Raft logs are not copied. The new cluster file points to their original location.
     let yaml = std::fs::read_to_string(from.join("cluster.yaml")).unwrap();
     let yaml = yaml.replace("'n{id}'", &format!("'{}'", from.join("n{id}").display()));
     std::fs::write(to.join("cluster.yaml"), yaml).unwrap();
@@ -80,8 +80,8 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
             },
             5,
         ),
-        // A missing write could explain the remaining answers. So the files count as damaged, and
-        // there is no violation.
+        // A missing write could explain the remaining responses, so this is reported as corruption,
+        // not as a violation.
         (
             "one acknowledged write is removed",
             &|lines| {
@@ -90,16 +90,16 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
             },
             10,
         ),
-        ("the end is missing", &|lines| lines.truncate(lines.len() - 10), 10),
+        ("the history is truncated", &|lines| lines.truncate(lines.len() - 10), 10),
         (
             "two results are swapped",
             &|lines| {
-                let places: Vec<usize> = (0..lines.len()).filter(|&it| read(&lines[it])).collect();
+                let places: Vec<usize> = (0..lines.len()).filter(|&at| read(&lines[at])).collect();
                 let first = places[0];
                 let other = places
                     .iter()
                     .copied()
-                    .find(|&it| lines[it]["outcome"] != lines[first]["outcome"]);
+                    .find(|&at| lines[at]["outcome"] != lines[first]["outcome"]);
                 let other = other.unwrap();
                 let outcome = lines[first]["outcome"].take();
                 lines[first]["outcome"] = lines[other]["outcome"].take();
@@ -115,7 +115,7 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
         if runs_script {
             expect_script_verdict(&run, false);
         }
-        let word = if expected == 5 { "UNSAFE" } else { "damaged  the history is intact" };
+        let word = if expected == 5 { "UNSAFE" } else { "corrupt  the history is intact" };
         assert!(printed.contains(word), "{what}: {printed}");
         // The output must fit on a screen, so no line may list many operations.
         assert!(printed.lines().all(|line| line.len() < 1000), "{what}: {printed}");
@@ -125,7 +125,7 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
     expect_missing_parts_found(cluster, results);
 }
 
-/// Changes one of the other files of the run, but not the history.
+/// Tampers with each of the run's other files, leaving the history intact.
 fn expect_other_files_judged(cluster: &Cluster) {
     let judged = |name: &str, change: &dyn Fn(&str) -> String| {
         let run = tampered(cluster, |_| ());
@@ -152,7 +152,7 @@ fn expect_other_files_judged(cluster: &Cluster) {
     let (code, printed) =
         judged("certificate.json", &|text| text.split_at(text.len() / 2).0.to_owned());
     assert_eq!(code, Some(10), "{printed}");
-    assert!(printed.contains("damaged  proof file"), "{printed}");
+    assert!(printed.contains("corrupt  proof file"), "{printed}");
     let (code, printed) = judged("events.jsonl", &|text| text.replace("\"kind\":\"stopped\"", ""));
     assert_eq!(code, Some(10), "{printed}");
     // If a run was too slow, later checks must not turn this into a violation.
@@ -178,12 +178,13 @@ fn expect_store_history_judged(cluster: &Cluster) {
     assert_eq!(code, Some(10), "{printed}");
 
     let mut lines: Vec<Value> =
-        intact.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
+        intact.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     let first_ns = lines[0]["called_ns"].as_u64().unwrap();
-    assert!(first_ns < 60_000_000_000, "the times count from the start of the load: {first_ns}");
-    let watches = lines.iter_mut().filter_map(|it| it.pointer_mut("/action/watch/responses"));
-    let responses = watches.flat_map(|it| it.as_array_mut().unwrap());
-    let mut events = responses.filter_map(|it| it.pointer_mut("/1/events")?.as_array_mut());
+    assert!(first_ns < 60_000_000_000, "timestamps are relative to the workload start: {first_ns}");
+    let watches = lines.iter_mut().filter_map(|line| line.pointer_mut("/action/watch/responses"));
+    let responses = watches.flat_map(|watch| watch.as_array_mut().unwrap());
+    let mut events =
+        responses.filter_map(|response| response.pointer_mut("/1/events")?.as_array_mut());
     events.find(|events| events.len() > 1).unwrap().remove(0);
     let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
     let (code, printed) = verify_with(&lines.join("\n"), run);
@@ -201,9 +202,9 @@ fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
     let (code, printed) = verify(&run);
     assert_eq!(code, Some(0), "{printed}");
     let changes: [Forgery<'_>; 3] = [
-        (&|it| it["claims"][7]["verdict"] = "fail".into(), 5),
-        (&|it| it["claims"] = Value::Array(Vec::new()), 10),
-        (&|it| it["judgement"] = Value::Null, 10),
+        (&|results| results["claims"][7]["verdict"] = "fail".into(), 5),
+        (&|results| results["claims"] = Value::Array(Vec::new()), 10),
+        (&|results| results["judgement"] = Value::Null, 10),
     ];
     for (change, expected) in changes {
         let mut other = results.clone();
@@ -229,7 +230,7 @@ fn expect_missing_parts_found(cluster: &Cluster, results: &Value) {
     std::fs::write(run.join("results.json"), "{").unwrap();
     let (code, printed) = verify(&run);
     assert_eq!(code, Some(10), "{printed}");
-    assert!(printed.contains("results.json is damaged"), "{printed}");
+    assert!(printed.contains("results.json is corrupt"), "{printed}");
     std::fs::write(run.join("results.json"), results.to_string()).unwrap();
 
     for entry in std::fs::read_dir(run.join("n1/wal")).unwrap() {

@@ -1,12 +1,12 @@
-//! A wrong system file or client is a usage error that names its cause. The system under test is
-//! never reported as unsafe because of it.
+//! An invalid system file or a faulty client is a usage error that states its cause. The system
+//! under test is never reported as unsafe because of it.
 
 use super::{Lab, assert_output};
 use crate::support::{intercepts_disks, intercepts_links};
 
 const CHECK: [&str; 2] = ["check-system", "star.yaml"];
 
-/// Expects that `check-system` refuses the changed file with these words.
+/// Asserts that `check-system` rejects the modified file, and prints these phrases.
 #[track_caller]
 fn assert_refused(change: (&str, &str), words: &[&str]) {
     let Some(lab) = Lab::new(&[("ports:", "nodes: 2\nports:"), change]) else { return };
@@ -24,7 +24,11 @@ fn good_file_passes_the_check() {
         return;
     };
     let printed = lab.expect(0, &CHECK);
-    assert_output(&printed, &["put and get work", "n1 leads", "the load had", "was killed"], &[]);
+    assert_output(
+        &printed,
+        &["put and get work", "n1 leads", "the workload reached", "was killed"],
+        &[],
+    );
     if intercepts_links() && intercepts_disks() {
         assert_output(&printed, &["was cut off"], &["error"]);
     }
@@ -39,7 +43,7 @@ fn fixed_port_that_is_in_use_is_named() {
     );
     let Some(lab) = Lab::new(&[("ports: [CLIENT, PEER]", &ports)]) else { return };
     let printed = lab.expect(2, &CHECK);
-    assert_output(&printed, &["n1's PEER address", "is used by", "change `ports`"], &[]);
+    assert_output(&printed, &["n1's PEER address", "is in use by", "change `ports`"], &[]);
 }
 
 #[test]
@@ -55,13 +59,13 @@ fn unknown_variable_in_start_lists_the_variables() {
 
 #[test]
 fn client_that_needs_no_node_is_refused() {
-    assert_refused(("BUG: \"\"", "BUG: invent"), &["with `ok`, although no node runs"]);
+    assert_refused(("BUG: \"\"", "BUG: invent"), &["with `ok`, although no node is running"]);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn system_that_takes_the_trial_but_not_the_load_is_refused() {
-    let words = ["no operation of the load succeeded: too many keys", "load: {rate"];
+    let words = ["no operation in the workload succeeded: too many keys", "load: {rate"];
     assert_refused(("BUG: \"\"", "BUG: refuse"), &words);
 }
 
@@ -71,14 +75,14 @@ fn node_that_stores_its_values_elsewhere_is_refused() {
         return;
     }
     let start = "start: echo started > $DATA/notes; DATA=$DIR exec";
-    assert_refused(("start: exec", start), &["stores values in", "n1/log, and not in $DATA"]);
+    assert_refused(("start: exec", start), &["stores values in", "n1/log instead of $DATA"]);
 }
 
 #[test]
 fn system_file_in_the_directory_of_the_run_is_refused() {
     let Some(lab) = Lab::new(&[]) else { return };
     let printed = lab.expect(2, &["check-system", "star.yaml", "--dir", "."]);
-    assert_output(&printed, &["star.yaml is in the directory of the run"], &[]);
+    assert_output(&printed, &["star.yaml is inside the run directory"], &[]);
 }
 
 #[test]
@@ -101,7 +105,7 @@ fn nodes_without_connections_are_refused() {
         return;
     };
     let printed = lab.expect(2, &[&CHECK[..], &["--set", "BUG=bypass"]].concat());
-    assert_output(&printed, &["no connection between the nodes"], &[]);
+    assert_output(&printed, &["no peer connection used a port"], &[]);
 }
 
 #[test]

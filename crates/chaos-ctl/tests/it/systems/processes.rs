@@ -1,4 +1,4 @@
-//! However a run ends, no process of the system or of its clients is left.
+//! However a run ends, it leaves no server or client process behind.
 
 use std::fs;
 
@@ -27,10 +27,10 @@ fn end_during_a_pause(by: Signal, code: Option<i32>) {
     });
     let running = processes_in(lab.cluster.dir.path());
     signal(&child, by);
-    let status = wait_for("the end of chaos-ctl", || child.try_wait().unwrap());
+    let status = wait_for("chaos-ctl to exit", || child.try_wait().unwrap());
     let sleeping = running.iter().filter(|(_, command)| command.starts_with("sleep\0"));
     assert_eq!(sleeping.count(), 4, "{running:?}");
-    wait_for("the end of all processes", || processes_in(lab.cluster.dir.path()).is_empty());
+    wait_for("all processes to exit", || processes_in(lab.cluster.dir.path()).is_empty());
     assert_eq!(status.code(), code);
 }
 

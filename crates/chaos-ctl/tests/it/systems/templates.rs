@@ -1,5 +1,5 @@
-//! A server on the library is tested with two templates. Templates that do not fit its state machine
-//! are a usage error before the first fault.
+//! A server built on the library is tested with two templates. Templates that do not match its
+//! state machine cause a usage error before the first fault.
 
 use std::fs;
 
@@ -37,12 +37,12 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
         (
             r#"Deposit": {"account": "lab", "amount": 1, "note"#,
             r#"Transfer": {"from": "lab", "amount": 1, "to"#,
-            r#"got the reply `{"Err":"Overdrawn"}`"#,
+            r#"command returned `{"Err":"Overdrawn"}`"#,
         ),
-        (r#""$VALUE""#, r#"["$VALUE"]"#, "refused the command of `append`"),
+        (r#""$VALUE""#, r#"["$VALUE"]"#, "rejected the `append` command"),
         ("$VALUE", "line $VALUE", r#"the end of the list: the reply was `{"Ok":"#),
         ("Notes", "Nodes", "unknown variant `Nodes`"),
-        ("Notes", "Balance", r#"got the answer `{"Balance":"#),
+        ("Notes", "Balance", r#"query returned `{"Balance":"#),
     ] {
         fs::write(lab.cluster.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
         assert_output(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
@@ -57,7 +57,7 @@ fn own_state_machine_without_a_system_file_is_refused() {
     let printed = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
     assert_output(
         &printed,
-        &["its own state machine", "--system FILE", "append:"],
+        &["a custom state machine", "--system FILE", "append:"],
         &["INCONCLUSIVE"],
     );
 }

@@ -1,4 +1,4 @@
-//! Runs tell a safe system from an unsafe one, and a fault without an effect proves nothing.
+//! Runs distinguish safe systems from unsafe ones, and a fault that had no effect proves nothing.
 
 use std::fs;
 use std::process::Command;
@@ -76,7 +76,7 @@ fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
 fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
     let Some(lab) = Lab::with_disk_faults(&[]) else { return };
     lab.scenario(1, "disk_error: {target: all, for: 500ms}");
-    assert_output(&lab.run(0, &[]), &["a power loss follows"], &[]);
+    assert_output(&lab.run(0, &[]), &["followed by a power loss"], &[]);
     assert_output(&lab.run(5, &["--set", "SYNC=ignore"]), &["acknowledged writes lost: "], &[]);
 }
 
@@ -84,7 +84,7 @@ fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
 fn node_that_lacks_keys_is_named() {
     let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
-    assert_output(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing at n2"], &[]);
+    assert_output(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing on n2"], &[]);
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass", "fail"]);
 }
 
@@ -95,7 +95,7 @@ fn run_without_a_needed_fault_or_check_is_inconclusive() {
     lab.scenario(1, "kill: {target: all, downtime: 100ms}}, {at: 0s, membership: {change: grow}");
     let needs = "needs: {checks: [one leader per term]}\n";
     fs::write(lab.cluster.path("short.yaml"), lab.read("short.yaml") + needs).unwrap();
-    let reasons = ["no fault of kind membership was injected", "needs this check, but the client"];
+    let reasons = ["no membership fault was injected", "needs this check, but the client"];
     assert_output(&lab.run(10, &[]), &reasons, &[]);
 }
 
@@ -115,7 +115,7 @@ fn sequence_ends_with_the_fault_that_should_cause_its_event() {
     let Some(lab) = Lab::with_link_faults(&[]) else { return };
     let then = "then: [{after: new_leader, kill: {target: all}}]";
     lab.scenario(3, &format!("until: next_step, {PARTITION}, {then}"));
-    assert_output(&lab.run(10, &[]), &["did not come while the earlier faults lasted"], &[]);
+    assert_output(&lab.run(10, &[]), &["the earlier faults ended while waiting for"], &[]);
 }
 
 #[test]
@@ -169,7 +169,7 @@ fn search_without_a_violation_says_what_it_has_not_tested() {
     let untested = [
         "applied twice, snapshot-storm: the client has no",
         "fewer than three nodes",
-        "their turn",
+        "not reached before the search ended",
     ];
     assert_output(&printed, &untested, &[]);
     let all = test_support::root().join("configs/scenarios").read_dir().unwrap().count();
@@ -196,7 +196,7 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
     let has_threshold = |entries| script.contains(&format!("export SNAPSHOT_ENTRIES={entries}\n"));
     assert!([20, 50, 200].into_iter().any(has_threshold), "{script}");
     assert_eq!(result["findings"][0]["scenario"], "power-loss-all", "{result:#}");
-    assert_eq!(result["not_tested"]["kill-all"], "--skip names it, or its fault");
+    assert_eq!(result["not_tested"]["kill-all"], "excluded by --skip");
     assert_output(
         &lab.read(".raft/run-search-star/scenario.yaml"),
         &["rate: '200'", "value: '32'"],
@@ -249,7 +249,8 @@ fn a_program_for_maelstrom_runs_unchanged() {
 #[test]
 fn lists_pass_a_partition() {
     let Some(lab) = Lab::with_link_faults(&[LISTS]) else { return };
-    // A longer partition lasts until writes were acknowledged, so it has an effect on a slow machine too.
+    // A longer partition lasts until writes have been acknowledged, so it takes effect even on a
+    // slow machine.
     lab.scenario(3, &PARTITION.replace("450ms", "1s"));
     assert_output(&lab.run(0, &[]), &["append"], &["read-write"]);
     for claim in [LOST, "no write applied twice", "equal states", "the faults bit"] {
@@ -290,7 +291,7 @@ fn partition_that_no_connection_crosses_is_inconclusive() {
 #[ignore = "long: scripts/check runs it"]
 fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     let Some(lab) = Lab::with_link_faults(&[]) else { return };
-    // Below a launcher with a seccomp filter, the kernel refuses a second filter. The redirect only
+    // Under a launcher with a seccomp filter, the kernel rejects a second filter. The redirect only
     // makes the launcher install its filter: no process dials this port.
     let redirects = [(1, "127.0.0.1:1".parse().unwrap())].into();
     let run: Vec<_> = [CHAOS_CTL].iter().chain(&RUN).map(Into::into).collect();
