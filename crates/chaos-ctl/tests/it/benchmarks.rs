@@ -243,7 +243,7 @@ fn the_cross_region_benchmark_runs_alone() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn growth_is_a_table_and_a_chart_for_each_part() {
+fn growth_benchmark_writes_a_table_and_a_chart_per_part() {
     if !can_measure() {
         return;
     }

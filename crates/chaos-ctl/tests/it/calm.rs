@@ -9,7 +9,7 @@ use test_support::{Cluster, Permit, built, finish, signal, text, wait_for};
 
 use super::support::{chaos_ctl_in, events, of_kind, write_script};
 
-const CALM: &str =
+const BASELINE: &str =
     "version: 1\nname: short\nshows: Little.\nwarmup: 200ms\nload: {concurrency: 4, rate: 300}\n";
 const KILL: &str = "schedule: [{at: 0s, kill: {target: leader, downtime: 100ms}}]\n";
 
@@ -26,7 +26,7 @@ fn start_run(cluster: &Cluster, yaml: &str, args: &[&str]) -> Child {
         "my-server",
         &format!("exec '{}' \"$@\"", built("raft-server").display()),
     );
-    std::fs::write(cluster.path("short.yaml"), format!("{CALM}{yaml}")).unwrap();
+    std::fs::write(cluster.path("short.yaml"), format!("{BASELINE}{yaml}")).unwrap();
     let run = ["run", "short.yaml", "--dir", "run", "--bin", "./my-server", "--seed", "7"];
     start(cluster, &[&run, args].concat())
 }
@@ -45,7 +45,7 @@ fn results(cluster: &Cluster, dir: &str) -> Value {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_same_load_runs_with_faults_and_without() {
+fn same_workload_runs_with_and_without_faults() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let printed = expect(0, start_run(&cluster, KILL, &["--against-calm"]));
@@ -55,28 +55,23 @@ fn the_same_load_runs_with_faults_and_without() {
     let words = |line: &str| line.split_whitespace().collect::<Vec<_>>().join(" ");
     let lines: Vec<&str> =
         printed.lines().skip_while(|line| words(line) != "baseline chaos change").collect();
-    let [_header, figures @ .., "", cost, lost, "", verdict] = &lines[..] else {
-        panic!("{printed}")
-    };
-    assert_eq!(figures.len(), 3, "{printed}");
+    let [_header, rows @ .., "", cost, lost, "", verdict] = &lines[..] else { panic!("{printed}") };
+    assert_eq!(rows.len(), 3, "{printed}");
     assert!(cost.starts_with("1 leader kill: writes stopped for "), "{printed}");
     assert!(lost.starts_with("0 of ") && lost.ends_with(" lost, 0 applied twice"), "{printed}");
     assert!(!printed.contains("linearizable"), "passed checks need -v: {printed}");
-    assert!(
-        figures.iter().all(|line| !line.contains(" - ")),
-        "a measurement is missing: {printed}"
-    );
+    assert!(rows.iter().all(|line| !line.contains(" - ")), "a measurement is missing: {printed}");
     assert!(verdict.starts_with("PASS  short  1 fault took effect"), "{printed}");
 
     let chaos = results(&cluster, "run");
-    let calm = &chaos["calm"];
-    assert_eq!(*calm, results(&cluster, "run/calm"));
-    assert_eq!((&calm["verdict"], &calm["seed"]), (&"PASS".into(), &7.into()));
-    assert_eq!([&chaos, calm].map(|run| run["faults"].as_array().unwrap().len()), [1, 0]);
+    let baseline = &chaos["calm"];
+    assert_eq!(*baseline, results(&cluster, "run/calm"));
+    assert_eq!((&baseline["verdict"], &baseline["seed"]), (&"PASS".into(), &7.into()));
+    assert_eq!([&chaos, baseline].map(|run| run["faults"].as_array().unwrap().len()), [1, 0]);
     let time = |run: &Value| {
         run["ended_mono_us"].as_u64().unwrap() - run["begun_mono_us"].as_u64().unwrap()
     };
-    assert!(chaos["faults"][0]["whole_us"].as_u64().unwrap() < time(calm), "{chaos:#}");
+    assert!(chaos["faults"][0]["whole_us"].as_u64().unwrap() < time(baseline), "{chaos:#}");
 
     std::fs::remove_file(cluster.path("run/report.html")).unwrap();
     expect(0, start(&cluster, &["report", "run"]));
@@ -84,7 +79,7 @@ fn the_same_load_runs_with_faults_and_without() {
     assert!(page.contains("Timeline of baseline: ") && page.contains("Timeline of chaos: "));
     assert!(page.contains("per second, all clients") && !page.contains("clients only"));
     let compared = expect(0, start(&cluster, &["compare", "run/calm", "run"]));
-    assert!(words(&compared).contains(&words(figures[1])), "{compared}");
+    assert!(words(&compared).contains(&words(rows[1])), "{compared}");
 
     // The baseline run's files are verified too.
     expect(0, start(&cluster, &["verify", "run"]));
@@ -110,7 +105,7 @@ fn the_same_load_runs_with_faults_and_without() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn an_interrupted_calm_run_is_no_pass() {
+fn interrupted_baseline_run_does_not_pass() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let child = start_run(&cluster, &KILL.replace("at: 0s", "at: 2s"), &["--against-calm", "-v"]);

@@ -55,7 +55,7 @@ fn finds_no_successor(output: &Output) -> bool {
 /// first a follower and then the leader. The other servers respond, and status commands list the
 /// suspended server with its error.
 #[test]
-fn a_server_that_is_stopped_holds_up_no_command() {
+fn suspended_server_does_not_block_commands() {
     let cluster = up();
     let leader =
         || json(&cluster, &["get-leader", "--wait", "30s", "-o", "json"]).1["node"].clone();
@@ -102,7 +102,7 @@ fn a_server_that_is_stopped_holds_up_no_command() {
 /// A benchmark that saw no fault says so, and suggests how to catch one. It omits this hint after
 /// the cluster's last fault, because a longer run would not help.
 #[test]
-fn a_bench_says_that_it_missed_the_faults() {
+fn benchmark_reports_that_it_missed_the_faults() {
     let cluster = Cluster::supervised();
     let server = built("raft-server");
     let bench = |faults: &[&str], is_ready: &dyn Fn() -> bool| {
@@ -133,7 +133,7 @@ fn a_bench_says_that_it_missed_the_faults() {
 /// The commands in docs/guides/command-line.md must succeed.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_page_on_the_client_work() {
+fn command_line_guide_commands_work() {
     let cluster = up();
     let bin = built("raft-client");
     let lines = commands("docs/guides/command-line.md");

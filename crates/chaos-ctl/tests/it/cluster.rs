@@ -24,7 +24,7 @@ fn pids_of(events: &[Value]) -> Vec<i32> {
 }
 
 #[test]
-fn nodes_are_killed_and_come_back_and_nothing_is_left() {
+fn killed_nodes_restart_and_no_process_leaks() {
     let cluster = Cluster::supervised();
     let args = ["up", "--kill-interval", "1-2s", "--downtime", "500ms", "--first", "500ms"];
     let rest = ["--target", "leader", "--duration", "8s", "--seed", "7", "--fresh"];
@@ -50,7 +50,7 @@ fn nodes_are_killed_and_come_back_and_nothing_is_left() {
 
 /// The cluster keeps running when its output goes to a full disk.
 #[test]
-fn a_cluster_outlives_the_disk_of_its_output() {
+fn cluster_survives_a_full_output_disk() {
     let cluster = Cluster::supervised();
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = cluster.chaos_ctl(&with_server(&["up", "--duration", "2s"]));
@@ -70,7 +70,7 @@ fn a_cluster_outlives_the_disk_of_its_output() {
 }
 
 #[test]
-fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
+fn crashed_node_is_restarted_and_fails_the_run() {
     let cluster = Cluster::supervised();
     let child = cluster.chaos_ctl(&with_server(&["up", "--log-format", "json"])).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
@@ -98,7 +98,7 @@ fn a_node_that_dies_by_itself_is_started_again_and_makes_the_run_fail() {
 }
 
 #[test]
-fn a_cluster_in_the_background_is_seen_and_stopped() {
+fn detached_cluster_can_be_inspected_and_stopped() {
     let cluster = Cluster::supervised();
     let output = cluster.run_chaos_ctl(&with_server(&["up", "--detach", "--wait"]));
     assert_eq!(code(&output), 0, "{output:?}");
@@ -150,14 +150,14 @@ fn nodes_without_a_supervisor_are_left_alone() {
 /// A run whose planned faults never occurred must not pass, even if everything else is fine.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn run_without_evidence_says_so() {
+fn run_without_evidence_is_inconclusive() {
     built("raft-client");
     let cluster = Cluster::supervised();
     let scenario = cluster.path("calm.yaml");
-    let calm = "version: 1\nname: calm\nshows: Nothing.\nduration: 100ms\nwarmup: 0s\n\
+    let yaml = "version: 1\nname: calm\nshows: Nothing.\nduration: 100ms\nwarmup: 0s\n\
                 load: {concurrency: 4, rate: 300}\n\
                 random: {every: 1m, faults: [{kill: {target: leader}}]}\n";
-    std::fs::write(&scenario, calm).unwrap();
+    std::fs::write(&scenario, yaml).unwrap();
     let _permit = Permit::load();
     let args = ["run", "calm.yaml", "--config", "cluster.yaml", "--dir", "run"];
     let output = run_in(&cluster.dir, &with_server(&args));

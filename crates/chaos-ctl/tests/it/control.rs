@@ -24,9 +24,9 @@ struct DetachedCluster {
 
 impl DetachedCluster {
     fn start(more: &[&str]) -> Self {
-        let program = built("raft-server");
+        let binary = built("raft-server");
         let cluster = Self { inner: Cluster::supervised() };
-        let args = ["up", "--detach", "--wait", "--bin", program.to_str().unwrap()];
+        let args = ["up", "--detach", "--wait", "--bin", binary.to_str().unwrap()];
         let output = cluster.inner.run_chaos_ctl(&[&args[..], more].concat());
         assert_eq!(code(&output), 0, "{output:?}");
         cluster
@@ -42,7 +42,7 @@ impl DetachedCluster {
     }
 
     /// The error of a command that must be rejected.
-    fn refused(&self, args: &[&str], exit_code: i32) -> String {
+    fn rejected(&self, args: &[&str], exit_code: i32) -> String {
         let output = self.inner.run_chaos_ctl(args);
         assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
         assert_eq!(text(&output.stdout), "", "{args:?}");
@@ -92,7 +92,7 @@ fn commands_stop_start_and_pause_nodes() {
     );
     assert!(cluster.pid(2).is_none());
     assert_eq!(cluster.succeed(&["stop", "2"]), "n2 is already down, and will stay down\n");
-    let hint = cluster.refused(&["kill", "n2"], 2);
+    let hint = cluster.rejected(&["kill", "n2"], 2);
     assert!(hint.starts_with("error: n2 is already down\n\nhint: "), "{hint}");
     let printed = cluster.succeed(&["start", "n2"]);
     assert!(printed.starts_with("n2 started, pid ") && printed.contains("was down"), "{printed}");
@@ -121,33 +121,33 @@ fn commands_stop_start_and_pause_nodes() {
     assert!(printed.contains("SIGSTOP, seen stopped; until `chaos-ctl resume n3`"), "{printed}");
     let paused = cluster.status()["nodes"][2].clone();
     assert_eq!((&paused["role"], paused["pid"].is_u64()), (&"stands still".into(), true));
-    assert!(cluster.refused(&["pause", "n3"], 2).contains("already paused"));
+    assert!(cluster.rejected(&["pause", "n3"], 2).contains("already paused"));
     let printed = cluster.succeed(&["kill", "n2"]);
     assert!(printed.contains("\n1 of 3 nodes up"), "a paused node is not up: {printed}");
     wait_for("the cluster to lose its leader", || cluster.status()["leader"].is_null());
-    let printed = cluster.refused(&["kill", "leader"], 2);
+    let printed = cluster.rejected(&["kill", "leader"], 2);
     assert!(printed.starts_with("error: there is no leader (n1: "), "{printed}");
     assert!(printed.contains("; n2: down; n3: no response within 100 ms)\n"), "{printed}");
     cluster.succeed(&["start", "n2"]);
     let printed = cluster.succeed(&["resume", "n3"]);
     assert!(printed.contains("SIGCONT; was paused"), "{printed}");
-    assert!(cluster.refused(&["resume", "n3"], 2).contains("n3 is not paused"));
+    assert!(cluster.rejected(&["resume", "n3"], 2).contains("n3 is not paused"));
     cluster.succeed(&["pause", "n3", "--for", "100ms"]);
     let resumed = || of_kind(&cluster.events(), "resume").len() == 2;
     wait_for("the node to resume", resumed);
 
-    let hint = cluster.refused(&["kill", "n9"], 2);
+    let hint = cluster.rejected(&["kill", "n9"], 2);
     assert_eq!(hint, "error: there is no node n9; the nodes are n1 n2 n3\n");
     for lab in [&["partition", "leader"][..], &["link", "1:2", "--hang"], &["power-loss", "any"]] {
-        let hint = cluster.refused(lab, 2);
+        let hint = cluster.rejected(lab, 2);
         assert!(hint.ends_with("hint: start it with `chaos-ctl up --lab`\n"), "{hint}");
     }
     assert_eq!(cluster.succeed(&["heal"]), "there are no faults to heal\n");
 
     let seen = cluster.events();
     assert_eq!(of_kind(&seen, "crash").len(), 0, "a requested exit is not a crash: {seen:?}");
-    let orders = of_kind(&seen, "order");
-    assert_eq!(orders[0]["what"], "stop n2");
+    let commands = of_kind(&seen, "order");
+    assert_eq!(commands[0]["what"], "stop n2");
     assert_eq!(of_kind(&seen, "refused").len(), 8, "{seen:?}");
     assert_eq!(of_kind(&seen, "terminate")[0]["node"], 2, "{seen:?}");
     let signals: Vec<&Value> = of_kind(&seen, "kill").iter().map(|kill| &kill["signal"]).collect();
@@ -212,7 +212,7 @@ fn commands_break_and_heal_links_and_disks() {
         (&["link", "1", "--hang"], "`1` is not a link: use '1>2' (in quotes"),
         (&["link", "1:2"], "choose a fault"),
     ] {
-        let printed = cluster.refused(args, 2);
+        let printed = cluster.rejected(args, 2);
         assert!(printed.starts_with(&format!("error: {what}")), "{args:?}: {printed}");
     }
     let seen = cluster.events();
@@ -223,18 +223,18 @@ fn commands_break_and_heal_links_and_disks() {
 }
 
 #[test]
-fn invalid_commands_are_refused() {
+fn invalid_commands_are_rejected() {
     let cluster = Cluster::supervised();
-    let refused = |args: &[&str], exit_code: i32| {
+    let rejected = |args: &[&str], exit_code: i32| {
         let output = cluster.run_chaos_ctl(args);
         assert_eq!(code(&output), exit_code, "{args:?}: {output:?}");
         by_name(&text(&output.stderr))
     };
     assert_eq!(
-        refused(&["kill", "leader"], 3),
+        rejected(&["kill", "leader"], 3),
         "error: chaos-ctl is not running cluster test\n\nhint: start it with `chaos-ctl up`, or choose another cluster with -f FILE\n"
     );
-    let several = refused(&["kill", "n1", "n2", "--restart-after", "1s"], 3);
+    let several = rejected(&["kill", "n1", "n2", "--restart-after", "1s"], 3);
     assert!(several.starts_with("error: chaos-ctl is not running cluster test"), "{several}");
     for args in [
         &["kill"][..],
@@ -247,13 +247,13 @@ fn invalid_commands_are_refused() {
         &["disk", "n1", "--full", "--io-error"],
         &["heal", "wounds"],
     ] {
-        let printed = refused(args, 2);
+        let printed = rejected(args, 2);
         assert!(printed.starts_with("error: "), "{args:?}: {printed}");
     }
     // A supervisor that was killed leaves its socket behind. Other commands must ignore it.
     fs::create_dir_all(cluster.path(".raft/test")).unwrap();
     drop(std::os::unix::net::UnixListener::bind(cluster.path(".raft/test/control.sock")).unwrap());
-    let printed = refused(&["heal"], 3);
+    let printed = rejected(&["heal"], 3);
     assert!(printed.starts_with("error: chaos-ctl is not running cluster test"), "{printed}");
 }
 
@@ -267,7 +267,7 @@ fn bench(cluster: &DetachedCluster, warmup: &str) -> KillOnDrop {
 
 /// Under load, the response reports the length of the write outage and the new leader.
 #[test]
-fn the_cost_of_a_fault_under_load_is_told() {
+fn command_reports_the_cost_of_a_fault_under_load() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
     let _bench = bench(&cluster, "10m");
@@ -284,7 +284,7 @@ fn the_cost_of_a_fault_under_load_is_told() {
 
 /// No command waits for a random fault, so only the event log reports its cost.
 #[test]
-fn the_log_tells_the_cost_of_random_faults() {
+fn event_log_reports_the_cost_of_random_faults() {
     let cluster = DetachedCluster::start(&["--kill-interval", "500ms", "--downtime", "200ms"]);
     let _bench = bench(&cluster, "0s");
     wait_for("the cost of a random fault", || {
@@ -297,7 +297,7 @@ fn the_log_tells_the_cost_of_random_faults() {
 /// If an outage lasts until the user restarts nodes, the command returns without its duration. The
 /// event log reports the duration later.
 #[test]
-fn the_log_tells_the_length_of_an_outage_after_its_end() {
+fn event_log_reports_the_outage_duration_after_recovery() {
     let cluster = DetachedCluster::start(&[]);
     cluster.wait_until_healthy();
     let _bench = bench(&cluster, "10m");
@@ -328,9 +328,9 @@ fn command_to_a_stopped_supervisor_fails() {
     let supervisor = i32::try_from(state["runner"]["pid"].as_i64().unwrap()).unwrap();
     let send = |signal| nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor), signal);
     send(Signal::SIGSTOP).unwrap();
-    let orders = [&["kill", "n1"][..], &["restart", "n2"], &["pause", "n3"], &["heal"]];
-    let asked = orders.map(|order| cluster.inner.chaos_ctl(order).spawn().unwrap());
-    let outputs = asked.map(finish);
+    let commands = [&["kill", "n1"][..], &["restart", "n2"], &["pause", "n3"], &["heal"]];
+    let children = commands.map(|command| cluster.inner.chaos_ctl(command).spawn().unwrap());
+    let outputs = children.map(finish);
     send(Signal::SIGCONT).unwrap();
     for output in outputs {
         assert_eq!(code(&output), 3, "{output:?}");
@@ -340,8 +340,8 @@ fn command_to_a_stopped_supervisor_fails() {
         );
         assert_eq!(text(&output.stderr), expected);
     }
-    let refused = || of_kind(&cluster.events(), "refused").len() == 4;
-    wait_for("four rejected commands", refused);
+    let rejected = || of_kind(&cluster.events(), "refused").len() == 4;
+    wait_for("four rejected commands", rejected);
     assert_eq!(cluster.succeed(&["heal"]), "there are no faults to heal\n");
     let seen = cluster.events();
     for kind in ["kill", "terminate", "pause"] {

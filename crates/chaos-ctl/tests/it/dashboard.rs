@@ -51,17 +51,17 @@ impl Page {
     }
 
     /// The status code and the whole response.
-    fn ask(&self, head: &str, host: &str, body: &str) -> (u16, String) {
-        let mut answer = String::new();
-        self.send(head, host, body).read_to_string(&mut answer).unwrap();
-        (answer.split(' ').nth(1).unwrap().parse().unwrap(), answer)
+    fn request(&self, head: &str, host: &str, body: &str) -> (u16, String) {
+        let mut response = String::new();
+        self.send(head, host, body).read_to_string(&mut response).unwrap();
+        (response.split(' ').nth(1).unwrap().parse().unwrap(), response)
     }
 
     fn get(&self, path: &str) -> (u16, String) {
-        self.ask(&format!("GET {path} HTTP/1.1"), &self.address.to_string(), "")
+        self.request(&format!("GET {path} HTTP/1.1"), &self.address.to_string(), "")
     }
 
-    fn order(&self, act: &str, target: &str, more: &str) -> (u16, String) {
+    fn command(&self, act: &str, target: &str, more: &str) -> (u16, String) {
         let body = format!("{{\"do\":\"{act}\",\"target\":\"{target}\"}}");
         self.post("/do", more, &body)
     }
@@ -69,7 +69,7 @@ impl Page {
     fn post(&self, path: &str, more: &str, body: &str) -> (u16, String) {
         let path = format!("POST {path}?token={} HTTP/1.1", self.token);
         let head = format!("{path}\r\nContent-Type: application/json{more}");
-        self.ask(&head, &self.address.to_string(), body)
+        self.request(&head, &self.address.to_string(), body)
     }
 
     pub(super) fn url(&self) -> String {
@@ -99,7 +99,7 @@ pub(super) fn next(feed: &mut BufReader<TcpStream>, is: impl Fn(&Value) -> bool)
 }
 
 #[test]
-fn page_checks_access_shows_events_and_executes_commands() {
+fn dashboard_checks_access_shows_events_and_executes_commands() {
     let cluster = Cluster::supervised();
     let server = built("raft-server");
     let args = ["up", "--dashboard", "--bin", server.to_str().unwrap()];
@@ -113,14 +113,14 @@ fn page_checks_access_shows_events_and_executes_commands() {
     assert!(whole.contains("content-security-policy: frame-ancestors 'none'"), "{whole}");
     assert!(whole.contains("<title>Cluster dashboard</title>"), "{whole}");
     let by_name = format!("localhost:{}", page.address.port());
-    assert_eq!(page.ask(&format!("GET {own} HTTP/1.1"), &by_name, "").0, 200);
+    assert_eq!(page.request(&format!("GET {own} HTTP/1.1"), &by_name, "").0, 200);
     for path in ["/", "/?token=", "/?token=0", "/events", "/events?token=00", "/other"] {
         assert_eq!(page.get(path).0, 403, "{path}");
     }
-    let through_tunnel = page.ask(&format!("GET {own} HTTP/1.1"), "localhost:8080", "");
+    let through_tunnel = page.request(&format!("GET {own} HTTP/1.1"), "localhost:8080", "");
     assert_eq!(through_tunnel.0, 200);
     for other in ["evil.example", "localhost.evil.example:8080"] {
-        let (status, why) = page.ask(&format!("GET {own} HTTP/1.1"), other, "");
+        let (status, why) = page.request(&format!("GET {own} HTTP/1.1"), other, "");
         assert_eq!(status, 403, "{other}: {why}");
     }
     assert_eq!(page.get(&format!("/other?token={}", page.token)).0, 404);
@@ -131,28 +131,28 @@ fn page_checks_access_shows_events_and_executes_commands() {
     let leads = next(&mut feed, |event| event["state"] == "up" && event["role"] == "leader");
     assert!(leads["term"].as_u64() > Some(0), "{leads}");
     let evil = "\r\nOrigin: http://evil.example";
-    assert_eq!(page.order("pause", "n2", evil).0, 403);
-    assert_eq!(page.order("dance", "n2", "").0, 400);
+    assert_eq!(page.command("pause", "n2", evil).0, 403);
+    assert_eq!(page.command("dance", "n2", "").0, 400);
     let kill = "{\"do\":\"kill\",\"target\":\"n1\"}";
     let json = "HTTP/1.1\r\nContent-Type: application/json";
     for path in ["/do", "/do?token=", "/do?token=0"] {
-        assert_eq!(page.ask(&format!("POST {path} {json}"), &host, kill).0, 403, "{path}");
+        assert_eq!(page.request(&format!("POST {path} {json}"), &host, kill).0, 403, "{path}");
     }
     let known = format!("/do?token={}", page.token);
-    assert_eq!(page.ask(&format!("POST {known} {json}"), "evil.example", kill).0, 403);
-    assert_eq!(page.ask(&format!("GET {known} {json}"), &host, kill).0, 405);
+    assert_eq!(page.request(&format!("POST {known} {json}"), "evil.example", kill).0, 403);
+    assert_eq!(page.request(&format!("GET {known} {json}"), &host, kill).0, 405);
     let plain = format!("POST {known} HTTP/1.1");
-    assert_eq!(page.ask(&plain, &host, kill).0, 415);
-    let (status, why) = page.order("partition", "leader", "");
+    assert_eq!(page.request(&plain, &host, kill).0, 415);
+    let (status, why) = page.command("partition", "leader", "");
     assert!(status == 409 && why.contains("up --lab"), "{why}");
 
-    let (status, done) = page.order("pause", "n2", &format!("\r\nOrigin: http://{host}"));
+    let (status, done) = page.command("pause", "n2", &format!("\r\nOrigin: http://{host}"));
     assert!(status == 200 && done.contains("seen stopped"), "{done}");
     assert_eq!(next(&mut feed, |event| event["kind"] == "pause")["node"], 2);
     next(&mut feed, |event| event["node"] == 2 && event["state"] == "paused");
-    assert_eq!(page.order("heal", "n2", "").0, 200);
+    assert_eq!(page.command("heal", "n2", "").0, 200);
     assert_eq!(next(&mut feed, |event| event["kind"] == "resume")["node"], 2);
-    assert_eq!(page.order("kill", "n3", "").0, 200);
+    assert_eq!(page.command("kill", "n3", "").0, 200);
     assert_eq!(next(&mut feed, |event| event["kind"] == "kill")["node"], 3);
     next(&mut feed, |event| event["node"] == 3 && event["state"] == "down");
     // A new subscriber also receives past events. The number of subscribers is limited.
@@ -166,8 +166,9 @@ fn page_checks_access_shows_events_and_executes_commands() {
     assert!(output.status.code().is_some(), "killed by a signal: {output:?}");
     next(&mut feed, |event| event["kind"] == "stopped");
     let seen = events(&cluster.path(".raft/test/events.jsonl"));
-    let orders: Vec<&Value> = of_kind(&seen, "order").iter().map(|event| &event["what"]).collect();
-    assert_eq!(orders, ["partition leader", "pause n2", "resume n2", "kill n3"]);
+    let commands: Vec<&Value> =
+        of_kind(&seen, "order").iter().map(|event| &event["what"]).collect();
+    assert_eq!(commands, ["partition leader", "pause n2", "resume n2", "kill n3"]);
     let kept = std::fs::read_to_string(cluster.path(".raft/test/events.jsonl")).unwrap();
     assert!(!kept.contains(&page.token), "the token leaked into the event log");
 }
@@ -175,8 +176,8 @@ fn page_checks_access_shows_events_and_executes_commands() {
 /// A leader kill under load, as a user sees it on a wide screen and on a phone.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_page_says_what_a_fault_has_cost() {
-    let Some(program) = chromium() else { return };
+fn dashboard_shows_the_cost_of_a_fault() {
+    let Some(binary) = chromium() else { return };
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     built("raft-client");
@@ -185,7 +186,7 @@ fn the_page_says_what_a_fault_has_cost() {
     let mut child = cluster.chaos_ctl(&args).spawn().unwrap();
     let page = Page::of(&mut child);
     let url = page.url();
-    let mut browser = Browser::start(&program, &cluster.path("browser"));
+    let mut browser = Browser::start(&binary, &cluster.path("browser"));
     // On a laptop screen that is 768 pixels high, the viewport is about 650.
     let tabs = [[1366, 650], [390, 900]].map(|size| browser.open(&url, size));
     let [wide, narrow] = &tabs;
@@ -196,11 +197,11 @@ fn the_page_says_what_a_fault_has_cost() {
     browser.text(wide, "#load", |text| text == "stop workload");
     browser.text(narrow, "#state", |text| text.contains(" leads (term "));
     browser.click(narrow, "[data-do=kill][data-target=leader]");
-    let is_whole =
+    let is_complete =
         |text: &str| text.contains(" killed; writes stopped for ") && text.ends_with(" leads");
-    let cost = browser.text(wide, "#cost", is_whole);
+    let cost = browser.text(wide, "#cost", is_complete);
     let killed = cost.split(' ').next().unwrap();
-    browser.text(narrow, "#cost", is_whole);
+    browser.text(narrow, "#cost", is_complete);
     let leader = browser.text(wide, "#state b", |text| text.contains(" leads (term "));
     assert!(!leader.starts_with(killed), "{cost}, but {leader}");
     browser.text(wide, "#state.degraded b", |text| text.ends_with("; 2 of 3 nodes up"));
@@ -246,7 +247,7 @@ fn the_page_says_what_a_fault_has_cost() {
 }
 
 #[test]
-fn page_needs_an_address_and_a_terminal() {
+fn dashboard_needs_an_address_and_a_terminal() {
     let cluster = Cluster::supervised();
     let output = cluster.run_chaos_ctl(&["up", "--dashboard=x"]);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
@@ -304,7 +305,7 @@ fn failover_us(report: &[u8]) -> u64 {
 }
 
 #[test]
-fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
+fn command_dashboard_and_benchmark_agree_on_failover_time() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let mut bench = Command::new(built("raft-client"));
@@ -318,20 +319,20 @@ fn cost_of_a_kill_is_equal_in_command_page_and_bench() {
     let bench = bench.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     next(&mut stream, |event| event["ok"].as_u64() > Some(0));
 
-    let answer = text(&cluster.run_chaos_ctl(&["kill", "leader"]).stdout);
+    let response = text(&cluster.run_chaos_ctl(&["kill", "leader"]).stdout);
     let on_page = cost_on_page(&mut stream);
     signal(&bench, Signal::SIGINT);
     let report = finish(bench).stdout;
     signal(&supervisor, Signal::SIGINT);
     finish(supervisor);
     let expected = format!("writes stopped for {}", HumanMicros(failover_us(&report)));
-    assert_eq!(cost_in(answer.lines().last().unwrap()).as_ref(), Some(&expected), "{answer}");
+    assert_eq!(cost_in(response.lines().last().unwrap()).as_ref(), Some(&expected), "{response}");
     assert_eq!(on_page, expected);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
+fn dashboard_benchmark_results_and_report_agree_on_failover_time() {
     let _permit = Permit::load();
     for system in ["raft", "etcd"] {
         if system == "etcd" && installed("etcd").is_none() {
@@ -354,19 +355,19 @@ fn cost_of_a_kill_is_equal_in_page_bench_results_and_report() {
 /// The results must mention that the user injected faults manually.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
+fn scenario_verdict_mentions_manual_commands() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let (child, page) = scenario(&cluster, &[&paced(&cluster, "kill-random")]);
     let mut feed = page.events();
     next(&mut feed, |event| event["kind"] == "ready");
-    wait_for("a command to be accepted", || page.order("heal", "all", "").0 == 200);
-    let (status, why) = page.order("partition", "leader", "");
+    wait_for("a command to be accepted", || page.command("heal", "all", "").0 == 200);
+    let (status, why) = page.command("partition", "leader", "");
     assert!(status == 409 && why.contains("no link proxies (a scenario has"), "{why}");
     // Dashboards receive the client measurements, even if they connect late.
-    let has_answers = |event: &Value| event["ok"].as_u64() > Some(0);
-    let seen = next(&mut feed, has_answers);
-    assert_eq!(next(&mut page.events(), has_answers), seen);
+    let has_responses = |event: &Value| event["ok"].as_u64() > Some(0);
+    let seen = next(&mut feed, has_responses);
+    assert_eq!(next(&mut page.events(), has_responses), seen);
     let verdict = next(&mut feed, |event| event["kind"] == "verdict");
     let output = finish(child);
     let results = results(&cluster);
@@ -381,25 +382,25 @@ fn page_of_a_scenario_shows_the_verdict_with_manual_commands() {
 /// end.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn links_of_a_scenario_are_cut_by_hand_beside_its_own_faults() {
+fn manual_partition_coexists_with_scenario_faults() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let (child, page) = scenario(&cluster, &["minority-partition"]);
     let mut feed = page.events();
     let own = next(&mut feed, |event| event["kind"] == "fault");
     assert!(own["number"].as_u64() < Some(1000), "{own}");
-    let (status, done) = page.order("partition", "n1", "");
+    let (status, done) = page.command("partition", "n1", "");
     assert_eq!(status, 200, "{done}");
     assert!(done.contains("n1 cut off from all others") && done.contains("8 links"), "{done}");
-    let by_hand = next(&mut feed, |event| event["kind"] == "fault");
-    assert!(by_hand["number"].as_u64() > Some(1000), "{by_hand}");
+    let manual = next(&mut feed, |event| event["kind"] == "fault");
+    assert!(manual["number"].as_u64() > Some(1000), "{manual}");
     let over = next(&mut feed, |event| event["kind"] == "over");
     assert_eq!((&over["number"], &over["outcome"]), (&own["number"], &"installed".into()));
     // If the scenario has already finished, it rejects commands and heals the links itself.
-    let (status, why) = page.order("heal", "all", "");
+    let (status, why) = page.command("heal", "all", "");
     assert!(status == 200 || status == 409, "{why}");
     let over = next(&mut feed, |event| event["kind"] == "over");
-    assert_eq!((&over["number"], &over["outcome"]), (&by_hand["number"], &"installed".into()));
+    assert_eq!((&over["number"], &over["outcome"]), (&manual["number"], &"installed".into()));
     next(&mut feed, |event| event["kind"] == "verdict");
     let output = finish(child);
     assert!(output.status.code().is_some(), "{output:?}");

@@ -28,7 +28,7 @@ pub(crate) fn wiped() -> (Cluster, PathBuf) {
 /// Two of three nodes are enough to serve clients, but not for planned faults.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
+fn cluster_keeps_serving_and_reports_a_wiped_node() {
     let (cluster, server) = wiped();
     let server = server.to_str().unwrap();
     let output = cluster.run_chaos_ctl(&["up", "--duration", "5s", "--bin", server]);
@@ -64,12 +64,12 @@ fn a_cluster_with_a_wiped_node_serves_and_names_the_node() {
         text(&status.stdout).contains(" leads (term ")
     });
     assert_eq!(cluster.run_chaos_ctl(&["down"]).status.code(), Some(0));
-    expect_status_while_it_starts(&cluster, server);
+    expect_status_during_startup(&cluster, server);
 }
 
 /// The supervisor is still waiting for the cluster to become ready, because one node is rejected by
 /// its peers.
-fn expect_status_while_it_starts(cluster: &Cluster, server: &str) {
+fn expect_status_during_startup(cluster: &Cluster, server: &str) {
     let yaml = fs::read_to_string(cluster.config()).unwrap();
     fs::write(cluster.config(), yaml.replace("timeout: 5s", "timeout: 50s")).unwrap();
     let status_with = |part: &str| {
@@ -103,7 +103,7 @@ fn expect_status_while_it_starts(cluster: &Cluster, server: &str) {
 /// A node's data is deleted while it is down and the rest of the cluster is running.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_node_that_is_wiped_while_it_is_down_is_missing_at_the_end() {
+fn node_wiped_while_down_never_recovers() {
     let cluster = Cluster::supervised();
     let server = built("raft-server");
     let args = ["up", "--kill-interval", "30s", "--first", "200ms", "--downtime", "20s"];

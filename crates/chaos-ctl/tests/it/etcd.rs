@@ -25,7 +25,7 @@ fn claim<'a>(results: &'a Value, name: &str) -> &'a Value {
 }
 
 #[test]
-fn leaders_of_etcd_are_killed_and_its_promises_kept() {
+fn etcd_keeps_its_guarantees_under_leader_kills() {
     if installed("etcd").is_none() {
         return;
     }
@@ -81,7 +81,7 @@ fn run_stale_reads(system: &str) -> (Output, Value) {
 /// A partitioned etcd member serves serializable reads from its local state, which may be stale.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn stale_reads_of_etcd_are_caught_during_a_partition() {
+fn stale_etcd_reads_are_caught_during_a_partition() {
     if installed("etcd").is_none() {
         return;
     }
@@ -102,7 +102,7 @@ fn stale_reads_of_etcd_are_caught_during_a_partition() {
 /// `raft-server` also serves stale reads on request.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn stale_reads_of_raft_server_are_caught() {
+fn stale_raft_server_reads_are_caught() {
     let (output, results) = run_stale_reads("raft");
     assert_eq!(output.status.code(), Some(5), "{results:#}{}", text(&output.stderr));
     assert_eq!(claim(&results, "linearizable")["verdict"], "fail", "{results:#}");

@@ -7,11 +7,11 @@ use std::process::Command;
 use test_support::{Cluster, built, output, text};
 
 /// The headings below the options.
-const BEGINNINGS: [&str; 4] = ["Example:", "Examples:", "Exit codes:", "Step by step:"];
+const HEADINGS: [&str; 4] = ["Example:", "Examples:", "Exit codes:", "Step by step:"];
 
 /// The help page of a command, which may have several words. `option` is `-h` or `--help`.
-fn page(program: &Path, command: &str, option: &str, width: usize) -> String {
-    let mut shown = Command::new(program);
+fn page(binary: &Path, command: &str, option: &str, width: usize) -> String {
+    let mut shown = Command::new(binary);
     shown.args(command.split_whitespace()).arg(option).env("COLUMNS", width.to_string());
     let output = output(&mut shown);
     assert!(output.status.success(), "{output:?}");
@@ -20,34 +20,34 @@ fn page(program: &Path, command: &str, option: &str, width: usize) -> String {
 
 /// A command and all its visible subcommands, each with its `--help` at 100 columns. The empty
 /// command is the binary itself.
-fn commands(program: &Path, command: &str) -> Vec<(String, String)> {
-    let page = page(program, command, "--help", 100);
+fn commands(binary: &Path, command: &str) -> Vec<(String, String)> {
+    let page = page(binary, command, "--help", 100);
     // Subcommands are listed between the usage and the first argument or option.
     let listed = page.lines().skip_while(|line| !line.starts_with("Usage:"));
     let listed = listed.take_while(|line| !["Arguments:", "Options:"].contains(line));
     // The second line of a description is indented further.
     let names = listed.filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
     let names = names.filter(|name| !["", "help"].contains(name));
-    let below = names.flat_map(|name| commands(program, &format!("{command} {name}")));
+    let below = names.flat_map(|name| commands(binary, &format!("{command} {name}")));
     [(command.to_owned(), page.clone())].into_iter().chain(below).collect()
 }
 
 /// Tables and examples are not wrapped, so they must fit into 80 columns.
-fn assert_preformatted_help_fits(program: &Path, commands: &[(String, String)]) {
+fn assert_preformatted_help_fits(binary: &Path, commands: &[(String, String)]) {
     let preformatted = |page: &str| {
-        let below = page.lines().skip_while(|line| !BEGINNINGS.contains(line));
+        let below = page.lines().skip_while(|line| !HEADINGS.contains(line));
         below.filter(|line| line.starts_with(' ')).map(str::to_owned).collect::<Vec<_>>()
     };
     for (command, wide) in commands {
-        if wide.lines().any(|line| BEGINNINGS.contains(&line)) {
-            let narrow = page(program, command, "--help", 80);
+        if wide.lines().any(|line| HEADINGS.contains(&line)) {
+            let narrow = page(binary, command, "--help", 80);
             assert_eq!(preformatted(&narrow), preformatted(wide), "{command}");
         }
     }
 }
 
-fn assert_help_fits(program: &str, commands_min: usize) {
-    let path = built(program);
+fn assert_help_fits(binary: &str, commands_min: usize) {
+    let path = built(binary);
     let commands = commands(&path, "");
     assert!(commands_min <= commands.len(), "{commands:?}");
     assert_preformatted_help_fits(&path, &commands);
@@ -60,22 +60,22 @@ fn assert_help_fits(program: &str, commands_min: usize) {
 }
 
 #[test]
-fn the_help_of_the_server_fits_a_screen() {
+fn server_help_fits_a_screen() {
     assert_help_fits("raft-server", 9);
 }
 
 #[test]
-fn the_help_of_the_client_fits_a_screen() {
+fn client_help_fits_a_screen() {
     assert_help_fits("raft-client", 22);
 }
 
 #[test]
-fn the_help_of_chaos_ctl_fits_a_screen() {
+fn chaos_ctl_help_fits_a_screen() {
     assert_help_fits("chaos-ctl", 30);
 }
 
 #[test]
-fn the_examples_of_the_simulator_fit_80_columns() {
+fn simulator_examples_fit_80_columns() {
     let path = built("raft-sim");
     assert_preformatted_help_fits(&path, &commands(&path, ""));
 }
@@ -103,15 +103,15 @@ fn old_spellings_work_and_are_hidden() {
         ("raft-client", "get-config", "config get", "-f nowhere --json"),
         ("raft-client", "get-leader", "leader", "-f nowhere --json"),
     ] {
-        let (program, command) = command.split_once(' ').unwrap_or((command, ""));
-        let path = built(program);
+        let (binary, command) = command.split_once(' ').unwrap_or((command, ""));
+        let path = built(binary);
         let [with_new, with_old] = [new, old].map(|spelling| {
             let line = format!("{command} {spelling} {rest}");
             let mut run = Command::new(&path);
             run.args(line.split_whitespace()).current_dir(cluster.path("."));
             output(&mut run)
         });
-        assert_eq!(with_new, with_old, "{program} {command} {old}");
+        assert_eq!(with_new, with_old, "{binary} {command} {old}");
         assert!(!text(&with_new.stderr).contains("Usage:"), "{with_new:?}");
         let help = page(&path, command, "--help", 100);
         let shows = |spelling: &str| {

@@ -6,7 +6,7 @@ use std::path::Path;
 use raft_api::cluster::ClusterSpec;
 use test_support::{built, has_python};
 
-use super::tools::{refused, succeed};
+use super::tools::{rejected, succeed};
 
 fn names(dir: &Path) -> Vec<String> {
     let entries = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
@@ -59,10 +59,10 @@ fn existing_file_or_wrong_name_leaves_the_directory_unchanged() {
     let dir = tempfile::tempdir().unwrap();
     let own = dir.path().join("mine_server.py");
     fs::write(&own, "my work").unwrap();
-    let error = refused(dir.path(), &["init", "--system"], 2);
+    let error = rejected(dir.path(), &["init", "--system"], 2);
     assert!(error.starts_with("error: mine_server.py already exists"), "{error}");
-    assert!(refused(dir.path(), &["init", "--system", "a b"], 2).contains("letters, digits"));
-    assert!(refused(dir.path(), &["init", "--system", "a", "-n", "5"], 2).contains("--nodes"));
+    assert!(rejected(dir.path(), &["init", "--system", "a b"], 2).contains("letters, digits"));
+    assert!(rejected(dir.path(), &["init", "--system", "a", "-n", "5"], 2).contains("--nodes"));
     assert_eq!(names(dir.path()), ["mine_server.py"]);
     assert_eq!(fs::read_to_string(own).unwrap(), "my work");
 }

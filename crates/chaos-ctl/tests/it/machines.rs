@@ -12,7 +12,7 @@ const CHAOS_CTL: &str = env!("CARGO_BIN_EXE_chaos-ctl");
 /// Under a launcher with a seccomp filter, the kernel rejects a second listener. The faults that
 /// work without one are skipped, so no scenario is left.
 #[test]
-fn search_says_first_what_the_machine_lacks_and_does_not_pass() {
+fn search_warns_about_missing_host_features_and_does_not_pass() {
     let dir = tempfile::tempdir().unwrap();
     if let Err(why) = check_syncs(Path::new(CHAOS_CTL), dir.path()) {
         return skip(why);
@@ -33,10 +33,10 @@ fn search_says_first_what_the_machine_lacks_and_does_not_pass() {
 
 #[test]
 fn up_without_proc_is_an_error() {
-    let without_proc = |program| {
+    let without_proc = |binary| {
         let mut command = Command::new("unshare");
         command.args(["--map-root-user", "--mount", "sh", "-c"]);
-        command.args([r#"mount -t tmpfs none /proc && exec "$@""#, "sh", program]);
+        command.args([r#"mount -t tmpfs none /proc && exec "$@""#, "sh", binary]);
         command
     };
     if !works(&mut without_proc("true")) {

@@ -8,7 +8,7 @@ use test_support::{
     Cluster, Permit, built, console_commands, has_python, installed, output, root, text,
 };
 
-use super::no_file::usual_ports;
+use super::no_file::default_ports;
 use super::readme::commands;
 use super::support::intercepts_disks;
 
@@ -40,7 +40,7 @@ fn read(name: &str) -> String {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
+fn links_resolve_and_generated_text_is_up_to_date() {
     if !has_python() {
         return;
     }
@@ -58,7 +58,7 @@ fn links_lead_to_their_pages_and_generated_text_is_up_to_date() {
 
 /// `chaos-ctl init` prints the defaults, so the reference must list the same values.
 #[test]
-fn the_reference_has_the_defaults_of_the_cluster_file() {
+fn reference_lists_the_cluster_file_defaults() {
     let bin = built("raft-server");
     let file = bash(&Cluster::supervised(), bin.parent().unwrap(), &["chaos-ctl init".to_owned()]);
     let page = read("docs/reference/settings.md");
@@ -92,8 +92,8 @@ fn bash(cluster: &Cluster, bin: &Path, lines: &[String]) -> String {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_installation_page_work() {
-    let _ports = usual_ports();
+fn installation_page_commands_work() {
+    let _ports = default_ports();
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
     built("raft-client");
@@ -125,7 +125,7 @@ fn files(page: &str) -> Vec<String> {
 
 /// The first three octets of a subnet that is private to this test process, so that it can use the
 /// documented ports.
-fn own_network() -> String {
+fn private_subnet() -> String {
     let process = std::process::id();
     format!("127.{}.{}.", 1 + process / 250 % 250, process % 250)
 }
@@ -142,14 +142,14 @@ fn follow(pages: &str, heading: &str, machines: &[&str]) -> String {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_guides_for_operators_work() {
+fn operator_guide_commands_work() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
     built("raft-client");
     let guides = ["deploy", "members", "updating", "backups"];
     let pages = guides.map(|name| read(&format!("docs/guides/{name}.md"))).concat();
     let pages = pages
-        .replace("10.0.0.", &own_network())
+        .replace("10.0.0.", &private_subnet())
         .replace("/var/lib/", "lib/")
         .replace("/backup", "backup")
         .replace("prod-8bf585d4-20260101T030000Z", "*");
@@ -195,7 +195,7 @@ fn the_commands_of_the_guides_for_operators_work() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_monitoring_page_work() {
+fn monitoring_page_commands_work() {
     if installed("curl").is_none() {
         return;
     }
@@ -213,7 +213,7 @@ fn the_commands_of_the_monitoring_page_work() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_guide_to_tls_work() {
+fn tls_guide_commands_work() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
     let page = read("docs/guides/tls.md");
@@ -234,7 +234,7 @@ fn the_commands_of_the_guide_to_tls_work() {
 }
 
 /// Runs a guide's commands against a cluster, after applying the replacements.
-fn beside_a_cluster(cluster: &Cluster, page: &str, replacements: &[(&str, &str)]) -> String {
+fn run_against_cluster(cluster: &Cluster, page: &str, replacements: &[(&str, &str)]) -> String {
     let bin = built("raft-server");
     built("raft-client");
     let page = replacements.iter().fold(read(page), |page, (old, new)| page.replace(old, new));
@@ -245,12 +245,12 @@ fn beside_a_cluster(cluster: &Cluster, page: &str, replacements: &[(&str, &str)]
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_guide_to_users_work() {
+fn users_guide_commands_work() {
     if installed("etcdctl").is_none() {
         return;
     }
     let leader = "$(raft-client get-leader -o raw) ETCDCTL_COMMAND_TIMEOUT=50s RAFT_TIMEOUT=50s";
-    let out = beside_a_cluster(
+    let out = run_against_cluster(
         &Cluster::supervised(),
         "docs/guides/users.md",
         &[("127.0.0.1:7101", leader)],
@@ -260,9 +260,12 @@ fn the_commands_of_the_guide_to_users_work() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_guide_to_measuring_work() {
-    let out =
-        beside_a_cluster(&Cluster::supervised(), "docs/guides/measure.md", &[("-z 3s", "-z 1s")]);
+fn benchmark_guide_commands_work() {
+    let out = run_against_cluster(
+        &Cluster::supervised(),
+        "docs/guides/measure.md",
+        &[("-z 3s", "-z 1s")],
+    );
     assert!(out.contains("\nrequests per second "), "{out}");
 }
 
@@ -287,7 +290,7 @@ fn the_guide_to_testing_a_system_finds_lost_writes() {
 /// The documented secret must contain every file that the manifest's cluster file needs.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
+fn kubernetes_guide_certificates_match_the_manifest() {
     let cluster = Cluster::supervised();
     let bin = built("raft-server");
     let manifest = read("deploy/kubernetes.yaml");
@@ -296,7 +299,7 @@ fn the_certificates_of_the_kubernetes_page_fit_the_manifest() {
     let mut file = lines.join("\n").replace("  listen: 0.0.0.0\n", "");
     file = file.replace("/data/raft", "'n{id}'").replace("/etc/raft-certs", "secret");
     for id in 1..=3 {
-        file = file.replace(&format!("raft-{id}.raft:"), &format!("{}1{id}:", own_network()));
+        file = file.replace(&format!("raft-{id}.raft:"), &format!("{}1{id}:", private_subnet()));
     }
     std::fs::write(cluster.config(), file).unwrap();
     let create_secret = r#"kubectl() { shift 4; mkdir secret; cp "${@#--from-file=}" secret; }"#;

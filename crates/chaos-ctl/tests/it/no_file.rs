@@ -13,7 +13,7 @@ use test_support::{KillOnDrop, built, finish, signal, text, wait_for};
 
 /// These clusters use the default ports if they are free, so only one test at a time may start
 /// them.
-pub(super) fn usual_ports() -> MutexGuard<'static, ()> {
+pub(super) fn default_ports() -> MutexGuard<'static, ()> {
     static PORTS: Mutex<()> = Mutex::new(());
     PORTS.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -37,7 +37,7 @@ fn succeed(dir: &Path, line: &str) -> String {
     text(&output.stdout)
 }
 
-fn refused(dir: &Path, line: &str) -> String {
+fn rejected(dir: &Path, line: &str) -> String {
     let output = run(dir, line);
     assert_eq!(output.status.code(), Some(2), "{line}: {output:?}");
     text(&output.stderr)
@@ -64,7 +64,7 @@ fn stop(mut node: KillOnDrop) {
 
 #[test]
 fn up_starts_three_nodes_in_an_empty_directory() {
-    let _ports = usual_ports();
+    let _ports = default_ports();
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     built("raft-server");
@@ -75,7 +75,7 @@ fn up_starts_three_nodes_in_an_empty_directory() {
     );
     assert!(banner.contains("chaos-ctl status\n") && !banner.contains("cluster.yaml"), "{banner}");
     succeed(dir, "raft-client put greeting hello");
-    assert!(refused(dir, "chaos-ctl up").contains("is already running this cluster"));
+    assert!(rejected(dir, "chaos-ctl up").contains("is already running this cluster"));
     stop(up);
     assert!(succeed(dir, "chaos-ctl logs n1").contains("ready"), "the logs outlast the cluster");
 
@@ -86,12 +86,12 @@ fn up_starts_three_nodes_in_an_empty_directory() {
 
 #[test]
 fn dev_runs_one_node_and_keeps_its_data() {
-    let _ports = usual_ports();
+    let _ports = default_ports();
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
     let (node, log) = start(dir, "raft-server --dev", "ready");
     assert!(log.contains("Data persists in .raft/dev-node"), "{log}");
-    assert!(refused(dir, "raft-server --dev").contains("already running in this directory"));
+    assert!(rejected(dir, "raft-server --dev").contains("already running in this directory"));
     succeed(dir, "raft-client put greeting hello");
     let cleaned = succeed(dir, "chaos-ctl clean --yes");
     assert!(cleaned.contains("kept: locked by another process"), "{cleaned}");
@@ -105,7 +105,7 @@ fn dev_runs_one_node_and_keeps_its_data() {
             .all(|address| address.starts_with("127.0.0.1:"))
     );
     let taken = TcpListener::bind(&only.client).unwrap();
-    assert!(refused(dir, "raft-server --dev").contains("reuses the ports from its first start"));
+    assert!(rejected(dir, "raft-server --dev").contains("reuses the ports from its first start"));
     // A first start in another directory avoids the port.
     let other = tempfile::tempdir().unwrap();
     let (node, _) = start(other.path(), "raft-server --dev", "ready");
@@ -122,12 +122,12 @@ fn dev_runs_one_node_and_keeps_its_data() {
 }
 
 #[test]
-fn dev_refuses_other_clusters_and_their_files() {
+fn dev_rejects_other_clusters_and_their_files() {
     let dir = tempfile::tempdir().unwrap();
     let dir = dir.path();
-    assert!(refused(dir, "raft-server").contains("`raft-server --dev`"));
+    assert!(rejected(dir, "raft-server").contains("`raft-server --dev`"));
     for option in ["--id 1", "--config cluster.yaml", "--join"] {
-        let error = refused(dir, &format!("raft-server --dev {option}"));
+        let error = rejected(dir, &format!("raft-server --dev {option}"));
         assert!(error.contains("'--dev' cannot be used with"), "{error}");
     }
     assert_eq!(fs::read_dir(dir).unwrap().count(), 0);
@@ -135,9 +135,9 @@ fn dev_refuses_other_clusters_and_their_files() {
     // Another node has locked the directory, and has not written its files yet.
     let lock = fs::File::open(dir.join(".raft/dev-node")).unwrap();
     lock.lock().unwrap();
-    assert!(refused(dir, "raft-server --dev").contains("already running in this directory"));
+    assert!(rejected(dir, "raft-server --dev").contains("already running in this directory"));
     lock.unlock().unwrap();
-    assert!(refused(dir, "raft-server --dev").contains("was not created by --dev"));
+    assert!(rejected(dir, "raft-server --dev").contains("was not created by --dev"));
 }
 
 /// If the specified file is missing, each binary falls back to `configs/` and says so.
@@ -160,8 +160,8 @@ fn a_file_from_configs_is_announced() {
 }
 
 #[test]
-fn logs_names_the_option_for_the_cluster_file() {
+fn logs_suggests_the_config_option() {
     let dir = tempfile::tempdir().unwrap();
-    let error = refused(dir.path(), "chaos-ctl logs -f configs/cluster.yaml");
+    let error = rejected(dir.path(), "chaos-ctl logs -f configs/cluster.yaml");
     assert!(error.contains("is not a node") && error.contains("--config FILE"), "{error}");
 }

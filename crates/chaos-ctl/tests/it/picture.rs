@@ -41,14 +41,14 @@ fn seen_while_rewinding(
     serde_json::from_value(browser.value(tab, &expression)).unwrap()
 }
 
-fn is_answer_of_vote(kind: &str) -> bool {
+fn is_vote_response(kind: &str) -> bool {
     ["pre_vote", "pre_vote_refused", "vote", "vote_refused"].contains(&kind)
 }
 
 /// The PreVote and RequestVote responses in the diagram, each as type, sender, recipient and term.
 fn drawn_votes(browser: &mut Browser, tab: &Tab) -> BTreeSet<String> {
     let mut messages = seen_while_rewinding(browser, tab, ".message", "data-message");
-    messages.retain(|message| is_answer_of_vote(message.split(' ').next().unwrap()));
+    messages.retain(|message| is_vote_response(message.split(' ').next().unwrap()));
     messages
 }
 
@@ -63,7 +63,7 @@ fn steps(events_file: &Path) -> Vec<Value> {
 
 fn votes_in(steps: &[Value]) -> BTreeSet<String> {
     let vote = |step: &Value| {
-        let kind = step["kind"].as_str().filter(|kind| is_answer_of_vote(kind))?;
+        let kind = step["kind"].as_str().filter(|kind| is_vote_response(kind))?;
         Some(format!("{kind} {} {} {}", step["node"], step["peer"], step["term"]))
     };
     steps.iter().filter_map(vote).collect()
@@ -88,12 +88,12 @@ fn await_text(browser: &mut Browser, tab: &Tab, element: &str, part: &str) {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
-    let Some(program) = chromium() else { return };
+fn lesson_overwrites_an_uncommitted_entry_and_can_be_rewound() {
+    let Some(binary) = chromium() else { return };
     let cluster = Cluster::supervised();
     let mut child = chaos_ctl(&cluster, &["up", "--slow"]);
     let page = Page::of(&mut child);
-    let mut browser = Browser::start(&program, &cluster.path("browser"));
+    let mut browser = Browser::start(&binary, &cluster.path("browser"));
     let tab = browser.open(&page.url(), [1280, 800]);
     let await_boxes = |browser: &mut Browser, class: &str, name: &str, count: u64| {
         let boxes = format!("[...document.querySelectorAll('{class} b')]");
@@ -128,13 +128,13 @@ fn the_lesson_replaces_the_entry_of_an_old_leader_and_can_be_rewound() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
-    let Some(program) = chromium() else { return };
+fn late_dashboard_replays_the_first_election_and_explains_a_rejected_vote() {
+    let Some(binary) = chromium() else { return };
     let cluster = Cluster::supervised();
     let mut child = chaos_ctl(&cluster, &["up", "--slow"]);
     let page = Page::of(&mut child);
     next(&mut page.events(), |line| line["status"]["slow"]["allows_lesson"] == true);
-    let mut browser = Browser::start(&program, &cluster.path("browser"));
+    let mut browser = Browser::start(&binary, &cluster.path("browser"));
     let tab = browser.open(&page.url(), [390, 800]);
     browser.text(&tab, "#lesson", |text| text.contains("recording of the first election"));
 
@@ -152,8 +152,8 @@ fn a_late_page_plays_the_first_election_and_says_why_a_vote_is_refused() {
 
 /// Opens the report of a run in which a leader was killed.
 pub(super) fn expect_votes_replayed(cluster: &Cluster) {
-    let Some(program) = chromium() else { return };
-    let mut browser = Browser::start(&program, &cluster.path("browser"));
+    let Some(binary) = chromium() else { return };
+    let mut browser = Browser::start(&binary, &cluster.path("browser"));
     let url = format!("file://{}", cluster.path("run/report.html").display());
     let tab = browser.open(&url, [1280, 800]);
     browser.text(&tab, "#replay tbody", |text| text.contains("commits the first entry"));

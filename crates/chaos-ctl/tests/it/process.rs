@@ -64,7 +64,7 @@ fn exit_is_expected_only_after_its_signal() {
 }
 
 #[test]
-fn the_log_is_kept_and_its_last_lines_are_those_of_this_process() {
+fn log_is_appended_and_tail_covers_only_the_current_process() {
     let cluster = Cluster::supervised();
     in_runtime(run(&cluster, "echo earlier life of $WHO; exit 1", &[]));
     let script = "i=1; while [ $i -le 30 ]; do echo line $i >&2; i=$((i+1)); done";
@@ -78,7 +78,7 @@ fn the_log_is_kept_and_its_last_lines_are_those_of_this_process() {
 }
 
 #[test]
-fn children_end_with_their_process() {
+fn children_exit_with_their_parent() {
     let cluster = Cluster::supervised();
     let pids = cluster.path("pids");
     let script =
@@ -93,7 +93,7 @@ fn children_end_with_their_process() {
 }
 
 #[test]
-fn children_die_with_the_thread_that_made_them() {
+fn children_die_with_the_spawner_thread() {
     let cluster = Cluster::supervised();
     in_runtime(async {
         let spawner = Spawner::start(Handle::current()).unwrap();
@@ -106,7 +106,7 @@ fn children_die_with_the_thread_that_made_them() {
 }
 
 #[test]
-fn missing_program_is_an_error() {
+fn missing_binary_is_an_error() {
     let cluster = Cluster::supervised();
     in_runtime(async {
         let spawner = Spawner::start(Handle::current()).unwrap();

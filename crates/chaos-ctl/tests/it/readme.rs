@@ -113,20 +113,20 @@ fn follow(page: &str, count: usize) {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_readme_work() {
+fn readme_commands_work() {
     follow("README.md", 9);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_commands_of_the_experiment_work() {
+fn experiment_commands_work() {
     follow("docs/start/experiment.md", 10);
 }
 
 /// Debug binaries run a fifth of the load, for the same duration.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn the_experiment_of_the_readme_shows_a_failover_and_the_recovery() {
+fn readme_experiment_shows_failover_and_recovery() {
     let _permit = Permit::load();
     let cluster = Cluster::supervised();
     let server = built("raft-server");

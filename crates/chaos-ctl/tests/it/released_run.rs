@@ -56,7 +56,7 @@ fn released_run_opens_in_verify_report_and_compare() {
 }
 
 #[test]
-fn verify_refuses_an_unknown_schema() {
+fn verify_rejects_an_unknown_schema() {
     let dir = tempfile::tempdir().unwrap();
     let results = fs::read_to_string(released().join("results.json")).unwrap();
     fs::write(dir.path().join("results.json"), results.replace("raft-chaos/1", "raft-chaos/9"))

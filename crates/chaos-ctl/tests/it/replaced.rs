@@ -23,7 +23,7 @@ fn member_with_a_lost_disk_stays_a_member() {
     assert_eq!(cluster.run_chaos_ctl(&up).status.code(), Some(8));
     let (code, printed) = code_and_output(&cluster, &["set-config", "--add", "2"]);
     assert_eq!(code, Some(2), "{printed}");
-    assert!(printed.contains("error: n2 is a voter already\n"), "{printed}");
+    assert!(printed.contains("error: n2 is already a voter\n"), "{printed}");
     let advice = "the cluster still expects the lost disk: --remove 2 first, then start it with an \
                empty directory and --join, then --add 2";
     assert!(printed.contains(advice), "{printed}");
@@ -87,7 +87,7 @@ fn removed_nodes_lead_to_their_replacements() {
 /// If the current members are gone, the removed nodes do not form a cluster. The client must mark
 /// their last known membership as stale.
 #[test]
-fn answers_of_removed_nodes_are_marked() {
+fn responses_from_removed_nodes_are_marked_stale() {
     let mut cluster = replaced();
     for id in 4..=6 {
         cluster.kill(id);

@@ -16,7 +16,7 @@ fn chaos(dir: &Path, args: &[&str]) -> Output {
 }
 
 #[test]
-fn a_timeline_becomes_two_pictures() {
+fn timeline_is_exported_as_light_and_dark_svg() {
     let dir = tempfile::tempdir().unwrap();
     let output = chaos(dir.path(), &["report", "RUN", "--svg", "timeline.svg"]);
     assert!(output.status.success(), "{output:?}");
@@ -75,7 +75,7 @@ fn report_hint_names_the_missing_file() {
 
 /// Like an unfinished run, a benchmark directory has `events.jsonl` but no `results.json`.
 #[test]
-fn a_bench_is_not_taken_for_an_unfinished_run() {
+fn benchmark_is_not_mistaken_for_an_unfinished_run() {
     let dir = tempfile::tempdir().unwrap();
     for file in ["events.jsonl", "bench.json"] {
         std::fs::write(dir.path().join(file), "{}").unwrap();

@@ -22,7 +22,7 @@ const LEAVES_A_CHILD: &str = "echo $$ >> $(dirname $0)/pids; sleep 1000 & echo $
                          $0)/pids; trap 'exit 0' TERM; while :; do sleep 0.01; done";
 
 #[test]
-fn children_of_nodes_end_with_them() {
+fn child_processes_exit_with_their_nodes() {
     let cluster = Cluster::supervised();
     let server = write_script(&cluster, "server", LEAVES_A_CHILD);
     let child = cluster.chaos_ctl(&["up", "--bin", server.to_str().unwrap()]).spawn().unwrap();
@@ -37,7 +37,7 @@ fn children_of_nodes_end_with_them() {
 
 /// The kernel reuses PIDs, so the PID in the state file may belong to another process.
 #[test]
-fn reused_pid_gets_no_signal() {
+fn reused_pid_is_not_signalled() {
     let cluster = Cluster::supervised();
     let mut unrelated = Command::new("sleep").arg("1000").stdin(Stdio::null()).spawn().unwrap();
     let real = ProcessIdentity::of(pid_of(&unrelated)).unwrap();
@@ -65,7 +65,7 @@ fn reused_pid_gets_no_signal() {
 }
 
 #[test]
-fn a_second_signal_does_not_wait_for_the_grace() {
+fn second_signal_skips_the_grace_period() {
     let cluster = Cluster::supervised();
     let yaml = fs::read_to_string(cluster.config()).unwrap();
     fs::write(cluster.config(), yaml.replace("grace: 500ms", "grace: 5m")).unwrap();
@@ -111,11 +111,11 @@ fn data_is_kept_without_fresh() {
 
 /// The number of faults must be as requested, and the events must be in order.
 #[test]
-fn faults_are_drawn_counted_and_end() {
+fn random_faults_stop_at_the_limit() {
     let cluster = Cluster::supervised();
-    let program = built("raft-server");
+    let binary = built("raft-server");
     let args = ["up", "--kill-interval", "100ms", "--downtime", "100ms", "--faults", "pause"];
-    let more = ["--max-faults", "2", "--fresh", "--bin", program.to_str().unwrap()];
+    let more = ["--max-faults", "2", "--fresh", "--bin", binary.to_str().unwrap()];
     let child = cluster.chaos_ctl(&[&args[..], &more].concat()).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
     wait_for("the last fault", || {
@@ -141,16 +141,16 @@ fn faults_are_drawn_counted_and_end() {
 
 /// All manual faults must be healed before the final checks.
 #[test]
-fn a_run_heals_before_its_end() {
+fn run_heals_all_faults_before_exiting() {
     let cluster = Cluster::supervised();
-    let program = built("raft-server");
-    let args = ["up", "--lab", "--duration", "9s", "--bin", program.to_str().unwrap()];
+    let binary = built("raft-server");
+    let args = ["up", "--lab", "--duration", "9s", "--bin", binary.to_str().unwrap()];
     let child = cluster.chaos_ctl(&args).spawn().unwrap();
     let file = cluster.path(".raft/test/events.jsonl");
     let seen = || if file.exists() { events(&file) } else { Vec::new() };
     wait_for("the cluster to become ready", || !of_kind(&seen(), "ready").is_empty());
-    for order in [&["stop", "n1"][..], &["partition", "n2"], &["pause", "n3"]] {
-        let output = cluster.run_chaos_ctl(order);
+    for command in [&["stop", "n1"][..], &["partition", "n2"], &["pause", "n3"]] {
+        let output = cluster.run_chaos_ctl(command);
         assert_eq!(code(&output), 0, "{output:?}");
     }
     let output = finish(child);

@@ -62,7 +62,7 @@ fn faults(results: &Value) -> Vec<&Value> {
 
 /// All checks that need a finished run share this test's run.
 #[test]
-fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
+fn leader_kill_run_can_be_replayed_and_verified() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &[&paced(&cluster, "kill-leader"), "--rounds", "2"]);
     expect_pass(&output, &results);
@@ -76,7 +76,7 @@ fn leaders_are_killed_and_the_run_can_be_repeated_and_verified() {
     }
     assert_eq!(processes_in(cluster.dir.path()), []);
     expect_votes_replayed(&cluster);
-    expect_refused_runs_keep_the_files(&cluster);
+    expect_rejected_runs_keep_the_files(&cluster);
     expect_changes_detected(&cluster, &results);
     expect_replay_replaces_the_run(&cluster, &results);
 }
@@ -131,7 +131,7 @@ fn steps_of_a_sequence_follow_an_election() {
 
 /// A quick version of the long tests for kills, restarts, pauses, partitions and bit flips.
 #[test]
-fn faults_of_processes_links_and_files_take_effect_in_one_run() {
+fn process_link_and_file_faults_take_effect_in_one_run() {
     let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: mixed\nshows: Each fault takes effect.\nrounds: 5\nwarmup: 200ms\n\
                 guards: {max_down: all}\nload: {read_from: any, rate: 300}\n\
@@ -181,7 +181,7 @@ fn all_nodes_are_killed_at_once_and_nothing_is_lost() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn every_node_is_restarted_in_turn() {
+fn rolling_restart_covers_every_node() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &["rolling-restart", "--rounds", "3"]);
     expect_pass(&output, &results);
@@ -193,7 +193,7 @@ fn every_node_is_restarted_in_turn() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_cluster_is_replaced_down_to_its_last_founder() {
+fn all_initial_members_are_replaced() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &["replace-nodes"]);
     expect_pass(&output, &results);
@@ -219,7 +219,7 @@ fn paused_leaders_serve_no_stale_reads() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_cluster_that_is_cut_in_two_has_one_history() {
+fn partitioned_cluster_stays_linearizable() {
     let cluster = Cluster::supervised();
     let (output, results) = scenario(&cluster, &["minority-partition", "--rounds", "2"]);
     expect_pass(&output, &results);
@@ -231,7 +231,7 @@ fn a_cluster_that_is_cut_in_two_has_one_history() {
 
 /// A run that cannot start must keep the previous run's files. The same applies if another run is
 /// using the directory.
-fn expect_refused_runs_keep_the_files(cluster: &Cluster) {
+fn expect_rejected_runs_keep_the_files(cluster: &Cluster) {
     let files = ["results.json", "history.jsonl", "scenario.yaml"]
         .map(|name| cluster.path("run").join(name));
     let kept = || files.clone().map(|path| std::fs::read(path).unwrap());
@@ -263,7 +263,7 @@ fn expect_refused_runs_keep_the_files(cluster: &Cluster) {
 }
 
 #[test]
-fn a_refused_run_leaves_nothing() {
+fn a_rejected_run_leaves_nothing() {
     let cluster = Cluster::supervised();
     let config = cluster.config();
     let holder = std::net::TcpListener::bind(cluster.client_address(1)).unwrap();
@@ -294,7 +294,7 @@ fn a_refused_run_leaves_nothing() {
 /// without that directory.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_run_of_a_cluster_with_a_file_is_judged_again() {
+fn run_with_a_cluster_file_can_be_verified() {
     let cluster = Cluster::supervised();
     let config = cluster.config();
     let args =
@@ -322,7 +322,7 @@ fn power_loss_drops_only_unsynced_data() {
 /// A node exits shortly after a failed fsync. A brief fault has already ended by then.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn an_exit_that_outlasts_its_disk_error_is_no_crash() {
+fn late_exit_after_a_disk_error_is_not_a_crash() {
     let cluster = Cluster::supervised();
     let yaml = "version: 1\nname: short-errors\nshows: Nodes exit after short disk errors.\n\
                 rounds: 5\nwarmup: 500ms\nrandom:\n  every: 100-300ms\n  faults:\n    \

@@ -23,10 +23,10 @@ fn expect(code: i32, words: &[&str], output: &Output) {
 
 /// With `--dir`, `chaos-ctl run` would replace an earlier run that failed.
 #[test]
-fn the_demo_uses_the_usual_directory() {
+fn demo_uses_the_default_directory() {
     let cluster = Cluster::supervised();
-    for program in ["chaos-ctl", "raft-server", "raft-client"] {
-        write_script(&cluster, program, "echo \"$PWD: $*\"");
+    for binary in ["chaos-ctl", "raft-server", "raft-client"] {
+        write_script(&cluster, binary, "echo \"$PWD: $*\"");
     }
     let demo = |args: &[&str]| {
         let mut command = Command::new(root().join("scripts/local-cluster.sh"));
@@ -48,7 +48,7 @@ fn the_demo_uses_the_usual_directory() {
 }
 
 #[test]
-fn the_script_stops_at_once_on_another_system() {
+fn script_fails_fast_on_an_unsupported_os() {
     let cluster = Cluster::supervised();
     write_script(&cluster, "uname", "echo Darwin");
     let path = format!("{}:{}", cluster.path("").display(), std::env::var("PATH").unwrap());
@@ -63,7 +63,7 @@ fn the_script_stops_at_once_on_another_system() {
 }
 
 #[test]
-fn a_node_is_killed_and_restarted_by_the_script_and_all_is_cleaned() {
+fn script_kills_and_restarts_a_node_and_cleans_up() {
     let cluster = Cluster::supervised();
     let server = built("raft-server");
     built("raft-client");

@@ -31,7 +31,7 @@ fn up(cluster: &Cluster, server: &str) -> (Child, Vec<i32>) {
 }
 
 #[test]
-fn stop_signals_end_the_nodes() {
+fn stop_signals_terminate_the_nodes() {
     for number in [Signal::SIGINT, Signal::SIGTERM, Signal::SIGHUP] {
         let cluster = Cluster::supervised();
         let (child, pids) = up(&cluster, EXITS_ON_SIGTERM);
@@ -47,7 +47,7 @@ fn stop_signals_end_the_nodes() {
 }
 
 #[test]
-fn killed_supervisor_ends_its_nodes() {
+fn nodes_die_with_their_supervisor() {
     let cluster = Cluster::supervised();
     let (child, pids) = up(&cluster, IGNORES_SIGTERM);
     signal(&child, Signal::SIGKILL);
@@ -60,7 +60,7 @@ fn killed_supervisor_ends_its_nodes() {
 }
 
 #[test]
-fn nodes_that_do_not_listen_are_killed_after_the_grace() {
+fn nodes_ignoring_sigterm_are_killed_after_the_grace_period() {
     let cluster = Cluster::supervised();
     let (child, pids) = up(&cluster, IGNORES_SIGTERM);
     signal(&child, Signal::SIGTERM);
@@ -101,7 +101,7 @@ fn blocked_output_does_not_keep_nodes_alive() {
 }
 
 #[test]
-fn second_supervisor_is_refused() {
+fn second_supervisor_is_rejected() {
     let cluster = Cluster::supervised();
     let (child, pids) = up(&cluster, EXITS_ON_SIGTERM);
     let second = cluster.run_chaos_ctl(&["up", "--bin", cluster.path("server").to_str().unwrap()]);
@@ -165,7 +165,7 @@ fn detached_start_reports_an_unwritable_log() {
 }
 
 #[test]
-fn killed_detached_supervisor_ends_its_nodes() {
+fn nodes_die_with_their_detached_supervisor() {
     let cluster = Cluster::supervised();
     let server = write_script(&cluster, "server", IGNORES_SIGTERM);
     let output = cluster.run_chaos_ctl(&["up", "-d", "--bin", server.to_str().unwrap()]);
@@ -181,7 +181,7 @@ fn killed_detached_supervisor_ends_its_nodes() {
 }
 
 #[test]
-fn a_taken_port_is_named_with_its_holder_before_anything_starts() {
+fn port_conflict_is_reported_with_its_owner_before_startup() {
     let cluster = Cluster::supervised();
     let client = cluster.client_address(2);
     let _holder = TcpListener::bind(&client).unwrap();

@@ -75,8 +75,8 @@ impl Lab {
         fs::write(self.cluster.path("short.yaml"), yaml).unwrap();
     }
 
-    fn command(&self, program: &str, args: &[&str]) -> Command {
-        let mut command = Command::new(program);
+    fn command(&self, binary: &str, args: &[&str]) -> Command {
+        let mut command = Command::new(binary);
         command.args(args).current_dir(self.cluster.path(""));
         command.envs(self.path.map(|path| ("PATH", path)));
         command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
@@ -84,17 +84,17 @@ impl Lab {
     }
 
     /// Waits for the expected exit code, and returns the output with whitespace collapsed.
-    fn expect_of(&self, code: i32, program: &str, args: &[&str]) -> String {
+    fn expect_command(&self, code: i32, binary: &str, args: &[&str]) -> String {
         let runs_load = args.iter().any(|arg| ["short.yaml", "replay", "search"].contains(arg));
         let _permit = runs_load.then(Permit::load);
-        let output = finish(self.command(program, args).spawn().unwrap());
+        let output = finish(self.command(binary, args).spawn().unwrap());
         let printed = text(&output.stdout) + &text(&output.stderr);
         assert_eq!(output.status.code(), Some(code), "{printed}");
         printed.split_whitespace().collect::<Vec<_>>().join(" ")
     }
 
     fn expect(&self, code: i32, args: &[&str]) -> String {
-        self.expect_of(code, CHAOS_CTL, args)
+        self.expect_command(code, CHAOS_CTL, args)
     }
 
     fn run(&self, code: i32, more: &[&str]) -> String {
@@ -120,10 +120,10 @@ impl Lab {
 
 #[track_caller]
 fn assert_output(printed: &str, present: &[&str], absent: &[&str]) {
-    for words in present {
-        assert!(printed.contains(words), "`{words}` not found in: {printed}");
+    for phrase in present {
+        assert!(printed.contains(phrase), "`{phrase}` not found in: {printed}");
     }
-    for words in absent {
-        assert!(!printed.contains(words), "unexpected `{words}` in: {printed}");
+    for phrase in absent {
+        assert!(!printed.contains(phrase), "unexpected `{phrase}` in: {printed}");
     }
 }

@@ -19,7 +19,7 @@ pub(super) fn succeed(dir: &Path, args: &[&str]) -> String {
     text(&output.stdout)
 }
 
-pub(super) fn refused(dir: &Path, args: &[&str], exit_code: i32) -> String {
+pub(super) fn rejected(dir: &Path, args: &[&str], exit_code: i32) -> String {
     let output = run_in(dir, args);
     assert_eq!(
         (code(&output), text(&output.stdout).as_str()),
@@ -45,7 +45,7 @@ fn parsed(yaml: &str) -> Value {
 
 /// If the output goes to a file on a full disk, the command must fail.
 #[test]
-fn output_without_space_is_no_success() {
+fn output_to_a_full_disk_fails() {
     for args in [&["schema", "cluster"][..], &["list"], &["plan", "kill-leader"]] {
         let full = fs::File::options().write(true).open("/dev/full").unwrap();
         let mut command = Command::new(CHAOS_CTL);
@@ -113,9 +113,9 @@ fn init_prints_a_cluster_file() {
     for wrong in
         [&["init", "-n", "0"][..], &["init", "--base-port", "70000"], &["init", "--name", "a b"]]
     {
-        assert!(refused(dir.path(), wrong, 2).starts_with("error: "), "{wrong:?}");
+        assert!(rejected(dir.path(), wrong, 2).starts_with("error: "), "{wrong:?}");
     }
-    assert!(refused(dir.path(), &["schema", "house"], 2).contains("scenario"));
+    assert!(rejected(dir.path(), &["schema", "house"], 2).contains("scenario"));
 }
 
 #[test]
@@ -130,9 +130,9 @@ fn completions_and_manual_pages() {
         assert!(dir.path().join("pages").join(page).is_file(), "{page}");
     }
     fs::write(dir.path().join("file"), "").unwrap();
-    let hint = refused(dir.path(), &["man", "file"], 2);
+    let hint = rejected(dir.path(), &["man", "file"], 2);
     assert!(hint.contains("hint: choose a writable directory"), "{hint}");
-    assert!(refused(dir.path(), &["completions", "cobol"], 2).starts_with("error: "));
+    assert!(rejected(dir.path(), &["completions", "cobol"], 2).starts_with("error: "));
 }
 
 #[test]
@@ -221,7 +221,7 @@ fn clean_lists_before_it_removes() {
                     2, 25 B; --yes removes them\n";
     assert_eq!(listed, expected);
     assert!(
-        refused(dir.path(), &["clean", "nothing"], 2).starts_with("error: nothing not found in")
+        rejected(dir.path(), &["clean", "nothing"], 2).starts_with("error: nothing not found in")
     );
     let one = succeed(dir.path(), &["clean", "run-old", "--yes"]);
     assert!(one.ends_with("\nremoved 1, 15 B\n"), "{one}");
@@ -239,7 +239,7 @@ fn clean_lists_before_it_removes() {
 fn a_cluster_with_an_invalid_name_creates_no_directory() {
     let dir = tempfile::tempdir().unwrap();
     for name in ["../yy", "a b", ".hidden", ""] {
-        let hint = refused(dir.path(), &["up", "--nodes", "3", "--name", name], 2);
+        let hint = rejected(dir.path(), &["up", "--nodes", "3", "--name", name], 2);
         assert!(hint.contains("use 1 to 64 letters, digits"), "{name}: {hint}");
     }
     assert_eq!(fs::read_dir(dir.path()).unwrap().count(), 0);
@@ -248,11 +248,11 @@ fn a_cluster_with_an_invalid_name_creates_no_directory() {
 /// Without a cluster file, one is generated. Every command must find the cluster, its data must be
 /// kept, and `--fresh` must start from scratch.
 #[test]
-fn a_cluster_needs_no_file() {
+fn cluster_file_is_optional() {
     let dir = tempfile::tempdir().unwrap();
-    let program = built("raft-server");
-    let server = program.to_str().unwrap();
-    assert!(refused(dir.path(), &["status"], 2).contains("`chaos-ctl up` works without one"));
+    let binary = built("raft-server");
+    let server = binary.to_str().unwrap();
+    assert!(rejected(dir.path(), &["status"], 2).contains("`chaos-ctl up` works without one"));
     let up = succeed(dir.path(), &["up", "--nodes", "3", "-d", "--wait", "--bin", server]);
     assert!(up.contains("cluster local, 3 nodes"), "{up}");
     let outcome = std::panic::catch_unwind(|| {
@@ -269,17 +269,17 @@ fn a_cluster_needs_no_file() {
     // The command finds the cluster only through the current directory.
     assert!(succeed(dir.path(), &["down"]).contains("all processes exited"));
     outcome.unwrap();
-    let hint = refused(dir.path(), &["up", "--nodes", "5"], 2);
+    let hint = rejected(dir.path(), &["up", "--nodes", "5"], 2);
     assert!(hint.contains("contains a cluster of 3 nodes"), "{hint}");
     assert!(dir.path().join(".raft/local/n1").is_dir(), "the data is kept");
 }
 
 /// Two clusters from the same file must run side by side, and commands must find each of them.
 #[test]
-fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
+fn port_offset_gives_a_second_cluster_separate_ports_and_data() {
     let cluster = Cluster::supervised();
-    let program = built("raft-server");
-    let server = program.to_str().unwrap();
+    let binary = built("raft-server");
+    let server = binary.to_str().unwrap();
     let started = |args: &[&str]| {
         let output = cluster.run_chaos_ctl(&[args, &["-d", "--wait", "--bin", server]].concat());
         assert_eq!(code(&output), 0, "{output:?}");
@@ -313,7 +313,7 @@ fn a_second_cluster_of_the_same_file_has_ports_and_data_of_its_own() {
 }
 
 #[test]
-fn status_watch_ends_with_its_reader() {
+fn status_watch_exits_when_its_output_is_closed() {
     use std::io::{BufRead as _, BufReader};
     let cluster = Cluster::supervised();
     let mut child = cluster.chaos_ctl(&["status", "--watch", "-o", "json"]).spawn().unwrap();

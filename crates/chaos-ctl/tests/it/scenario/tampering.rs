@@ -85,8 +85,8 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
         (
             "one acknowledged write is removed",
             &|lines| {
-                let place = lines.iter().position(write).unwrap();
-                lines.remove(place);
+                let position = lines.iter().position(write).unwrap();
+                lines.remove(position);
             },
             10,
         ),
@@ -94,9 +94,10 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
         (
             "two results are swapped",
             &|lines| {
-                let places: Vec<usize> = (0..lines.len()).filter(|&at| read(&lines[at])).collect();
-                let first = places[0];
-                let other = places
+                let positions: Vec<usize> =
+                    (0..lines.len()).filter(|&at| read(&lines[at])).collect();
+                let first = positions[0];
+                let other = positions
                     .iter()
                     .copied()
                     .find(|&at| lines[at]["outcome"] != lines[first]["outcome"]);
@@ -120,14 +121,14 @@ pub(super) fn expect_changes_detected(cluster: &Cluster, results: &Value) {
         // The output must fit on a screen, so no line may list many operations.
         assert!(printed.lines().all(|line| line.len() < 1000), "{what}: {printed}");
     }
-    expect_other_files_judged(cluster);
-    expect_store_history_judged(cluster);
+    expect_other_files_verified(cluster);
+    expect_store_history_verified(cluster);
     expect_missing_parts_found(cluster, results);
 }
 
 /// Tampers with each of the run's other files, leaving the history intact.
-fn expect_other_files_judged(cluster: &Cluster) {
-    let judged = |name: &str, change: &dyn Fn(&str) -> String| {
+fn expect_other_files_verified(cluster: &Cluster) {
+    let verify_changed = |name: &str, change: &dyn Fn(&str) -> String| {
         let run = tampered(cluster, |_| ());
         let path = run.join(name);
         let text = std::fs::read_to_string(&path).unwrap();
@@ -137,10 +138,10 @@ fn expect_other_files_judged(cluster: &Cluster) {
         verify(&run)
     };
     let (code, printed) =
-        judged("load/lists.json", &|text| text.replace("\"lost\":0", "\"lost\":7"));
+        verify_changed("load/lists.json", &|text| text.replace("\"lost\":0", "\"lost\":7"));
     assert_eq!(code, Some(5), "{printed}");
     assert!(printed.contains("FAILED   no acknowledged write lost"), "{printed}");
-    let (code, printed) = judged("states.jsonl", &|text| {
+    let (code, printed) = verify_changed("states.jsonl", &|text| {
         let led = text.lines().find(|line| line.contains("\"role\":\"leader\"")).unwrap();
         let node = led.split_once("\"node\":").unwrap().1.chars().next().unwrap();
         let other = if node == '1' { '2' } else { '1' };
@@ -150,13 +151,14 @@ fn expect_other_files_judged(cluster: &Cluster) {
     assert_eq!(code, Some(5), "{printed}");
     assert!(printed.contains("FAILED   one leader per term"), "{printed}");
     let (code, printed) =
-        judged("certificate.json", &|text| text.split_at(text.len() / 2).0.to_owned());
+        verify_changed("certificate.json", &|text| text.split_at(text.len() / 2).0.to_owned());
     assert_eq!(code, Some(10), "{printed}");
     assert!(printed.contains("corrupt  proof file"), "{printed}");
-    let (code, printed) = judged("events.jsonl", &|text| text.replace("\"kind\":\"stopped\"", ""));
+    let (code, printed) =
+        verify_changed("events.jsonl", &|text| text.replace("\"kind\":\"stopped\"", ""));
     assert_eq!(code, Some(10), "{printed}");
     // If a run was too slow, later checks must not turn this into a violation.
-    let (code, printed) = judged("results.json", &|text| {
+    let (code, printed) = verify_changed("results.json", &|text| {
         text.replace("\"verdict\": \"PASS\"", "\"verdict\": \"FAIL\"")
             .replace("\"code\": 0", "\"code\": 6")
     });
@@ -164,7 +166,7 @@ fn expect_other_files_judged(cluster: &Cluster) {
 }
 
 /// Changes the history of transactions, watches, leases and locks.
-fn expect_store_history_judged(cluster: &Cluster) {
+fn expect_store_history_verified(cluster: &Cluster) {
     let path = tampered(cluster, |_| ()).join("store.jsonl");
     let intact = std::fs::read_to_string(&path).unwrap();
     let verify_with = |content: &str, target: &Path| {

@@ -8,10 +8,10 @@ const CHECK: [&str; 2] = ["check-system", "star.yaml"];
 
 /// Asserts that `check-system` rejects the modified file, and prints these phrases.
 #[track_caller]
-fn assert_refused(change: (&str, &str), words: &[&str]) {
+fn assert_rejected(change: (&str, &str), expected: &[&str]) {
     let Some(lab) = Lab::new(&[("ports:", "nodes: 2\nports:"), change]) else { return };
     let printed = lab.expect(2, &CHECK);
-    assert_output(&printed, words, &["UNSAFE"]);
+    assert_output(&printed, expected, &["UNSAFE"]);
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn good_file_passes_the_check() {
 }
 
 #[test]
-fn fixed_port_that_is_in_use_is_named() {
+fn fixed_port_conflict_is_reported() {
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let ports = format!(
         "nodes: 1\nports: {{CLIENT: any, PEER: {}}}",
@@ -47,39 +47,39 @@ fn fixed_port_that_is_in_use_is_named() {
 }
 
 #[test]
-fn unknown_key_is_named_with_its_line() {
-    assert_refused(("ports:", "port:"), &["star.yaml:4", "`port`", "`ports`"]);
+fn unknown_key_is_reported_with_its_line() {
+    assert_rejected(("ports:", "port:"), &["star.yaml:4", "`port`", "`ports`"]);
 }
 
 #[test]
 fn unknown_variable_in_start_lists_the_variables() {
-    let words = ["before it was ready", "PEERS", "hint: the variables are ID, DIR, DATA"];
-    assert_refused(("\" server", "\" server $PEERS"), &words);
+    let expected = ["before it was ready", "PEERS", "hint: the variables are ID, DIR, DATA"];
+    assert_rejected(("\" server", "\" server $PEERS"), &expected);
 }
 
 #[test]
-fn client_that_needs_no_node_is_refused() {
-    assert_refused(("BUG: \"\"", "BUG: invent"), &["with `ok`, although no node is running"]);
+fn client_that_succeeds_without_a_node_is_rejected() {
+    assert_rejected(("BUG: \"\"", "BUG: invent"), &["with `ok`, although no node is running"]);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn system_that_takes_the_trial_but_not_the_load_is_refused() {
-    let words = ["no operation in the workload succeeded: too many keys", "load: {rate"];
-    assert_refused(("BUG: \"\"", "BUG: refuse"), &words);
+fn system_that_passes_the_probe_but_fails_the_workload_is_rejected() {
+    let expected = ["no operation in the workload succeeded: too many keys", "load: {rate"];
+    assert_rejected(("BUG: \"\"", "BUG: refuse"), &expected);
 }
 
 #[test]
-fn node_that_stores_its_values_elsewhere_is_refused() {
+fn node_that_stores_its_values_elsewhere_is_rejected() {
     if !intercepts_disks() {
         return;
     }
     let start = "start: echo started > $DATA/notes; DATA=$DIR exec";
-    assert_refused(("start: exec", start), &["stores values in", "n1/log instead of $DATA"]);
+    assert_rejected(("start: exec", start), &["stores values in", "n1/log instead of $DATA"]);
 }
 
 #[test]
-fn system_file_in_the_directory_of_the_run_is_refused() {
+fn system_file_inside_the_run_directory_is_rejected() {
     let Some(lab) = Lab::new(&[]) else { return };
     let printed = lab.expect(2, &["check-system", "star.yaml", "--dir", "."]);
     assert_output(&printed, &["star.yaml is inside the run directory"], &[]);
@@ -87,19 +87,19 @@ fn system_file_in_the_directory_of_the_run_is_refused() {
 
 #[test]
 fn crashing_client_is_quoted() {
-    let words = ["the client exited three times in a row", "No module named 'star'"];
-    assert_refused(("BUG: \"\"", "BUG: crash"), &words);
+    let expected = ["the client exited three times in a row", "No module named 'star'"];
+    assert_rejected(("BUG: \"\"", "BUG: crash"), &expected);
 }
 
 #[test]
 fn client_that_logs_to_standard_output_gets_a_hint() {
-    let words = ["the client printed \"connecting\"", "hint: write logs to standard error"];
-    assert_refused(("BUG: \"\"", "BUG: chatty"), &words);
+    let expected = ["the client printed \"connecting\"", "hint: write logs to standard error"];
+    assert_rejected(("BUG: \"\"", "BUG: chatty"), &expected);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn nodes_without_connections_are_refused() {
+fn nodes_without_connections_are_rejected() {
     let Some(lab) = Lab::with_link_faults(&[("ports:", "nodes: 2\nports:"), (", status", "")])
     else {
         return;
@@ -110,11 +110,11 @@ fn nodes_without_connections_are_refused() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn node_that_writes_outside_its_data_directory_is_refused() {
+fn node_that_writes_outside_its_data_directory_is_rejected() {
     if !intercepts_disks() {
         return;
     }
-    assert_refused(("start: exec", "start: DATA=$HERE exec"), &["wrote no file in $DATA"]);
+    assert_rejected(("start: exec", "start: DATA=$HERE exec"), &["wrote no file in $DATA"]);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::support::CHAOS_CTL;
 /// Sends a signal to `chaos-ctl` while one of two nodes is paused, and checks the exit code. Each
 /// node has two background processes, and one of them has left its process group. Each client has
 /// such a process, too.
-fn end_during_a_pause(by: Signal, code: Option<i32>) {
+fn signal_during_a_pause(by: Signal, code: Option<i32>) {
     let Some(lab) = Lab::new(&[
         ("start: exec", "start: sleep 300 & setsid sleep 300 & exec"),
         ("client: exec", "client: setsid tail -f /dev/null >/dev/null & exec"),
@@ -36,10 +36,10 @@ fn end_during_a_pause(by: Signal, code: Option<i32>) {
 
 #[test]
 fn no_process_is_left_after_sigint() {
-    end_during_a_pause(Signal::SIGINT, Some(130));
+    signal_during_a_pause(Signal::SIGINT, Some(130));
 }
 
 #[test]
 fn no_process_is_left_after_sigkill() {
-    end_during_a_pause(Signal::SIGKILL, None);
+    signal_during_a_pause(Signal::SIGKILL, None);
 }

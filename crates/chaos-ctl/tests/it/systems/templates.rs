@@ -14,26 +14,26 @@ fn example() -> String {
 }
 
 #[test]
-fn state_machine_on_the_library_passes_a_power_loss() {
+fn custom_state_machine_survives_a_power_loss() {
     if !intercepts_disks() {
         return;
     }
-    let program = example();
+    let binary = example();
     let lab = Lab::empty();
     fs::write(lab.cluster.path("star.yaml"), SYSTEM).unwrap();
     lab.scenario(3, POWER_LOSS);
-    lab.run(0, &["--bin", &program]);
+    lab.run(0, &["--bin", &binary]);
     let claims = ["no acknowledged write lost", "one leader per term"];
     assert_eq!(claims.map(|claim| lab.check(claim)), ["pass"; 2]);
 }
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
-    let program = example();
+fn mismatched_template_is_rejected_with_the_server_error() {
+    let binary = example();
     let lab = Lab::empty();
     lab.scenario(1, POWER_LOSS);
-    for (old, new, words) in [
+    for (old, new, expected) in [
         (
             r#"Deposit": {"account": "lab", "amount": 1, "note"#,
             r#"Transfer": {"from": "lab", "amount": 1, "to"#,
@@ -45,16 +45,16 @@ fn template_that_does_not_fit_is_refused_with_the_words_of_the_server() {
         ("Notes", "Balance", r#"query returned `{"Balance":"#),
     ] {
         fs::write(lab.cluster.path("star.yaml"), SYSTEM.replace(old, new)).unwrap();
-        assert_output(&lab.run(2, &["--bin", &program]), &[words, "hint: "], &["UNSAFE", "lost"]);
+        assert_output(&lab.run(2, &["--bin", &binary]), &[expected, "hint: "], &["UNSAFE", "lost"]);
         assert!(!lab.cluster.path("run/results.json").exists());
     }
 }
 
 #[test]
-fn own_state_machine_without_a_system_file_is_refused() {
-    let program = example();
+fn custom_state_machine_without_a_system_file_is_rejected() {
+    let binary = example();
     let lab = Lab::empty();
-    let printed = lab.expect(2, &["run", "kill-leader", "--bin", &program]);
+    let printed = lab.expect(2, &["run", "kill-leader", "--bin", &binary]);
     assert_output(
         &printed,
         &["a custom state machine", "--system FILE", "append:"],

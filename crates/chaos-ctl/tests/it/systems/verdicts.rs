@@ -44,7 +44,7 @@ fn unpromised_loss_passes_and_is_shown() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
+fn power_loss_with_syncs_passes_and_can_be_verified_and_replayed() {
     let Some(lab) = Lab::with_disk_faults(&[("\"yes\"", "\"no\"")]) else { return };
     lab.scenario(1, POWER_LOSS);
     let printed = lab.run(0, &["--set", "SYNC=yes", "--against-calm"]);
@@ -55,7 +55,7 @@ fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
     );
     assert_eq!([lab.check(LOST), lab.check("linearizable")], ["pass"; 2]);
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts/verify_certificate.py");
-    lab.expect_of(0, "python3", &[script, "run/certificate.json", "run/history.jsonl"]);
+    lab.expect_command(0, "python3", &[script, "run/certificate.json", "run/history.jsonl"]);
     lab.expect(0, &["verify", "run"]);
     lab.expect(0, &["replay", "run/calm", "--dir", "again"]);
     let replay_results = lab.results("again");
@@ -64,7 +64,7 @@ fn power_loss_with_syncs_passes_and_can_be_checked_and_repeated() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
+fn pass_reports_client_exits_and_files_unaffected_by_power_loss() {
     let start = "start: trap '' TERM; while echo >> elsewhere; do sleep 0.01; done & exec";
     let Some(lab) = Lab::with_disk_faults(&[("start: exec", start)]) else { return };
     lab.scenario(1, POWER_LOSS);
@@ -73,7 +73,7 @@ fn pass_names_exits_of_the_client_and_files_that_no_power_loss_reaches() {
 }
 
 #[test]
-fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
+fn server_may_reject_writes_after_a_failed_sync_but_not_ignore_it() {
     let Some(lab) = Lab::with_disk_faults(&[]) else { return };
     lab.scenario(1, "disk_error: {target: all, for: 500ms}");
     assert_output(&lab.run(0, &[]), &["followed by a power loss"], &[]);
@@ -81,7 +81,7 @@ fn server_may_refuse_writes_after_a_failed_sync_but_not_ignore_it() {
 }
 
 #[test]
-fn node_that_lacks_keys_is_named() {
+fn node_with_missing_keys_is_reported() {
     let Some(lab) = Lab::new(&[]) else { return };
     lab.scenario(2, "kill: {target: 2, downtime: 100ms}");
     assert_output(&lab.run(5, &["--set", "BUG=forget"]), &[" is missing on n2"], &[]);
@@ -130,7 +130,7 @@ fn run_ends_at_the_first_divergence() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn random_fault_without_a_target_is_skipped_in_the_end() {
+fn random_fault_without_a_target_is_eventually_skipped() {
     let Some(lab) = Lab::with_disk_faults(&[]) else { return };
     let random =
         "random: {every: 100ms, faults: [{slow_disk: {target: follower, sync: 1ms, for: 1s}}]}";
@@ -206,7 +206,7 @@ fn search_skips_scenarios_and_lists_its_findings_as_json() {
 
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_node_that_fails_on_a_full_disk_is_not_accused() {
+fn node_is_not_blamed_for_a_full_host_disk() {
     let mount = "mkdir -p small && mount -t tmpfs -o size=16m tmpfs small";
     let fills = "start: test ! -e made || cat /dev/zero > $DATA/fill; touch made; exec";
     let Some(lab) = Lab::new(&[("start: exec", fills)]) else { return };
@@ -227,11 +227,15 @@ fn a_node_that_fails_on_a_full_disk_is_not_accused() {
         "--system",
         "star.yaml",
     ];
-    assert_output(&lab.expect_of(1, "unshare", &run), &["HARNESS ERROR", "small/run is full"], &[]);
+    assert_output(
+        &lab.expect_command(1, "unshare", &run),
+        &["HARNESS ERROR", "small/run is full"],
+        &[],
+    );
 }
 
 #[test]
-fn a_program_for_maelstrom_runs_unchanged() {
+fn maelstrom_node_runs_unmodified() {
     let Some(lab) = Lab::new(&[]) else { return };
     let check = "import sys; sys.exit(sys.version_info < (3, 11) and 'it is older than 3.11')";
     if !works(Command::new("python3").args(["-c", check])) {
@@ -241,8 +245,8 @@ fn a_program_for_maelstrom_runs_unchanged() {
     fs::write(&node, include_str!("lin_kv.py")).unwrap();
     lab.scenario(3, "pause: {target: 2, for: 300ms}");
     let system = concat!(env!("CARGO_MANIFEST_DIR"), "/../../configs/systems/maelstrom.yaml");
-    let program = format!("NODE=python3 -S {}", node.display());
-    lab.expect(0, &["run", "short.yaml", "--system", system, "--dir", "run", "--set", &program]);
+    let binary = format!("NODE=python3 -S {}", node.display());
+    lab.expect(0, &["run", "short.yaml", "--system", system, "--dir", "run", "--set", &binary]);
     assert_eq!(lab.check("linearizable"), "pass");
 }
 
@@ -305,6 +309,6 @@ fn forbidden_filter_allows_kills_and_never_passes_other_faults() {
     lab.scenario(3, &format!("{kill}}}, {{at: 0s, {PARTITION}}}, {{at: 0s, {POWER_LOSS}"));
     assert_output(&lab.expect(10, &args), &["not exercised", "seccomp"], &["PASS"]);
     let results = lab.results("run");
-    let outcomes = [0, 1, 2].map(|place| &results["faults"][place]["outcome"]);
+    let outcomes = [0, 1, 2].map(|position| &results["faults"][position]["outcome"]);
     assert_eq!(outcomes, ["installed", "skipped", "skipped"]);
 }
