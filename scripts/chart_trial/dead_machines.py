@@ -42,7 +42,7 @@ def install_apart(release: Release) -> list[str]:
 
 
 def give_up(release: Release, machines: list[str]) -> None:
-    ((taint,),) = guide.blocks("Give up a dead machine")
+    ((taint,),) = guide.blocks("Evict pods from a dead machine")
     guide.follow_twice(release, taint.replace("MACHINE...", shlex.join(machines)))
 
 
@@ -87,7 +87,7 @@ def restart_machines(release: Release, power: Power, machines: list[str]) -> Non
 
 
 def recover_without_machines(release: Release, power: Power) -> None:
-    recovery, new_volumes = guide.blocks("Recover from a lost majority")
+    recovery, new_volumes = guide.blocks("Recover from quorum loss")
     uninstall, install = recovery
     first, _, third = install_apart(release)
     dead = [first, third]

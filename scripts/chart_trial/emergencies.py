@@ -9,7 +9,7 @@ from .routine import delete_installation, lose_volume
 
 
 def lose_majority(release: Release) -> None:
-    recovery, new_volumes = guide.blocks("Recover from a lost majority")
+    recovery, new_volumes = guide.blocks("Recover from quorum loss")
     lost = [f"{release.name}-{node}" for node in (1, 3)]
     release.client("transfer-leader", "2")
     release.client("put", "marker/last", "yes")

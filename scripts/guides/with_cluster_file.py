@@ -63,7 +63,7 @@ class Cluster:
         self.place(dict(enumerate(site.machines[:3], 1)))
         install(self.nodes[1], "raft-server")
         self.create_certificates(self.nodes[1])
-        start, found = Section("deploy.md", "Start the cluster").scripts()
+        start, found = Section("deploy.md", "Bootstrap the cluster").scripts()
         for node in self.nodes:
             self.prepare(node)
             self.run(node, start)
@@ -101,8 +101,8 @@ class Cluster:
             for machine in self.nodes.values():
                 install(machine, "raft-server")
             for node in self.nodes:
-                self.run(node, Section("members.md", "Restart the nodes").scripts()[0])
-            self.run_twice(1, Section("updating.md", "Update to a new version").scripts()[0])
+                self.run(node, Section("members.md", "Rolling restart").scripts()[0])
+            self.run_twice(1, Section("updating.md", "Rolling upgrade").scripts()[0])
 
     def restore(self) -> None:
         """a backup and its restore"""
@@ -125,7 +125,7 @@ class Cluster:
 
     def recover(self) -> None:
         """the recovery after two of three machines are lost"""
-        section = Section("backups.md", "Recover from a lost majority")
+        section = Section("backups.md", "Recover from quorum loss")
         inspect, recover, reset = section.scripts()
         self.site.renew([self.nodes[1], self.nodes[2]])
         self.run_twice(3, inspect)

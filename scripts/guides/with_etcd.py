@@ -30,7 +30,7 @@ class Etcd:
         site.renew(self.machines)
         site.load = Load(site.lan, site.etcdctl, [])
         site.load.endpoints = [f"http://{machine.address}:2379" for machine in self.machines]
-        example = Section(PAGE, "The example").blocks("ini")[0]
+        example = Section(PAGE, "Example cluster").blocks("ini")[0]
         for name, machine in zip(NAMES, self.machines, strict=True):
             install(machine, "etcd-client")
             install(machine, "etcd-server")
@@ -43,7 +43,7 @@ class Etcd:
 
     def move(self) -> None:
         """the move from etcd"""
-        copy, save, stop, _, _ = Section(PAGE, "Move from etcd").scripts()
+        copy, save, stop, _, _ = Section(PAGE, "Migrate from etcd").scripts()
         for machine in self.machines:
             install(machine, "raft-server")
             machine.run(copy)
@@ -55,7 +55,7 @@ class Etcd:
     def restore(self) -> None:
         """a snapshot and its restore"""
         load = self.site.load
-        self.machines[0].run(Section(PAGE, "Move from etcd").scripts()[1])
+        self.machines[0].run(Section(PAGE, "Migrate from etcd").scripts()[1])
         saved = set(load.acknowledged)
         load.verify()
         for machine in self.machines:
@@ -64,7 +64,7 @@ class Etcd:
         self.start_from_snapshot()
 
     def start_from_snapshot(self) -> None:
-        *_, restore, add = Section(PAGE, "Move from etcd").scripts()
+        *_, restore, add = Section(PAGE, "Migrate from etcd").scripts()
         first = self.machines[0]
         first.run(restore.splitlines()[0])
         first.run(restore)
@@ -93,7 +93,7 @@ class Etcd:
 
     def move_back(self) -> None:
         """the move back to etcd"""
-        save, restore, start = map(self.for_this_etcd, Section(PAGE, "Move back to etcd").scripts())
+        save, restore, start = map(self.for_this_etcd, Section(PAGE, "Migrate back to etcd").scripts())
         for machine in self.machines:
             install(machine, "etcd-server")
         self.machines[0].run(f"cd /share\n{save}")
