@@ -245,8 +245,8 @@ fn maelstrom_node_runs_unmodified() {
     fs::write(&node, include_str!("lin_kv.py")).unwrap();
     lab.scenario(3, "pause: {target: 2, for: 300ms}");
     let system = concat!(env!("CARGO_MANIFEST_DIR"), "/../../configs/systems/maelstrom.yaml");
-    let binary = format!("NODE=python3 -S {}", node.display());
-    lab.expect(0, &["run", "short.yaml", "--system", system, "--dir", "run", "--set", &binary]);
+    let setting = format!("NODE=python3 -S {}", node.display());
+    lab.expect(0, &["run", "short.yaml", "--system", system, "--dir", "run", "--set", &setting]);
     assert_eq!(lab.check("linearizable"), "pass");
 }
 
