@@ -21,7 +21,7 @@ pub struct KeyValue {
 pub struct RangeRequest {
     #[prost(bytes = "bytes", tag = "1")]
     pub key: ::prost::bytes::Bytes,
-    /// Any node's own state, however old.
+    /// Reads the member's local state, which may be stale.
     #[prost(bool, tag = "7")]
     pub serializable: bool,
 }
@@ -205,13 +205,13 @@ pub struct StatusResponse {
     pub header: ::core::option::Option<ResponseHeader>,
     #[prost(string, tag = "2")]
     pub version: ::prost::alloc::string::String,
-    /// The leader's member id; 0: none is known.
+    /// The leader's member ID, or 0 if unknown.
     #[prost(uint64, tag = "4")]
     pub leader: u64,
-    /// What is committed, as far as this member knows.
+    /// This member's commit index.
     #[prost(uint64, tag = "5")]
     pub raft_index: u64,
-    /// Of the last entry that was applied.
+    /// The term of the last applied entry.
     #[prost(uint64, tag = "6")]
     pub raft_term: u64,
     #[prost(uint64, tag = "7")]

@@ -11,7 +11,7 @@ pub struct UserAddOptions {
 pub struct User {
     #[prost(bytes = "bytes", tag = "1")]
     pub name: ::prost::bytes::Bytes,
-    /// The hash of the password, in the text form of bcrypt.
+    /// The password's bcrypt hash string.
     #[prost(bytes = "bytes", tag = "2")]
     pub password: ::prost::bytes::Bytes,
     #[prost(string, repeated, tag = "3")]
@@ -19,7 +19,7 @@ pub struct User {
     #[prost(message, optional, tag = "4")]
     pub options: ::core::option::Option<UserAddOptions>,
 }
-/// The right to use a key or a range of keys.
+/// Permission to access a key or a key range.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Permission {
     #[prost(enumeration = "permission::Type", tag = "1")]

@@ -5,7 +5,7 @@ pub struct ResponseHeader {
     pub cluster_id: u64,
     #[prost(uint64, tag = "2")]
     pub member_id: u64,
-    /// The revision of the store when it answered.
+    /// The revision of the store when it responded.
     #[prost(int64, tag = "3")]
     pub revision: i64,
     #[prost(uint64, tag = "4")]
@@ -28,7 +28,7 @@ pub struct RangeRequest {
     pub sort_order: i32,
     #[prost(enumeration = "range_request::SortTarget", tag = "6")]
     pub sort_target: i32,
-    /// The member answers from its own state, which may be stale.
+    /// The member responds from its own state, which may be stale.
     #[prost(bool, tag = "7")]
     pub serializable: bool,
     #[prost(bool, tag = "8")]
@@ -137,7 +137,7 @@ pub struct RangeResponse {
     pub header: ::core::option::Option<ResponseHeader>,
     #[prost(message, repeated, tag = "2")]
     pub kvs: ::prost::alloc::vec::Vec<super::mvccpb::KeyValue>,
-    /// Whether the limit has shortened the result.
+    /// Whether the limit truncated the result.
     #[prost(bool, tag = "3")]
     pub more: bool,
     /// The number of keys in the range, regardless of the limit and the filters.
@@ -341,7 +341,8 @@ pub mod compare {
         Lease(i64),
     }
 }
-/// Runs `success` if all comparisons hold, and otherwise `failure`. All changes have one revision.
+/// Runs `success` if all comparisons hold, and otherwise `failure`. All changes have one
+/// revision.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TxnRequest {
     #[prost(message, repeated, tag = "1")]
@@ -360,7 +361,7 @@ pub struct TxnResponse {
     #[prost(message, repeated, tag = "3")]
     pub responses: ::prost::alloc::vec::Vec<ResponseOp>,
 }
-/// Drops the history before a revision.
+/// Compacts the history before a revision.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CompactionRequest {
     #[prost(int64, tag = "1")]
@@ -396,17 +397,17 @@ pub struct WatchCreateRequest {
     pub key: ::prost::bytes::Bytes,
     #[prost(bytes = "bytes", tag = "2")]
     pub range_end: ::prost::bytes::Bytes,
-    /// The first revision whose events the watcher gets. 0: the next revision.
+    /// The revision to start watching from, inclusive. 0: the next revision.
     #[prost(int64, tag = "3")]
     pub start_revision: i64,
-    /// Asks for a response without events after a period without events.
+    /// Requests periodic empty responses while the watch is idle.
     #[prost(bool, tag = "4")]
     pub progress_notify: bool,
     #[prost(enumeration = "watch_create_request::FilterType", repeated, tag = "5")]
     pub filters: ::prost::alloc::vec::Vec<i32>,
     #[prost(bool, tag = "6")]
     pub prev_kv: bool,
-    /// 0: the server chooses the id.
+    /// 0: the server chooses the ID.
     #[prost(int64, tag = "7")]
     pub watch_id: i64,
     /// Allows the server to split a large response.
@@ -457,7 +458,8 @@ pub struct WatchCancelRequest {
     #[prost(int64, tag = "1")]
     pub watch_id: i64,
 }
-/// Asks for the revision up to which all watchers of the stream have received their events.
+/// Asks for the revision up to which all watchers of the stream have received their
+/// events.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WatchProgressRequest {}
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -470,7 +472,7 @@ pub struct WatchResponse {
     pub created: bool,
     #[prost(bool, tag = "4")]
     pub canceled: bool,
-    /// If the events that the watcher needs are gone: the oldest revision that the member has.
+    /// The oldest available revision, if the watcher's events have been compacted.
     #[prost(int64, tag = "5")]
     pub compact_revision: i64,
     #[prost(string, tag = "6")]
@@ -486,7 +488,7 @@ pub struct LeaseGrantRequest {
     /// In seconds.
     #[prost(int64, tag = "1")]
     pub ttl: i64,
-    /// 0: the server chooses the id.
+    /// 0: the server chooses the ID.
     #[prost(int64, tag = "2")]
     pub id: i64,
 }

@@ -15,11 +15,11 @@ pub struct KeyValue {
     pub version: i64,
     #[prost(bytes = "bytes", tag = "5")]
     pub value: ::prost::bytes::Bytes,
-    /// The lease whose end deletes the key, or 0.
+    /// The attached lease, or 0. The key is deleted when it expires or is revoked.
     #[prost(int64, tag = "6")]
     pub lease: i64,
 }
-/// A change of a key.
+/// A change to a key.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Event {
     #[prost(enumeration = "event::EventType", tag = "1")]

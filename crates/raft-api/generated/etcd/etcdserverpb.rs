@@ -303,7 +303,7 @@ pub struct AuthUserAddRequest {
     pub password: ::prost::alloc::string::String,
     #[prost(message, optional, tag = "3")]
     pub options: ::core::option::Option<::raft_kv::messages::UserAddOptions>,
-    /// Instead of a password: the text of its bcrypt hash, in Base64.
+    /// Instead of a password: its bcrypt hash string, Base64-encoded.
     #[prost(string, tag = "4")]
     pub hashed_password: ::prost::alloc::string::String,
 }

@@ -152,7 +152,7 @@ pub mod election_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Waits until the lease leads.
+        /// Waits until the lease wins the election.
         pub async fn campaign(
             &mut self,
             request: impl tonic::IntoRequest<super::CampaignRequest>,
@@ -284,7 +284,7 @@ pub mod election_server {
     /// Generated trait containing gRPC methods that should be implemented for use with ElectionServer.
     #[async_trait]
     pub trait Election: std::marker::Send + std::marker::Sync + 'static {
-        /// Waits until the lease leads.
+        /// Waits until the lease wins the election.
         async fn campaign(
             &self,
             request: tonic::Request<super::CampaignRequest>,
