@@ -1,24 +1,24 @@
-//! The advice of `status`, and the hints of errors, fit the state of the cluster.
+//! Advice from `status` and error hints match the cluster's state.
 
 use assert_cmd::Command;
 
 use crate::fake::Fakes;
 
-/// Runs the program. Returns its exit code and its output.
+/// Runs the client, and returns its exit code and output.
 fn run(addrs: &[String], arguments: &[&str]) -> (i32, String) {
     let mut command = Command::cargo_bin("raft-client").unwrap();
     command.args(["--endpoints", &addrs.join(","), "--timeout", "2s"]).args(arguments);
-    ended(&mut command)
+    code_and_output(&mut command)
 }
 
-fn ended(command: &mut Command) -> (i32, String) {
+fn code_and_output(command: &mut Command) -> (i32, String) {
     let output = command.output().unwrap();
     let printed = [output.stdout, output.stderr].concat();
     (output.status.code().unwrap(), String::from_utf8(printed).unwrap())
 }
 
-/// Two of three nodes answer. If they know no leader, the client does not blame its own connection to
-/// the leader.
+/// Two of three nodes respond. If they report no leader, the client does not blame its own
+/// connection to the leader.
 #[test]
 fn the_hint_names_a_lost_leader_only_if_the_nodes_do() {
     let mut fakes = Fakes::start(3);
@@ -26,17 +26,20 @@ fn the_hint_names_a_lost_leader_only_if_the_nodes_do() {
     fakes.kill(1);
     let (code, printed) = run(&addrs, &["get", "k"]);
     assert_eq!(code, 3, "{printed}");
-    assert!(printed.contains("\nhint: the nodes name a leader that does not answer"), "{printed}");
+    assert!(
+        printed.contains("\nhint: the nodes report a leader that is not responding"),
+        "{printed}"
+    );
     fakes.elect(0);
     let (code, printed) = run(&addrs, &["get", "k"]);
     assert_eq!(code, 3, "{printed}");
     assert!(
-        printed.contains("\nhint: a majority of the nodes must run, have their data"),
+        printed.contains("\nhint: a quorum of nodes must be running, have their data"),
         "{printed}"
     );
 }
 
-/// `raft-server recover` made a cluster with another name, and the client has the old file.
+/// `raft-server recover` created a cluster with a different name, but the client has the old file.
 #[test]
 fn a_cluster_with_another_name_needs_another_file() {
     let fakes = Fakes::start(1);
@@ -46,15 +49,15 @@ fn a_cluster_with_another_name_needs_another_file() {
     let yaml = format!("cluster: {{name: fake}}\nnodes: [{node}]\n");
     std::fs::write(dir.path().join("cluster.yaml"), yaml).unwrap();
     let run = |command: &str| {
-        let mut program = Command::cargo_bin("raft-client").unwrap();
-        program.current_dir(dir.path()).args(["-f", "cluster.yaml", "--timeout", "2s", command]);
-        ended(&mut program)
+        let mut client = Command::cargo_bin("raft-client").unwrap();
+        client.current_dir(dir.path()).args(["-f", "cluster.yaml", "--timeout", "2s", command]);
+        code_and_output(&mut client)
     };
     let (code, printed) = run("get-leader");
     assert_eq!(code, 3, "{printed}");
     assert!(printed.contains("it serves 'fake-2', not 'fake'"), "{printed}");
     assert!(
-        printed.contains("\nhint: the nodes serve a cluster with another name. If"),
+        printed.contains("\nhint: the nodes belong to a cluster with a different name. If"),
         "{printed}"
     );
     let (code, printed) = run("status");
@@ -64,19 +67,20 @@ fn a_cluster_with_another_name_needs_another_file() {
     assert!(printed.contains(line), "{printed}");
 }
 
-/// n1 and n2 have lost their data directories, and only some of the nodes run.
+/// n1 and n2 have lost their data directories, and only some nodes are running.
 #[test]
 fn status_says_what_a_cluster_without_a_leader_needs() {
     let table = [
         (
             &[1, 2][..],
-            "2 of the 3 nodes must run with their data, and only n3 does. Start n1, n2. If too many data \
-             directories are lost for that, make a new cluster from the data of n3 with `raft-server recover`\n",
+            "2 of the 3 nodes must be running with their data, and only n3 is. Start n1, n2. If \
+             too many data directories are lost, create a new cluster from the data on n3 with \
+             `raft-server recover`\n",
         ),
         (
             &[2],
-            "2 of the 3 nodes must run with their data, and only n3 does. Start n2, or put the earlier data \
-             directory of n1 back: the present one is new. If too many",
+            "2 of the 3 nodes must be running with their data, and only n3 is. Start n2, or \
+             restore the previous data directory of n1: the current one is new. If too many",
         ),
         (
             &[3],
@@ -102,7 +106,8 @@ fn status_says_what_a_cluster_without_a_leader_needs() {
     }
 }
 
-/// Programs see every reason why the cluster is degraded, also those that people see in the table.
+/// JSON lists every reason why the cluster is degraded, even those that text output shows in the
+/// table.
 #[test]
 fn json_lists_nodes_that_do_not_answer_as_problems() {
     let mut fakes = Fakes::start(3);
@@ -115,7 +120,7 @@ fn json_lists_nodes_that_do_not_answer_as_problems() {
         let printed: serde_json::Value = serde_json::from_str(&printed).unwrap();
         printed["problems"].clone()
     };
-    let text = "n3 does not answer: connection refused";
+    let text = "n3 is not responding: connection refused";
     assert_eq!(problems("status"), serde_json::json!([{ "node": 3, "message": text }]));
     assert_eq!(problems("health"), serde_json::json!([text]));
 }
@@ -133,19 +138,19 @@ fn a_removed_node_that_still_runs_degrades_nothing() {
         assert_eq!(code, 0, "{printed}");
         assert!(printed.contains("3/3 up   leader n1 term 1 "), "{printed}");
         let note = format!(
-            "\nn4 was removed from the cluster, but still runs at {}: stop it\n",
+            "\nn4 was removed from the cluster, but is still running at {}: stop it\n",
             fakes.addr(4)
         );
         assert!(printed.contains(&note), "{printed}");
     }
 }
 
-/// Each hint works in the shell, where `--help` is no command.
+/// Each hint works in the shell, where `--help` is not a command.
 #[test]
 fn the_shell_gives_hints_for_the_shell() {
     let shell = |line: &str| {
         let mut command = Command::cargo_bin("raft-client").unwrap();
-        ended(command.arg("shell").write_stdin(format!("{line}\n"))).1
+        code_and_output(command.arg("shell").write_stdin(format!("{line}\n"))).1
     };
     let table = [
         ("nonsense", "\nhint: `help` lists the commands\n"),
@@ -153,8 +158,8 @@ fn the_shell_gives_hints_for_the_shell() {
         ("member nonsense", "\nhint: `help member` lists its commands\n"),
         ("put k", "\nhint: Usage: put <KEY> <VALUE>\n"),
         ("put 'k", "\nhint: close the quote. "),
-        ("put k\\", "\nhint: write the whole command in one line. "),
-        ("help", "\n  exit             End the shell\n"),
+        ("put k\\", "\nhint: put the whole command on one line. "),
+        ("help", "\n  exit             Exit the shell\n"),
     ];
     for (line, expected) in table {
         let printed = shell(line);

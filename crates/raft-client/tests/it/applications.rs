@@ -1,4 +1,5 @@
-//! Runs the examples of docs/guides/applications.md, and the worker of docs/guides/rust-client.md, against real servers.
+//! Runs the examples in docs/guides/applications.md, and the worker in docs/guides/rust-client.md,
+//! against real servers.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
@@ -64,9 +65,9 @@ async fn examples_in_rust_work() {
         assert_eq!(*config.borrow(), ["config/new"]);
     };
     let apply =
-        |config: &Mirror| drop(applied.send(config.iter().map(|it| it.0.clone()).collect()));
+        |config: &Mirror| drop(applied.send(config.iter().map(|pair| pair.0.clone()).collect()));
     tokio::select! {
-        ended = follow(&kv, apply) => panic!("{ended:?}"),
+        result = follow(&kv, apply) => panic!("{result:?}"),
         () = change => (),
     }
     assert_eq!(publish(&kv, "fine").await, Ok(true));
@@ -79,13 +80,13 @@ async fn examples_in_rust_work() {
 
 #[tokio::test]
 async fn second_worker_continues_after_the_first() {
-    let program = example("worker");
+    let binary = example("worker");
     let real = Cluster::started(3);
     let kv = library_client(&real).await.kv();
     let mut done = kv.mirror(Keys::prefix("done/")).await.unwrap();
     let mut tokens = Vec::new();
     for job in ["a", "b"] {
-        let mut command = Command::new(&program);
+        let mut command = Command::new(&binary);
         command.args(&kv.client().options().endpoints).stdout(Stdio::piped());
         let mut worker = KillOnDrop(command.spawn().unwrap());
         let line = BufReader::new(worker.0.stdout.take().unwrap()).lines().next().unwrap().unwrap();
@@ -98,14 +99,14 @@ async fn second_worker_continues_after_the_first() {
     assert_eq!(kv.scan("jobs/").next().await, Ok(None));
 }
 
-/// The commands print what the page shows. Those in the background must run until the end.
+/// The commands print what the page shows. Background commands must keep running until the end.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
 async fn examples_in_the_shell_work() {
     let real = Cluster::started(3);
     let address = library_client(&real).await.options().endpoints[0].clone();
     let has_etcdctl = installed("etcdctl").is_some();
-    // A child that has not started its program yet can lose a SIGTERM in the shell's handler.
+    // A child that has not called `exec` yet can lose a SIGTERM to the shell's handler.
     let mut script = vec!["set -e; trap 'kill -KILL $started; wait' EXIT".to_owned()];
     let mut shown = Vec::new();
     for line in code_blocks(PAGE, "console").concat().lines() {
@@ -115,7 +116,7 @@ async fn examples_in_the_shell_work() {
             Some(command) if command.ends_with('&') => {
                 script.push(format!("{command} started+=\" $!\""));
             }
-            // A person types more slowly than a candidate starts.
+            // Unlike a person typing, the script can get here before the candidate has started.
             Some(command) if command.ends_with("--holder") => {
                 script.push(format!(
                     "for try in $(seq 500); do {command} && break; sleep 0.02; done; echo"
@@ -130,6 +131,6 @@ async fn examples_in_the_shell_work() {
     assert!(output.status.success(), "{script}\n{output:?}");
     let printed = String::from_utf8(output.stdout).unwrap();
     for line in shown {
-        assert!(printed.lines().any(|it| it == line), "{line} is not in {printed}");
+        assert!(printed.lines().any(|actual| actual == line), "{line} is not in {printed}");
     }
 }

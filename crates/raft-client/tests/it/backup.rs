@@ -24,7 +24,7 @@ pub(crate) fn names(dir: &Path) -> Vec<String> {
     names
 }
 
-/// Writes one key after the other until it is dropped.
+/// Writes keys sequentially until it is dropped.
 struct Load {
     /// The number of acknowledged writes.
     written: Arc<AtomicU64>,
@@ -62,10 +62,10 @@ impl Load {
         self.written.load(Ordering::Relaxed)
     }
 
-    /// Waits until this number of writes is acknowledged.
+    /// Waits until `count` writes are acknowledged.
     fn reach(&self, count: u64) {
         wait_for(&format!("{count} writes"), || {
-            assert!(!self.thread.as_ref().unwrap().is_finished(), "a write has failed");
+            assert!(!self.thread.as_ref().unwrap().is_finished(), "a write failed");
             self.written() >= count
         });
     }
@@ -83,7 +83,7 @@ fn key(number: u64) -> String {
     format!("key {number:08}")
 }
 
-/// Writes a cluster file with another name, which contains only node 4.
+/// Writes a cluster file with a different cluster name, and only node 4.
 pub(crate) fn new_file(real: &Cluster, ports: &[u16]) -> PathBuf {
     let path = real.path("new.yaml");
     let yaml = cluster_yaml("next", ports).replace("{id: 1,", "{id: 4,");
@@ -91,7 +91,7 @@ pub(crate) fn new_file(real: &Cluster, ports: &[u16]) -> PathBuf {
     path
 }
 
-/// Runs the client with the cluster file of the restored cluster.
+/// Runs the client against the restored cluster.
 fn run_at_new(real: &Cluster, arguments: &[&str]) -> Output {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.current_dir(real.dir.path()).args(["-f", "new.yaml"]).args(arguments);
@@ -117,8 +117,8 @@ fn restored(real: &Cluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<St
     (node, keys.lines().map(|line| line.split('\t').next().unwrap().to_owned()).collect())
 }
 
-/// Backups are made during constant writes, and the leader is killed during one of them. Each backup
-/// has every write that was acknowledged before the command, without gaps.
+/// Backups are taken under continuous writes, and the leader is killed during one of them. Each
+/// backup contains every write that was acknowledged before the command, without gaps.
 #[test]
 fn every_acknowledged_write_is_in_the_backup() {
     let mut real = Cluster::started(3);
@@ -165,7 +165,8 @@ fn every_acknowledged_write_is_in_the_backup() {
     }
 }
 
-/// The old cluster does not accept a restored node as a new member. The restored node stays alone.
+/// The old cluster rejects a restored node as a new member, and the node remains a single-node
+/// cluster.
 #[test]
 fn the_old_cluster_refuses_a_restored_node() {
     let real = Cluster::started(3);
@@ -173,7 +174,7 @@ fn the_old_cluster_refuses_a_restored_node() {
     let backup = real.path("a.backup");
     let output = real.run_client(&["backup", "a.backup"]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
-    assert!(text(&output.stdout).starts_with("a.backup has all writes up to entry "));
+    assert!(text(&output.stdout).starts_with("a.backup contains all writes up to entry "));
     let (ports, _reservations) = free_ports(3);
     let (_node, keys) = restored(&real, &backup, &ports);
     assert_eq!(keys, ["k"]);
@@ -185,7 +186,7 @@ fn the_old_cluster_refuses_a_restored_node() {
     assert_eq!(alone["members"].as_array().unwrap().len(), 1, "{alone}");
 }
 
-/// The disk of the client is full. The command says so, and leaves no file.
+/// If the client's disk is full, the command reports it and leaves no file behind.
 #[test]
 fn a_full_disk_leaves_no_file() {
     let real = Cluster::started(3);
@@ -216,8 +217,9 @@ pub(crate) fn parts(data: &'static [u8], checksum: Option<u32>) -> Vec<pb::Backu
         pb::BackupResponse { header, size: 8, ..Default::default() },
         pb::BackupResponse { data: data.into(), ..Default::default() },
     ];
-    parts
-        .extend(checksum.map(|it| pb::BackupResponse { checksum: Some(it), ..Default::default() }));
+    parts.extend(
+        checksum.map(|crc| pb::BackupResponse { checksum: Some(crc), ..Default::default() }),
+    );
     parts
 }
 
@@ -233,8 +235,8 @@ fn backup_from(backups: Vec<Vec<pb::BackupResponse>>) -> (Output, Vec<String>, S
     (output, names(dir.path()), content)
 }
 
-/// The file must be complete and have the right checksum. Otherwise the client asks again, and gives
-/// up after some attempts.
+/// The file must be complete and match its checksum. Otherwise the client retries, and gives up
+/// after a few attempts.
 #[test]
 fn an_incomplete_or_damaged_transfer_is_no_backup() {
     let right = crc32c::crc32c(b"the data");
@@ -261,13 +263,13 @@ fn an_incomplete_or_damaged_transfer_is_no_backup() {
     let printed = text(&output.stderr);
     assert_eq!(output.status.code(), Some(4), "{printed}");
     assert!(
-        printed.starts_with("error: the nodes run an older program, which cannot"),
+        printed.starts_with("error: the nodes are running an older version that does not"),
         "{printed}"
     );
     assert_eq!(names, [] as [&str; 0]);
 }
 
-/// Mistakes in the path are noticed before any node is asked.
+/// The path is validated before any node is contacted.
 #[test]
 fn backup_to_an_invalid_path_is_refused_at_once() {
     let dir = tempfile::tempdir().unwrap();
@@ -279,7 +281,7 @@ fn backup_to_an_invalid_path_is_refused_at_once() {
         assert_eq!(output.status.code(), Some(2));
         text(&output.stderr).lines().next().unwrap().to_owned()
     };
-    assert_eq!(refused(&["notes"]), "error: notes exists already");
+    assert_eq!(refused(&["notes"]), "error: notes already exists");
     assert_eq!(refused(&["new", "--keep", "7"]), "error: new is not a directory");
     assert_eq!(refused(&["missing/new"]), "error: missing is not a directory");
     assert_eq!(refused(&["missing/"]), "error: missing/ does not exist");

@@ -1,4 +1,4 @@
-//! Backups that go through standard output and pipes.
+//! Streaming backups to standard output and pipes.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -29,7 +29,10 @@ fn a_stream_gets_the_backup_and_nothing_else() {
     for place in ["-", "/dev/stdout"] {
         let output = backup(&fakes, dir.path(), place).output().unwrap();
         assert_eq!((output.status.code(), &*text(&output.stdout)), (Some(0), "the data"));
-        assert!(text(&output.stderr).starts_with("standard output has all writes"), "{output:?}");
+        assert!(
+            text(&output.stderr).starts_with("standard output contains all writes"),
+            "{output:?}"
+        );
     }
     assert_eq!(names(dir.path()), [] as [&str; 0]);
 
@@ -43,11 +46,11 @@ fn a_stream_gets_the_backup_and_nothing_else() {
     mkfifoat(CWD, &fifo, Mode::RWXU).unwrap();
     let reader = std::thread::spawn(move || fs::read_to_string(fifo).unwrap());
     let output = backup(&fakes, dir.path(), "fifo").output().unwrap();
-    assert!(text(&output.stdout).starts_with("fifo has all writes"), "{output:?}");
+    assert!(text(&output.stdout).starts_with("fifo contains all writes"), "{output:?}");
     assert_eq!(reader.join().unwrap(), "the data");
 }
 
-/// The client begins again only while it has written nothing, and never writes the end of a backup that
+/// The client retries only if it has written nothing yet, and never writes the end of a backup that
 /// it could not verify.
 #[test]
 fn a_broken_transfer_leaves_an_incomplete_stream() {
@@ -60,7 +63,7 @@ fn a_broken_transfer_leaves_an_incomplete_stream() {
     assert_eq!((output.status.code(), &*text(&output.stdout)), (Some(4), "the "));
 
     let (reader, writer) = std::io::pipe().unwrap();
-    // A process that another test starts can hold a copy of the reader for a moment.
+    // A process forked by another test can briefly hold a copy of the reader.
     drop(reader);
     while std::io::Write::write(&mut &writer, b"x").is_ok() {}
     let output = backup(&fakes, dir.path(), "-").stdout(writer).output().unwrap();
@@ -72,7 +75,7 @@ fn a_broken_transfer_leaves_an_incomplete_stream() {
     assert_eq!(output.status.code(), Some(2));
 }
 
-/// `restore` and `inspect` read a pipe, and accept only the whole backup.
+/// `restore` and `inspect` can read from a pipe, and accept only a complete backup.
 #[test]
 fn only_a_whole_backup_is_restored_from_a_pipe() {
     let real = Cluster::started(3);

@@ -24,7 +24,7 @@ fn bench(real: &Cluster, arguments: &[&str]) -> Value {
     serde_json::from_slice(&output.stdout).unwrap()
 }
 
-/// The status of the leader, after it has applied all its log entries.
+/// The leader's status, once it has applied its whole log.
 #[tokio::main(flavor = "current_thread")]
 async fn leader(real: &Cluster) -> pb::StatusResponse {
     let status = real.run_client(&["get-leader"]);
@@ -49,8 +49,8 @@ fn number(json: &Value, path: &str) -> u64 {
     json.pointer(path).and_then(Value::as_u64).unwrap_or_else(|| panic!("{path} in {json}"))
 }
 
-/// Each write and each opened session adds an entry to the log, and so does each new leader.
-/// Without timeouts, only an election causes retries, which may add entries too.
+/// Each write, new session and new leader adds a log entry. Without timeouts, only an election
+/// causes retries, which may add entries too.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn writes_are_as_many_as_the_servers_have_applied() {
@@ -72,8 +72,8 @@ fn writes_are_as_many_as_the_servers_have_applied() {
     }
 }
 
-/// Calculates percentiles from the times in the history without histograms, by sorting. A time in which the
-/// bench itself did not run is no part of a latency.
+/// Computes exact percentiles from the history by sorting, without histograms. Latencies exclude
+/// any time during which the benchmark itself was stalled.
 fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64>, [u64; 7]) {
     let latency = |entry: Value| {
         let called = number(&entry, "/called_ns");
@@ -101,8 +101,8 @@ fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64
     (nanos, seven)
 }
 
-/// The latencies in the report and in the files agree with the history. Differences are limited by
-/// the three digits of the histograms and by the rounding to microseconds.
+/// The latencies in the report and the files match the history, up to the histograms' three
+/// significant digits and rounding to microseconds.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn percentiles_are_those_of_the_history() {
@@ -135,7 +135,7 @@ fn percentiles_are_those_of_the_history() {
         .lines()
         .skip(1)
         .map(|row| row.split(',').nth(3).unwrap())
-        .map(|it| it.parse::<u64>().unwrap())
+        .map(|cell| cell.parse::<u64>().unwrap())
         .sum();
     assert_eq!(done, number(&report, "/ok"));
 }
@@ -152,9 +152,9 @@ fn a_pipelined_run_survives_its_leader() {
     let mut command = real.client(&[&["bench", "-o", "json", "--no-files"][..], &load].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert!(progress.any(|line| is_progress(&line)), "it makes progress");
+    assert!(progress.any(|line| is_progress(&line)), "the run makes progress");
     real.kill(leader);
-    assert!(progress.count() > 0, "it goes on");
+    assert!(progress.count() > 0, "the run continues");
     let output = child.wait_with_output().unwrap();
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stdout));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
@@ -169,7 +169,7 @@ fn a_pipelined_run_survives_its_leader() {
     assert!(number(&report, "/ok") <= number(&report, "/verify/checked"));
 }
 
-/// A pause of the benchmark must not be reported as an outage of the cluster.
+/// A paused benchmark must not be reported as a cluster outage.
 #[test]
 fn a_bench_that_was_stopped_says_so() {
     let real = Cluster::started(3);
@@ -178,7 +178,7 @@ fn a_bench_that_was_stopped_says_so() {
     let mut command = real.client(&[&load[..], &["-o", "json"]].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert!(progress.any(|line| is_progress(&line)), "it makes progress");
+    assert!(progress.any(|line| is_progress(&line)), "the run makes progress");
     signal(&child, Signal::SIGSTOP);
     let (_kept, pause) = std::sync::mpsc::channel::<()>();
     pause.recv_timeout(Duration::from_millis(1500)).unwrap_err();
@@ -187,13 +187,13 @@ fn a_bench_that_was_stopped_says_so() {
     let output = child.wait_with_output().unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let stalls = report["stalls"].as_array().unwrap();
-    let longest = stalls.iter().map(|it| number(it, "/length_us")).max().unwrap_or(0);
+    let longest = stalls.iter().map(|stall| number(stall, "/length_us")).max().unwrap_or(0);
     assert!(longest > 1_400_000, "{report}");
     assert!(number(&report, "/longest_gap_us") < longest / 2, "{report}");
     assert!(number(&report, "/latency_us/max") < longest / 2, "{report}");
 }
 
-/// A pipe that is full, as when the program that collects the messages hangs.
+/// A full pipe, as when a log collector hangs.
 fn full_pipe() -> (PipeReader, PipeWriter) {
     let (reader, mut writer) = pipe().unwrap();
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).unwrap();
@@ -202,7 +202,8 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
     (reader, writer)
 }
 
-/// The load does not wait for a reader of its messages. A signal ends the wait for a reader of the report.
+/// A blocked standard error does not stall the workload. A signal interrupts a blocked write of the
+/// report.
 #[test]
 fn a_reader_that_stands_still_does_not_hold_up_the_load() {
     let real = Cluster::started(3);
@@ -216,14 +217,14 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
     let (_reader, writer) = full_pipe();
     let load = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
     let mut child = real.client(&load).stdout(writer).stderr(Stdio::null()).spawn().unwrap();
-    // The bench saves the report before it prints the report.
+    // The benchmark saves the report before printing it.
     wait_for("the report", || real.path("files/bench.json").exists());
     signal(&child, Signal::SIGTERM);
     assert_eq!(child.wait().unwrap().code(), Some(130));
 }
 
-/// The output of a run fits the published schema, with all optional parts. The schema rejects wrong
-/// output.
+/// The output conforms to the published schema, including all optional fields. The schema rejects
+/// invalid output.
 #[test]
 fn the_file_is_as_its_schema_says() {
     let real = Cluster::started(3);
@@ -260,14 +261,14 @@ fn the_file_is_as_its_schema_says() {
     }
 }
 
-/// The error appears at once, before the client contacts a server.
+/// The command fails before it contacts a server.
 #[test]
 fn a_screen_needs_a_terminal() {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     let output = client.args(["--endpoints", "127.0.0.1:1", "bench", "--tui"]).output().unwrap();
     assert_eq!(output.status.code(), Some(2));
     let printed = String::from_utf8_lossy(&output.stderr);
-    assert!(printed.starts_with("error: --tui needs a terminal on standard error"), "{printed}");
+    assert!(printed.starts_with("error: --tui requires a terminal on standard error"), "{printed}");
 }
 
 /// Runs a benchmark, and returns its exit code, its report and its standard error.
@@ -282,7 +283,7 @@ fn run_that_cannot_be_saved_or_compared_is_refused() {
     let real = Cluster::started(3);
     let dir = tempfile::tempdir().unwrap();
     let out = |name: &str| dir.path().join(name).display().to_string();
-    // A file with the name of the wanted directory.
+    // A file occupies the directory's path.
     std::fs::write(dir.path().join("taken"), "").unwrap();
     for arguments in [
         ["--out", &out("taken/run")],
@@ -320,8 +321,8 @@ fn dropped_operations_fail_the_run() {
     assert_eq!(report(&real, &load).0, Some(4));
 }
 
-/// Ten million operations per second are due. The cluster does as many as it can, the run counts
-/// all others exactly, and it ends on time or after a signal.
+/// At a target rate of ten million operations per second, the cluster completes as many as it can.
+/// The run accounts for all others exactly, and stops on time or on a signal.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
@@ -342,15 +343,15 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
         let mut command = real.client(&[&load[..], &["-z", "1h"]].concat());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-        assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
+        assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
         signal(&child, name);
         progress.for_each(drop);
         assert_eq!(child.wait().unwrap().code(), Some(130), "{name}");
     }
 }
 
-/// Runs that end at the same time write to separate directories. If no directory can be created,
-/// the run sends nothing.
+/// Concurrent runs write to separate directories. If no directory can be created, the run sends
+/// nothing.
 #[test]
 fn every_run_is_kept_or_not_begun() {
     let real = Cluster::started(3);
@@ -371,15 +372,13 @@ fn every_run_is_kept_or_not_begun() {
     assert_eq!((code, &*stdout_text), (Some(2), ""), "{printed}");
     assert!(printed.starts_with("error: could not write files in "), "{printed}");
     assert!(
-        printed.contains(
-            "\nhint: choose another directory with --out, or turn the files off with --no-files"
-        ),
+        printed.contains("\nhint: choose another directory with --out, or pass --no-files"),
         "{printed}"
     );
     assert_eq!(report(&real, &["-n", "20", "--no-files"]).0, Some(0));
 }
 
-/// HdrHistogram's own log processor ignores lines with a tag unless its user asks for this tag.
+/// HdrHistogram's log processor ignores tagged lines unless the user selects the tag.
 #[test]
 fn a_log_of_histograms_has_no_tags() {
     let real = Cluster::started(3);
@@ -409,7 +408,7 @@ fn a_history_is_of_every_operation() {
     assert!(printed.contains("--history needs a run without --warmup"), "{printed}");
 }
 
-/// The report accepts all ways to choose the output format, like the other commands.
+/// The output format is selected in the same ways as for other commands.
 #[test]
 fn the_form_of_the_report_is_chosen_as_everywhere() {
     let real = Cluster::started(3);
@@ -424,8 +423,8 @@ fn the_form_of_the_report_is_chosen_as_everywhere() {
     assert!(!is_json(real.client(&load).env("RAFT_OUTPUT", "table").output().unwrap()));
 }
 
-/// A run can be verified and record its history at the same time. A history contains no appends, so
-/// such a run uses puts.
+/// A run can both be verified and record a history. Histories do not support appends, so such a run
+/// uses puts.
 #[test]
 fn a_run_is_verified_and_written_down() {
     let real = Cluster::started(3);
@@ -456,7 +455,7 @@ fn a_directory_holds_one_run() {
     std::fs::write(out.join("notes"), "mine").unwrap();
     assert_eq!(report(&real, &[&load[..], &["--append"]].concat()).0, Some(0));
     let mut names: Vec<_> =
-        std::fs::read_dir(&out).unwrap().map(|it| it.unwrap().file_name()).collect();
+        std::fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     names.sort();
     let expected =
         ["append.hgrm", "append.hlog", "bench.json", "events.jsonl", "intervals.csv", "notes"];
@@ -478,7 +477,7 @@ fn runs_are_found_by_their_names() {
     let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     let nothing =
-        "error: there is no run `nothere`\nhint: there are no saved runs yet: --save NAME";
+        "error: run `nothere` not found\nhint: there are no saved runs yet: use --save NAME";
     assert!(printed.starts_with(nothing), "{printed}");
     for name in ["new", "old"] {
         let (code, _, printed) = report(&real, &["-n", "50", "--save", name, "--out", name]);
@@ -488,7 +487,7 @@ fn runs_are_found_by_their_names() {
     let (code, _, printed) = report(&real, &["-n", "5", "--against", "nothere"]);
     assert_eq!(code, Some(2));
     assert!(printed.ends_with("hint: the saved runs are: new, old\n"), "{printed}");
-    // Each pair is the same run, so the speed of the machine does not decide the exit code.
+    // Each pair is the same run, so the exit code does not depend on the machine's speed.
     for runs in [["new", "new"], ["moved", "old"]] {
         let compared =
             real.run_client(&[&["bench", "compare", "--noise", "900%"], &runs[..]].concat());
@@ -502,7 +501,7 @@ fn runs_are_found_by_their_names() {
     }
 }
 
-/// An interrupted run cannot serve as a reference for other runs.
+/// An interrupted run cannot serve as a baseline.
 #[test]
 fn an_interrupted_run_is_not_saved() {
     let real = Cluster::started(3);
@@ -510,7 +509,7 @@ fn an_interrupted_run_is_not_saved() {
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
+    assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
     signal(&child, Signal::SIGINT);
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
@@ -518,10 +517,10 @@ fn an_interrupted_run_is_not_saved() {
     let stdout_text = String::from_utf8(output.stdout).unwrap();
     assert!(stdout_text.contains("\nNOT SAVED as half: the run ended early"), "{stdout_text}");
     let (_, _, printed) = report(&real, &["-n", "5", "--against", "half"]);
-    assert!(printed.starts_with("error: there is no run `half`"), "{printed}");
+    assert!(printed.starts_with("error: run `half` not found"), "{printed}");
 }
 
-/// A limit on the size of files stands for a full disk.
+/// A file size limit simulates a full disk.
 #[test]
 fn a_full_disk_is_found_before_the_run() {
     let dir = tempfile::tempdir().unwrap();
@@ -537,7 +536,7 @@ fn a_full_disk_is_found_before_the_run() {
     assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0, "nothing is left behind");
 }
 
-/// The exit code must not say that the client sent nothing.
+/// The exit code must not imply that nothing was sent.
 #[test]
 fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
     let real = Cluster::started(3);
@@ -545,7 +544,7 @@ fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
     let mut command = real.client(&load);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
-    assert!(progress.any(|line| line.starts_with("after ")), "it makes progress");
+    assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
     std::fs::write(real.path("run"), "a file is in the way").unwrap();
     progress.for_each(drop);
     let output = child.wait_with_output().unwrap();
@@ -569,7 +568,7 @@ fn a_range_that_was_cut_short_says_so() {
     assert!(complete("2"));
 }
 
-/// The JSON output names every expectation, and whether the run has met it.
+/// The JSON output lists every expectation, and whether it was met.
 #[test]
 fn an_expectation_that_is_not_kept_is_an_object() {
     let real = Cluster::started(3);
@@ -578,10 +577,11 @@ fn an_expectation_that_is_not_kept_is_an_object() {
     let output = real.run_client(&[&load[..], &expect].concat());
     assert_eq!(output.status.code(), Some(6));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let kept: Vec<_> = [0, 1].map(|it| report["expectations"][it]["kept"].clone()).into();
+    let kept: Vec<_> = [0, 1].map(|index| report["expectations"][index]["kept"].clone()).into();
     assert_eq!(kept, [json!(false), json!(true)], "{report}");
     let printed = String::from_utf8(output.stderr).unwrap();
-    let objects: Vec<Value> = printed.lines().map(|it| serde_json::from_str(it).unwrap()).collect();
-    let error = objects.iter().find(|it| it["level"] == "error").unwrap();
+    let objects: Vec<Value> =
+        printed.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+    let error = objects.iter().find(|object| object["level"] == "error").unwrap();
     assert_eq!((&error["exit"], &error["kind"]), (&json!(6), &json!("not_kept")), "{error}");
 }

@@ -25,7 +25,7 @@ impl Store {
         self.0.path().join(name)
     }
 
-    /// A bench with one command for each behaviour.
+    /// Builds a benchmark with one `--client` per behaviour.
     fn command(&self, behaviours: &[&str], arguments: &str) -> Command {
         let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it/bench_client.py");
         let mut bench = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
@@ -51,7 +51,7 @@ impl Store {
         text.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
     }
 
-    /// The processes that have begun to hang.
+    /// The PIDs of the hung clients.
     fn hanging(&self) -> Vec<String> {
         let log = std::fs::read_to_string(self.path("log")).unwrap_or_default();
         log.split_whitespace().map(str::to_owned).collect()
@@ -80,7 +80,7 @@ fn history_of_clients_is_linearizable_and_ends_with_all_keys() {
         (&"client".into(), &2.into())
     );
     let history = store.history();
-    let has = |outcome: &str| history.iter().any(|it| it["outcome"]["ok"] == outcome);
+    let has = |outcome: &str| history.iter().any(|entry| entry["outcome"]["ok"] == outcome);
     assert!(has("swapped"), "{history:?}");
     let (load, last) = history.split_at(300);
     for line in load {
@@ -88,7 +88,11 @@ fn history_of_clients_is_linearizable_and_ends_with_all_keys() {
         assert_eq!(line["error"] == "not the leader", line["node"] == 2, "{line}");
         assert!(line["index"].is_null() && line["term"].is_null(), "{line}");
     }
-    assert_eq!(last.iter().filter(|it| it["outcome"]["ok"].is_object()).count(), 4, "{last:?}");
+    assert_eq!(
+        last.iter().filter(|entry| entry["outcome"]["ok"].is_object()).count(),
+        4,
+        "{last:?}"
+    );
     let history = History::load(store.path("h")).unwrap();
     assert!(lin_check::check(&history, lin_check::Budget::default()).is_pass());
 }
@@ -115,9 +119,9 @@ fn wrong_client_is_a_usage_error_with_cause_and_hint() {
     let chatter = run(&["bench", "--json", "--client", "echo connecting; cat"]);
     let missing = run(&["bench", "--json", "--client", "echo no module >&2"]);
     for (output, message, hint) in [
-        (crash, "in a row: ConnectionRefusedError: the node is down", "answer `unknown`"),
+        (crash, "in a row: ConnectionRefusedError: the node is down", "respond with `unknown`"),
         (chatter, "the client printed \"connecting\"", "write logs to standard error"),
-        (missing, "the client exited three times in a row: no module", "answer `unknown`"),
+        (missing, "the client exited three times in a row: no module", "respond with `unknown`"),
     ] {
         assert_eq!((output.status.code(), stdout(&output)), (Some(2), ""), "{}", stderr(&output));
         let last: Value = serde_json::from_str(stderr(&output).lines().last().unwrap()).unwrap();
@@ -133,7 +137,7 @@ fn system_that_refuses_everything_is_not_ready() {
     }
     let output = Store::new().bench(&["refuse"], "-c 1 --wait 100ms");
     assert_eq!(output.status.code(), Some(3));
-    assert!(stderr(&output).contains("no client answered `ok` in 100ms: not the leader"));
+    assert!(stderr(&output).contains("no client returned `ok` within 100ms: not the leader"));
 }
 
 #[test]
@@ -157,7 +161,7 @@ fn flags_that_do_not_fit_clients_are_refused() {
     }
 }
 
-/// A third of the 60 operations belongs to the reader.
+/// The reader performs a third of the 60 operations.
 #[test]
 fn reader_keeps_its_share_while_all_writers_hang() {
     if !has_python() {
@@ -187,7 +191,7 @@ fn hanging_client_does_not_survive_a_killed_bench() {
     store.clients_end();
 }
 
-/// Each write hangs, so the rate needs more than the ten processes of the start.
+/// Every write hangs, so sustaining the rate takes more than the initial ten processes.
 #[test]
 fn a_rate_starts_further_processes_when_all_are_busy() {
     if !has_python() {
@@ -244,7 +248,7 @@ fn key_that_only_some_nodes_miss_is_not_lost() {
     assert_eq!((&report["verify"]["checked"], &report["verify"]["lost"]), (&20.into(), &0.into()));
     let found = &Store::new().report(&nodes, "-c 1 -n 20 --write-once --final-reads", 5)["verify"];
     assert_eq!((&found["wrong_reads"], &found["lost"]), (&40.into(), &0.into()));
-    assert!(found["findings"][0].as_str().unwrap().contains(" is missing at n"), "{found}");
+    assert!(found["findings"][0].as_str().unwrap().contains(" is missing on n"), "{found}");
 }
 
 #[test]
@@ -269,7 +273,7 @@ fn write_once_finds_a_loss_with_the_built_in_client() {
     assert!(stdout(&output).contains("\nverify 200 acknowledged writes: 1 lost\n"));
 }
 
-/// All runs use the same list, so the later runs also meet the values of the earlier runs.
+/// All runs share one list, so later runs also see the values of earlier ones.
 #[test]
 fn final_lists_show_lost_and_repeated_values() {
     if !has_python() {
@@ -279,9 +283,12 @@ fn final_lists_show_lost_and_repeated_values() {
     for (behaviour, code, lost, twice) in [("lose", 5, 1, 0), ("repeat", 5, 0, 1), ("", 0, 0, 0)] {
         let report = store.report(&[behaviour, ""], "-c 1 -n 20 --append --history h", code);
         let counts = ["checked", "lost", "applied_twice", "unexpected"];
-        assert_eq!(counts.map(|it| report["verify"][it].as_u64().unwrap()), [21, lost, twice, 0]);
+        assert_eq!(
+            counts.map(|name| report["verify"][name].as_u64().unwrap()),
+            [21, lost, twice, 0]
+        );
         let history = store.history();
-        let lists = history.iter().filter(|it| it["input"] == "list");
-        assert_eq!(lists.map(|it| it["node"].as_u64().unwrap()).sum::<u64>(), 1 + 2);
+        let lists = history.iter().filter(|entry| entry["input"] == "list");
+        assert_eq!(lists.map(|entry| entry["node"].as_u64().unwrap()).sum::<u64>(), 1 + 2);
     }
 }

@@ -1,4 +1,4 @@
-//! The command `bench` with test servers: its checks, its report and its end.
+//! The `bench` command against fake servers: verification, reporting and termination.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Output};
@@ -56,7 +56,7 @@ fn two_numbers_are_the_concurrency_and_the_requests() {
     assert!(report.starts_with("3 clients send") && report.contains("  200 of 200\n"), "{report}");
 }
 
-/// The brief and the detailed report both end with the main figures.
+/// The brief and the detailed report both end with the headline results.
 #[test]
 fn details_come_on_request() {
     let fakes = Fakes::start(1);
@@ -68,8 +68,8 @@ fn details_come_on_request() {
         assert_eq!(report.contains("\nlatency ms "), more.is_some(), "{report}");
         let has_counts = report.contains("\n  ok 200   failed 0   unknown 0   retried ");
         assert_eq!(has_counts, more.is_some(), "{report}");
-        let answer = report.rsplit("\n\n").next().unwrap();
-        let names: Vec<_> = answer.lines().filter_map(|line| line.split("  ").next()).collect();
+        let headline = report.rsplit("\n\n").next().unwrap();
+        let names: Vec<_> = headline.lines().filter_map(|line| line.split("  ").next()).collect();
         let expected = [
             "successful requests",
             "requests per second",
@@ -81,7 +81,7 @@ fn details_come_on_request() {
     }
 }
 
-/// The report has the JSON format, with fewer writes than workers and with empty values.
+/// The JSON report works with fewer writes than workers, and with empty values.
 #[test]
 fn a_bench_reports_json() {
     let fakes = Fakes::start(1);
@@ -152,8 +152,7 @@ fn short_plan() -> Plan {
     }
 }
 
-/// A stopped run gives up its open operations after a short time. That abort must not end the
-/// final reads.
+/// A stopped run soon aborts its pending operations. This must not cancel the final reads.
 #[tokio::test]
 async fn final_reads_survive_an_abort_of_the_load() {
     let fakes = Fakes::start(1);
@@ -168,11 +167,12 @@ async fn final_reads_survive_an_abort_of_the_load() {
     bench.stop_handle().abort();
     bench.run().await;
     let history = std::fs::read_to_string(path).unwrap();
-    let lines = history.lines().map(|it| serde_json::from_str::<serde_json::Value>(it).unwrap());
-    assert_eq!(lines.filter(|it| it["outcome"]["ok"].is_object()).count(), 10, "{history}");
+    let lines =
+        history.lines().map(|line| serde_json::from_str::<serde_json::Value>(line).unwrap());
+    assert_eq!(lines.filter(|entry| entry["outcome"]["ok"].is_object()).count(), 10, "{history}");
 }
 
-/// After the operations, the live views still show them.
+/// The live views still show the operations during verification.
 #[tokio::test]
 async fn the_progress_keeps_the_operations_while_they_are_read_back() {
     let fakes = Fakes::start(1);
@@ -186,7 +186,7 @@ async fn the_progress_keeps_the_operations_while_they_are_read_back() {
     assert_eq!(now.slots.iter().sum::<u32>(), 50);
 }
 
-/// A rate protects the cluster in the warm-up, too. The report counts the writes of the warm-up.
+/// The rate limit also applies during the warm-up, whose writes the report counts.
 #[test]
 fn the_warm_up_keeps_the_rate() {
     let fakes = Fakes::start(1);
@@ -199,7 +199,7 @@ fn the_warm_up_keeps_the_rate() {
     assert_eq!(report["verify"]["checked"], 5 + warmup, "{report}");
 }
 
-/// The time after the last operation belongs to the run.
+/// The time after the last operation counts towards the run.
 #[test]
 fn a_run_with_a_rate_lasts_as_long_as_its_duration() {
     let fakes = Fakes::start(1);
@@ -211,13 +211,13 @@ fn a_run_with_a_rate_lasts_as_long_as_its_duration() {
     assert_eq!(report["ok"], 1, "{report}");
 }
 
-/// If the cluster does not come back, the run ends long before it has tried all writes.
+/// If the cluster does not recover, the run gives up long before it has tried all writes.
 #[test]
 fn a_bench_gives_up_when_the_cluster_is_gone_for_good() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Hang; 1000]);
-    // The run waits neither for the timeout of a write nor for a second attempt.
+    // The run does not wait for a write to time out or to be retried.
     let bench = ["bench", "-c", "2", "-t", "10m", "--op-deadline", "10m", "--give-up", "300ms"];
     let output = run(&[&["--endpoints", &*addr][..], &bench, &["--details"]].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
@@ -252,7 +252,8 @@ fn a_bench_ends_on_time_though_nobody_answers() {
     assert!(!stdout(&output).contains("ended early"), "{}", stdout(&output));
 }
 
-/// In an outage, the progress does not name the dead node as the leader, but says who is missing.
+/// During an outage, the progress line reports the unresponsive node instead of calling it the
+/// leader.
 #[test]
 fn a_bench_asks_why_nothing_is_acknowledged() {
     let mut fakes = Fakes::start(3);
@@ -275,27 +276,27 @@ fn a_bench_asks_why_nothing_is_acknowledged() {
     let progress = BufReader::new(bench.stderr.take().unwrap());
     let mut progress =
         progress.lines().map(Result::unwrap).filter(|line| line.starts_with("after "));
-    assert!(progress.any(|line| line.contains("median latency")), "it makes progress");
+    assert!(progress.any(|line| line.contains("median latency")), "the run makes progress");
     fakes.kill(1);
     fakes.kill(2);
     let reason = " from n1, leader of term 1: 1 of 3 nodes up";
     let during = progress.find(|line| line.contains(reason));
     bench.kill().unwrap();
     bench.wait().unwrap();
-    let during = during.expect("the bench names the reason before it gives up");
+    let during = during.expect("the benchmark reports the reason before it gives up");
     assert!(
-        during.contains("; no answer for ") && !during.contains("n1 is the leader"),
+        during.contains("; no response for ") && !during.contains("n1 is the leader"),
         "{during}"
     );
 }
 
-/// A cluster that refuses writes is available.
+/// A cluster that rejects writes is still available.
 #[test]
 fn refusals_are_no_outage() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Refuse(Refusal::TooLarge); 1000]);
-    // A retry after a timeout would use up one of the refusals.
+    // A retry after a timeout would use up one of the scripted rejections.
     let bench = ["bench", "-c", "1", "-n", "1000", "-t", "1m", "--op-deadline", "1m", "--details"];
     let output = run(&[&["--endpoints", &*addr][..], &bench].concat());
     assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
@@ -314,18 +315,18 @@ fn tiny_deadlines_are_for_writes_only() {
     let tiny = ["-c", "2", "-n", "20", "-t", "1ms", "--op-deadline", "1ms", "--verify"];
     let output = run(&[&["--endpoints", &*addr, "bench"][..], &tiny].concat());
     let report = stdout(&output);
-    // On a busy machine, no write may be done in time. Then the result is inconclusive.
+    // On a busy machine, every write may time out, which makes the result inconclusive.
     assert!(matches!(output.status.code(), Some(0 | 4 | 10)), "{}: {report}", output.status);
     assert!(report.contains("has 3 nodes; at the start, node n1 was the leader"), "{report}");
     assert!(report.contains(" acknowledged writes: 0 lost, 0 applied twice"), "{report}");
 }
 
-/// A closed terminal ends the run with a report, like Ctrl-C.
+/// Closing the terminal stops the run with a report, like Ctrl-C.
 #[test]
 fn signals_end_a_bench_with_a_report() {
     for signal in [Signal::SIGHUP, Signal::SIGINT, Signal::SIGTERM] {
         let fakes = Fakes::start(1);
-        // The test may run under `nohup`, and then the program would ignore SIGHUP.
+        // Under `nohup`, the client would otherwise ignore SIGHUP.
         let bench = Command::new("env")
             .arg("--default-signal")
             .arg(assert_cmd::cargo::cargo_bin("raft-client"))

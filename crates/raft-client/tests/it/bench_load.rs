@@ -1,4 +1,4 @@
-//! The load of `bench` is what its options say, and its report says when the figures mislead.
+//! `bench` generates the requested workload, and warns about misleading results.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -19,7 +19,7 @@ fn report(fakes: &Fakes, arguments: &str) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{}", text(&output)))
 }
 
-/// Each connection has its own session, so the sessions of the writes show the connections.
+/// Each connection has its own session, so counting sessions counts connections.
 #[test]
 fn the_report_counts_the_connections_that_carried_requests() {
     for (load, connections) in [
@@ -30,13 +30,14 @@ fn the_report_counts_the_connections_that_carried_requests() {
     ] {
         let fakes = Fakes::start(1);
         let report = report(&fakes, load);
-        let sessions: BTreeSet<u64> = fakes.world().writes.iter().map(|(_, it)| it.id).collect();
+        let sessions: BTreeSet<u64> =
+            fakes.world().writes.iter().map(|(_, session)| session.id).collect();
         assert_eq!(sessions.len(), connections, "{load}");
         assert_eq!(report["connections_used"], connections, "{load}");
     }
 }
 
-/// The node answers no write, so each of the 50 due writes needs its own client.
+/// The node never responds to writes, so each of the 50 scheduled writes needs its own client.
 #[test]
 fn a_rate_gets_as_many_clients_as_it_needs() {
     let fakes = Fakes::start(1);
@@ -45,7 +46,8 @@ fn a_rate_gets_as_many_clients_as_it_needs() {
     assert_eq!((&report["unknown"], &report["dropped"]), (&50.into(), &0.into()), "{report}");
 }
 
-/// The node ignores the first write, which the client repeats only after the end of the run.
+/// The node ignores the first write, and the client retries it only after the run's duration has
+/// elapsed.
 #[test]
 fn a_pause_at_the_end_drops_no_request() {
     let fakes = Fakes::start(1);
@@ -78,12 +80,13 @@ fn a_user_without_rights_meets_no_limit_and_learns_the_keys() {
     let output = real.run_client(&[&["--cert", "certs/web.pem", "bench"][..], &load].concat());
     let report = text(&output);
     assert_eq!(output.status.code(), Some(6), "{report}");
-    for part in ["no rights for the keys that begin with", "NOT MET: no write succeeded"] {
+    for part in ["permission denied for the key prefix", "NOT MET: no write succeeded"] {
         assert!(report.contains(part), "{report}");
     }
 }
 
-/// An unpacked histogram takes 0.3 MiB. So 300 short intervals show what a run of hours would need.
+/// An unpacked histogram takes 0.3 MiB, so 300 short intervals show how much memory an hours-long
+/// run would need.
 #[test]
 fn saving_a_run_does_not_unpack_all_its_intervals_at_once() {
     const PRINT_PEAK_KIB: &str = "import resource, subprocess, sys

@@ -6,7 +6,7 @@ use assert_cmd::Command;
 
 use crate::fake::{Fakes, mute, nobody, other_service};
 
-/// Runs the program in a directory without any configuration.
+/// Runs the client in a directory without any configuration.
 pub(crate) fn run(arguments: &[&str]) -> Output {
     let anywhere = tempfile::tempdir().unwrap();
     Command::cargo_bin("raft-client")
@@ -25,7 +25,7 @@ pub(crate) fn stderr(output: &Output) -> &str {
     str::from_utf8(&output.stderr).unwrap()
 }
 
-/// Wrong arguments cause exit code 2 and an error that names the mistake.
+/// Invalid arguments cause exit code 2 and a specific error.
 #[test]
 fn usage_errors_exit_2() {
     let table: &[(&[&str], &str)] = &[
@@ -63,7 +63,7 @@ fn usage_errors_exit_2() {
     }
 }
 
-/// The error for an invalid address names its source: the option, the variable or the file.
+/// The error for an invalid address reports its source: the option, the variable or the file.
 #[test]
 fn invalid_address_is_reported_with_its_origin() {
     let mut command = Command::cargo_bin("raft-client").unwrap();
@@ -86,11 +86,11 @@ fn invalid_address_is_reported_with_its_origin() {
     let printed = stderr(&output);
     assert_eq!(output.status.code(), Some(2), "{printed}");
     assert!(printed.starts_with("error: --add 70000: "), "{printed}");
-    assert!(printed.contains("\nhint: write --add 70000=HOST:PORT"), "{printed}");
+    assert!(printed.contains("\nhint: use --add 70000=HOST:PORT"), "{printed}");
 }
 
-/// The client refuses keys and values that the store would refuse. It sends nothing, and does not
-/// print a long key in full.
+/// The client rejects keys and values that the store would reject. It sends nothing, and truncates
+/// a long key in the error.
 #[test]
 fn oversized_key_or_value_is_not_sent() {
     let (_nobody, addr) = nobody();
@@ -122,11 +122,14 @@ fn oversized_key_or_value_is_not_sent() {
             .unwrap();
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(2), "{printed}");
-        assert!(printed.starts_with("error: standard input has more than 8388608 "), "{printed}");
+        assert!(
+            printed.starts_with("error: standard input exceeds the maximum value size of 8388608 "),
+            "{printed}"
+        );
     }
 }
 
-/// The client recognises a port with another gRPC service at once.
+/// The client immediately detects that a port serves a different gRPC service.
 #[test]
 fn another_service_is_no_cluster() {
     let (_runtime, addr) = other_service();
@@ -135,15 +138,12 @@ fn another_service_is_no_cluster() {
         let printed = stderr(&output);
         assert_eq!(output.status.code(), Some(3), "{arguments:?}: {printed}");
         assert!(printed.contains("does not serve clients"), "{arguments:?}: {printed}");
-        assert!(
-            printed.contains("\nhint: use the client port of the node"),
-            "{arguments:?}: {printed}"
-        );
+        assert!(printed.contains("\nhint: use the node's client port"), "{arguments:?}: {printed}");
     }
 }
 
-/// Without a cluster, the exit code is 3. The error lists the attempts with their reasons, and
-/// advises the user.
+/// Without a cluster, the exit code is 3. The error lists why each attempt failed, and gives a
+/// hint.
 #[test]
 fn without_a_cluster_everything_exits_3() {
     let (_nobody, addr) = nobody();
@@ -208,10 +208,10 @@ fn store_commands_work_together() {
     let line = "\ncluster fake   3/3 up   leader n1 term 1   the 3 nodes at index 9 applied the same entries with the same results\n";
     assert!(out.ends_with(line), "{out}");
     let ids: Vec<&str> = out.lines().skip(1).filter_map(|row| row.split(' ').next()).collect();
-    assert_eq!(ids[..3], ["n1", "n2", "n3"], "whichever is asked first: {out}");
+    assert_eq!(ids[..3], ["n1", "n2", "n3"], "regardless of the first endpoint: {out}");
 }
 
-/// If no node has refused the request, the error suggests a longer timeout.
+/// If no node has rejected the request, the error suggests a longer timeout.
 #[test]
 fn short_timeout_gets_its_own_hint() {
     let (_held, addr) = mute();
@@ -220,12 +220,13 @@ fn short_timeout_gets_its_own_hint() {
     let printed = stderr(&output);
     assert!(!printed.contains(" 0s "), "{printed}");
     assert!(
-        printed.ends_with("hint: the time was too short for an answer: use a longer --timeout\n"),
+        printed
+            .ends_with("hint: the timeout was too short for a response: use a longer --timeout\n"),
         "{printed}"
     );
 }
 
-/// If a log line cannot be written, the program continues without it.
+/// The client drops log lines that it cannot write, and continues.
 #[test]
 fn a_log_that_cannot_be_written_changes_nothing() {
     let fakes = Fakes::start(1);
@@ -236,18 +237,18 @@ fn a_log_that_cannot_be_written_changes_nothing() {
     assert_eq!(output.status.code(), Some(0), "{}", stdout(&output));
 }
 
-/// A closed standard input contains no value. An empty one contains an empty value.
+/// A closed standard input is an error, whereas an empty one is an empty value.
 #[test]
 fn a_closed_standard_input_is_no_empty_value() {
     let fakes = Fakes::start(1);
     let put = |input: &str| {
-        let program = assert_cmd::cargo::cargo_bin("raft-client");
+        let binary = assert_cmd::cargo::cargo_bin("raft-client");
         let mut shell = std::process::Command::new("sh");
         shell.args(["-c", &format!("\"$0\" --endpoints \"$1\" put k - {input}")]);
-        shell.arg(program).arg(fakes.addr(1)).output().unwrap()
+        shell.arg(binary).arg(fakes.addr(1)).output().unwrap()
     };
     let output = put("<&-");
-    let printed = "error: standard input is closed\nhint: write '' for an empty value\n";
+    let printed = "error: standard input is closed\nhint: use '' for an empty value\n";
     assert_eq!((output.status.code(), stderr(&output)), (Some(2), printed));
     assert_eq!(fakes.world().writes, []);
     for input in ["</dev/null", "<>/dev/null"] {
@@ -255,8 +256,8 @@ fn a_closed_standard_input_is_no_empty_value() {
     }
 }
 
-/// The cluster file can be a pipe with a name, or one that the shell makes. The program needs the
-/// file several times, but can read a pipe only once.
+/// The cluster file can be a named pipe or a process substitution. The client needs the file
+/// several times, but can read a pipe only once.
 #[test]
 fn a_cluster_file_can_be_a_pipe() {
     let fakes = Fakes::start(1);
@@ -266,22 +267,22 @@ fn a_cluster_file_can_be_a_pipe() {
         fakes.addr(1)
     );
     std::fs::write(dir.path().join("file"), yaml).unwrap();
-    let program = assert_cmd::cargo::cargo_bin("raft-client");
-    // The address of n4 follows from the file.
+    let binary = assert_cmd::cargo::cargo_bin("raft-client");
+    // The address of n4 is derived from the file.
     let command = "set-config --add 4 --dry-run";
     for script in [
         format!("\"$0\" -f <(cat file) {command}"),
         format!("mkfifo pipe; cat file > pipe & \"$0\" -f pipe {command}"),
     ] {
         let mut shell = std::process::Command::new("timeout");
-        shell.args(["60", "bash", "-c", &script]).arg(&program).current_dir(dir.path());
+        shell.args(["60", "bash", "-c", &script]).arg(&binary).current_dir(dir.path());
         let output = shell.output().unwrap();
         assert_eq!((output.status.code(), stderr(&output)), (Some(0), ""), "{script}");
         assert!(stdout(&output).contains("+ n4   voter             127.0.0.1:7004"), "{output:?}");
     }
 }
 
-/// The write is done, although its result cannot be written. A script must not repeat it.
+/// The write took effect, although its result could not be printed. A script must not retry it.
 #[test]
 fn a_write_without_output_may_be_done() {
     let fakes = Fakes::start(1);
@@ -296,12 +297,12 @@ fn a_write_without_output_may_be_done() {
     };
     assert!(may_be_done(&["put", "k", "1"]));
     assert!(may_be_done(&["cas", "k", "1", "2"]));
-    assert!(!may_be_done(&["cas", "k", "1", "2"]), "the key had another value");
+    assert!(!may_be_done(&["cas", "k", "1", "2"]), "the key had a different value");
     assert!(!may_be_done(&["get", "k"]));
     assert!(may_be_done(&["del", "k"]));
 }
 
-/// The subcommands of `bench` send nothing, so the user may repeat them.
+/// The `bench` subcommands send nothing, so they are safe to retry.
 #[test]
 fn an_explanation_without_output_changed_nothing() {
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
@@ -313,7 +314,7 @@ fn an_explanation_without_output_changed_nothing() {
     assert_eq!(stderr(&output), printed);
 }
 
-/// Only one of three voters answers, and two removed nodes.
+/// Only one of three voters responds, along with two removed nodes.
 #[test]
 fn removed_nodes_are_no_majority() {
     let mut fakes = Fakes::start(5);
@@ -327,6 +328,6 @@ fn removed_nodes_are_no_majority() {
     fakes.kill(3);
     let output = run(&["--endpoints", &addrs.join(","), "--timeout", "1s", "put", "k", "v"]);
     assert_eq!(output.status.code(), Some(3));
-    let hint = "\nhint: a majority of the nodes must run";
+    let hint = "\nhint: a quorum of nodes must be running";
     assert!(stderr(&output).contains(hint), "{}", stderr(&output));
 }

@@ -1,5 +1,5 @@
-//! Every operation of the library ends in time, even if a node accepts connections and never
-//! answers, or if a node dies during the operation.
+//! Every library operation honours its deadline, even if a node accepts connections but never
+//! responds, or dies during the operation.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use crate::fake::{Fakes, mute, nobody};
 
-/// An operation that takes this long would never end.
+/// An operation that takes this long is considered hung.
 const FOR_EVER: Duration = Duration::from_secs(30);
 
 const WITHIN: Duration = Duration::from_millis(300);
@@ -21,21 +21,21 @@ fn client(addr: &str) -> Client {
 }
 
 async fn ends<T>(what: &str, operation: impl Future<Output = T>) -> T {
-    timeout(FOR_EVER, operation).await.unwrap_or_else(|_| panic!("{what} waits for ever"))
+    timeout(FOR_EVER, operation).await.unwrap_or_else(|_| panic!("{what} hangs"))
 }
 
 fn failed<T>(what: &str, ended: Result<T, ClientError>, addr: &str) {
     match ended {
         Err(ClientError::Failed(failed)) => {
             let mut named = failed.reasons.iter().map(|(addr, _)| addr);
-            assert!(named.any(|named| named == addr), "{what} names no {addr}: {failed}");
+            assert!(named.any(|named| named == addr), "{what} does not report {addr}: {failed}");
         }
-        Err(error) => panic!("{what}: nothing was sent, and it says {error}"),
-        Ok(_) => panic!("{what} cannot have been done"),
+        Err(error) => panic!("{what}: nothing was sent, but the error is: {error}"),
+        Ok(_) => panic!("{what} must not succeed"),
     }
 }
 
-/// The client has sent nothing, so the operation has certainly failed. The error names the node.
+/// Nothing was sent, so the operation has definitely failed. The error identifies the node.
 #[tokio::test]
 async fn no_operation_outlives_its_deadline() {
     let (_mute, silent) = mute();
@@ -69,8 +69,8 @@ async fn no_operation_outlives_its_deadline() {
     }
 }
 
-/// The deadlines of the operation and of its requests lie microseconds apart. Whichever comes first,
-/// the error names the silent node.
+/// The operation's deadline and those of its requests are microseconds apart. Whichever expires
+/// first, the error identifies the unresponsive node.
 #[tokio::test]
 async fn a_silent_node_is_always_named() {
     let (_mute, silent) = mute();
@@ -82,8 +82,8 @@ async fn a_silent_node_is_always_named() {
     }
 }
 
-/// The leader dies after the client has prepared a membership change. The request for the change
-/// still ends in time.
+/// The leader dies after the client has prepared a membership change. The request still returns in
+/// time.
 #[tokio::test]
 async fn a_change_without_a_leader_ends() {
     let mut fakes = Fakes::start(1);

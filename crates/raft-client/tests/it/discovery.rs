@@ -1,4 +1,4 @@
-//! Finding the leader.
+//! Leader discovery.
 
 use std::time::Duration;
 
@@ -15,8 +15,7 @@ fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
     Client::new(Options { attempt_timeout, ..Options::new(endpoints) })
 }
 
-/// A single running endpoint is enough, even if it is a follower and the other endpoints are dead
-/// or silent.
+/// One live endpoint is enough, even if it is a follower and the others are down or unresponsive.
 #[tokio::test]
 async fn any_living_endpoint_leads_to_the_leader() {
     let fakes = Fakes::start(3);
@@ -26,11 +25,11 @@ async fn any_living_endpoint_leads_to_the_leader() {
     let leader = client.get_leader().await.unwrap();
     assert_eq!((leader.node, leader.addr, leader.term), (1, fakes.addr(1), 1));
     let known: Vec<String> = client.status_all().await.into_iter().map(|node| node.addr).collect();
-    assert!(fakes.addrs().iter().all(|addr| known.contains(addr)), "the members are learnt");
+    assert!(fakes.addrs().iter().all(|addr| known.contains(addr)), "all members are discovered");
 }
 
-/// Callers arrive steadily, and give up after a second. If the next search always belonged to the caller
-/// that has waited longest, each search would be cancelled after 20 ms.
+/// Callers arrive steadily, and give up after a second. If the longest-waiting caller always owned
+/// the next search, each search would be cancelled after 20 ms.
 #[tokio::test]
 async fn search_succeeds_although_its_callers_give_up_in_turn() {
     let fakes = Fakes::start(1);
@@ -57,8 +56,7 @@ async fn search_succeeds_although_its_callers_give_up_in_turn() {
     panic!("no caller found the leader");
 }
 
-/// A removed node answers that it was removed, and names the last members that it knew. The client
-/// continues with these.
+/// A removed node reports its removal and the last known members, which the client tries next.
 #[tokio::test]
 async fn removed_endpoint_leads_to_the_members() {
     let fakes = Fakes::start(4);
@@ -68,7 +66,7 @@ async fn removed_endpoint_leads_to_the_members() {
     let client = client([fakes.addr(3)]);
     assert_eq!(client.get_leader().await.unwrap().node, 1);
     assert_eq!(client.removed_endpoints(), [fakes.addr(3)]);
-    // If no member is left to ask, the error mentions the removal, too.
+    // If no member can help, the error also mentions the removal.
     fakes.elect(0);
     let operation_timeout = SHORT_TIMEOUT;
     let lost = Client::new(Options { operation_timeout, ..Options::new([fakes.addr(3)]) });
@@ -76,7 +74,7 @@ async fn removed_endpoint_leads_to_the_members() {
     assert!(error.contains("removed from the cluster"), "{error}");
 }
 
-/// A removed node still names the leader that removed it. This leader was removed later, too.
+/// A removed node still reports the leader that removed it, which has since been removed too.
 #[tokio::test]
 async fn the_leader_of_a_removed_endpoint_is_not_taken_on_trust() {
     let fakes = Fakes::start(4);
@@ -91,8 +89,8 @@ async fn the_leader_of_a_removed_endpoint_is_not_taken_on_trust() {
     assert_eq!((leader.node, leader.addr), (4, fakes.addr(4)));
 }
 
-/// After a change of the members, the client reads the new members with its next operation. It must
-/// not wait, because the old members may soon be gone.
+/// After a membership change, the client refreshes the members on its next operation. It must not
+/// wait, because the old members may soon be gone.
 #[tokio::test]
 async fn client_learns_members_after_a_newer_configuration() {
     let mut fakes = Fakes::start(2);
@@ -108,9 +106,8 @@ async fn client_learns_members_after_a_newer_configuration() {
     let joined = fakes.world().member(2, MemberRole::Voter);
     fakes.world().members.insert(2, joined);
     fakes.world().members_as_of = 7;
-    // Usually the next operation is enough. If reading the members is slow, a later operation
-    // repeats it. A hundred operations are still faster than the interval at which the client reads
-    // the members without a reason.
+    // One operation is usually enough. If the refresh is slow, a later operation retries it. A
+    // hundred operations still take less time than the periodic refresh interval.
     for _ in 0..100 {
         client.put("k".into(), "3".into()).await.unwrap();
         if known(&client).await.len() == 2 {
@@ -123,8 +120,8 @@ async fn client_learns_members_after_a_newer_configuration() {
     client.put("k".into(), "4".into()).await.unwrap();
 }
 
-/// The client notices the death of the leader by its broken connection. It finds the successor
-/// although the followers still name the old leader for a while.
+/// The client detects a leader crash from the broken connection. It finds the successor although
+/// the followers keep reporting the old leader for a while.
 #[tokio::test]
 async fn a_dead_leaders_successor_is_found() {
     let mut fakes = Fakes::start(3);
@@ -141,8 +138,8 @@ async fn a_dead_leaders_successor_is_found() {
     assert_eq!((found.value, found.receipt.node), (Some("2".into()), 3));
 }
 
-/// After a short silence of the leader, the client asks the other nodes. It waits neither for the
-/// end of the attempt nor for the end of the operation.
+/// If the leader is briefly unresponsive, the client queries the other nodes, without waiting for
+/// the attempt or the operation to time out.
 #[tokio::test]
 async fn a_mute_leader_is_left_as_soon_as_another_one_leads() {
     let fakes = Fakes::start(3);
@@ -172,8 +169,7 @@ async fn a_stale_read_asks_any_node() {
     assert_eq!((found.value, found.receipt.node), (None, 2));
 }
 
-/// If no node answers, the operation fails in time, and the error contains the reason for each
-/// node.
+/// If no node responds, the operation fails in time, and the error gives a reason for each node.
 #[tokio::test]
 async fn without_a_cluster_every_node_has_its_reason() {
     let (_dead, dead) = nobody();
@@ -204,7 +200,7 @@ async fn without_a_leader_the_nodes_say_so() {
     assert_eq!(failed.reasons.iter().count(), 2);
 }
 
-/// The error distinguishes a named leader that does not answer from an unknown leader.
+/// The error distinguishes an unresponsive leader from an unknown one.
 #[tokio::test]
 async fn a_node_that_names_a_dead_leader_is_quoted() {
     let mut fakes = Fakes::start(2);
@@ -214,11 +210,11 @@ async fn a_node_that_names_a_dead_leader_is_quoted() {
     fakes.kill(1);
     let error = client.put("k".into(), "2".into()).await.unwrap_err().to_string();
     assert!(error.contains("it names n1, which did not serve us"), "{error}");
-    assert!(!error.contains("knows no leader"), "{error}");
+    assert!(!error.contains("no known leader") && !error.contains("no leader is known"), "{error}");
 }
 
-/// Another cluster runs at the known addresses, for example after a forced recovery. The client
-/// sends it no requests.
+/// A different cluster is running at the known addresses, for example after disaster recovery. The
+/// client sends it no requests.
 #[tokio::test]
 async fn another_cluster_at_the_same_addresses_is_not_used() {
     let fakes = Fakes::start(2);
@@ -243,7 +239,7 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
             operation_timeout: SHORT_TIMEOUT,
             ..Options::new(addrs)
         });
-        // After a while without a leader, a client asks any node.
+        // After a while without a leader, the client falls back to any node.
         for consistency in [Consistency::Linearizable, Consistency::Stale] {
             let read = mine.get("k".into(), consistency).await;
             assert!(read.is_err(), "{read:?}");
@@ -251,8 +247,8 @@ async fn another_cluster_at_the_same_addresses_is_not_used() {
     }
 }
 
-/// The endpoints belong to two clusters. The client uses the cluster to which most of them belong, and sends
-/// nothing to the other cluster.
+/// The endpoints belong to two clusters. The client uses the one with the most endpoints, and sends
+/// nothing to the other.
 #[tokio::test]
 async fn endpoints_of_another_cluster_are_not_read_from() {
     let ours = Fakes::start(2);
@@ -272,7 +268,7 @@ async fn endpoints_of_another_cluster_are_not_read_from() {
     assert_eq!(client.strange_endpoints(), [theirs.addr(1)]);
 }
 
-/// A silent member delays a single read by half of its timeout. The next reads avoid this member.
+/// An unresponsive member delays one read by half its timeout. Later reads avoid that member.
 #[tokio::test]
 async fn a_silent_member_is_avoided_by_reads_from_any() {
     let fakes = Fakes::start(2);
@@ -294,5 +290,5 @@ async fn a_silent_member_is_avoided_by_reads_from_any() {
     }
     let twice = attempts.iter().filter(|count| **count > 1).count();
     assert!((1..=2).contains(&twice), "{attempts:?}");
-    assert_eq!(client.counters().retries, twice as u64, "a read that is tried again is counted");
+    assert_eq!(client.counters().retries, twice as u64, "read retries are counted");
 }

@@ -1,4 +1,4 @@
-//! Clients that are far from the nodes. Each test has a delay at which no attempt ends in time.
+//! Clients on high-latency links. In each test, the delay makes every attempt time out.
 
 use std::fs;
 use std::time::Duration;
@@ -38,7 +38,7 @@ async fn behind_proxy(count: u64, attempt_timeout: Duration) -> (Fakes, Net, Cli
     (fakes, net, client)
 }
 
-/// Only the first attempt gets an answer, as when its repetitions wait for later syncs.
+/// Only the first attempt receives a response, as when its retries are waiting for later fsyncs.
 #[tokio::test]
 async fn a_late_answer_ends_a_write() {
     let (fakes, net, client) = behind_proxy(1, ROUND_TRIP / 2).await;
@@ -55,8 +55,8 @@ async fn a_late_answer_ends_a_read_from_any_node() {
     assert_eq!(client.get("k".into(), Consistency::Stale).await.unwrap().value, Some("1".into()));
 }
 
-/// After a failed attempt, the client believes only the leader itself that it still leads. The near follower
-/// always answers first.
+/// After a failed attempt, the client trusts only the leader itself to confirm its leadership. The
+/// nearby follower always responds first.
 #[tokio::test]
 async fn a_near_follower_does_not_hide_a_distant_leader() {
     let (fakes, net, client) = behind_proxy(2, Options::new([""]).attempt_timeout).await;
@@ -65,7 +65,7 @@ async fn a_near_follower_does_not_hide_a_distant_leader() {
     assert_eq!(client.put("k".into(), "2".into()).await.unwrap().receipt.node, 1);
 }
 
-/// The program needs no options for a distant cluster with TLS.
+/// The default options work for a cross-region cluster with TLS.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_program_works_at_a_distance() {
     let mut real = Cluster::new(3);

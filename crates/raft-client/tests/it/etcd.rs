@@ -1,6 +1,6 @@
-//! Runs the benchmark against a test server with etcd's API.
+//! Runs the benchmark against a fake etcd server.
 
-#![expect(deprecated, reason = "the test server needs only these few methods")]
+#![expect(deprecated, reason = "the fake server needs only these few methods")]
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -32,11 +32,11 @@ struct World {
     /// The state that serializable reads see, if it differs: the keys and the number of writes.
     stale: Option<(BTreeMap<Bytes, Bytes>, u64)>,
     writes: u64,
-    /// The error that every write gets. The server then does not apply it.
+    /// If set, every write fails with this error, and is not applied.
     refusal: Option<Refusal>,
 }
 
-/// Code and message of an error.
+/// A gRPC status code and message.
 type Refusal = (Code, &'static str);
 
 impl Fake {
@@ -88,7 +88,7 @@ impl Fake {
     }
 }
 
-/// The header of an answer. An empty store has revision 1.
+/// Builds a response header. An empty store is at revision 1.
 fn header(writes: u64) -> wire::ResponseHeader {
     let revision = i64::try_from(writes).unwrap() + 1;
     wire::ResponseHeader { cluster_id: 1, member_id: 7, revision, raft_term: 3 }
@@ -148,11 +148,11 @@ impl Kv for Fake {
         let succeeded = match compare[0].target_union.clone() {
             Some(wire::compare::TargetUnion::Value(value)) => held == Some(value),
             Some(wire::compare::TargetUnion::Version(version)) => version == 0 && held.is_none(),
-            None => panic!("it compares nothing"),
+            None => panic!("the comparison has no target"),
         };
         let mut responses = Vec::new();
         for operation in if succeeded { success } else { failure } {
-            let response = match operation.request.expect("it is an operation") {
+            let response = match operation.request.expect("the operation is set") {
                 request_op::Request::RequestPut(put) => {
                     response_op::Response::ResponsePut(self.put(put))
                 }
@@ -178,8 +178,8 @@ fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-/// The store receives as many puts and swaps as the report says. The report also contains the
-/// server's term and leader.
+/// The reported puts and swaps match what the store received. The report also contains the server's
+/// term and leader.
 #[test]
 fn a_load_is_carried_out_as_it_is_reported() {
     let (fake, _runtime, addr) = Fake::start(None);
@@ -199,8 +199,8 @@ fn a_load_is_carried_out_as_it_is_reported() {
     assert!(count("cas", "in_vain") > 0 && count("cas", "in_vain") < count("cas", "ok"));
 }
 
-/// The client repeats a write that etcd refused before it processed it. If etcd refuses the write
-/// itself, the write has failed. If etcd does not tell the result, the outcome is unknown.
+/// The client retries a write that etcd rejected before processing it. If etcd rejects the write
+/// itself, it has failed. If etcd does not report the result, the outcome is unknown.
 #[test]
 fn etcd_answers_are_understood() {
     let short = ["-c", "2", "-n", "4", "--op-deadline", "200ms"];
@@ -228,7 +228,7 @@ fn etcd_answers_are_understood() {
         assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let count = |of: &Value| of.as_u64().unwrap_or(0);
-        // On a busy machine, a write may time out before the first answer.
+        // On a busy machine, a write may time out before the first response.
         assert!(count(&report[outcome]) > 0, "{words}: {report}");
         assert_eq!(count(&report["failed"]) + count(&report["unknown"]), 4, "{report}");
         assert!(count(&report["errors"][attempts]) > 0, "{words}: {report}");
@@ -236,8 +236,8 @@ fn etcd_answers_are_understood() {
     }
 }
 
-/// Forwards the data between a client and `addr`. Returns the number of HTTP/2 frames of each type
-/// that the client has sent, and the address for the client.
+/// Starts a proxy to `addr`. Returns the client's HTTP/2 frame counts by type, and the proxy's
+/// address.
 fn tap(addr: &str) -> (Arc<Mutex<BTreeMap<u8, u64>>>, String) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let counts = Arc::default();
@@ -293,7 +293,7 @@ fn idle_connections_are_not_pinged() {
     assert_eq!(frames.get(&PING), None, "{frames:?}");
 }
 
-/// The client opens a new connection to a node that no longer answers.
+/// The client reconnects to a node that has stopped responding.
 #[test]
 fn a_connection_that_went_silent_is_replaced() {
     let (_fake, _runtime, addr) = Fake::start(None);
@@ -305,7 +305,7 @@ fn a_connection_that_went_silent_is_replaced() {
             let mut server = TcpStream::connect(&addr).unwrap();
             let mut back = client.try_clone().unwrap();
             let mut answers = server.try_clone().unwrap();
-            // The first connection forwards only the server's settings and a few answers.
+            // The first connection forwards only the server's settings and a few responses.
             let most = if number == 0 { 2000 } else { u64::MAX };
             std::thread::spawn(move || std::io::copy(&mut (&mut answers).take(most), &mut back));
             std::thread::spawn(move || std::io::copy(&mut client, &mut server));
@@ -344,7 +344,7 @@ fn a_history_has_the_revisions() {
     }
 }
 
-/// The checker finds old values that the store returns for serializable reads.
+/// The checker detects stale values returned by serializable reads.
 #[test]
 fn a_stale_read_is_in_the_history_as_what_it_is() {
     let (fake, _runtime, addr) = Fake::start(None);
@@ -396,7 +396,7 @@ impl Drop for Etcd {
     }
 }
 
-/// The real etcd uses revisions in the same way as the test server.
+/// Real etcd assigns revisions in the same way as the fake.
 #[test]
 fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
     let Some(etcd) = Etcd::start() else { return };
@@ -407,7 +407,7 @@ fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
     assert_eq!(judgement.refusal, None);
 }
 
-/// The real etcd gives its status only to root.
+/// Real etcd reports its status only to root.
 #[test]
 fn the_real_etcd_serves_a_user_who_is_not_root() {
     let Some(etcdctl) = installed("etcdctl") else { return };
@@ -440,7 +440,8 @@ fn the_real_etcd_serves_a_user_who_is_not_root() {
     assert_eq!(report["failovers"], serde_json::json!([]), "{report}");
 }
 
-/// Like etcd, this server closes a connection without TLS silently, and sends an alert only in TLS.
+/// Like etcd, this server silently closes a plaintext connection, and sends an alert only to a TLS
+/// client.
 #[test]
 fn a_closed_connection_is_traced_to_tls() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -457,8 +458,8 @@ fn a_closed_connection_is_traced_to_tls() {
     assert!(stderr(&output).contains("it requires TLS"), "{}", stderr(&output));
 }
 
-/// The client refuses at once what etcd does not support. If no server answers, the error names the
-/// address.
+/// The client immediately rejects options that etcd does not support. If no server responds, the
+/// error includes the address.
 #[test]
 fn etcd_unsupported_options_are_refused() {
     let (_held, addr) = crate::fake::nobody();
@@ -479,8 +480,8 @@ fn etcd_unsupported_options_are_refused() {
     assert!(!stderr(&output).contains("raft-client status"), "{}", stderr(&output));
 }
 
-/// The error contains the reason for each endpoint: the first refuses connections, the second does
-/// not answer, the third closes the connection, and the fourth speaks another protocol.
+/// The error gives a reason for each endpoint: the first refuses connections, the second does not
+/// respond, the third closes the connection, and the fourth speaks another protocol.
 #[test]
 fn why_no_etcd_was_found_is_told_of_each_endpoint() {
     let (_held, refusing) = crate::fake::nobody();
@@ -503,15 +504,15 @@ fn why_no_etcd_was_found_is_told_of_each_endpoint() {
     let stderr = stderr(&output);
     for (addr, reason) in [
         (refusing, "connection refused"),
-        (silent, "no answer in time"),
-        (closing, "connection "), // Depends on the time at which the client notices it.
-        (strange, "answers, but does not serve clients, it does not support HTTP/2"),
+        (silent, "timed out"),
+        (closing, "connection "), // The rest depends on when the client notices.
+        (strange, "responds, but does not serve clients, it does not support HTTP/2"),
     ] {
         assert!(stderr.contains(&format!("{addr}: {reason}")), "{addr}: {reason}: {stderr}");
     }
 }
 
-/// The serializable reads of this server see no key at all.
+/// On this server, serializable reads see no keys at all.
 #[test]
 fn write_once_reads_back_with_linearizable_reads() {
     let (fake, _runtime, addr) = Fake::start(None);

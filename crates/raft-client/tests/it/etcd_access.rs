@@ -1,4 +1,5 @@
-//! `bench --system etcd` through a follower, with TLS and as a user. The nodes of this store serve etcd's API.
+//! `bench --system etcd` through a follower, with TLS and with authentication, against this store's
+//! etcd API.
 
 use std::process::Output;
 
@@ -26,7 +27,7 @@ fn a_follower_names_the_leader_and_shows_no_failover() {
         assert_eq!(report["cluster"]["nodes"], 3, "{report}");
         // A slow machine may cause a real failover, which has two different terms.
         let failovers = report["failovers"].as_array().unwrap();
-        assert!(failovers.iter().all(|it| it["term_before"] != 0), "{report}");
+        assert!(failovers.iter().all(|failover| failover["term_before"] != 0), "{report}");
         let is_forwarded = report["warnings"].to_string().contains("a follower forwarded");
         assert_eq!(report["cluster"]["leader"], if is_forwarded { 2 } else { 1 }, "{report}");
         forwarded += usize::from(is_forwarded);
@@ -42,7 +43,7 @@ fn members_of_two_clusters_are_refused() {
     }
     let both = clusters.each_ref().map(|cluster| cluster.client_address(1)).join(",");
     let output = clusters[0].run_client(&["--endpoints", &both, "bench", "--system", "etcd"]);
-    assert!(text(&output).contains("name only members of one cluster"), "{}", text(&output));
+    assert!(text(&output).contains("must belong to the same cluster"), "{}", text(&output));
 }
 
 #[test]
@@ -52,7 +53,7 @@ fn tls_works_and_its_absence_is_named() {
     real.start_all();
     let output = bench(&real, 1, "--cert certs/admin.pem --clean");
     assert!(output.status.success(), "{}", text(&output));
-    assert!(text(&output).contains("deleted the keys of this run"), "{}", text(&output));
+    assert!(text(&output).contains("deleted this run's keys"), "{}", text(&output));
     let refused = text(&bench(&real, 1, ""));
     assert!(refused.contains("it requires TLS") && refused.contains("--cacert"), "{refused}");
 }

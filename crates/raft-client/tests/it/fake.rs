@@ -1,5 +1,5 @@
-//! Test servers without Raft. They share a store, and follow a script: they lead, refuse requests,
-//! do not answer, or give false answers.
+//! Fake servers without Raft. They share a store, and can be scripted to lead, reject requests,
+//! hang, or return wrong responses.
 
 mod addresses;
 mod rpc;
@@ -27,21 +27,21 @@ pub(crate) use world::{Act, World};
 pub(crate) struct Fakes {
     world: Arc<Mutex<World>>,
     runtimes: BTreeMap<u64, Runtime>,
-    /// Keep the ports of killed nodes.
+    /// Keeps the ports of killed nodes reserved.
     ports: Vec<TcpSocket>,
 }
 
-/// Supplies the ids of the clusters in this process.
+/// The next cluster ID in this process.
 static CLUSTERS: AtomicU64 = AtomicU64::new(1);
 
 impl Fakes {
-    /// Starts the nodes 1 to `count`. Node 1 is the leader in term 1.
+    /// Starts nodes 1 to `count`. Node 1 is the leader in term 1.
     pub(crate) fn start(count: u64) -> Self {
         Self::start_these(1..=count)
     }
 
-    /// Starts the nodes with these ids. The first node is the leader in term 1. Each call creates a
-    /// new cluster of the same name.
+    /// Starts the nodes with these IDs. The first is the leader in term 1. Each call creates a new
+    /// cluster with the same name.
     pub(crate) fn start_these(ids: std::ops::RangeInclusive<u64>) -> Self {
         let cluster = "fake".to_owned();
         let leader = *ids.start();
@@ -58,7 +58,7 @@ impl Fakes {
         fakes
     }
 
-    /// Starts a node that is no member.
+    /// Starts a node without adding it as a member.
     pub(crate) fn start_node(&mut self, id: u64) {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -84,10 +84,10 @@ impl Fakes {
     /// Stops a node like SIGKILL: its connections break, and its port refuses new connections.
     pub(crate) fn kill(&mut self, id: u64) {
         let runtime = self.runtimes.remove(&id).unwrap();
-        // Waits until no task can answer any more. This thread may run another runtime, and must not
-        // wait itself.
-        let end = move || runtime.shutdown_timeout(Duration::from_mins(1));
-        std::thread::spawn(end).join().unwrap();
+        // Wait until no task can respond. This thread may be inside another runtime, so the
+        // shutdown needs a separate thread.
+        let shutdown = move || runtime.shutdown_timeout(Duration::from_mins(1));
+        std::thread::spawn(shutdown).join().unwrap();
     }
 
     pub(crate) fn world(&self) -> MutexGuard<'_, World> {
@@ -102,7 +102,7 @@ impl Fakes {
         self.world().addrs.values().cloned().collect()
     }
 
-    /// Sets the reactions of a node to its next writes.
+    /// Scripts how a node handles its next writes.
     pub(crate) fn script(&self, id: u64, acts: impl IntoIterator<Item = Act>) {
         self.world().script.entry(id).or_default().extend(acts);
     }
@@ -128,7 +128,7 @@ impl Fakes {
         self.world().transfer_reactions.push_back(Box::new(reaction));
     }
 
-    /// Waits until this number of writes has reached the nodes.
+    /// Waits until the nodes have received `count` writes.
     pub(crate) async fn writes_reach(&self, count: usize) {
         until("the writes", async || self.world().writes.len() >= count).await;
     }
@@ -137,7 +137,7 @@ impl Fakes {
         self.world().elect(leader);
     }
 
-    /// Lets all sessions expire.
+    /// Expires all sessions.
     pub(crate) fn forget_sessions(&self) {
         let mut world = self.world();
         world.forgotten = world.sessions;

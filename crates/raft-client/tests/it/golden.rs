@@ -1,10 +1,10 @@
-//! Runs the program against test servers, as described by scripts. The expected result contains the
-//! command line, both output streams and the exit code. `UPDATE_GOLDENFILES=1` accepts new results.
+//! Golden tests that run the client against fake servers. Each script records the command line,
+//! both output streams and the exit code. `UPDATE_GOLDENFILES=1` accepts new results.
 //!
 //! ```text
 //! cluster 3                      starts the nodes n1 to n3; n1 is the leader
 //! endpoints n1 down hung wrong   sets the endpoints for the following commands
-//! > raft-client get k            runs the program; quotes work as in a shell
+//! > raft-client get k            runs the client; quotes work as in a shell
 //! ```
 
 use std::collections::BTreeMap;
@@ -23,7 +23,7 @@ use tokio::runtime::Runtime;
 
 use crate::fake::{Act, Fakes, mute, nobody, other_service};
 
-/// Timeout of the program.
+/// Timeout for one command.
 const TIME_LIMIT: Duration = Duration::from_mins(1);
 
 pub(crate) fn run(path: &Path) {
@@ -53,7 +53,7 @@ impl goldenscript::Runner for Script {
         _: &goldenscript::Context,
     ) -> Result<String, Box<dyn Error>> {
         if let Some(line) = command.name.strip_prefix("raft-client") {
-            return self.program(&words(line));
+            return self.run_client(&words(line));
         }
         let mut arguments = command.consume_args();
         let mut positions: Vec<String> = Vec::new();
@@ -77,7 +77,7 @@ impl goldenscript::Runner for Script {
             }
             "outdated" => {
                 self.fakes().world().obstacle =
-                    "n3 runs an older program; n4 has not been heard from";
+                    "n3 is running an older version; n4 has not been heard from";
             }
             "level" => self.fakes().world().level = first.parse()?,
             "supports" => drop(self.fakes().world().level_max.insert(id()?, positions[1].parse()?)),
@@ -98,7 +98,7 @@ impl goldenscript::Runner for Script {
             "unset" => drop(self.variables.remove(&first)),
             "stdin" => self.stdin = first.into_bytes(),
             "file" => std::fs::write(self.home.path().join(&first), positions[1].as_bytes())?,
-            other => return Err(format!("what is `{other}`?").into()),
+            other => return Err(format!("unknown command `{other}`").into()),
         }
         Ok(String::new())
     }
@@ -138,7 +138,7 @@ impl Script {
         self.fakes = Some(fakes);
     }
 
-    fn program(&mut self, words: &[String]) -> Result<String, Box<dyn Error>> {
+    fn run_client(&mut self, words: &[String]) -> Result<String, Box<dyn Error>> {
         let mut command = Command::cargo_bin("raft-client")?;
         command.current_dir(self.home.path()).timeout(TIME_LIMIT).write_stdin(self.stdin.clone());
         for name in ["CONFIG", "ENDPOINTS", "TIMEOUT", "OUTPUT", "TRACE", "LOG"] {
@@ -151,7 +151,7 @@ impl Script {
         }
         command.envs(self.variables.iter().map(|(name, value)| (name, self.addressed(value))));
         let output = command.args(words.iter().map(|word| self.addressed(word))).output()?;
-        let code = output.status.code().ok_or("it took too long")?;
+        let code = output.status.code().ok_or("the command timed out")?;
         let mut shown = format!("exit {code}\n");
         for (stream, bytes) in [("out", output.stdout), ("err", output.stderr)] {
             let text = self.scrubbed(&String::from_utf8(bytes)?);
@@ -163,7 +163,7 @@ impl Script {
         Ok(shown)
     }
 
-    /// Replaces `<n1>` by the address of n1, and so on.
+    /// Replaces `<n1>` with the address of n1, and so on.
     fn addressed(&self, word: &str) -> String {
         let mut word = word.to_owned();
         for (name, addr) in &self.names {
@@ -176,7 +176,7 @@ impl Script {
     fn scrubbed(&self, text: &str) -> String {
         let mut text = text.replace(&*self.home.path().to_string_lossy(), "HOME");
         for (name, addr) in &self.names {
-            // Keeps the width of the port, so that the tables do not change.
+            // Keep the port's width, so that tables stay aligned.
             text = text.replace(addr, &format!("127.0.0.1:{name:0>5}"));
         }
         let has_times = text.lines().any(|line| line.contains(" ms"));
@@ -194,7 +194,7 @@ impl Script {
     }
 }
 
-/// Replaces times, removes the spaces that align them, and sorts the messages of the nodes.
+/// Masks times, removes their padding, and sorts the per-node errors.
 fn without_times(line: &str, has_times: bool) -> String {
     let mut before = "";
     let words = line.split(' ').map(|word| {
@@ -266,7 +266,7 @@ fn words(line: &str) -> Vec<String> {
     words
 }
 
-/// A server that sends data of another protocol.
+/// A server that speaks a different protocol.
 fn other_protocol() -> (Runtime, String) {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();

@@ -1,4 +1,4 @@
-//! `raft-client status` distinguishes healthy nodes from nodes that answer but have a problem.
+//! `raft-client status` distinguishes healthy nodes from nodes that respond but have a problem.
 
 use assert_cmd::Command;
 use raft_api::pb::DiskSpace;
@@ -29,23 +29,27 @@ fn a_wiped_node_degrades_the_status() {
     fakes.world().wiped = Some(2);
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
-    let line = "\nn2 answers, but makes no progress at index 0 of 4006: its data directory may have been \
-                replaced. Stop n2, and put its last data directory back. If that is lost, add n2 again as a new \
-                member: while it runs, run `raft-client set-config --file FILE --reconcile`\n";
+    let line = "\n\
+         n2 responds, but is stalled at index 0 of 4006: its data directory may have been \
+         replaced. Stop n2, and restore its previous data directory. If that is lost, add n2 \
+         again as a new member: leave it running, and run `raft-client set-config --file FILE \
+         --reconcile`\n";
     assert!(printed.ends_with(line), "{printed}");
 }
 
-/// All nodes are idle. The status detects the problem because the node has once acknowledged more
-/// entries.
+/// All nodes are idle. `status` detects the problem because the node had previously acknowledged
+/// more entries.
 #[test]
 fn a_node_on_an_older_copy_of_its_disk_degrades_the_status() {
     let fakes = started();
     fakes.world().truncated_logs = [(3, 402)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
-    let line = "\nn3 has lost entries: its log ends at index 402, but n3 had acknowledged index 4006. Its \
-                data directory may be an older copy. Stop n3, and put its last data directory back. If that \
-                is lost, add n3 again as a new member: move /data/n3 away, start the node with --join, and";
+    let line = "\n\
+         n3 has lost entries: its log ends at index 402, but n3 had acknowledged index 4006. Its \
+         data directory may be an older copy. Stop n3, and restore its previous data directory. \
+         If that is lost, add n3 again as a new member: move /data/n3 away, start the node with \
+         --join, and";
     assert!(printed.contains(line), "{printed}");
     assert!(!printed.contains("recover"), "{printed}");
 }
@@ -58,16 +62,17 @@ fn a_node_that_its_leader_does_not_hear_degrades_the_status() {
     fakes.world().unheard_ms = [(2, 40), (3, 12_345)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
-    let line = "\nn3 answers, but the leader has not heard from it for 12 s: n1 may be unable to connect to \
-                n3; the log of n1 has the reason. The peer address 10.0.0.1:7003 ";
+    let line = "\n\
+         n3 responds, but the leader has not heard from it for 12 s: n1 may be unable to connect \
+         to n3; check the logs of n1. The peer address 10.0.0.1:7003 ";
     assert!(printed.contains(line), "{printed}");
-    // The message is the same if the leader has never heard from the node, so that the node has no
-    // entries.
+    // The message is the same if the node has no entries because the leader has never heard from
+    // it.
     fakes.world().truncated_logs = [(3, 0)].into();
     fakes.world().confirmed_nothing = true;
     let (_, printed) = status(&fakes);
     assert!(printed.contains(line) && !printed.contains("replaced"), "{printed}");
-    // If the leader receives messages from the node but drops them, the node has another data
+    // If the leader receives the node's messages but drops them, the node has a different data
     // directory.
     fakes.world().messages_dropped = 1;
     let (_, printed) = status(&fakes);
@@ -81,17 +86,19 @@ fn full_disks_degrade_the_status() {
     fakes.world().disk_space = [(1, DiskSpace::Short), (3, DiskSpace::Out)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
-    let lines = "\nn1 takes no writes from clients: its disk is full; free some space there, at /data/n1, \
-                 and it goes on\nn3 stores nothing: its disk is full; free some space there, at /data/n3, \
-                 and it goes on\n";
+    let lines = "\n\
+         n1 is rejecting client writes: its disk is full; free some space in /data/n1, and it \
+         will resume\n\
+         n3 cannot store anything: its disk is full; free some space in /data/n3, and it will \
+         resume\n";
     assert!(printed.ends_with(lines), "{printed}");
     fakes.world().disk_space = [(2, DiskSpace::Out), (3, DiskSpace::Out)].into();
-    let why = ": the disks of n2, n3 are full, and 2 of the 3 voters need free space\n";
+    let why = ": the disks on n2, n3 are full, and 2 of the 3 voters need free space\n";
     let printed = status(&fakes).1;
     assert!(printed.contains(&format!("\nno write can be committed{why}")), "{printed}");
     fakes.elect(0);
     let printed = status(&fakes).1;
-    assert!(printed.contains(&format!("votes must be stored too{why}")), "{printed}");
+    assert!(printed.contains(&format!("votes must be persisted too{why}")), "{printed}");
     assert!(!printed.contains("election is in progress"), "{printed}");
     fakes.elect(1);
     fakes.world().disk_space = [(1, DiskSpace::Enough)].into();
@@ -102,7 +109,7 @@ fn full_disks_degrade_the_status() {
     assert!(printed.contains("\nn2 has no space for a snapshot. "), "{printed}");
 }
 
-/// The message does not ask for a majority of running nodes, because all nodes are running.
+/// The message does not ask for a quorum, because all nodes are running.
 #[test]
 fn a_cluster_without_a_leader_says_what_may_be_the_reason() {
     let fakes = started();
@@ -111,13 +118,13 @@ fn a_cluster_without_a_leader_says_what_may_be_the_reason() {
     assert_eq!(code, 8, "{printed}");
     assert!(printed.contains("3/3 up   no leader"), "{printed}");
     assert!(
-        printed.contains("\nall nodes answer, but there is no leader: an election is in progress"),
+        printed.contains("\nall nodes respond, but there is no leader: an election is in progress"),
         "{printed}"
     );
-    assert!(!printed.contains("majority"), "{printed}");
+    assert!(!printed.contains("quorum") && !printed.contains("must be running"), "{printed}");
 }
 
-/// The remaining node refuses the new data directories, so there is no leader.
+/// The remaining node rejects the new data directories, so there is no leader.
 #[test]
 fn empty_directories_on_a_majority_are_named() {
     let fakes = started();
@@ -127,13 +134,15 @@ fn empty_directories_on_a_majority_are_named() {
     fakes.world().truncated_logs = [(1, 0), (2, 0)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
-    let line = "\nn1, n2 have new data directories, and only n3 has the earlier log, up to index 4006. Put the \
-                earlier directories of n1, n2 back. If they are lost, make a new cluster from the data of n3 with \
-                `raft-server recover`. Until then, keep n3 and its data directory\n";
+    let line = "\n\
+         n1, n2 have new data directories, and only n3 has the earlier log, up to index 4006. \
+         Restore the earlier directories of n1, n2. If they are lost, create a new cluster from \
+         the data of n3 with `raft-server recover`. Until then, keep n3 and its data directory\n";
     assert!(printed.ends_with(line) && !printed.contains("election"), "{printed}");
 }
 
-/// All nodes run on copies, and nothing else shows it. The cluster works, so it is not degraded.
+/// All nodes are running on copies, with no other symptom. The cluster works, so it is not
+/// degraded.
 #[test]
 fn copied_data_directories_are_named() {
     let fakes = started();
@@ -142,14 +151,14 @@ fn copied_data_directories_are_named() {
     assert_eq!(code, 0, "{printed}");
     assert!(printed.contains("\nthe data directory of n1, n2, n3 is a copy. "), "{printed}");
     assert!(printed.contains("`raft-server recover`"), "{printed}");
-    // n1 and n2 are a majority, so a new cluster from the data of n3 would be a second one.
+    // n1 and n2 form a quorum, so recovering from n3 would cause a split brain.
     fakes.world().copied = [3].into();
     let (_, printed) = status(&fakes);
     assert!(printed.contains("\nthe data directory of n3 is a copy. "), "{printed}");
-    assert!(printed.contains("put the original back") && !printed.contains("recover"), "{printed}");
+    assert!(printed.contains("restore the original") && !printed.contains("recover"), "{printed}");
 }
 
-/// A cluster without TLS works, so it is not degraded, but `status` names the risk.
+/// A cluster without TLS works, so it is not degraded, but `status` warns about the risk.
 #[test]
 fn open_nodes_are_named() {
     let fakes = started();
@@ -173,14 +182,17 @@ fn status_names_certificates_that_expire_soon() {
     }
 }
 
-/// A client whose rights were taken away on some nodes only can still use the others.
+/// A client whose permissions were revoked on only some nodes can still use the others.
 #[test]
 fn nodes_with_different_rights_are_a_problem() {
     let fakes = started();
     fakes.world().rights = [(1, 7), (2, 5), (3, 7)].into();
     let (code, printed) = status(&fakes);
     assert_eq!(code, 8, "{printed}");
-    assert!(printed.contains("clients have other rights on n1, n3 than on n2: "), "{printed}");
+    assert!(
+        printed.contains("clients have different permissions on n1, n3 than on n2: "),
+        "{printed}"
+    );
 
     fakes.world().rights.insert(2, 7);
     fakes.world().open = [2].into();
@@ -189,8 +201,7 @@ fn nodes_with_different_rights_are_a_problem() {
     assert!(printed.contains("remove `optional: true`"), "{printed}");
 }
 
-/// The cluster file is older than the configuration. A removed member does not count as a node that
-/// is down.
+/// The cluster file is stale. A removed member does not count as down.
 #[test]
 fn a_node_that_is_no_member_any_more_is_not_missed() {
     let mut fakes = started();
@@ -215,8 +226,8 @@ fn a_node_that_is_no_member_any_more_is_not_missed() {
     assert!(printed.ends_with(&line), "{printed}");
 }
 
-/// All nodes have stopped, and only one of them runs again. Without a leader, it cannot know which
-/// entries of its log are committed.
+/// All nodes stop, and only one restarts. Without a leader, it cannot know which of its log entries
+/// are committed.
 #[test]
 fn a_node_that_has_applied_nothing_does_not_call_a_key_unset() {
     let mut real = Cluster::started(3);
@@ -228,13 +239,13 @@ fn a_node_that_has_applied_nothing_does_not_call_a_key_unset() {
     let status = || String::from_utf8(real.run_client(&["status"]).stdout).unwrap();
     let printed = std::iter::repeat_with(status).find(|printed| up(printed)).unwrap();
     assert!(
-        printed.contains("\nn1 has applied nothing since its start, and answers no reads"),
+        printed.contains("\nn1 has applied nothing since startup, and cannot serve reads"),
         "{printed}"
     );
     let get = real.run_client(&["--timeout", "2s", "get", "--stale", "k"]);
     let printed = String::from_utf8(get.stderr).unwrap();
     assert!(!matches!(get.status.code(), Some(0 | 7)), "{printed}");
-    assert!(printed.contains("n1 has applied nothing since its start"), "{printed}");
+    assert!(printed.contains("n1 has applied nothing since startup"), "{printed}");
     real.start(2);
     let get = real.run_client(&["--timeout", "30s", "get", "--stale", "k"]);
     assert_eq!(get.stdout, b"v", "{get:?}");

@@ -16,15 +16,15 @@ use test_support::{KillOnDrop, built, skip, wait_for};
 /// The namespaces. They are removed when this value is dropped.
 struct Hosts {
     dir: TempDir,
-    /// The running nodes, by their hosts. They end before their namespaces are removed.
+    /// The running nodes, by host. They are killed before their namespaces are removed.
     nodes: BTreeMap<usize, KillOnDrop>,
     names: Vec<String>,
 }
 
-/// The machine of the client. The others run the nodes 1 to 3.
+/// The client's host. The others run nodes 1 to 3.
 const CLIENT: usize = 4;
 
-/// The namespace of the switch.
+/// The switch's namespace.
 const SWITCH: usize = 0;
 
 /// All hosts use the same file, so their data directories have the same path.
@@ -36,7 +36,7 @@ storage: {dir: data, segment: 1MiB}
 impl Hosts {
     /// Starts a healthy cluster. Returns `None` if this machine does not allow namespaces.
     fn started() -> Option<Self> {
-        let skip = |why: &String| skip(format_args!("no network namespaces are allowed: {why}"));
+        let skip = |why: &String| skip(format_args!("network namespaces are not permitted: {why}"));
         let mut hosts = Self::create().inspect_err(skip).ok()?;
         (1..=3).for_each(|id| hosts.start_node(id));
         hosts.until_healthy();
@@ -76,7 +76,7 @@ impl Hosts {
             on(host, "link set lo up");
             on(SWITCH, &format!("link set port{host} master switch up"));
             std::fs::create_dir(self.dir.path().join(format!("data-{host}"))).unwrap();
-            // As on Debian, the name of a host leads to its loopback interface.
+            // As on Debian, a host's own name resolves to a loopback address.
             let address = |node| {
                 if node == host { "127.0.1.1".to_owned() } else { format!("10.77.0.{node}") }
             };
@@ -88,11 +88,11 @@ impl Hosts {
     }
 
     /// Returns a command on this host, which has its own hosts file and its own data directory.
-    fn command(&self, host: usize, program: &Path) -> Command {
+    fn command(&self, host: usize, binary: &Path) -> Command {
         let mounts = "mount --bind hosts-$0 /etc/hosts && mount --bind data-$0 data && exec \"$@\"";
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.names[host], "sh", "-c", mounts, &host.to_string()]);
-        command.arg(program).args(["--config", "cluster.yaml"]);
+        command.arg(binary).args(["--config", "cluster.yaml"]);
         command.current_dir(self.dir.path()).stdin(Stdio::null()).stdout(Stdio::null());
         command
     }
@@ -121,7 +121,7 @@ impl Hosts {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Waits until all nodes run, have caught up and know the leader.
+    /// Waits until all nodes are running, have caught up, and know the leader.
     fn until_healthy(&self) {
         wait_for("a healthy cluster", || {
             let status = self.client(&["status"]);
@@ -137,7 +137,7 @@ impl Hosts {
         (1..=3).map(|host| self.log(host)).collect()
     }
 
-    /// Pulls the network cable of a host, or plugs it in. No side gets an error.
+    /// Unplugs or reconnects a host's network cable. Neither side sees an error.
     fn set_cable(&self, host: &str, state: &str) {
         ip(&["-n", &self.names[SWITCH], "link", "set", &format!("port{host}"), state]).unwrap();
     }
@@ -155,10 +155,10 @@ impl Drop for Hosts {
     }
 }
 
-/// Runs the program `ip` of iproute2.
+/// Runs `ip` from iproute2.
 fn ip(arguments: &[&str]) -> Result<(), String> {
     let output = Command::new("ip").args(arguments).output();
-    let output = output.map_err(|error| format!("`ip` of iproute2 does not run: {error}"))?;
+    let output = output.map_err(|error| format!("could not run `ip` from iproute2: {error}"))?;
     let printed = String::from_utf8_lossy(&output.stderr);
     if output.status.success() {
         Ok(())
@@ -167,7 +167,8 @@ fn ip(arguments: &[&str]) -> Result<(), String> {
     }
 }
 
-/// Writes go on while the host of the leader is cut off, and afterwards all nodes have all of them.
+/// Writes continue while the leader's host is partitioned, and reach all nodes once the partition
+/// heals.
 #[test]
 fn a_host_is_cut_off_and_comes_back() {
     let Some(hosts) = Hosts::started() else { return };

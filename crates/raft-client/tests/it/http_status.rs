@@ -16,8 +16,8 @@ fn page(address: &str) -> Value {
     serde_json::from_str(response.split_once("\r\n\r\n").unwrap().1).expect(&response)
 }
 
-/// A node serves the fields that the client shows for it, except those that only the client can
-/// know. Programs can read either of them.
+/// A node serves the same fields that the client reports for it, except those that only the client
+/// can know. Tools can use either source.
 #[test]
 fn the_status_page_has_the_fields_of_the_client() {
     let real = Cluster::started(3);

@@ -16,8 +16,8 @@ fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
     Client::new(Options { operation_timeout, ..Options::new(endpoints) })
 }
 
-/// Nodes 1 to 3 are a cluster, but the host of node 3 has created its own cluster. Returns the
-/// first cluster, the cluster of node 3, and the endpoints of the client.
+/// Nodes 1 to 3 form a cluster, but node 3's host has bootstrapped a separate one. Returns the
+/// original cluster, node 3's cluster, and the client's endpoints.
 fn split(is_old: bool) -> (Fakes, Fakes, [String; 3]) {
     let mut ours = Fakes::start(3);
     let theirs = Fakes::start_these(3..=3);
@@ -59,7 +59,7 @@ async fn a_node_that_founded_its_own_cluster_gets_nothing() {
             ours.elect(2);
         });
         assert_eq!(written.unwrap(), 2, "old: {is_old}");
-        // Only the other cluster still answers.
+        // Only the other cluster is still responding.
         ours.kill(2);
         assert!(write(&steady, "k").await.is_err(), "old: {is_old}");
         let world = theirs.world();
@@ -67,8 +67,8 @@ async fn a_node_that_founded_its_own_cluster_gets_nothing() {
     }
 }
 
-/// Another cluster answers first, and the only node left of the client's cluster answers late, as on
-/// an overloaded machine.
+/// Another cluster responds first, and the last remaining node of the client's cluster responds
+/// late, as on an overloaded machine.
 #[tokio::test]
 async fn a_client_waits_for_the_slow_nodes_of_its_cluster() {
     for is_old in [false, true] {
@@ -102,8 +102,8 @@ async fn reads_from_any_member_do_not_reach_another_cluster() {
     }
 }
 
-/// The cluster file of each host lists only this host. The client cannot know which cluster the
-/// user means.
+/// Each host's cluster file lists only that host. The client cannot know which cluster the user
+/// means.
 #[tokio::test]
 async fn without_a_majority_in_one_cluster_nothing_is_sent() {
     for is_old in [false, true] {
@@ -114,7 +114,7 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
         let addrs: Vec<String> = clusters.iter().flat_map(Fakes::addrs).collect();
         let error = write(&client(addrs.clone()), "k").await.unwrap_err();
         let ClientError::Failed(failed) = &error else { panic!("{error}") };
-        assert!(failed.after < Duration::from_secs(1), "trying longer is no use: {error}");
+        assert!(failed.after < Duration::from_secs(1), "retrying cannot help: {error}");
         let printed = error.to_string();
         assert!(printed.contains("3 different clusters"), "{printed}");
         assert!(addrs.iter().all(|addr| printed.contains(addr)), "{printed}");
@@ -128,8 +128,8 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
     }
 }
 
-/// Two of three nodes have lost their data and created a cluster. The user names only the third
-/// node, which still has the data, so the client must not use the new cluster.
+/// Two of three nodes have lost their data and bootstrapped a new cluster. The user specifies only
+/// the third node, which still has the data, so the client must not use the new cluster.
 #[tokio::test]
 async fn the_members_of_a_named_node_do_not_lead_to_another_cluster() {
     for is_old in [false, true] {
@@ -156,7 +156,7 @@ async fn the_members_of_a_named_node_do_not_lead_to_another_cluster() {
     }
 }
 
-/// The client has an old cluster file, and its other endpoints no longer answer.
+/// The client has a stale cluster file, whose other endpoints no longer respond.
 #[tokio::test]
 async fn a_cluster_that_was_shrunk_works_with_an_old_file() {
     for is_old in [false, true] {
@@ -169,7 +169,7 @@ async fn a_cluster_that_was_shrunk_works_with_an_old_file() {
     }
 }
 
-/// A client stays with its first cluster, even if only another cluster still answers.
+/// A client stays with its first cluster, even if only another cluster is still responding.
 #[tokio::test]
 async fn a_client_stays_with_its_cluster() {
     let mut ours = Fakes::start(2);
@@ -182,7 +182,7 @@ async fn a_client_stays_with_its_cluster() {
     ours.kill(1);
     ours.kill(2);
     let error = write(&client, "k").await.unwrap_err();
-    // Whether the write may be done depends on when the client notices that its connection broke.
+    // Whether the outcome is unknown depends on when the client notices the broken connection.
     let (ClientError::Failed(Failed { reasons, .. })
     | ClientError::Unknown(Unknown { reasons, .. })) = &error;
     let kinds: Vec<FaultKind> = reasons.iter().map(|(_, fault)| fault.kind).collect();
@@ -190,7 +190,7 @@ async fn a_client_stays_with_its_cluster() {
     assert!(theirs.world().writes.is_empty());
 }
 
-/// The cluster gets its id while the client is using it.
+/// The cluster is assigned an ID while the client is using it.
 #[tokio::test]
 async fn a_cluster_that_gets_an_id_is_still_the_same() {
     let mut fakes = Fakes::start(3);
@@ -204,7 +204,7 @@ async fn a_cluster_that_gets_an_id_is_still_the_same() {
     assert_eq!(write(&client, "k").await.unwrap(), 2);
 }
 
-/// The client asks for the node's identity once per connection, and not with each request.
+/// The client checks the node's identity once per connection, not per request.
 #[tokio::test]
 async fn a_node_is_asked_once_for_each_connection_who_it_is() {
     let fakes = Fakes::start(1);
@@ -216,8 +216,8 @@ async fn a_node_is_asked_once_for_each_connection_who_it_is() {
 }
 
 fn run(addrs: &[String], command: &[&str]) -> (i32, String) {
-    let mut program = Command::cargo_bin("raft-client").unwrap();
-    let output = program.args(["--endpoints", &addrs.join(",")]).args(command).output().unwrap();
+    let mut binary = Command::cargo_bin("raft-client").unwrap();
+    let output = binary.args(["--endpoints", &addrs.join(",")]).args(command).output().unwrap();
     let text = [output.stdout, output.stderr].concat();
     (output.status.code().unwrap(), String::from_utf8(text).unwrap())
 }
@@ -229,7 +229,7 @@ fn status_says_which_node_belongs_to_which_cluster() {
     theirs.world().applied = 7;
     theirs.world().hashes.insert(3, 5);
     let (code, printed) = run(&addrs, &["status"]);
-    assert_eq!(code, 8, "other states at one index are no damage here: {printed}");
+    assert_eq!(code, 8, "separate clusters may differ at the same index: {printed}");
     let line = "2 clusters have the name `fake`: n1, n2 (leader n1); n3 (leader n3)";
     assert!(printed.contains(line), "{printed}");
     assert!(printed.contains("n3 has formed its own cluster"), "{printed}");
@@ -237,7 +237,7 @@ fn status_says_which_node_belongs_to_which_cluster() {
 
     let ids = [&ours, &theirs].map(|fakes| format!("{:016x}", fakes.world().cluster_id));
     for (nodes, id) in ["n1, n2", "n3"].into_iter().zip(&ids) {
-        assert!(printed.contains(&format!("\n{nodes}: cluster id {id}\n")), "{printed}");
+        assert!(printed.contains(&format!("\n{nodes}: cluster ID {id}\n")), "{printed}");
     }
     let (_, printed) = run(&addrs, &["status", "-o", "json"]);
     let printed: serde_json::Value = serde_json::from_str(&printed).unwrap();
@@ -245,7 +245,7 @@ fn status_says_which_node_belongs_to_which_cluster() {
     assert!(shown.eq([&ids[0], &ids[0], &ids[1]]), "{printed:#}");
 }
 
-/// The user has named a node of each of two healthy clusters. Nothing is lost there.
+/// The user specifies one node from each of two healthy clusters. No data has been lost.
 #[test]
 fn status_advises_nothing_for_two_healthy_clusters() {
     let one = Fakes::start(3);
@@ -259,7 +259,7 @@ fn status_advises_nothing_for_two_healthy_clusters() {
     }
 }
 
-/// `raft-server recover` has made a cluster with another name from the data of n3.
+/// `raft-server recover` has created a cluster with a different name from the data on n3.
 #[test]
 fn status_does_not_advise_to_undo_a_recovery() {
     let (_ours, theirs, addrs) = split(false);
@@ -268,14 +268,14 @@ fn status_does_not_advise_to_undo_a_recovery() {
     assert_eq!(code, 8, "{printed}");
     assert!(printed.contains("the nodes belong to 2 clusters"), "{printed}");
     assert!(!printed.contains("formed") && !printed.contains("director"), "{printed}");
-    // Both names can be equal if the other nodes were started with the new cluster file.
+    // The names can be equal if the other nodes were started with the new cluster file.
     theirs.world().cluster = "fake".to_owned();
     theirs.world().applied = 22;
     let (_, printed) = run(&addrs, &["status"]);
     assert!(!printed.contains("formed") && !printed.contains("director"), "{printed}");
 }
 
-/// Two of three data directories were lost, and their nodes have created a new cluster.
+/// Two of three nodes have lost their data directories, and bootstrapped a new cluster.
 #[test]
 fn status_and_set_config_keep_the_only_copy_of_the_data() {
     let (ours, theirs, addrs) = split(false);
@@ -320,7 +320,7 @@ fn a_node_is_counted_once_however_its_address_is_spelled() {
     }
 }
 
-/// The nodes have new addresses, but the configuration still contains the old addresses.
+/// The nodes have new addresses, but the configuration still has the old ones.
 #[test]
 fn a_member_that_answers_elsewhere_is_not_missed() {
     let fakes = Fakes::start(2);
@@ -335,8 +335,8 @@ fn a_member_that_answers_elsewhere_is_not_missed() {
     assert!(printed.contains(&nobody) && printed.contains("set-config --file"), "{printed}");
 }
 
-/// A node does not even answer the request for its identity, so the connection breaks after a
-/// while. The next request must report a timeout again.
+/// A node does not even respond to `GetIdentity`, so the connection eventually breaks. The next
+/// request must report a timeout again.
 #[tokio::test]
 async fn silent_node_is_reported_each_time() {
     let (_mute, mute) = mute();

@@ -1,4 +1,4 @@
-//! Locks of the library and of the command `lock`, against real servers.
+//! Library locks and the `lock` command, against real servers.
 
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::process::{Child, ChildStdout, Stdio};
@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use crate::library::library_client;
 
-/// So long that only a release can free a lock during a test.
+/// A TTL long enough that only a release can free a lock during a test.
 const LONG: Duration = Duration::from_hours(1);
 
 async fn until_queue_has(client: &Client, keys: u64) {
@@ -19,8 +19,8 @@ async fn until_queue_has(client: &Client, keys: u64) {
     until(&format!("{keys} keys in the queue"), has_keys).await;
 }
 
-/// Starts a script under the lock, and waits for its first line. The output ends when all its processes
-/// have ended.
+/// Starts a script under the lock, and waits for its first line. The output reaches EOF when all
+/// its processes have exited.
 fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdout>) {
     let mut command =
         real.client(&["--timeout", "2s", "lock", "job", "--ttl", ttl, "--", "sh", "-c", script]);
@@ -36,7 +36,7 @@ async fn lock_over_ordinary_keys_is_refused() {
     let client = library_client(&real).await;
     client.put("job/mode".into(), "fast".into()).await.unwrap();
     let errors = [client.lock("job", LONG).await.err(), client.elected("job").await.err()];
-    assert!(errors.iter().all(|it| it.as_ref().unwrap().to_string().contains("`job/mode`")));
+    assert!(errors.iter().all(|error| error.as_ref().unwrap().to_string().contains("`job/mode`")));
     until_queue_has(&client, 1).await;
 }
 
@@ -87,7 +87,10 @@ async fn lock_command_passes_on_signals_and_the_exit_code() {
     signal(&interrupted, Signal::SIGTERM);
     assert_eq!(interrupted.wait().unwrap().code(), Some(130));
     signal(&first, Signal::SIGTERM);
-    assert_eq!([first.wait(), second.wait()].map(|it| it.unwrap().code()), [Some(42), Some(137)]);
+    assert_eq!(
+        [first.wait(), second.wait()].map(|status| status.unwrap().code()),
+        [Some(42), Some(137)]
+    );
     assert_eq!(std::fs::read_to_string(real.path("order")).unwrap(), "first\nsecond\n");
     assert_eq!(client.leases().await, Ok(Vec::new()));
 

@@ -1,4 +1,4 @@
-//! Tests the client against test servers that follow a script, and against real servers.
+//! Tests the client against scripted fake servers, and against real ones.
 
 #![cfg(test)]
 

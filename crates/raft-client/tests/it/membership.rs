@@ -1,4 +1,4 @@
-//! Membership changes with the client library: the request, the reaction to problems, and the result.
+//! Membership changes with the client library: requests, error handling and results.
 
 use std::time::Duration;
 
@@ -12,13 +12,13 @@ use crate::fake::{Fakes, World};
 
 const LONG: Duration = Duration::from_mins(1);
 
-/// Creates a client that quickly notices a silent node.
+/// Creates a client that quickly detects an unresponsive node.
 fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
     let attempt_timeout = Duration::from_millis(400);
     Client::new(Options { attempt_timeout, ..Options::new(endpoints) })
 }
 
-/// Starts three members, and node 4, which is no member.
+/// Starts three members, and node 4 as a non-member.
 pub(crate) fn three_and_one() -> Fakes {
     let mut fakes = Fakes::start(3);
     fakes.start_node(4);
@@ -30,7 +30,7 @@ fn newcomer(fakes: &Fakes, id: u64, role: MemberRole) -> Member {
     Member { id, role, peer: format!("10.0.0.9:{id}"), client, http: format!("10.0.0.9:9{id}") }
 }
 
-/// A change that replaces node 2 by node 4.
+/// A change that replaces node 2 with node 4.
 async fn replacement(fakes: &Fakes, client: &Client) -> MembershipChange {
     let base = client.configuration().await.unwrap();
     let edits = [Edit::Add(newcomer(fakes, 4, MemberRole::Voter)), Edit::Remove(2)];
@@ -59,7 +59,7 @@ async fn a_change_is_asked_for_as_a_whole() {
     assert_eq!(done.attempts, 1);
     let changes = fakes.world().changes.clone();
     assert_eq!(expected(&changes[0]), [1, 2, 3].map(|id| (id, Wire::Voter)));
-    // A change that is already done succeeds, too.
+    // The change is idempotent.
     assert_eq!(client.change_membership(&change, LONG).await.unwrap().attempts, 1);
 }
 
@@ -85,13 +85,13 @@ async fn a_change_goes_on_under_the_next_leaders() {
     assert_eq!((done.configuration.leader, done.configuration.term), (1, 3));
     let changes = fakes.world().changes.clone();
     let targets: Vec<_> = changes.iter().map(|request| &request.members).collect();
-    assert_eq!(targets, [&changes[0].members; 3], "the wish stays the same");
+    assert_eq!(targets, [&changes[0].members; 3], "the target stays the same");
     let staged = [(1, Wire::Voter), (2, Wire::Voter), (3, Wire::Voter), (4, Wire::Learner)];
     assert_eq!(expected(&changes[1]), staged);
     assert_eq!(expected(&changes[2]), [1, 3, 4].map(|id| (id, Wire::Voter)));
 }
 
-/// The client leaves a silent leader as soon as another node leads.
+/// The client abandons an unresponsive leader as soon as another is elected.
 #[tokio::test]
 async fn a_silent_leader_does_not_hold_up_a_change() {
     let fakes = three_and_one();
@@ -106,7 +106,7 @@ async fn a_silent_leader_does_not_hold_up_a_change() {
     assert_eq!((done.configuration.leader, done.attempts), (3, 2));
 }
 
-/// The client repeats a change after a temporary refusal.
+/// The client retries a change after a transient rejection.
 #[tokio::test]
 async fn change_is_retried_after_temporary_refusals() {
     let fakes = three_and_one();
@@ -151,7 +151,7 @@ async fn change_refusal_has_the_message_of_the_leader() {
     assert_eq!(failed.kind, FailedKind::Invalid);
 }
 
-/// A client does not undo the change of another client.
+/// A client does not undo another client's change.
 #[tokio::test]
 async fn change_yields_to_a_concurrent_change() {
     let fakes = three_and_one();
@@ -161,8 +161,8 @@ async fn change_yields_to_a_concurrent_change() {
     let error = client.change_membership(&change, LONG).await.unwrap_err();
     let ChangeError::Interfered { found } = error else { panic!("{error}") };
     assert_eq!(ids(&found, MemberRole::Voter), [1, 2]);
-    assert_eq!(fakes.world().changes, [], "nothing was asked for");
-    // The other change happens between the client's look at the configuration and its request.
+    assert_eq!(fakes.world().changes, [], "no change was requested");
+    // The other change happens after the client reads the configuration, but before its request.
     let change = replacement(&fakes, &client).await;
     fakes.on_next_change(|world: &mut World, _| {
         let member = world.member(4, Wire::Learner);
@@ -174,7 +174,7 @@ async fn change_yields_to_a_concurrent_change() {
     assert_eq!(ids(&found, MemberRole::Learner), [5]);
 }
 
-/// If the time is over, the error contains the configuration that was reached.
+/// On a timeout, the error contains the configuration reached so far.
 #[tokio::test]
 async fn an_unfinished_change_says_how_far_it_came() {
     let fakes = three_and_one();
@@ -184,7 +184,7 @@ async fn an_unfinished_change_says_how_far_it_came() {
         world.stage(request);
         None
     });
-    // The client keeps a quarter of this time for its last read of the configuration.
+    // The client reserves a quarter of the timeout for a final configuration read.
     let within = Duration::from_secs(4);
     let error = client.change_membership(&change, within).await.unwrap_err();
     let ChangeError::Unfinished { found, .. } = error else { panic!("{error}") };
@@ -214,7 +214,7 @@ async fn a_client_survives_the_replacement_of_every_member() {
     assert_eq!(known, [4, 5, 6].map(|id| fakes.addr(id)));
 }
 
-/// Another client changes the members. A client that only writes learns the new members during its
+/// Another client changes the membership. A write-only client discovers the new members as it
 /// writes.
 #[tokio::test]
 async fn writer_learns_new_members() {
@@ -228,8 +228,8 @@ async fn writer_learns_new_members() {
         world.members.insert(new, member);
         world.members.remove(&(new - 3));
     }
-    // The old members have a new leader. One of the next writes makes the client ask it for the
-    // members.
+    // The old members have a new leader. One of the next writes makes the client fetch the members
+    // from it.
     fakes.elect(3);
     let heard = async {
         let members = || async {
@@ -248,7 +248,7 @@ async fn writer_learns_new_members() {
     assert_eq!(client.put("k".into(), "3".into()).await.unwrap().receipt.node, 5);
 }
 
-/// Removed nodes still know the current members. The client asks them before they are gone.
+/// Removed nodes still know the current members. The client queries them before they are gone.
 #[tokio::test]
 async fn former_members_lead_to_the_present_ones() {
     let mut fakes = Fakes::start(3);
@@ -270,8 +270,8 @@ async fn former_members_lead_to_the_present_ones() {
         written.unwrap().receipt
     };
     assert_eq!(found.await.node, 4);
-    // The client reads the members in parallel to an operation. If this takes too long, it tries
-    // again with the next operation.
+    // The client refreshes the members concurrently with an operation. If that takes too long, it
+    // retries on the next operation.
     let is_listed = async || {
         client.put("k".into(), "3".into()).await.unwrap();
         client.status_all().await.iter().any(|node| node.addr == fakes.addr(4))
@@ -281,5 +281,5 @@ async fn former_members_lead_to_the_present_ones() {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(10), listed).await.expect("it is listed soon");
+    tokio::time::timeout(Duration::from_secs(10), listed).await.expect("n4 is listed in time");
 }

@@ -1,4 +1,4 @@
-//! The program's documentation of itself: help, completions, manual pages and exit codes.
+//! Built-in documentation: help, completions, man pages and exit codes.
 
 use std::process::Output;
 
@@ -29,7 +29,7 @@ fn completions_know_every_command() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let script = out(&["completions", shell]);
         for command in commands() {
-            assert!(script.contains(&command), "{shell} does not know {command}");
+            assert!(script.contains(&command), "{shell} completions are missing {command}");
         }
         assert!(script.contains("--endpoints") || script.contains("endpoints"), "{shell}");
     }
@@ -71,7 +71,7 @@ fn every_command_has_a_manual_page() {
 #[test]
 fn help_lists_the_exit_codes_of_the_manual() {
     let help = out(&["--help"]);
-    let reported = help.split_once("Exit codes:\n").expect("they end the page").1;
+    let reported = help.split_once("Exit codes:\n").expect("the help lists exit codes").1;
     let is_code = |word: &&str| word.parse::<u8>().is_ok();
     let mut helped: Vec<&str> = reported.split_whitespace().filter(is_code).collect();
     helped.sort_unstable();

@@ -22,7 +22,7 @@ async fn put(client: &Client, key: u64) -> Result<raft_client::Receipt, ClientEr
     put.await.map(|found| found.receipt)
 }
 
-/// Node and sequence number of the writes, in the order of their arrival.
+/// The node and sequence number of each write, in arrival order.
 fn arrived(fakes: &Fakes) -> Vec<(u64, u64)> {
     fakes.world().writes.iter().map(|(node, session)| (*node, session.sequence)).collect()
 }
@@ -32,15 +32,17 @@ async fn stream_concurrent_writes_apply_once() {
     let fakes = Fakes::start(1);
     let client = client(&fakes);
     let receipts = join_all((0..500).map(|key| put(&client, key))).await;
-    assert!(receipts.iter().all(|it| it.as_ref().is_ok_and(|it| it.attempts == 1)));
+    assert!(
+        receipts.iter().all(|result| result.as_ref().is_ok_and(|receipt| receipt.attempts == 1))
+    );
     let mut sequences: Vec<u64> = arrived(&fakes).into_iter().map(|(_, number)| number).collect();
     sequences.sort_unstable();
     assert_eq!(sequences, (1..=500).collect::<Vec<_>>());
 }
 
-/// A refusal ends the stream. The refused write follows the hint. The node has not processed the
-/// writes after it, so the client sends them again with their old sequence numbers. All outcomes
-/// are known.
+/// A rejection closes the stream, and the rejected write follows the leader hint. The node has not
+/// processed the later writes, so the client resends them with their original sequence numbers. All
+/// outcomes are known.
 #[tokio::test]
 async fn stream_unaccepted_writes_are_sent_again() {
     let fakes = Fakes::start(2);
@@ -66,8 +68,8 @@ async fn stream_unaccepted_writes_are_sent_again() {
     assert!(faults.iter().any(|(kind, _)| *kind == FaultKind::NotTakenUp), "{faults:?}");
 }
 
-/// A write was applied although the answer says that the outcome is unknown. The node recognises
-/// its repetition.
+/// A write was applied although the response reports an unknown outcome. The node deduplicates the
+/// retry.
 #[tokio::test]
 async fn stream_repeated_write_is_recognised() {
     let fakes = Fakes::start(1);

@@ -1,5 +1,5 @@
-//! `set-config --reconcile` with its variants, and `health --can-stop`, against real servers that all run
-//! with `--join`.
+//! `set-config --reconcile` with its variants, and `health --can-stop`, against real servers that
+//! all run with `--join`.
 
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -12,7 +12,7 @@ use raft_api::pb::FoundRequest;
 use raft_client::{Client, MemberRole, Options};
 use test_support::{Cluster, KillOnDrop, finish, output, server, until};
 
-/// The exit code of a command that has waited in vain.
+/// The exit code for a timeout.
 const TIMED_OUT: i32 = 124;
 
 /// Up to five nodes. The file `N.yaml` lists the first N of them.
@@ -36,7 +36,7 @@ impl Joiners {
         joiners
     }
 
-    /// A cluster of three nodes that have a key.
+    /// A three-node cluster that stores one key.
     fn founded() -> Self {
         let joiners = Self::start(&[1, 2, 3]);
         joiners.succeeds("set-config --file 3.yaml --found");
@@ -85,13 +85,13 @@ impl Joiners {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Runs the commands at the same time.
+    /// Runs the commands concurrently.
     fn at_once<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
         let children = lines.map(|line| self.command(line).spawn().unwrap());
         children.map(finish)
     }
 
-    /// Starts a command. Its messages go to `messages`.
+    /// Starts a command, with standard error redirected to `messages`.
     fn spawn(&self, line: &str) -> KillOnDrop {
         let log = File::create(self.cluster.path("messages")).unwrap();
         KillOnDrop(self.command(line).stderr(log).spawn().unwrap())
@@ -101,7 +101,7 @@ impl Joiners {
         fs::read_to_string(self.cluster.path("messages")).unwrap()
     }
 
-    /// Starts a command, and returns when it says that it waits for this reason.
+    /// Starts a command, and returns once it reports that it is waiting because of `reason`.
     async fn waiting(&self, line: &str, reason: &str) -> KillOnDrop {
         let mut command = self.spawn(line);
         until(reason, async || {
@@ -121,8 +121,9 @@ impl Joiners {
     }
 
     async fn voters(&self) -> Vec<u64> {
-        let members = self.client().configuration().await.into_iter().flat_map(|it| it.members);
-        members.filter(|it| it.role == MemberRole::Voter).map(|it| it.id).collect()
+        let members =
+            self.client().configuration().await.into_iter().flat_map(|config| config.members);
+        members.filter(|member| member.role == MemberRole::Voter).map(|member| member.id).collect()
     }
 
     async fn identity(&self, id: u64) -> raft_client::NodeIdentity {
@@ -134,7 +135,9 @@ impl Joiners {
 async fn founding_needs_all_nodes_and_happens_once() {
     const FOUND: &str = "set-config --file 3.yaml --found --wait";
     let mut joiners = Joiners::start(&[1, 2]);
-    drop(joiners.waiting(FOUND, "founding needs all nodes, but n3 does not answer").await);
+    drop(
+        joiners.waiting(FOUND, "bootstrapping requires all nodes, but n3 is not responding").await,
+    );
     assert!(joiners.identity(1).await.members.is_empty());
     joiners.start_node(3);
     for output in joiners.at_once([FOUND; 3]) {
@@ -153,7 +156,7 @@ async fn founding_needs_all_nodes_and_happens_once() {
     assert!(!log.contains("is a copy"), "{log}");
 }
 
-/// These are the requests of a founder that was paused, or has another file.
+/// Simulates bootstrap requests from a client that was paused, or has a different cluster file.
 #[tokio::test]
 async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
     let joiners = Joiners::start(&[1, 2]);
@@ -168,9 +171,9 @@ async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
         client.found(&joiners.addr(id), request).await.map_err(|fault| fault.detail)
     };
     for (id, incarnation, nodes, reason) in [
-        (1, first ^ 1, &[1, 2, 3][..], "n1 has another data directory by now"),
-        (1, first, &[1], "the cluster file of n1 lists other nodes"),
-        (2, second, &[1, 2, 3], "n2 does not have the lowest id of its cluster file"),
+        (1, first ^ 1, &[1, 2, 3][..], "n1 now has a different data directory"),
+        (1, first, &[1], "the cluster file of n1 lists different nodes"),
+        (2, second, &[1, 2, 3], "n2 does not have the lowest ID in its cluster file"),
     ] {
         assert_eq!(found(id, incarnation, nodes).await, Err(reason.to_owned()));
     }
@@ -178,7 +181,7 @@ async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
     joiners.succeeds("-f 1.yaml put key value");
     assert_eq!(
         found(1, first, &[1, 2, 3]).await,
-        Err("n1 belongs to a cluster already".to_owned())
+        Err("n1 already belongs to a cluster".to_owned())
     );
     assert_eq!(joiners.succeeds("-f 1.yaml get key -o raw").trim(), "value");
 }
@@ -237,7 +240,7 @@ async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
     assert!(joiners.succeeds("-f 3.yaml set-config --file 3.yaml").ends_with("nothing to do\n"));
     fs::copy(joiners.cluster.path("3.yaml"), joiners.cluster.path("watched.yaml")).unwrap();
     let mut watch = joiners.spawn("set-config --file watched.yaml --watch");
-    until("the replacement", async || joiners.messages().contains("gave n2 a vote")).await;
+    until("the replacement", async || joiners.messages().contains("promoted n2 to voter")).await;
     joiners.succeeds("set-config --file 1.yaml --shrink");
     until("a note", async || joiners.messages().contains("another client has changed")).await;
     assert_eq!(joiners.voters().await, [1]);
@@ -245,7 +248,7 @@ async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
     assert!(watch.0.wait().unwrap().success());
 }
 
-/// n3 has founded a cluster of its own, whose data an addition would overwrite.
+/// n3 has bootstrapped a separate cluster. Adding n3 would overwrite that cluster's data.
 #[tokio::test]
 async fn node_of_another_cluster_is_not_added() {
     let mut joiners = Joiners::start(&[]);
@@ -262,7 +265,9 @@ async fn node_of_another_cluster_is_not_added() {
         joiners.succeeds(&format!("-f {file} put key {file}"));
     }
     drop(
-        joiners.waiting("set-config --file 3.yaml --found", "n3 belongs to another cluster").await,
+        joiners
+            .waiting("set-config --file 3.yaml --found", "n3 belongs to a different cluster")
+            .await,
     );
     assert_eq!(joiners.identity(1).await.members.len(), 2);
     assert_eq!(joiners.succeeds("-f own.yaml get key -o raw").trim(), "own.yaml");
@@ -284,9 +289,10 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
     ];
     assert_eq!(commands[0].0.try_wait().unwrap(), None);
     joiners.start_node(3);
-    let mut ended =
-        || commands.each_mut().map(|it| it.0.try_wait().unwrap().map(|it| it.success()));
-    until("one to end", async || ended() != [None, None]).await;
+    let mut ended = || {
+        commands.each_mut().map(|child| child.0.try_wait().unwrap().map(|status| status.success()))
+    };
+    until("one command to exit", async || ended() != [None, None]).await;
     let [third] = joiners.at_once(["-f 3.yaml health --can-stop 3 --timeout 700ms"]);
     assert_eq!(third.status.code(), Some(TIMED_OUT), "{third:?}");
     assert!([[Some(true), None], [None, Some(true)]].contains(&ended()), "{:?}", ended());
@@ -302,10 +308,10 @@ async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
     let line = "-f copy.yaml health --can-stop 1 --allow-shutdown";
     let mut hook = joiners.waiting(line, "operation_max").await;
     fs::write(&copy, settings).unwrap();
-    until("the hook to end", async || hook.0.try_wait().unwrap().is_some()).await;
+    until("the hook to exit", async || hook.0.try_wait().unwrap().is_some()).await;
     assert!(hook.0.wait().unwrap().success(), "{}", joiners.messages());
 
-    // For the command, n1 and n2 could as well be a majority that it cannot reach.
+    // The command cannot tell whether n1 and n2 are down, or form a quorum that it cannot reach.
     joiners.kill(&[1, 2]);
     let [silent, leaderless] = joiners.at_once([
         "-f 3.yaml health --can-stop 2 --allow-shutdown --timeout 8s",

@@ -1,4 +1,4 @@
-//! Clients that reach a follower or a load balancer, but not the leader's own address.
+//! Clients that can reach a follower or a load balancer, but not the leader directly.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ fn options(endpoint: String) -> Options {
     Options { operation_timeout: TIME_LIMIT, ..Options::new([endpoint]) }
 }
 
-/// Lets the nodes announce this address for a node. Returns its true address.
+/// Makes the nodes advertise this address for a node. Returns its real address.
 pub(crate) fn hide(fakes: &Fakes, id: u64, announced: &str) -> String {
     let mut world = fakes.world();
     announced.clone_into(&mut world.members.get_mut(&id).unwrap().client_addr);
@@ -26,7 +26,7 @@ fn forwarding(count: u64) -> Fakes {
     fakes
 }
 
-/// Starts a load balancer that gives each connection to the next target.
+/// Starts a round-robin TCP load balancer.
 async fn balancer(targets: Vec<String>) -> (JoinSet<()>, String) {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let addr = listener.local_addr().unwrap().to_string();
@@ -52,7 +52,7 @@ async fn a_follower_serves_if_the_leaders_address_does_not() {
         let attempt_timeout = Duration::from_millis(300);
         let client = Client::new(Options { attempt_timeout, pipelined, ..options(fakes.addr(2)) });
         assert_eq!(client.ready(TIME_LIMIT).await.unwrap().addr, announced);
-        // The first answer is lost, and the repetition is recognised.
+        // The first response is lost, and the retry is deduplicated.
         fakes.script(1, [Act::ApplyInDoubt]);
         let receipt = client.put("k".into(), "v".into()).await.unwrap().receipt;
         assert_eq!((receipt.node, receipt.leader, receipt.duplicate), (2, 1, true));
@@ -79,8 +79,8 @@ async fn the_client_returns_to_a_leader_that_it_reaches() {
     assert_eq!(put().await, next);
 }
 
-/// After a crash of the leader, the followers still name it for a moment. The client waits for the next
-/// leader, and sends nothing to them.
+/// After a leader crash, the followers briefly keep reporting the old leader. The client waits for
+/// the next one, and sends them nothing.
 #[tokio::test]
 async fn a_failover_uses_no_relay() {
     let mut fakes = forwarding(2);
@@ -92,7 +92,7 @@ async fn a_failover_uses_no_relay() {
     assert_eq!(fakes.world().writes.len(), 1);
 }
 
-/// Nodes of older versions forward nothing. The error says that the write was not done.
+/// Older versions do not forward requests. The error reports that the write failed.
 #[tokio::test]
 async fn an_older_follower_cannot_help() {
     let fakes = Fakes::start(2);
@@ -105,8 +105,8 @@ async fn an_older_follower_cannot_help() {
     assert!(!failed.kind.is_refusal() && fakes.world().writes.is_empty(), "{failed}");
 }
 
-/// The error is the same wherever the deadline falls: in a search, in a backoff, or in an attempt at a
-/// relay.
+/// The error is the same wherever the deadline falls: in a search, in a backoff, or in an attempt
+/// at a relay.
 #[tokio::test]
 async fn a_dead_leader_is_reported_as_no_leader() {
     let mut fakes = Fakes::start(2);
@@ -129,8 +129,8 @@ async fn a_dead_leader_is_reported_as_no_leader() {
     }
 }
 
-/// The client connects to a load balancer again until it gets the leader, if no node forwards its request.
-/// Large writes use a second connection, which leads to another node than the first.
+/// If no node forwards requests, the client reconnects through the load balancer until it reaches
+/// the leader. Large writes use a second connection, which goes to a different node.
 #[tokio::test]
 async fn a_load_balancer_serves_all_requests() {
     for forwards in [true, false] {

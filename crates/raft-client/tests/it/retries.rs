@@ -1,4 +1,4 @@
-//! Repeated attempts: the requests that a client repeats, their sequence numbers, and the results.
+//! Retries: which requests are retried, with which sequence numbers, and with what results.
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ async fn writes_have_consecutive_sequence_numbers() {
     assert_eq!(client.counters(), raft_client::Counters::default());
 }
 
-/// The client follows a hint at once, and repeats the write with the same sequence number.
+/// The client follows a leader hint immediately, and retries with the same sequence number.
 #[tokio::test]
 async fn a_hint_is_followed() {
     let fakes = Fakes::start(2);
@@ -52,7 +52,7 @@ async fn a_hint_is_followed() {
     assert_eq!(arrived(&fakes)[1..], [(1, 2, 2), (2, 2, 2)]);
 }
 
-/// If two nodes name each other as leader, the client pauses between its attempts.
+/// If two nodes redirect to each other, the client backs off.
 #[tokio::test]
 async fn hints_in_a_circle_end_in_pauses() {
     let fakes = Fakes::start(2);
@@ -70,7 +70,7 @@ async fn hints_in_a_circle_end_in_pauses() {
     assert!((3..40).contains(&attempts), "{attempts} attempts");
 }
 
-/// The client repeats a write after a temporary refusal, because the write had no effect.
+/// The client retries after a transient rejection, because the write had no effect.
 #[tokio::test]
 async fn temporary_refusals_are_retried() {
     let fakes = Fakes::start(1);
@@ -83,7 +83,7 @@ async fn temporary_refusals_are_retried() {
     assert_eq!(kinds, [FaultKind::Overloaded, FaultKind::Stopping, FaultKind::DiskFull]);
 }
 
-/// The client does not repeat a write after a refusal that would not change.
+/// The client does not retry after a permanent rejection.
 #[tokio::test]
 async fn final_refusals_end_the_write_at_once() {
     let table = [
@@ -98,12 +98,12 @@ async fn final_refusals_end_the_write_at_once() {
         let error = put(&client).await.unwrap_err();
         let ClientError::Failed(failed) = error else { panic!("{refusal:?}: {error}") };
         assert_eq!(failed.kind, kind);
-        assert_eq!(arrived(&fakes).len(), 2, "{refusal:?} is not tried again");
+        assert_eq!(arrived(&fakes).len(), 2, "{refusal:?} is not retried");
     }
 }
 
-/// The node has applied the write but could not confirm it. The repetition has the same sequence
-/// number, so the node recognises it.
+/// The node applied the write, but could not acknowledge it. The retry has the same sequence
+/// number, so it is deduplicated.
 #[tokio::test]
 async fn a_repeat_after_a_doubt_applies_once() {
     for act in [Act::ApplyInDoubt, Act::ApplyAndHang] {
@@ -130,8 +130,8 @@ async fn an_expired_session_is_replaced_if_nothing_is_in_doubt() {
     assert_eq!(sessions, [1, 1, 2]);
 }
 
-/// A process exits during a write, and the next process resumes its session. It repeats the write,
-/// which is applied exactly once, whether or not the first process had already sent it.
+/// A process exits during a write, and the next process resumes its session and retries. The write
+/// is applied exactly once, whether or not the first process had sent it.
 #[tokio::test]
 async fn resumed_session_recognises_the_earlier_write() {
     for was_made in [true, false] {
@@ -147,15 +147,15 @@ async fn resumed_session_recognises_the_earlier_write() {
         assert_eq!(client.session_state().await, Ok(state));
         let receipt = put(&client).await.unwrap().receipt;
         assert_eq!((receipt.duplicate, fakes.world().applied), (was_made, 2));
-        // The next write of the new process is not a repetition.
+        // The new process's next write is not a duplicate.
         assert!(!put(&client).await.unwrap().receipt.duplicate);
         assert_eq!(arrived(&fakes).last(), Some(&(1, 3, 3)));
         assert_eq!(fakes.world().applied, 3);
     }
 }
 
-/// If a resumed session has expired, the client cannot know whether the first write was already
-/// applied. So it does not repeat the write in another session.
+/// If a resumed session has expired, the client cannot know whether the first write was applied, so
+/// it does not retry in a new session.
 #[tokio::test]
 async fn a_resumed_session_that_expired_leaves_its_first_write_unknown() {
     let fakes = Fakes::start(1);
@@ -167,8 +167,8 @@ async fn a_resumed_session_that_expired_leaves_its_first_write_unknown() {
     let error = put(&client).await.unwrap_err();
     let ClientError::Unknown(unknown) = error else { panic!("{error}") };
     assert!(unknown.session_lost);
-    assert_eq!(fakes.world().applied, 1, "not applied under another session");
-    assert!(!put(&client).await.unwrap().receipt.duplicate, "the next one is made under a new one");
+    assert_eq!(fakes.world().applied, 1, "not applied in another session");
+    assert!(!put(&client).await.unwrap().receipt.duplicate, "the next write uses a new session");
     assert_eq!(client.session_state().await.unwrap().id, 2);
 }
 
@@ -182,10 +182,10 @@ async fn an_expired_session_after_a_doubt_is_an_unknown_outcome() {
     let error = put(&client).await.unwrap_err();
     let ClientError::Unknown(unknown) = error else { panic!("{error}") };
     assert!(unknown.session_lost);
-    assert_eq!(fakes.world().applied, 2, "and indeed it had been applied");
+    assert_eq!(fakes.world().applied, 2, "the write was in fact applied");
 }
 
-/// If a sent write gets no answer, its outcome is unknown. Other writes continue.
+/// If a write receives no response, its outcome is unknown. Other writes continue.
 #[tokio::test]
 async fn silence_until_the_deadline_is_an_unknown_outcome() {
     let fakes = Fakes::start(1);
@@ -200,5 +200,5 @@ async fn silence_until_the_deadline_is_an_unknown_outcome() {
     fakes.world().script.clear();
     put(&client).await.unwrap();
     let last = *arrived(&fakes).last().unwrap();
-    assert_eq!(last, (1, 3, 3), "nobody waits for the answer to number 2 any more");
+    assert_eq!(last, (1, 3, 3), "write 2 is no longer outstanding");
 }

@@ -1,9 +1,9 @@
-//! Checks JSON against the published schemas. It supports the part of JSON Schema that they use,
-//! and rejects unknown keywords, so that no rule is ignored.
+//! Validates JSON against the published schemas. It supports the subset of JSON Schema that they
+//! use, and rejects unknown keywords, so that no rule is ignored.
 
 use serde_json::Value;
 
-/// Lists the violations of the schema, each with its position.
+/// Lists the schema violations, each with its path.
 pub(crate) fn faults(schema: &Value, json: &Value) -> Vec<String> {
     let mut faults = Vec::new();
     Check { root: schema, faults: &mut faults }.check(schema, json, "");
@@ -21,8 +21,12 @@ impl<'a> Check<'a> {
             let holds = match keyword.as_str() {
                 "$schema" | "title" | "description" | "examples" | "default" | "$defs" => true,
                 "$ref" => {
-                    let place = wanted.as_str().unwrap().strip_prefix('#').unwrap();
-                    self.check(self.root.pointer(place).expect("it is defined"), json, at);
+                    let pointer = wanted.as_str().unwrap().strip_prefix('#').unwrap();
+                    self.check(
+                        self.root.pointer(pointer).expect("the reference resolves"),
+                        json,
+                        at,
+                    );
                     true
                 }
                 "not" => self.count_faults(wanted, json) != 0,
@@ -32,16 +36,16 @@ impl<'a> Check<'a> {
                     Some(any) => any.iter().any(|one| is_of_type(json, one.as_str().unwrap())),
                     None => is_of_type(json, wanted.as_str().unwrap()),
                 },
-                "minimum" => json.as_f64().is_none_or(|it| wanted.as_f64().unwrap() <= it),
-                "maximum" => json.as_f64().is_none_or(|it| it <= wanted.as_f64().unwrap()),
+                "minimum" => json.as_f64().is_none_or(|number| wanted.as_f64().unwrap() <= number),
+                "maximum" => json.as_f64().is_none_or(|number| number <= wanted.as_f64().unwrap()),
                 "minItems" => {
-                    json.as_array().is_none_or(|it| Some(it.len() as u64) >= wanted.as_u64())
+                    json.as_array().is_none_or(|items| Some(items.len() as u64) >= wanted.as_u64())
                 }
                 "maxItems" => {
-                    json.as_array().is_none_or(|it| Some(it.len() as u64) <= wanted.as_u64())
+                    json.as_array().is_none_or(|items| Some(items.len() as u64) <= wanted.as_u64())
                 }
                 "uniqueItems" => json.as_array().is_none_or(|items| {
-                    items.iter().enumerate().all(|(place, item)| !items[..place].contains(item))
+                    items.iter().enumerate().all(|(index, item)| !items[..index].contains(item))
                 }),
                 "anyOf" | "oneOf" => {
                     let alternatives = wanted.as_array().unwrap().iter();
@@ -50,15 +54,16 @@ impl<'a> Check<'a> {
                     if keyword == "anyOf" { fitting >= 1 } else { fitting == 1 }
                 }
                 "items" => {
-                    for (place, item) in json.as_array().into_iter().flatten().enumerate() {
-                        self.check(wanted, item, &format!("{at}/{place}"));
+                    for (index, item) in json.as_array().into_iter().flatten().enumerate() {
+                        self.check(wanted, item, &format!("{at}/{index}"));
                     }
                     true
                 }
                 "required" => {
-                    let names = wanted.as_array().unwrap().iter().map(|it| it.as_str().unwrap());
+                    let names =
+                        wanted.as_array().unwrap().iter().map(|name| name.as_str().unwrap());
                     json.as_object()
-                        .is_none_or(|object| names.clone().all(|it| object.contains_key(it)))
+                        .is_none_or(|object| names.clone().all(|name| object.contains_key(name)))
                 }
                 "properties" | "additionalProperties" => {
                     self.members(schema, json, at, keyword == "properties");
@@ -66,12 +71,13 @@ impl<'a> Check<'a> {
                 }
                 "patternProperties" => {
                     wanted.as_object().unwrap().iter().all(|(pattern, known)| {
-                        let name = pattern.strip_prefix('^').and_then(|it| it.strip_suffix('$'));
-                        let value = json.get(name.expect("only whole names are known here"));
+                        let name =
+                            pattern.strip_prefix('^').and_then(|rest| rest.strip_suffix('$'));
+                        let value = json.get(name.expect("only literal patterns are supported"));
                         value.is_none_or(|value| self.count_faults(known, value) == 0)
                     })
                 }
-                other => panic!("{other} is not known here"),
+                other => panic!("unsupported keyword {other}"),
             };
             if !holds {
                 self.faults.push(format!("{at}: {keyword} {wanted}: {json}"));
@@ -79,7 +85,7 @@ impl<'a> Check<'a> {
         }
     }
 
-    /// Checks the fields that the schema names, or the fields that it does not name.
+    /// Validates either the declared properties or the additional ones.
     fn members(&mut self, schema: &'a Value, json: &Value, at: &str, named: bool) {
         for (name, value) in json.as_object().into_iter().flatten() {
             let at = format!("{at}/{name}");
@@ -110,6 +116,6 @@ fn is_of_type(json: &Value, name: &str) -> bool {
         "string" => json.is_string(),
         "array" => json.is_array(),
         "object" => json.is_object(),
-        other => panic!("{other} is no type"),
+        other => panic!("unknown type {other}"),
     }
 }

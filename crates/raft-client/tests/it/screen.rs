@@ -1,4 +1,4 @@
-//! The full-screen view of the benchmark, and the state of the terminal after it.
+//! The benchmark's full-screen view, and terminal restoration afterwards.
 
 use std::fs::File;
 use std::io::{Read as _, Write as _};
@@ -11,10 +11,10 @@ use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 use rustix::termios::{LocalModes, Winsize, tcgetattr, tcsetwinsize};
 use test_support::{Cluster, TIME_LIMIT};
 
-/// A pseudoterminal that runs a program.
+/// A pseudoterminal running the client.
 struct Terminal {
     keyboard: File,
-    /// The program's side of the terminal.
+    /// The client's side of the terminal.
     inside: OwnedFd,
     shown: Receiver<Vec<u8>>,
     seen: String,
@@ -31,8 +31,8 @@ impl Terminal {
         let size = Winsize { ws_row: rows, ws_col: columns, ws_xpixel: 0, ws_ypixel: 0 };
         tcsetwinsize(&inside, size).unwrap();
         let client = real.client(arguments);
-        // In its own session, the program gets this terminal as its controlling terminal, so that
-        // keys can send signals.
+        // In a new session, this becomes the client's controlling terminal, so that keys can send
+        // signals.
         let mut command = Command::new("setsid");
         command.args(["--ctty", "--wait"]).arg(client.get_program()).args(client.get_args());
         command.current_dir(real.dir.path());
@@ -75,16 +75,15 @@ impl Terminal {
 
 impl Drop for Terminal {
     fn drop(&mut self) {
-        // Ctrl-C reaches the program itself. `kill` only ends `setsid`, which waits for the
-        // program.
+        // Ctrl-C reaches the client itself. `kill` only terminates `setsid`, which waits for it.
         self.keyboard.write_all(b"\x03\x03").ok();
         drop(self.child.kill());
         drop(self.child.wait());
     }
 }
 
-/// A key or a signal ends the run. The complete report follows on the normal screen, and the
-/// terminal has its old settings.
+/// A key or a signal stops the run. The full report follows on the normal screen, and the terminal
+/// settings are restored.
 #[test]
 fn a_key_ends_the_run_and_the_terminal_is_as_before() {
     let real = Cluster::started(3);
@@ -94,12 +93,12 @@ fn a_key_ends_the_run_and_the_terminal_is_as_before() {
         let mut terminal = Terminal::start(&real, &load, size);
         terminal.await_text("\x1b[?1049h");
         terminal.await_text("op/s");
-        assert!(!terminal.echoes(), "nothing is shown of what is typed");
+        assert!(!terminal.echoes(), "echo is disabled");
         terminal.press(key);
         terminal.await_text("\x1b[?1049l");
         terminal.await_text("p99 latency");
         assert_eq!(terminal.child.wait().unwrap().code(), Some(130));
-        assert!(terminal.echoes(), "as before");
+        assert!(terminal.echoes(), "echo is restored");
         let (_, after) = terminal.seen.split_once("\x1b[?1049l").unwrap();
         for part in ["the run was interrupted", "average latency", "successful requests"] {
             assert!(after.contains(part), "{part} in {after}");

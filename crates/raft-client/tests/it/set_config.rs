@@ -1,4 +1,4 @@
-//! The command `set-config`: its arguments, its output, and errors with advice.
+//! The `set-config` command: arguments, output, errors and hints.
 
 use std::io::{BufRead as _, BufReader};
 use std::time::Duration;
@@ -10,7 +10,7 @@ use test_support::{until, wait_for};
 use crate::fake::{Fakes, World, nobody};
 use crate::membership::three_and_one;
 
-/// Runs the program, and returns its exit code, standard output and standard error.
+/// Runs the client, and returns its exit code, standard output and standard error.
 fn run(fakes: &Fakes, arguments: &[&str]) -> (i32, String, String) {
     run_at(&fakes.addrs().join(","), arguments)
 }
@@ -29,7 +29,7 @@ fn full(fakes: &Fakes, id: u64) -> String {
     format!("{id}=10.0.0.1:{}/{}/10.0.0.1:{}", 7000 + id, fakes.addr(id), 7200 + id)
 }
 
-/// A wrong address would cut off the voter, and no check tests the address before the change.
+/// A wrong address would isolate the voter, and nothing verifies the address before the change.
 #[test]
 fn set_config_warns_about_a_moved_voter() {
     let fakes = three_and_one();
@@ -88,7 +88,7 @@ fn set_config_shows_and_applies_the_differences() {
     let second_run = run(&fakes, &command);
     let (code, _stdout, stderr) = &second_run;
     assert_eq!(*code, 2, "{second_run:?}");
-    assert!(stderr.starts_with("error: n4 is a voter already\nhint: "), "{second_run:?}");
+    assert!(stderr.starts_with("error: n4 is already a voter\nhint: "), "{second_run:?}");
 }
 
 /// A file describes the whole configuration. Applying it again changes nothing.
@@ -120,8 +120,8 @@ fn set_config_file_is_the_whole_configuration() {
     assert!(err.contains("describes the cluster `other`, not `fake`\nhint: "), "{err}");
 }
 
-/// If `--add` contains no address, it comes from cluster.yaml: from the node's own entry or from
-/// the default ports.
+/// If `--add` omits the address, it comes from cluster.yaml: from the node's entry, or from the
+/// default ports.
 #[test]
 fn set_config_takes_new_addresses_from_the_file() {
     let fakes = three_and_one();
@@ -152,7 +152,7 @@ fn set_config_takes_new_addresses_from_the_file() {
     assert!(err.starts_with("error: the address of n5 is unknown"), "{err}");
 }
 
-/// Wrong arguments cause exit code 2 and an error that names the mistake. The client sends nothing.
+/// Invalid arguments cause exit code 2 and a specific error. The client sends nothing.
 #[test]
 fn set_config_invalid_edit_exits_2() {
     let fakes = three_and_one();
@@ -163,14 +163,14 @@ fn set_config_invalid_edit_exits_2() {
         (&["--file", "f", "--remove", "2"], "cannot be used with"),
         (&["--file", "nowhere.yaml"], "nowhere.yaml"),
         (&["--add", "4=nonsense"], "`nonsense` is not an address"),
-        (&["--add", "x"], "invalid node id `x`"),
-        (&["--remove", "0"], "ids begin at 1"),
+        (&["--add", "x"], "invalid node ID `x`"),
+        (&["--remove", "0"], "IDs start at 1"),
         (&["--remove", "9"], "error: n9 is not a member\nhint: "),
         (&["--promote", "9"], "error: n9 is not a member\nhint: "),
-        (&["--promote", "2"], "error: n2 is a voter already\nhint: "),
-        (&["--add", "2=h:1"], "error: n2 is a voter already\nhint: "),
-        (&["--add", "4=h:1", "--remove", "4"], "error: n4 is named twice\nhint: "),
-        (&["--remove", "2,2"], "error: n2 is named twice\nhint: "),
+        (&["--promote", "2"], "error: n2 is already a voter\nhint: "),
+        (&["--add", "2=h:1"], "error: n2 is already a voter\nhint: "),
+        (&["--add", "4=h:1", "--remove", "4"], "error: n4 is specified twice\nhint: "),
+        (&["--remove", "2,2"], "error: n2 is specified twice\nhint: "),
         (&["--remove", "1,2", "--demote", "3"], "error: the cluster would have no voter\nhint: "),
         (&["--add", "4=10.0.0.1:7001"], "n1 and n4 would share the address 10.0.0.1:7001\nhint: "),
         (&["--add", "4=h:1,5=H:1"], "n4 and n5 would share the address H:1\nhint: "),
@@ -188,7 +188,7 @@ fn set_config_refusal_exits_4() {
     let fakes = three_and_one();
     let table = [
         (Refusal::MembershipUnreachable, "--force"),
-        (Refusal::MembershipBehind, "check that the node runs with --join"),
+        (Refusal::MembershipBehind, "check that the node is running with --join"),
         (Refusal::MembershipSenseless, "get-config"),
     ];
     for (refusal, hint) in table {
@@ -196,7 +196,7 @@ fn set_config_refusal_exits_4() {
         let (code, _, err) = run(&fakes, &["set-config", "--add", &full(&fakes, 4)]);
         assert_eq!(code, 4, "{err}");
         assert!(
-            err.starts_with("error: the leader refused the change: in its words\nhint: "),
+            err.starts_with("error: the leader rejected the change: in its words\nhint: "),
             "{err}"
         );
         assert!(err.contains(hint), "{err}");
@@ -207,14 +207,13 @@ fn set_config_refusal_exits_4() {
     });
     let (code, _, err) = run(&fakes, &["set-config", "--force", "--add", &full(&fakes, 4)]);
     assert_eq!(code, 4, "{err}");
-    let message = "error: another client has changed the members at the same time. The members are now: \
-                n1 voter, n2 voter\n";
+    let message = "error: another client changed the membership concurrently. The members are now: n1 \
+         voter, n2 voter\n";
     assert!(err.starts_with(message), "{err}");
     assert!(fakes.world().changes.last().unwrap().force);
 }
 
-/// The new member did not catch up. The error names its current role and the command that removes
-/// it.
+/// The new member did not catch up. The error gives its current role and the command to remove it.
 #[test]
 fn set_config_names_a_lagging_newcomer_and_its_remedy() {
     let fakes = three_and_one();
@@ -224,11 +223,11 @@ fn set_config_names_a_lagging_newcomer_and_its_remedy() {
     });
     let (code, _, err) = run(&fakes, &["set-config", "--add", &full(&fakes, 4)]);
     assert_eq!(code, 4, "{err}");
-    assert!(err.contains("\nhint: n4 is a learner now"), "{err}");
+    assert!(err.contains("\nhint: n4 is now a learner"), "{err}");
     assert!(err.ends_with("`raft-client set-config --remove 4` removes it\n"), "{err}");
 }
 
-/// The client does not wait for an old learner that does not answer.
+/// The client does not wait for an existing learner that is unresponsive.
 #[test]
 fn an_idle_learner_does_not_hold_up_a_wait() {
     let mut fakes = three_and_one();
@@ -286,14 +285,14 @@ fn set_config_timeout_exits_124() {
         "{err}"
     );
 
-    // The change is done, but a member does not catch up. The error names this member.
+    // The change completes, but a member does not catch up. The error identifies that member.
     let (nobody, addr) = nobody();
     let add = format!("5=h:1/{addr}/h:2");
     let command = ["--timeout", "2s", "set-config", "--add", &add, "--wait"];
     fakes.world().members.remove(&4);
     let (code, _, err) = run(&fakes, &command);
     assert_eq!(code, 124, "{err}");
-    assert!(err.starts_with("error: the members are changed, but not all members"), "{err}");
+    assert!(err.starts_with("error: the membership has changed, but not all members"), "{err}");
     assert!(err.contains(&format!("({addr}: connection refused)")), "{err}");
     drop(nobody);
 
@@ -302,8 +301,8 @@ fn set_config_timeout_exits_124() {
     assert_eq!(code, 3, "{err}");
 }
 
-/// The time is over because the new member does not run. The error says so, and explains how to
-/// start it.
+/// The command times out because the new member is not running. The error says so, and explains how
+/// to start it.
 #[test]
 fn a_silent_newcomer_is_named_when_time_is_up() {
     let real = test_support::Cluster::started(3);
@@ -315,12 +314,12 @@ fn a_silent_newcomer_is_named_when_time_is_up() {
     let message = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(124), "{message}");
     let (_, hint) = message.split_once("\nhint: ").unwrap();
-    let silent = format!("n4 does not answer at 127.0.0.1:{}", port + 100);
+    let silent = format!("n4 is not responding at 127.0.0.1:{}", port + 100);
     assert!(hint.starts_with(&silent) && hint.contains("--join"), "{message}");
 }
 
-/// n3 is down. Its data is a copy of the others' data, so it can be removed. After the others have
-/// lost their data directories and founded a new cluster, n3 has the only copy of the old data.
+/// n3 is down. The others have the same data, so it can be removed. Once they have lost their data
+/// directories and bootstrapped a new cluster, n3 has the only copy of the old data.
 #[test]
 fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
     let mut real = test_support::Cluster::started(3);
@@ -343,13 +342,13 @@ fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
     let (code, message) = remove(&real, &[]);
     assert_eq!(code, Some(0), "{message}");
     assert!(
-        message.starts_with("warning: n3 does not answer, and has never taken part"),
+        message.starts_with("warning: n3 is not responding, and has never taken part"),
         "{message}"
     );
     assert!(message.contains("keep its directory"), "{message}");
 }
 
-/// A script may start the cluster and change its members at the same time.
+/// A script may change the membership while the cluster is still starting.
 #[test]
 fn set_config_waits_for_a_cluster_that_starts() {
     let (_nobody, addr) = nobody();
@@ -363,6 +362,6 @@ fn set_config_waits_for_a_cluster_that_starts() {
     let ended = child.try_wait().unwrap();
     child.kill().unwrap();
     child.wait().unwrap();
-    assert!(line.starts_with("warning: all nodes refuse the connection"), "{line}");
+    assert!(line.starts_with("warning: all nodes refused the connection"), "{line}");
     assert_eq!(ended, None);
 }

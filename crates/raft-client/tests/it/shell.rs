@@ -1,4 +1,4 @@
-//! The command `shell`: its lines, its help, and interrupted requests.
+//! The `shell` command: input lines, help, and interrupted requests.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 
@@ -15,7 +15,7 @@ fn shell_distinguishes_interrupted_reads_and_writes() {
     for (line, expected) in [
         ("get k\n", "\ninterrupted\n"),
         ("member list\n", "\ninterrupted\n"),
-        ("put k v\n", "\ninterrupted: the change may have been done\n"),
+        ("put k v\n", "\ninterrupted: the change may have taken effect\n"),
     ] {
         let (_held, addr) = nobody();
         let mut shell = std::process::Command::new(assert_cmd::cargo::cargo_bin("raft-client"))
@@ -27,7 +27,7 @@ fn shell_distinguishes_interrupted_reads_and_writes() {
         shell.stdin.take().unwrap().write_all(line.as_bytes()).unwrap();
         let mut printed = BufReader::new(shell.stderr.take().unwrap());
         let mut all = String::new();
-        assert!(printed.read_line(&mut all).unwrap() > 0, "it asks");
+        assert!(printed.read_line(&mut all).unwrap() > 0, "the request has started");
         signal(&shell, Signal::SIGINT);
         printed.read_to_string(&mut all).unwrap();
         assert!(all.ends_with(expected), "{line}: {all}");
@@ -42,13 +42,14 @@ fn a_line_that_is_not_text_does_not_end_the_shell() {
     let mut command = Command::cargo_bin("raft-client").unwrap();
     command.args(["--endpoints", &fakes.addr(1), "shell"]);
     let output = command.write_stdin(&b"put a 1\nput b \xFF\nget a\n"[..]).output().unwrap();
-    let printed = "error: the line is not valid UTF-8\nhint: `put KEY @FILE` stores any bytes\n";
+    let printed =
+        "error: the line is not valid UTF-8\nhint: use `put KEY @FILE` to store binary data\n";
     assert_eq!((output.status.code(), stderr(&output)), (Some(0), printed));
     assert!(stdout(&output).ends_with("\n1\n"), "{}", stdout(&output));
     assert_eq!(fakes.world().writes.len(), 1);
 }
 
-/// After `--help`, the shell prints the same help as after `help`.
+/// In the shell, `--help` and `help` print the same text.
 #[test]
 fn the_shell_has_help_for_each_command() {
     let help = |line: &str| {

@@ -5,7 +5,7 @@ use std::process::Stdio;
 use serde_json::Value;
 use test_support::{Cluster, KillOnDrop, wait_for};
 
-/// The stages of a node for which there are measurements.
+/// The stages for which a node has measurements.
 fn measured(node: &Value) -> Vec<&str> {
     let stages = node["stages"].as_array().unwrap().iter();
     let stages = stages.filter(|stage| stage["count"].as_u64().unwrap() > 0);
@@ -20,13 +20,13 @@ fn stages_show_the_time_of_each_step() {
     assert!(real.run_client(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     let mut load = real.client(&["bench", "-c", "1", "-z", "10m", "--no-files"]);
     let mut load = KillOnDrop(load.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap());
-    let report = wait_for("the load to start", || {
+    let report = wait_for("the workload to start", || {
         let output = real.run_client(&["status", "--stages", "--for", "300ms", "-o", "json"]);
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
-        assert!(load.0.try_wait().unwrap().is_none(), "the load has ended: {report}");
+        assert!(load.0.try_wait().unwrap().is_none(), "the benchmark has exited: {report}");
         (!report["write"].is_null()).then_some(report)
     });
-    let text = wait_for_output(&real, "medians of a write at n");
+    let text = wait_for_output(&real, "median write stages on n");
     drop(load);
 
     assert_eq!(report["schema"], "raft-stages/1");
@@ -49,19 +49,19 @@ fn stages_show_the_time_of_each_step() {
     for expected in [
         "STAGE",
         " in \u{b5}s: network and client ",
-        "commit includes, at the same time: wal wait + wal write + fsync of the leader ",
+        "commit includes, in parallel: wal wait + wal write + fsync on the leader ",
     ] {
         assert!(text.contains(expected), "{expected} in:\n{text}");
     }
-    wait_for_output(&real, "no leader executed a write in this time");
+    wait_for_output(&real, "no leader executed a write during the measurement");
 }
 
-/// Repeats the command until its output contains these words, because the load starts and ends at
-/// an unknown time.
-fn wait_for_output(real: &Cluster, words: &str) -> String {
-    wait_for(words, || {
+/// Polls until the output contains `expected`, because the workload starts and stops at unknown
+/// times.
+fn wait_for_output(real: &Cluster, expected: &str) -> String {
+    wait_for(expected, || {
         let shown =
             test_support::text(&real.run_client(&["status", "--stages", "--for", "300ms"]).stdout);
-        if shown.contains(words) { Ok(shown) } else { Err(shown) }
+        if shown.contains(expected) { Ok(shown) } else { Err(shown) }
     })
 }

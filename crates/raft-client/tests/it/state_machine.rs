@@ -1,10 +1,10 @@
-//! Runs the commands against real nodes with another state machine: the example `counter` of
+//! Runs the commands against real nodes with a custom state machine: the `counter` example in
 //! `raft-server`.
 
 use serde_json::Value;
 use test_support::{Cluster, example};
 
-/// Starts three nodes of the example `counter`.
+/// Starts three nodes of the `counter` example.
 fn counter_cluster() -> Cluster {
     let mut cluster = Cluster::new(3);
     for id in cluster.ids() {
@@ -30,7 +30,7 @@ fn the_counter_returns_its_results_and_its_reasons() {
     assert_eq!(run(&real, &["propose", "--raw", "add -2"]), printed("3"));
 
     let refused = |what, why| {
-        let error = format!("could not run the {what}: the state machine refused it: {why}");
+        let error = format!("could not run the {what}: the state machine rejected it: {why}");
         (4, String::new(), format!("error: {error}\n"))
     };
     let why = "a command is `add`, a blank and a number";

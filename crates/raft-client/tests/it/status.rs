@@ -31,7 +31,7 @@ fn status_names_a_member_that_has_not_started() {
     assert_eq!(output.status.code(), Some(0));
 }
 
-/// A comparison without all nodes has the exit code of a degraded cluster.
+/// A comparison that is missing a node exits as degraded.
 #[test]
 fn a_hash_without_a_node_is_degraded() {
     let mut fakes = Fakes::start(3);
@@ -48,8 +48,8 @@ fn a_hash_without_a_node_is_degraded() {
     assert_eq!(codes, [Some(0), Some(8), Some(8), Some(3)]);
 }
 
-/// Runs a command that does not end by itself until its lines are `enough`, and returns them. Calls
-/// `between` after each line.
+/// Runs a streaming command until its lines satisfy `enough`, and returns them. Calls `between`
+/// after each line.
 fn watched(
     fakes: &Fakes,
     arguments: &[&str],
@@ -76,7 +76,7 @@ fn watched(
     lines
 }
 
-/// Each change of the leader adds a line, and so does the loss of the leader.
+/// Each leader change adds a line, and so does losing the leader.
 #[test]
 fn the_leader_is_watched() {
     let fakes = Fakes::start(3);
@@ -99,7 +99,7 @@ fn the_leader_is_watched() {
     assert_eq!(seen, [(Some(1), Some(1)), (Some(3), Some(2)), (None, None), (Some(1), Some(4))]);
 }
 
-/// Each look at the status adds a line.
+/// Each status poll adds a line.
 #[test]
 fn the_status_is_watched() {
     let fakes = Fakes::start(3);

@@ -79,7 +79,7 @@ async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
     assert!(!client.txn(txn).await.unwrap().value.succeeded);
 }
 
-/// The reads begin in a shared stream. The large results together exceed the memory for its answers.
+/// The reads start on a shared stream. Together, the large results exceed its response budget.
 #[tokio::test]
 async fn concurrent_reads_get_their_own_values() {
     let real = Cluster::started(3);
@@ -95,7 +95,7 @@ async fn concurrent_reads_get_their_own_values() {
     join_all([0, 1, 2].repeat(100).into_iter().map(check)).await;
 }
 
-/// The large values do not fit into one message, so the client must also find the size of the pages.
+/// The large values do not fit in one message, so the client must also adapt the page size.
 #[tokio::test]
 async fn pages_are_from_one_revision() {
     let real = Cluster::started(3);
@@ -130,7 +130,7 @@ async fn compacted_revision_is_a_typed_error() {
     client.propose(raft_kv::request::Request::Compact(compact).encode()).await.unwrap();
     let found = client.read(Read::new(Keys::all()).at(2)).await;
     assert!(matches!(found, Err(StoreError::Compacted { .. })), "{found:?}");
-    // The watch may be at a follower, which applies the compaction a moment later.
+    // The watch may be on a follower, which applies the compaction slightly later.
     let error = loop {
         match client.watch_from(Keys::all(), 2).await.unwrap().next().await {
             Ok(events) => assert_eq!(events[0].revision(), 2),
@@ -181,13 +181,14 @@ async fn bench_cleans_only_its_own_keys() {
     let real = Cluster::started(3);
     let client = library_client(&real).await;
     let endpoints = client.options().endpoints.join(",");
-    // The first key has the form of the bench's keys, and lies among those that it reads.
+    // The first key looks like a benchmark key, and is within the range that the benchmark reads.
     let others = ["bench/0000009999", "bench/other"];
     for key in others {
         client.put(key.into(), "kept".into()).await.unwrap();
     }
     let bench = ["bench", "--clean", "--no-files", "-c", "2", "--key-dist", "seq"];
-    let left = async || client.read(Keys::all()).await.unwrap().pairs.into_iter().map(|it| it.key);
+    let left =
+        async || client.read(Keys::all()).await.unwrap().pairs.into_iter().map(|pair| pair.key);
     let loads: [&[&str]; 3] = [
         &["--mix", "put,get,cas"],
         &["--verify"],
@@ -203,7 +204,7 @@ async fn bench_cleans_only_its_own_keys() {
     for phase in ["--duration", "--warmup"] {
         let mut command = real.client(&[&bench[..], &["--rate", "100", phase, "1m"]].concat());
         let mut running = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
-        until("the bench to write", async || {
+        until("the benchmark to write", async || {
             assert_eq!(running.try_wait().unwrap(), None);
             left().await.len() != others.len()
         })

@@ -1,4 +1,4 @@
-//! Clusters that use TLS, with the certificates of `raft-server certs`.
+//! TLS clusters with certificates from `raft-server certs`.
 
 use std::fs;
 use std::path::Path;
@@ -23,7 +23,7 @@ pub(crate) fn run_certs(real: &Cluster, arguments: &[&str]) -> String {
     text(&output)
 }
 
-/// Runs the client until the result is as expected. Nodes need a moment to start or to read new
+/// Runs the client until the result is as expected. Nodes need a moment to start or to reload
 /// files.
 pub(crate) fn run_until(
     real: &Cluster,
@@ -44,8 +44,8 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Each process accepts only certificates of its own cluster, and says why it refuses others. A
-/// client has only the rights in the cluster file, which the nodes read again without a restart.
+/// Each process accepts only its own cluster's certificates, and reports why it rejects others. A
+/// client has only the permissions in the cluster file, which the nodes reload without a restart.
 #[test]
 fn only_known_clients_are_served() {
     let mut real = Cluster::new(3);
@@ -67,7 +67,7 @@ fn only_known_clients_are_served() {
         "{refused}"
     );
     let status = plain(&["status"]);
-    assert!(status.contains("refuses this client") && !status.contains("recover"), "{status}");
+    assert!(status.contains("rejects this client") && !status.contains("recover"), "{status}");
     assert!(status.contains("DENIED") && !status.contains("DOWN"), "{status}");
 
     let other = Cluster::new(3);
@@ -75,15 +75,15 @@ fn only_known_clients_are_served() {
     let foreign = other.dir.path().join("certs/admin.pem");
     let refused = real.run_client(&["--cert", foreign.to_str().unwrap(), "get", "web/a"]);
     assert_eq!(refused.status.code(), Some(4), "{}", text(&refused));
-    let why = "this client refuses the certificate of the node: it comes from an unknown authority";
+    let why = "this client rejected the node's certificate: it is signed by an unknown CA";
     assert!(text(&refused).contains(why), "{}", text(&refused));
     assert!(text(&refused).contains("hint: the node needs"), "{}", text(&refused));
     let status = text(&real.run_client(&["--cert", foreign.to_str().unwrap(), "status"]));
-    assert!(status.contains("UNTRUSTED") && !status.contains("refuses this client"), "{status}");
+    assert!(status.contains("UNTRUSTED") && !status.contains("rejects this client"), "{status}");
 
     let web =
         |arguments: &[&str]| real.run_client(&[&["--cert", "certs/web.pem"], arguments].concat());
-    assert!(web(&["put", "other", "1"]).status.success(), "all clients have all rights");
+    assert!(web(&["put", "other", "1"]).status.success(), "all clients have full permissions");
     let file = real.config();
     let rules = "access: {admin: all, web: {read: [web/, other], write: [web/]}}\n";
     fs::write(&file, fs::read_to_string(&file).unwrap() + rules).unwrap();
@@ -100,7 +100,7 @@ fn only_known_clients_are_served() {
     let key = real.path("certs/n2.key");
     let intact = fs::read(&key).unwrap();
     fs::write(&key, "damaged").unwrap();
-    let keeps = "n2 keeps its old certificates or rights: ";
+    let keeps = "n2 is still using its old certificates or permissions: ";
     let status = run_until(&real, &["status"], |output| text(output).contains(keeps));
     assert_eq!(status.status.code(), Some(8), "{}", text(&status));
     fs::write(&file, fs::read_to_string(&file).unwrap().replace("[web/, other]", "[web/]"))
@@ -112,7 +112,7 @@ fn only_known_clients_are_served() {
     run_until(&real, &["status"], |output| output.status.success());
 }
 
-/// A node cannot speak as another node, and clients cannot use the port for peers.
+/// A node cannot impersonate another, and clients cannot use the peer port.
 #[test]
 fn a_node_needs_its_own_certificate() {
     let mut real = Cluster::new(3);
@@ -130,7 +130,7 @@ fn a_node_needs_its_own_certificate() {
     assert_eq!(refused.status.code(), Some(2), "{}", text(&refused));
     let reported = text(&refused);
     assert!(
-        reported.contains("n2.test.raft-node.internal") && reported.contains("and not for n3"),
+        reported.contains("n2.test.raft-node.internal") && reported.contains(", not for n3"),
         "{reported}"
     );
     assert!(reported.contains("error: cannot use TLS: "), "{reported}");
@@ -141,16 +141,16 @@ fn a_node_needs_its_own_certificate() {
     let peer_port = &config.nodes[0].peer;
     let client = real.run_client(&["--endpoints", peer_port, "get", "a"]);
     assert!(text(&client).contains("this port is for the nodes"), "{}", text(&client));
-    assert!(text(&client).contains("use the address for clients"), "{}", text(&client));
-    assert!(real.log(1).contains("refused a connection to the port for peers"));
+    assert!(text(&client).contains("use the client address"), "{}", text(&client));
+    assert!(real.log(1).contains("refused a connection to the peer port"));
 
     fs::write(certs.join("admin.pem"), "damaged").unwrap();
     let damaged = text(&real.run_client(&["status"]));
-    assert!(damaged.contains("admin.pem: the certificate is not valid"), "{damaged}");
+    assert!(damaged.contains("admin.pem: invalid certificate"), "{damaged}");
 }
 
-/// A running cluster changes to TLS by two rolling restarts, and all certificates are replaced by
-/// those of a new authority. No write fails meanwhile.
+/// A running cluster enables TLS with two rolling restarts, then rotates its CA and all
+/// certificates. No write fails in the meantime.
 #[test]
 #[ignore = "long: scripts/check runs it"]
 fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
@@ -189,7 +189,8 @@ fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
     assert_eq!(report["forgotten"], serde_json::json!([]), "{}", text(&ended));
 }
 
-/// The client gets the files of the last step, while the node still has those from before the first.
+/// The client has the files from the last rotation step, while the node still has the original
+/// ones.
 #[tokio::test]
 async fn running_client_trusts_a_removed_authority_only_shortly() {
     let mut real = Cluster::new(3);
@@ -217,12 +218,12 @@ async fn running_client_trusts_a_removed_authority_only_shortly() {
     assert!(!connects(&late).await);
 }
 
-/// How often a node has begun to use new certificates.
+/// How often a node has reloaded its certificates.
 fn renewals(real: &Cluster, id: u64) -> usize {
-    real.log(id).matches("uses new certificates").count()
+    real.log(id).matches("reloaded certificates").count()
 }
 
-/// The certificates of the nodes also name their host, so they serve for `tls.clients`.
+/// Node certificates also include their host, so they work for `tls.clients`.
 #[test]
 fn client_with_only_authorities_checks_the_host() {
     let mut real = Cluster::new(3);
@@ -241,7 +242,8 @@ fn client_with_only_authorities_checks_the_host() {
     let secret = real.path("secret");
     fs::create_dir(&secret).unwrap();
     let admin = fs::read_to_string(real.path("certs/admin.pem")).unwrap();
-    let blocks: Vec<_> = admin.split("-----BEGIN").map(|it| format!("-----BEGIN{it}")).collect();
+    let blocks: Vec<_> =
+        admin.split("-----BEGIN").map(|block| format!("-----BEGIN{block}")).collect();
     let key = blocks.iter().find(|block| block.contains("PRIVATE KEY")).unwrap();
     fs::write(secret.join("tls.crt"), &blocks[1]).unwrap();
     fs::write(secret.join("tls.key"), key).unwrap();
@@ -252,5 +254,5 @@ fn client_with_only_authorities_checks_the_host() {
     let other_host = real.client_address(1).replace("127.0.0.1", "localhost");
     let refused =
         real.run_client(&["--cert", "certs/ca.crt", "--endpoints", &other_host, "status"]);
-    assert!(text(&refused).contains("and not for localhost"), "{}", text(&refused));
+    assert!(text(&refused).contains(", not for localhost"), "{}", text(&refused));
 }

@@ -1,4 +1,4 @@
-//! Leadership transfers: the new leader, the reaction to problems, and the output of the program.
+//! Leadership transfers: the new leader, error handling, and command output.
 
 use std::time::Duration;
 
@@ -33,8 +33,7 @@ async fn transfer_reaches_the_named_node() {
     assert_eq!(client.put("k".into(), "v".into()).await.unwrap().receipt.node, 1);
 }
 
-/// The client repeats the request after a temporary refusal, and asks the new leader if the leader
-/// has changed.
+/// The client retries after a transient rejection, and follows a leader change.
 #[tokio::test]
 async fn transfer_is_retried_after_temporary_refusals() {
     let fakes = Fakes::start(3);
@@ -48,7 +47,7 @@ async fn transfer_is_retried_after_temporary_refusals() {
     assert_eq!((nodes(&done), done.to.term), ((1, 3), 3));
 }
 
-/// A transfer without an answer counts as successful if the leader has changed as requested.
+/// A transfer without a response succeeds if the leader has changed as requested.
 #[tokio::test]
 async fn transfer_without_an_answer_checks_the_leader() {
     for to in [None, Some(2)] {
@@ -97,7 +96,7 @@ fn transfer_command_names_both_leaders() {
     let printed = format!("n1 {one} term 1 -> n2 {two} term 2   in ");
     assert!(out.starts_with(&printed) && out.ends_with(" ms\n"), "{out}");
     let second_run = run(&fakes, &["2"]);
-    assert_eq!(second_run, (0, format!("n2 {two} term 2 is the leader already\n"), String::new()));
+    assert_eq!(second_run, (0, format!("n2 {two} term 2 is already the leader\n"), String::new()));
 
     let (code, out, err) = run(&fakes, &["9"]);
     assert_eq!((code, &*out), (4, ""));
@@ -118,8 +117,7 @@ fn transfer_command_names_both_leaders() {
     assert!(report["changed"] == true && report["elapsed_us"].is_u64(), "{out}");
 }
 
-/// The first transfer makes another node leader than requested. The program repeats the transfer,
-/// and names the node that leads at the end.
+/// The first transfer elects the wrong node. The command retries, and reports the final leader.
 #[test]
 fn the_program_names_the_node_that_leads_in_the_end() {
     let fakes = Fakes::start(3);

@@ -1,4 +1,4 @@
-//! The command line in a cluster with users.
+//! The command line with authentication enabled.
 
 use std::fs;
 
@@ -7,7 +7,7 @@ use test_support::Cluster;
 use crate::tls::run_until;
 use crate::tls::text;
 
-/// Starts a cluster whose file for the password of root has this content.
+/// Starts a cluster whose root password file has this content.
 pub(crate) fn with_root(content: &str) -> Cluster {
     let mut real = Cluster::new(3);
     let file = real.config();
@@ -49,7 +49,7 @@ fn password_comes_from_an_option_a_variable_or_a_file_and_is_never_shown() {
         ("raft-client --user root:s3:cret2 get a", 4, "invalid user ID or password"),
         ("raft-client --user root get a", 2, "the user has no password"),
         ("raft-client --user root --password-file /missing get a", 2, "/missing"),
-        ("raft-client --user root --password-file s3:cret get a", 2, "no password file"),
+        ("raft-client --user root --password-file s3:cret get a", 2, "password file not found"),
         ("raft-client --user root s3:cret get a", 2, "NAME:PASSWORD"),
         ("raft-client get a --user=root s3:cret", 2, "NAME:PASSWORD"),
         ("RAFT_USER=root:s3:cret RAFT_PASSWORD=s3:cret raft-client get --help", 0, "RAFT_USER"),

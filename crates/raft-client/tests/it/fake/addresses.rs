@@ -1,4 +1,4 @@
-//! Addresses at which no node serves the client.
+//! Addresses that do not serve clients.
 
 use std::net::TcpListener;
 
@@ -6,7 +6,7 @@ use tokio::net::TcpSocket;
 use tokio::runtime::Runtime;
 use tokio_stream::wrappers::TcpListenerStream;
 
-/// A listening address that never answers, like a stopped process.
+/// An address that listens but never responds, like a paused process.
 pub(crate) fn mute() -> (TcpListener, String) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let addr = listener.local_addr().unwrap().to_string();
@@ -21,18 +21,18 @@ pub(crate) fn nobody() -> (TcpSocket, String) {
     (socket, addr)
 }
 
-/// A listener whose port stays taken after the listener is closed: while the socket exists, the port
-/// then refuses connections, and no other test gets it.
+/// A listener with a reserved port. After the listener is closed, the port refuses connections, and
+/// no other test can take it while the socket exists.
 pub(super) fn own_port() -> (TcpSocket, TcpListener) {
     let socket = TcpSocket::new_v4().unwrap();
-    // Both sockets can have the port, because std's listener sets this option too.
+    // Both sockets can bind the port, because std's listener sets this option too.
     socket.set_reuseaddr(true).unwrap();
     socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
     let listener = TcpListener::bind(socket.local_addr().unwrap()).unwrap();
     (socket, listener)
 }
 
-/// A gRPC server that does not know the client's methods, like a peer port.
+/// A gRPC server that does not implement the client API, like a peer port.
 pub(crate) fn other_service() -> (Runtime, String) {
     let runtime = Runtime::new().unwrap();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

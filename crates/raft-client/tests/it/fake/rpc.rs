@@ -1,4 +1,4 @@
-//! The RPCs of a test server.
+//! The fake server's RPC handlers.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -32,7 +32,7 @@ impl Node {
         Self { id: if forwards { world.leader } else { self.id }, world: Arc::clone(&self.world) }
     }
 
-    /// The answer to a write. `None` if the node never answers.
+    /// Handles a write. Returns `None` if the node never responds.
     fn write(&self, session: pb::Session, command: &Bytes) -> Option<pb::ProposeResponse> {
         let mut world = self.world();
         world.writes.push((self.id, session));
@@ -287,8 +287,8 @@ impl ManagementRpc for Node {
         let request = request.into_inner();
         let is_request = raft_kv::request::Request::has_tag(&request.data);
         let is_command = is_request || Command::decode(&request.data).is_ok();
-        assert!(is_command || self.world().echoes, "the client sends commands of the store");
-        let session = request.session.expect("writes come under a session");
+        assert!(is_command || self.world().echoes, "the client sends store commands");
+        let session = request.session.expect("writes have a session");
         match server.write(session, &request.data) {
             Some(answer) => Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..answer })),
             None => std::future::pending().await,
@@ -297,7 +297,7 @@ impl ManagementRpc for Node {
 
     type ProposeStreamStream = BoxStream<'static, Result<pb::ProposeResponse, Status>>;
 
-    /// Closes the stream after the first refusal.
+    /// Closes the stream after the first rejection.
     async fn propose_stream(
         &self,
         request: Request<Streaming<pb::ProposeRequest>>,
@@ -306,7 +306,7 @@ impl ManagementRpc for Node {
         let answers = stream::unfold(Some((node, request.into_inner())), async |state| {
             let (node, mut requests) = state?;
             let request = requests.message().await.ok()??;
-            let session = request.session.expect("writes come under a session");
+            let session = request.session.expect("writes have a session");
             let answer = match node.write(session, &request.data) {
                 Some(answer) => answer,
                 None => std::future::pending().await,

@@ -1,4 +1,4 @@
-//! The state that all test servers share, and their reactions to requests.
+//! The fake servers' shared state and scripted behaviour.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -7,27 +7,27 @@ use bytes::Bytes;
 use raft_api::pb;
 use raft_kv::Store;
 
-/// An unusual reaction of a node to a write.
+/// A scripted reaction to a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Act {
-    /// Answers that the node `hint` is the leader.
+    /// Redirects the client to node `hint`.
     NotLeader { hint: u64 },
-    /// Refuses the write.
+    /// Rejects the write.
     Refuse(pb::Refusal),
-    /// Applies the write and answers that the outcome is unknown.
+    /// Applies the write, but reports an unknown outcome.
     ApplyInDoubt,
-    /// Applies the write and never answers.
+    /// Applies the write and never responds.
     ApplyAndHang,
-    /// Does nothing and never answers.
+    /// Does nothing and never responds.
     Hang,
-    /// Answers that the write is applied, without applying it.
+    /// Acknowledges the write without applying it.
     Lose,
     /// Applies the write twice.
     ApplyTwice,
 }
 
-/// An unusual reaction to a request to change the members or the leader. It returns the refusal, or
-/// `None` if the node never answers.
+/// A scripted reaction to a membership change or leadership transfer. It returns the refusal, or
+/// `None` if the node never responds.
 type Reaction<R> = Box<dyn FnOnce(&mut World, &R) -> Option<(pb::Refusal, &'static str)> + Send>;
 
 /// The state that all nodes share.
@@ -36,45 +36,45 @@ type Reaction<R> = Box<dyn FnOnce(&mut World, &R) -> Option<(pb::Refusal, &'stat
 pub(crate) struct World {
     /// The cluster's name.
     pub(crate) cluster: String,
-    /// The cluster's id. 0 if it has none.
+    /// The cluster ID, or 0 if there is none.
     pub(crate) cluster_id: u64,
-    /// Nodes that run on copies of their data directories.
+    /// Nodes running on copied data directories.
     pub(crate) copied: BTreeSet<u64>,
     /// The nodes that accept connections without a certificate.
     pub(crate) open: BTreeSet<u64>,
-    /// The checksums of the rights on the nodes that use TLS.
+    /// The permissions checksum of each node that uses TLS.
     pub(crate) rights: BTreeMap<u64, u32>,
-    /// The days left of the certificates that expire soon.
+    /// Days until expiry, for certificates that expire soon.
     pub(crate) certificate_days_left: BTreeMap<u64, i64>,
-    /// Whether the nodes run an old program that does not know the request for a node's identity.
+    /// Whether the nodes are running an old version without `GetIdentity`.
     pub(crate) is_old: bool,
-    /// How often the level of the cluster was raised, and why the leader refuses to raise it, if it does.
+    /// The number of format version upgrades, and the leader's reason for rejecting one, if any.
     pub(crate) upgrades: u32,
     pub(crate) obstacle: &'static str,
-    /// The level that the nodes report, and the highest level that each of them supports.
+    /// The reported format version, and the highest that each node supports.
     pub(crate) level: u32,
     pub(crate) level_max: BTreeMap<u64, u32>,
-    /// The version of the rules that the cluster uses, and the newest version that the nodes know.
+    /// The cluster's state machine version, and the highest that the nodes support.
     pub(crate) rules: u32,
     pub(crate) rules_max: u32,
     /// The name of the state machine, if the nodes report it. The store serves the requests unless
     /// `echoes` is set.
     pub(crate) state_machine: Option<String>,
-    /// Whether the state machine accepts every command and query, and returns it as its result.
+    /// Whether the state machine accepts every command and query, and echoes it back.
     pub(crate) echoes: bool,
     /// The digests of the nodes whose state machine has one.
     pub(crate) digests: BTreeMap<u64, u64>,
     /// What the nodes send for the next backups.
     pub(crate) backups: VecDeque<Vec<pb::BackupResponse>>,
-    /// Number of requests for a node's identity.
+    /// Number of `GetIdentity` requests.
     pub(crate) identified: u64,
-    /// How long each node takes to say who leads.
+    /// How long each node takes to report the leader.
     pub(crate) get_leader_delay: Duration,
     /// Whether the nodes fail to list the members.
     pub(crate) hides_members: bool,
     /// How long each node takes to serve a read.
     pub(crate) read_delay: Duration,
-    /// Whether followers also answer linearizable reads, and forward writes if the client asks for it.
+    /// Whether followers also serve linearizable reads, and forward writes on request.
     pub(crate) followers_serve: bool,
     /// Number of reads that reached any node.
     pub(crate) reads: u64,
@@ -82,13 +82,13 @@ pub(crate) struct World {
     pub(crate) term: u64,
     pub(crate) addrs: BTreeMap<u64, String>,
     pub(crate) store: Store,
-    /// Number of applied commands without repetitions.
+    /// Number of applied commands, excluding duplicates.
     pub(crate) applied: u64,
     /// Every write that reached a node, as node and session.
     pub(crate) writes: Vec<(u64, pb::Session)>,
-    /// The reactions of each node to its next writes.
+    /// How each node handles its next writes.
     pub(crate) script: BTreeMap<u64, VecDeque<Act>>,
-    /// A node that has lost its data, so that the other nodes refuse it.
+    /// A node that has lost its data, and that the other nodes therefore reject.
     pub(crate) wiped: Option<u64>,
     /// Nodes that once acknowledged all entries, with the last log index that they still have.
     pub(crate) truncated_logs: BTreeMap<u64, u64>,
@@ -102,15 +102,15 @@ pub(crate) struct World {
     pub(crate) disk_space: BTreeMap<u64, pb::DiskSpace>,
     /// Nodes without space for a snapshot. The other nodes do not report their memory.
     pub(crate) snapshot_needs_space: Vec<u64>,
-    /// Nodes with a different state, and their state hash.
+    /// Nodes whose state has diverged, with their state hash.
     pub(crate) hashes: BTreeMap<u64, u64>,
     /// The members. Other nodes may run without being members.
     pub(crate) members: BTreeMap<u64, pb::Member>,
-    /// Number of times that the joint configuration can still be read before it ends.
+    /// Number of reads until the cluster leaves the joint configuration.
     pub(crate) joint_reads_left: Option<u32>,
-    /// Index of the entry that contains the current members.
+    /// Log index of the current configuration.
     pub(crate) members_as_of: u64,
-    /// Removed nodes, with the addresses of the members that they knew last.
+    /// Removed nodes, with their last known member addresses.
     pub(crate) removed: BTreeMap<u64, Vec<String>>,
     /// The node that the removed nodes consider the leader, or 0.
     pub(crate) former_leader: u64,
@@ -120,7 +120,7 @@ pub(crate) struct World {
     pub(super) change_reactions: VecDeque<Reaction<pb::SetConfigurationRequest>>,
     pub(super) transfer_reactions: VecDeque<Reaction<u64>>,
     pub(super) results: BTreeMap<(u64, u64), Bytes>,
-    /// Number of opened sessions. Sessions with an id up to `forgotten` have expired.
+    /// Number of opened sessions. Sessions with an ID up to `forgotten` have expired.
     pub(super) sessions: u64,
     pub(super) forgotten: u64,
 }
@@ -131,7 +131,7 @@ impl World {
         self.term += 1;
     }
 
-    /// Creates the configuration entry of a member.
+    /// Creates a member's configuration entry.
     pub(crate) fn member(&self, id: u64, role: pb::MemberRole) -> pb::Member {
         pb::Member {
             id,
@@ -165,7 +165,7 @@ impl World {
         }
     }
 
-    /// Enters the joint configuration. It ends after it has been read `reads` times.
+    /// Enters the joint configuration, until it has been read `reads` times.
     pub(crate) fn join(&mut self, request: &pb::SetConfigurationRequest, reads: u32) {
         let before = self.members.clone();
         self.become_target(request);
@@ -235,7 +235,7 @@ impl World {
         Some((pb::Refusal::None, ""))
     }
 
-    /// Makes a voter a learner.
+    /// Demotes a voter to learner.
     pub(crate) fn member_is_learner(&mut self, id: u64) {
         self.members.get_mut(&id).unwrap().role = pb::MemberRole::Learner.into();
     }
@@ -254,8 +254,8 @@ impl World {
         }
     }
 
-    /// Applies a command, unless the session already contains its result. Also returns whether it
-    /// was a repetition.
+    /// Applies a command, unless the session has a cached result for it. Also returns whether it
+    /// was a duplicate.
     pub(super) fn apply(&mut self, session: pb::Session, command: &Bytes) -> (Bytes, bool) {
         let key = (session.id, session.sequence);
         if let Some(result) = self.results.get(&key) {

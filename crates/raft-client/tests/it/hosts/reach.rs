@@ -1,4 +1,4 @@
-//! Host names that lead nowhere: for the client, and for the nodes after a restart.
+//! Unreachable host names: for the client, and for the nodes after a restart.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -13,7 +13,7 @@ impl Hosts {
         self.succeed(&["get-leader", "--wait", "1m"])[1..2].parse().unwrap()
     }
 
-    /// Lets the names of all nodes lead to this address for the client, or to none.
+    /// Makes all node names resolve to this address on the client, or not resolve at all.
     fn misdirect_client(&self, address: Option<&str>) {
         let names = address.map(|address| format!("{address} n1 n2 n3\n")).unwrap_or_default();
         fs::write(self.dir.path().join(format!("hosts-{CLIENT}")), names).unwrap();
@@ -24,14 +24,15 @@ impl Hosts {
     }
 }
 
-/// The client reaches a single follower. Its writes are applied once, also across a change of leader.
+/// The client can reach only one follower. Its writes are applied exactly once, even across a
+/// leader change.
 #[test]
 fn one_reachable_node_is_enough() {
     let Some(mut hosts) = Hosts::started() else { return };
     let leader = hosts.leader();
     let follower = leader % 3 + 1;
     let endpoint = format!("--endpoints=10.77.0.{follower}:7101");
-    // The leader's address refuses connections, is silent, or does not resolve.
+    // The leader's address refuses connections, is unresponsive, or does not resolve.
     for (value, address) in [("a", Some("127.0.0.1")), ("b", Some("10.77.0.200")), ("c", None)] {
         hosts.misdirect_client(address);
         hosts.succeed(&[&endpoint, "put", "k", value]);
@@ -50,13 +51,14 @@ fn one_reachable_node_is_enough() {
     bench.args([&endpoint, "bench", "--verify", "-c", "4", "-n", "400", "--rate", "400"]);
     let bench = bench.args(["--op-deadline", "1m"]).stdout(Stdio::piped()).stderr(Stdio::piped());
     let bench = bench.spawn().unwrap();
-    wait_for("the load", || before + 50 < commit(&hosts));
+    wait_for("the workload", || before + 50 < commit(&hosts));
     hosts.nodes.remove(&leader);
     let bench = bench.wait_with_output().unwrap();
     assert!(bench.status.success(), "{bench:?}");
 }
 
-/// The nodes restart one after the other at new addresses, and their names keep the old addresses.
+/// A rolling restart moves the nodes to new addresses, while their names still resolve to the old
+/// ones.
 #[test]
 fn a_rolling_restart_does_not_wait_for_dns() {
     let Some(mut hosts) = Hosts::started() else { return };
@@ -71,7 +73,7 @@ fn a_rolling_restart_does_not_wait_for_dns() {
             let file = hosts.dir.path().join(format!("data-{other}/PEERS"));
             let new = format!("\"10.77.0.1{id}\"");
             wait_for("the new address", || {
-                fs::read_to_string(&file).is_ok_and(|it| it.contains(&new))
+                fs::read_to_string(&file).is_ok_and(|peers| peers.contains(&new))
             });
         }
     }
@@ -81,8 +83,8 @@ fn a_rolling_restart_does_not_wait_for_dns() {
     }
 }
 
-/// A copy of node 1 runs on another host with the same cluster file. It does not replace the original
-/// when that ends: neither at its first start, nor after it has found the original.
+/// A copy of node 1 runs on another host with the same cluster file. It must not take over when the
+/// original exits, either on its first start or after it has detected the original.
 #[test]
 fn a_copy_is_not_dialled_at_its_own_address() {
     let Some(mut hosts) = Hosts::started() else { return };
@@ -98,15 +100,15 @@ fn a_copy_is_not_dialled_at_its_own_address() {
         }
         hosts.start_on(CLIENT, 1);
         if !is_first_start {
-            wait_for("the twin", || {
-                hosts.has_logged(CLIENT, "another process with this node's id")
+            wait_for("the copy to detect the original", || {
+                hosts.has_logged(CLIENT, "another process with this node's ID")
             });
             hosts.nodes.remove(&1);
         }
         for peer in [2, 3] {
-            let count = || hosts.log(peer).matches("may run on a copy").count();
-            wait_for("the refusal", || usize::from(!is_first_start) < count());
-            assert!(!hosts.has_logged(peer, "does not answer at its name"), "{}", hosts.log(peer));
+            let count = || hosts.log(peer).matches("may be running on a copy").count();
+            wait_for("the rejection", || usize::from(!is_first_start) < count());
+            assert!(!hosts.has_logged(peer, "unreachable by name"), "{}", hosts.log(peer));
         }
     }
 }
