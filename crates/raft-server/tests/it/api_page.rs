@@ -19,7 +19,7 @@ fn commands(word: &str, cluster: &Cluster) -> Vec<String> {
     commands.into_iter().filter(|command| command.contains(word)).collect()
 }
 
-/// Runs a program and returns its output.
+/// Runs a command and returns its output.
 pub(crate) fn run(command: &mut Command) -> String {
     let output = command.output().unwrap();
     let stderr = String::from_utf8_lossy(&output.stderr);

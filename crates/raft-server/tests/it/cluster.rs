@@ -1,4 +1,4 @@
-//! Clusters of three processes.
+//! Three-node clusters of real processes.
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
@@ -12,8 +12,8 @@ fn put(key: &str, value: &str) -> raft_kv::Command {
     raft_kv::Command::Put { key: key.to_owned().into(), value: value.to_owned().into() }
 }
 
-/// Three nodes elect a leader, the leader's acknowledged writes reach all nodes, and a follower
-/// names the leader.
+/// Three nodes elect a leader, acknowledged writes reach all nodes, and a follower reports the
+/// leader.
 #[tokio::test]
 async fn cluster_replicates() {
     let mut cluster = Cluster::new(3);
@@ -81,7 +81,7 @@ async fn survives_the_death_of_leaders() {
     }
 }
 
-/// All nodes are killed at the same time. After their restart, every acknowledged write is there.
+/// Every acknowledged write survives killing all nodes at the same time.
 #[tokio::test]
 async fn cluster_survives_a_kill_of_all_nodes() {
     let mut cluster = Cluster::new(3);
@@ -103,8 +103,8 @@ async fn cluster_survives_a_kill_of_all_nodes() {
     }
 }
 
-/// A suspended leader is replaced. When it continues, it follows the new leader and does not return
-/// old values for linearizable reads.
+/// A paused leader is replaced. When it resumes, it follows the new leader and serves no stale
+/// linearizable reads.
 #[tokio::test]
 async fn suspended_leader_steps_down() {
     let mut cluster = Cluster::new(3);
@@ -128,7 +128,11 @@ async fn suspended_leader_steps_down() {
     let get = pb::GetRequest { key: "key".into(), consistency: 0 };
     let read = kv_asleep.get(get).await.unwrap().into_inner();
     if read.header.unwrap().success {
-        assert_eq!(read.value.as_deref(), Some(&b"new"[..]), "a stale read passed for a fresh one");
+        assert_eq!(
+            read.value.as_deref(),
+            Some(&b"new"[..]),
+            "a linearizable read returned a stale value"
+        );
     }
     let leader = cluster.leader().await;
     assert_eq!(cluster.get("key").await, Some(b"new".to_vec()), "leader {leader}");
@@ -166,26 +170,29 @@ async fn wrong_incarnation_is_ignored() {
     cluster.start_all();
     cluster.put("key", b"value").await;
     for id in cluster.ids() {
-        until("every node has applied it", async || cluster.status(id).await.applied_index >= 2)
-            .await;
+        until("every node to apply the write", async || {
+            cluster.status(id).await.applied_index >= 2
+        })
+        .await;
     }
     cluster.kill(3);
     std::fs::rename(cluster.data_dir(3), cluster.dir.path().join("old")).unwrap();
     cluster.start(3);
     let count_lines =
         |id, what: &str| cluster.log(id).lines().filter(|line| line.contains(what)).count();
-    until("the node says it", async || {
-        count_lines(3, "a peer knows another data directory of this node") != 0
+    until("the node's warning", async || {
+        count_lines(3, "a peer expects a different data directory for this node") != 0
     })
     .await;
-    let member = "ignoring a peer with another data directory";
-    until("a member says it", async || count_lines(1, member) + count_lines(2, member) != 0).await;
+    let member = "ignoring a peer whose data directory has changed";
+    until("a member's warning", async || count_lines(1, member) + count_lines(2, member) != 0)
+        .await;
     cluster.kill(3);
     std::fs::remove_dir_all(cluster.data_dir(3)).unwrap();
     std::fs::rename(cluster.dir.path().join("old"), cluster.data_dir(3)).unwrap();
     cluster.start(3);
     cluster.put("key", b"other").await;
-    until("the old one is back", async || {
+    until("the restored node to catch up", async || {
         let ours = cluster.status(3).await;
         let theirs = cluster.status(1).await;
         ours.leader_id != 0 && ours.applied_index == theirs.applied_index
@@ -194,8 +201,8 @@ async fn wrong_incarnation_is_ignored() {
     assert!(cluster.log(1).matches(member).count() <= 1, "{}", cluster.log(1));
 }
 
-/// Sets `counter` from each number to the next one, through the nodes in turn, until `stop` is
-/// cancelled. Returns the last number.
+/// Increments `counter` with compare-and-swap, round-robin across the nodes, until `stop` is
+/// cancelled. Returns the final value.
 async fn count(nodes: Vec<KvClient<Channel>>, stop: CancellationToken) -> u64 {
     let value = |number: u64| Some(number.to_string().into());
     let mut number = 0;
@@ -252,8 +259,7 @@ fn number(value: &[u8]) -> u64 {
     std::str::from_utf8(value).unwrap().parse().unwrap()
 }
 
-/// A client's session is valid on every node: a write that is repeated on another node takes effect
-/// once.
+/// A session is valid on every node: a write retried on another node takes effect exactly once.
 #[tokio::test]
 async fn a_session_holds_on_every_node() {
     let mut cluster = Cluster::new(3);

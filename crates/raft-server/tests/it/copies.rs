@@ -1,4 +1,4 @@
-//! Processes on copies of data directories, and members that move to another address.
+//! Nodes running on copied data directories, and members that move to another address.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -30,7 +30,7 @@ async fn cluster_with_a_key() -> Cluster {
     cluster.start_all();
     cluster.put("key", b"value").await;
     for id in cluster.ids() {
-        until("all to have it", async || cluster.status(id).await.keys == 1).await;
+        until("all nodes to apply the write", async || cluster.status(id).await.keys == 1).await;
     }
     cluster
 }
@@ -40,11 +40,11 @@ async fn assert_copy_exited(copy: &mut Cluster, original: &Cluster, id: u64, cod
     let status: ExitStatus = copy.ended(id).await;
     let log = copy.log(id);
     assert_eq!(status.code(), Some(code), "{log}");
-    let why = format!("n{id} already runs at {}", original.peer_address(id));
+    let why = format!("n{id} is already running at {}", original.peer_address(id));
     assert!(log.contains(&why) && log.contains("raft-server recover"), "{log}");
 }
 
-/// A user copies the directories of a cluster to try something on the copy.
+/// A user copies a cluster's data directories to experiment with them.
 #[tokio::test]
 async fn a_copy_does_not_start_beside_its_original() {
     let original = cluster_with_a_key().await;
@@ -67,10 +67,10 @@ async fn a_copy_does_not_stand_in_for_its_original() {
     let mut copy = copy_of(&original, &[1]);
     copy.start(1);
     let expected = format!("n1 is expected at {}", original.peer_address(1));
-    until("the copy to be refused", async || copy.log(1).contains(&expected)).await;
+    until("the copy to be rejected", async || copy.log(1).contains(&expected)).await;
     assert!(copy.log(1).contains("set-config --file") && copy.log(1).contains("recover"));
     until("no leader", async || original.status(3).await.leader_id == 0).await;
-    // A node writes its log in another thread.
+    // Logging is asynchronous.
     let refused = "refused a connection from a peer";
     until("the refusal in the log", async || original.log(3).contains(refused)).await;
 
@@ -98,8 +98,8 @@ async fn copies_exit_when_the_originals_start() {
     }
 }
 
-/// Copies of all data directories start while the original nodes are down, and no other node can
-/// object. The original directories are no copies when they are used again.
+/// Copies of all data directories start while the original nodes are down, so no node can object.
+/// The originals are not mistaken for copies afterwards.
 #[tokio::test]
 async fn copies_of_all_nodes_are_reported() {
     let mut original = cluster_with_a_key().await;
@@ -125,8 +125,8 @@ async fn copies_of_all_nodes_are_reported() {
     }
 }
 
-/// An old copy replaces the data directory from which it was made. The restored files can have the
-/// inodes of the deleted files. A directory that is only renamed is no copy.
+/// A stale copy replaces its original. The restored files may reuse the inodes of the deleted ones.
+/// A renamed directory is not a copy.
 #[tokio::test]
 async fn a_copy_that_replaces_its_original() {
     let mut cluster = Cluster::new(1);
@@ -177,8 +177,7 @@ async fn set_members(cluster: &Cluster, members: Vec<pb::Member>) {
     .await;
 }
 
-/// Changes the port for peers of node 3, either in the file that all nodes read or in a file of its
-/// own.
+/// Changes the peer port of node 3, either in the shared cluster file or in a separate one.
 fn move_third(cluster: &Cluster, file: &str) -> (std::path::PathBuf, String) {
     let address = Cluster::new(1).peer_address(1);
     let text = std::fs::read_to_string(cluster.config()).unwrap();
@@ -187,7 +186,7 @@ fn move_third(cluster: &Cluster, file: &str) -> (std::path::PathBuf, String) {
     (path, address)
 }
 
-/// Checks that node 3 takes part in decisions: without it there would be no majority.
+/// Checks that node 3 counts towards a quorum.
 async fn assert_counts(cluster: &mut Cluster) {
     let leader = cluster.leader().await;
     let other = (1..=2).find(|&id| id != leader).unwrap();
@@ -214,7 +213,7 @@ async fn a_member_is_followed_to_its_address_in_the_log() {
     let (file, address) = move_third(&cluster, "moved.yaml");
     cluster.run(3, server(&file, 3));
     let expected = format!("n3 is expected at {}", cluster.peer_address(3));
-    until("the node to be refused", async || cluster.log(3).contains(&expected)).await;
+    until("the node to be rejected", async || cluster.log(3).contains(&expected)).await;
 
     let member = |id: u64| pb::Member {
         id,
@@ -228,7 +227,7 @@ async fn a_member_is_followed_to_its_address_in_the_log() {
     assert_counts(&mut cluster).await;
 }
 
-/// The members stop dialling a node that was removed and does not run.
+/// The members stop dialling a removed node that is down.
 #[tokio::test]
 async fn a_removed_node_is_left_alone() {
     let mut cluster = cluster_with_a_key().await;
@@ -237,7 +236,7 @@ async fn a_removed_node_is_left_alone() {
     port.accept().await.unwrap();
     let member = |id| pb::Member { id, role: Voter.into(), ..pb::Member::default() };
     set_members(&cluster, vec![member(1), member(2)]).await;
-    // The pause between two attempts is at most half a second.
+    // The backoff is at most half a second.
     let silence = Duration::from_secs(2);
     until("silence", async || timeout(silence, port.accept()).await.is_err()).await;
 }

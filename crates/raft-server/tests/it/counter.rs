@@ -1,5 +1,4 @@
-//! Runs `examples/counter.rs`, a program with its own state machine, as a cluster of three
-//! processes.
+//! Runs `examples/counter.rs`, an application with a custom state machine, as a three-node cluster.
 
 use std::fs;
 use std::path::Path;
@@ -27,7 +26,7 @@ async fn propose(cluster: &Cluster, data: &'static str) -> pb::ProposeResponse {
     leader.propose(request).await.unwrap().into_inner()
 }
 
-/// Asks a node with a linearizable query.
+/// Sends a linearizable query to a node.
 async fn query(cluster: &Cluster, id: u64, data: &'static str) -> pb::QueryResponse {
     let request = pb::QueryRequest { data: data.into(), consistency: 0 };
     cluster.management(id).await.query(request).await.unwrap().into_inner()
@@ -63,7 +62,7 @@ async fn a_counter_is_replicated() {
     let unknown = cluster.kv(1).await.get(get).await.unwrap_err();
     assert_eq!(unknown.code(), Code::Unimplemented);
 
-    // After a restart, the node begins with its snapshot.
+    // After a restart, the node recovers from its snapshot.
     until("a snapshot", async || cluster.status(3).await.snapshot_index > 0).await;
     cluster.signal(3, Signal::SIGKILL);
     cluster.ended(3).await;
@@ -72,14 +71,14 @@ async fn a_counter_is_replicated() {
     assert_eq!(query(&cluster, 3, "largest").await.result, "32");
 }
 
-/// The counter has no snapshot, so only its log names its state machine.
+/// The counter has no snapshot, so only its log identifies its state machine.
 #[tokio::test]
 async fn the_store_refuses_the_data_of_the_counter() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, node(&cluster, 1));
     propose(&cluster, "add 5").await;
     cluster.kill(1);
-    let refusal = "belongs to the state machine `counter`, and this program runs `raft-kv`";
+    let refusal = "belongs to the state machine `counter`, but this binary runs `raft-kv`";
     let started = server(&cluster.config(), 1).output().unwrap();
     assert_eq!(started.status.code(), Some(2));
     assert!(String::from_utf8_lossy(&started.stderr).contains(refusal), "{started:?}");
@@ -91,7 +90,7 @@ async fn the_store_refuses_the_data_of_the_counter() {
     assert_eq!(propose(&cluster, "add 1").await.result, "6");
 }
 
-/// A node of the store gets no entry from the counter, although its data directory is empty.
+/// A key-value node receives no entries from the counter, even with an empty data directory.
 #[tokio::test]
 async fn the_store_cannot_join_the_counter() {
     let mut cluster = Cluster::new(3);

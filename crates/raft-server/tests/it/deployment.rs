@@ -6,7 +6,7 @@ use std::process::Command;
 use raft_api::ClusterSpec;
 use test_support::{installed, root, text};
 
-/// systemd ignores a setting that it does not know, with a warning only.
+/// systemd only warns about unknown settings.
 #[test]
 fn systemd_accepts_the_units() {
     for name in ["raft-server@.service", "raft-etcd.service"] {
@@ -17,7 +17,7 @@ fn systemd_accepts_the_units() {
 fn assert_systemd_accepts(name: &str) {
     let dir = tempfile::tempdir().unwrap();
     let unit = std::fs::read_to_string(root().join("deploy").join(name)).unwrap();
-    // The program need not be installed.
+    // The binary need not be installed.
     let program = format!("ExecStart={} ", env!("CARGO_BIN_EXE_raft-server"));
     let adapted = unit.replace("ExecStart=raft-server ", &program);
     assert_ne!(unit, adapted);
@@ -31,7 +31,7 @@ fn assert_systemd_accepts(name: &str) {
     assert!(output.status.success() && about_unit.is_empty(), "{stderr}");
 }
 
-/// The chart and the manifests name the version of this crate.
+/// The chart and the manifests specify this crate's version.
 #[test]
 fn the_image_has_the_current_version() {
     let chart = std::fs::read_to_string(root().join("deploy/Chart.yaml")).unwrap();
@@ -45,7 +45,7 @@ fn the_image_has_the_current_version() {
     }
 }
 
-/// The nodes find the cluster file in the manifest valid, and use the ports of the pods.
+/// The cluster file in the manifest is valid, and uses the pods' ports.
 #[test]
 fn the_cluster_file_for_kubernetes_is_valid() {
     let manifest = std::fs::read_to_string(root().join("deploy/kubernetes.yaml")).unwrap();
@@ -53,7 +53,7 @@ fn the_cluster_file_for_kubernetes_is_valid() {
     let file: String = rest
         .lines()
         .map_while(|line| line.strip_prefix("    "))
-        .flat_map(|it| [it, "\n"])
+        .flat_map(|line| [line, "\n"])
         .collect();
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("cluster.yaml");
@@ -76,8 +76,8 @@ fn the_cluster_file_for_kubernetes_is_valid() {
     }
 }
 
-/// The image contains the programs, and each reference in it names an existing file with the right
-/// checksum. `scripts/try-packages` also runs the programs.
+/// The image contains the binaries, and each reference points to an existing file with the correct
+/// checksum. `scripts/try-packages` also runs the binaries.
 #[test]
 fn the_image_is_complete() {
     let dir = tempfile::tempdir().unwrap();
@@ -91,7 +91,7 @@ fn the_image_is_complete() {
     assert!(text(&refused.stderr).contains("is not linked statically"), "{refused:?}");
     assert!(!archive.exists());
 
-    // A statically linked program that every distribution has.
+    // A statically linked binary that every distribution has.
     let output = image("/sbin/ldconfig");
     assert!(output.status.success(), "{output:?}");
     let tar = |arguments: &[&str], file: &Path| {
@@ -122,7 +122,7 @@ fn the_image_is_complete() {
     for name in ["./usr/bin/ldconfig", "./data/", "./etc/passwd"] {
         assert!(files.lines().any(|line| line.ends_with(name)), "{name}\n{files}");
     }
-    // The user of the image can change nothing but its data.
+    // The image's user can only modify its data.
     for line in files.lines() {
         let owner = if line.ends_with(" ./data/") { " 65532/65532 " } else { " 0/0 " };
         assert!(line.contains(owner), "{line}");

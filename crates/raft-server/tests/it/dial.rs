@@ -42,8 +42,8 @@ async fn forward(mut inner: TcpStream, target: String) {
     }
 }
 
-/// Each node reaches each other node only through a proxy of its own, because the addresses in its
-/// cluster file do not work. Clients still receive the usual addresses.
+/// Each link has a dedicated proxy, and the peer addresses in the cluster files do not work.
+/// Clients still receive the usual addresses.
 #[tokio::test]
 async fn dial_overrides_peer_addresses() {
     let mut cluster = Cluster::new(3);
@@ -66,7 +66,7 @@ async fn dial_overrides_peer_addresses() {
     // The nodes announce their addresses to each other. A node that dialled such an address would
     // bypass the proxies.
     for id in cluster.ids() {
-        until("everybody has the entry", async || {
+        until("every node to apply the entry", async || {
             cluster.status(id).await.applied_index == cluster.status(leader).await.commit_index
         })
         .await;
@@ -80,7 +80,7 @@ async fn dial_overrides_peer_addresses() {
     drop(relays);
     for id in cluster.ids() {
         let alone = async || cluster.status(id).await.leader_id == 0;
-        until("who is reached by nobody has no leader", alone).await;
+        until("the isolated node to lose its leader", alone).await;
     }
 }
 
@@ -89,10 +89,10 @@ async fn dial_overrides_peer_addresses() {
 fn dial_invalid_option_is_refused() {
     let cluster = Cluster::new(2);
     let table: [(&[&str], &str); 5] = [
-        (&["2"], "the format is N=HOST:PORT"),
-        (&["x=127.0.0.1:1"], "the id of a node must come before the `=`"),
-        (&["2=nowhere"], "`nowhere` is not an address: it is written host:port"),
-        (&["1=127.0.0.1:1"], "error: --dial 1=127.0.0.1:1: this is the node itself\nhint: "),
+        (&["2"], "expected N=HOST:PORT"),
+        (&["x=127.0.0.1:1"], "expected a node ID before the `=`"),
+        (&["2=nowhere"], "`nowhere` is not an address: expected host:port"),
+        (&["1=127.0.0.1:1"], "error: --dial 1=127.0.0.1:1: a node cannot dial itself\nhint: "),
         (
             &["2=127.0.0.1:1", "2=127.0.0.1:2"],
             "error: --dial has two addresses for node 2: 127.0.0.1:1 and 127.0.0.1:2\nhint: ",

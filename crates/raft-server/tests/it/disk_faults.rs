@@ -1,6 +1,6 @@
 //! Real processes with disks that fail, fill up, or disappear.
 //!
-//! Tests that need more rights or a missing program are skipped with a message.
+//! Tests are skipped with a message if privileges or tools are missing.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -46,9 +46,9 @@ impl Drop for SmallDisk {
     }
 }
 
-/// The program under strace with this fault injection, or `None` if strace does not work here. With
-/// `-D`, the program itself is the child process of the test, so it ends with the test, and strace
-/// ends with the program.
+/// The server command under strace with this fault injection, or `None` if strace does not work
+/// here. With `-D`, the server is the test's direct child, so it exits with the test, and strace
+/// exits with the server.
 fn injected(cluster: &Cluster, id: u64, injection: &str) -> Option<Command> {
     let trace = injection.split(':').next().unwrap();
     let options =
@@ -92,13 +92,13 @@ async fn put_until_full(cluster: &Cluster, id: u64, from: u64) -> u64 {
             assert!(header.message.contains("is full: nothing was written"), "{header:?}");
             return number;
         }
-        assert!(number < 10_000, "a small disk is full at some time");
+        assert!(number < 10_000, "the disk never filled up");
     }
-    unreachable!("it counts far enough")
+    unreachable!("the range is unbounded")
 }
 
-/// A node with a full disk refuses only writes. It continues to run, survives a restart, and
-/// accepts writes again when there is free space. All acknowledged writes are there.
+/// A node with a full disk rejects only writes. It keeps running, survives a restart, and accepts
+/// writes again once space is freed. No acknowledged write is lost.
 #[tokio::test]
 async fn a_full_disk_refuses_writes_until_there_is_space() {
     let mut cluster = Cluster::new(1);
@@ -107,7 +107,7 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     cluster.put("first", b"value").await;
     disk.fill();
     let count = put_until_full(&cluster, 1, 0).await;
-    assert!(count > 10, "the segments it has are used: {count}");
+    assert!(count > 10, "the preallocated segments were not used: {count}");
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Short);
     assert_eq!(cluster.get("key 0").await.map(|value| value.len()), Some(10_000));
     for _ in 0..5 {
@@ -130,7 +130,7 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     for key in later_keys {
         assert!(put(&cluster, 1, &key, 10_000).await.unwrap().success);
     }
-    assert_eq!(pid, cluster.pid(1), "it is the same process");
+    assert_eq!(pid, cluster.pid(1), "the process restarted");
     assert_eq!(cluster.status(1).await.disk_space(), pb::DiskSpace::Enough);
     for number in 0..count {
         assert!(cluster.get(&format!("key {number}")).await.is_some(), "key {number} of {count}");
@@ -138,8 +138,8 @@ async fn a_full_disk_refuses_writes_until_there_is_space() {
     assert_eq!(cluster.get("no").await, None);
 }
 
-/// Without space for a snapshot, the log will fill the disk. The node reports this while it still
-/// accepts writes.
+/// Without space for a snapshot, the WAL will fill the disk. The node reports this while it is
+/// still accepting writes.
 #[tokio::test]
 async fn a_snapshot_without_space_is_reported() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 400, trailing: 10}}\n");
@@ -201,7 +201,7 @@ async fn full_disk_transfers_leadership() {
     );
     disk.free();
     agree(&cluster).await;
-    assert_eq!(pid, cluster.pid(full), "it is the same process");
+    assert_eq!(pid, cluster.pid(full), "the process restarted");
 }
 
 /// Waits until all nodes have applied the same entries, and compares their states.
@@ -257,8 +257,8 @@ async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
     }
 }
 
-/// The only node of a cluster: after a failed sync, acknowledged writes must be there, and a write
-/// without an acknowledgement may be there.
+/// On a single node, acknowledged writes must survive a failed fsync. An unacknowledged write may
+/// survive too.
 #[tokio::test]
 async fn single_node_acknowledges_nothing_after_a_failed_sync() {
     for when in [12, 13, 20] {
@@ -277,7 +277,7 @@ async fn single_node_acknowledges_nothing_after_a_failed_sync() {
                     break;
                 }
             }
-            assert!(acknowledged < 1_000, "no sync has failed");
+            assert!(acknowledged < 1_000, "no fsync failed");
         }
         assert_eq!(cluster.ended(1).await.code(), Some(1), "{}", cluster.log(1));
         cluster.start(1);
@@ -288,7 +288,7 @@ async fn single_node_acknowledges_nothing_after_a_failed_sync() {
     }
 }
 
-/// A file that cannot be read is not reported as damaged. The error names the file.
+/// An unreadable file is not reported as corrupt. The error includes its path.
 #[tokio::test]
 async fn a_read_error_is_refused_at_the_start() {
     let mut cluster = Cluster::new(1);
@@ -298,18 +298,17 @@ async fn a_read_error_is_refused_at_the_start() {
     cluster.kill(1);
     cluster.clear_log(1);
     let mut failed = 0;
-    // The system loads the program and its libraries with the same call, so the injected fault hits
-    // them first.
+    // The dynamic loader uses the same system call, so the injected fault hits it first.
     for when in 1..20 {
         let injection = format!("pread64:error=EIO:when={when}");
-        let command = injected(&cluster, 1, &injection).expect("it was there before");
+        let command = injected(&cluster, 1, &injection).expect("strace worked before");
         cluster.run(1, command);
         let status = ended_or_ready(&mut cluster, 1).await;
         let log = cluster.log(1);
         cluster.clear_log(1);
         if status == Some(2) && log.contains("could not read ") {
             assert!(log.contains("Input/output error"), "{log}");
-            assert!(!log.contains("is damaged") && log.contains("hint: the disk failed"), "{log}");
+            assert!(!log.contains("is corrupt") && log.contains("hint: the disk failed"), "{log}");
             failed += 1;
         } else if status.is_none() {
             break;
@@ -359,7 +358,7 @@ async fn put_anywhere(cluster: &Cluster, key: &str) {
     .await;
 }
 
-/// Sends a write to a node that may not run.
+/// Sends a write to a node that may be down.
 async fn put_if_there(cluster: &Cluster, id: u64, key: &str) -> bool {
     let endpoint = Endpoint::from_shared(format!("http://{}", cluster.client_address(id)));
     let Ok(channel) = endpoint.unwrap().connect().await else { return false };

@@ -1,5 +1,5 @@
-//! A node whose state differs from the other nodes' detects this, logs it and exits. The other
-//! nodes continue, and the node can return with an empty data directory.
+//! A node whose state has diverged logs this and exits. The other nodes continue, and the node can
+//! rejoin with an empty data directory.
 
 use std::sync::Arc;
 
@@ -8,8 +8,7 @@ use raft_core::{Compact, Persist};
 use raft_replica::{Disk, Identity, RealDisk, SnapshotStore, Wal};
 use test_support::{Cluster, until};
 
-/// After this number of writes, the leader has certainly published the hash of its state. The
-/// writes come from several clients.
+/// Enough writes, across all clients, for the leader to publish its state hash.
 const WRITES: u64 = 4_200;
 const WRITERS: u64 = 12;
 
@@ -73,7 +72,7 @@ fn forge(cluster: &Cluster, id: u64) {
     wal.run(vec![Persist { seq: 1, compact, ..Persist::default() }]).unwrap();
 }
 
-/// Writes through several clients at the same time.
+/// Writes through several concurrent clients.
 async fn write_many(cluster: &Cluster) {
     let kv = cluster.kv(cluster.leader().await).await;
     let mut writers = tokio::task::JoinSet::new();

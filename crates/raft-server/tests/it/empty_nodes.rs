@@ -12,7 +12,7 @@ use tonic_health::pb::health_client::HealthClient;
 use crate::http::get;
 use crate::scrape::Scrape;
 
-const IGNORED: &str = "the node has lost data, and counts for no majority";
+const IGNORED: &str = "the node has lost data and does not count towards a quorum";
 
 async fn await_log(cluster: &Cluster, id: u64, text: &str) {
     until(text, async || cluster.log(id).contains(text)).await;
@@ -40,11 +40,12 @@ fn lose_disk(cluster: &mut Cluster, id: u64) {
 async fn a_lone_node_says_what_it_waits_for() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
-    await_log(&cluster, 1, "reaches 1 of 3 nodes, itself included, and a leader needs 2").await;
+    await_log(&cluster, 1, "1 of 3 nodes are reachable, including this one, and 2 are needed")
+        .await;
     assert!(cluster.log(1).contains("`raft-server --id 2`"), "{}", cluster.log(1));
 }
 
-/// The node with the data is frozen for longer than the others wait for a node that is off.
+/// The node with the data is paused for longer than the others wait for a node that is down.
 #[tokio::test]
 async fn two_empty_nodes_wait_for_a_frozen_third() {
     let mut cluster = with_data().await;
@@ -58,12 +59,12 @@ async fn two_empty_nodes_wait_for_a_frozen_third() {
         cluster.start(id);
     }
     for &id in &lost {
-        await_log(&cluster, id, "not forming a new cluster").await;
+        await_log(&cluster, id, "not bootstrapping a new cluster").await;
     }
     tokio::time::sleep(Duration::from_secs(8)).await;
     cluster.signal(survivor, Signal::SIGCONT);
     for &id in &lost {
-        await_log(&cluster, id, "a peer knows another data directory").await;
+        await_log(&cluster, id, "a peer expects a different data directory").await;
         assert_eq!(cluster.status(id).await.last_index, 0, "{}", cluster.log(id));
     }
 }
@@ -83,7 +84,10 @@ async fn a_node_that_lost_its_disk_is_not_ready() {
         })
         .await;
         let metrics = Scrape::of(&cluster, lost).await;
-        assert_eq!(["raft_has_leader", "raft_is_voter"].map(|it| metrics.count(it, &[])), [0, 0]);
+        assert_eq!(
+            ["raft_has_leader", "raft_is_voter"].map(|name| metrics.count(name, &[])),
+            [0, 0]
+        );
         let mut health = HealthClient::new(connect(&cluster.client_address(lost)).await);
         let answer = health.check(HealthCheckRequest::default()).await.unwrap();
         assert_eq!(answer.get_ref().status(), ServingStatus::NotServing);
@@ -112,7 +116,7 @@ async fn a_node_that_never_was_a_member_is_told_how_to_join() {
         cluster.run(id, server(&all, id));
     }
     for id in [2, 3] {
-        await_log(&cluster, id, "the cluster exists already, and this node is not a member").await;
+        await_log(&cluster, id, "the cluster already exists, and this node is not a member").await;
         assert!(!cluster.log(id).contains("was removed"), "{}", cluster.log(id));
     }
 }

@@ -1,5 +1,5 @@
-//! What a service manager or a container platform sets for a node: its id, its threads, and a socket on
-//! which it reports its state.
+//! What a service manager or container platform sets for a node: its ID, its thread count, and the
+//! `sd_notify` socket.
 
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -8,7 +8,7 @@ use std::process::{Command, Stdio};
 use nix::sys::signal::Signal;
 use test_support::{Cluster, TIME_LIMIT, until};
 
-/// The program with a cluster file and without `--id`.
+/// The server command with a cluster file and without `--id`.
 fn program(cluster: &Cluster, id: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
     command.arg("--config").arg(cluster.config()).env("RAFT_ID", id);
@@ -21,8 +21,8 @@ async fn the_id_can_come_from_the_environment() {
     let mut cluster = Cluster::new(1);
     for (id, error) in [
         ("", "error: --id is missing\n"),
-        ("raft-1", "error: RAFT_ID is `raft-1`, which is not the id of a node\n"),
-        ("0", "error: RAFT_ID is `0`, which is not the id of a node\n"),
+        ("raft-1", "error: RAFT_ID is `raft-1`, which is not a valid node ID\n"),
+        ("0", "error: RAFT_ID is `0`, which is not a valid node ID\n"),
         ("7", "error: node 7 is not in "),
     ] {
         let output = program(&cluster, id).output().unwrap();
@@ -40,13 +40,13 @@ async fn the_id_can_come_from_the_environment() {
     assert_eq!(cluster.leader().await, 1);
 }
 
-/// How often each thread for connections has waited for work.
+/// The voluntary context switches of each connection thread.
 fn waits_of_connection_threads(cluster: &Cluster) -> Vec<u64> {
     let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
-    let statuses =
-        threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("status")).ok());
+    let statuses = threads
+        .filter_map(|thread| std::fs::read_to_string(thread.ok()?.path().join("status")).ok());
     let waits = |status: String| {
-        let count = status.lines().find_map(|it| it.strip_prefix("voluntary_ctxt_switches:"));
+        let count = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"));
         count.unwrap().trim().parse().unwrap()
     };
     statuses.filter(|status| status.starts_with("Name:\tconnections\n")).map(waits).collect()
@@ -56,7 +56,7 @@ fn waits_of_connection_threads(cluster: &Cluster) -> Vec<u64> {
 async fn connections_are_spread_over_the_threads_from_the_environment() {
     let mut cluster = Cluster::new(1);
     let output = program(&cluster, "1").env("RAFT_CONNECTION_THREADS", "many").output().unwrap();
-    let error = "error: RAFT_CONNECTION_THREADS is `many`: it must be a number from 0 to 64\n";
+    let error = "error: RAFT_CONNECTION_THREADS is `many`: must be a number from 0 to 64\n";
     assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(2), error));
     let mut command = program(&cluster, "1");
     command.env("RAFT_CONNECTION_THREADS", "3");

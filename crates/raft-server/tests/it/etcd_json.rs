@@ -1,4 +1,4 @@
-//! etcd's JSON gateway and the pages at the port for clients, with HTTP/1.1 and HTTP/2.
+//! etcd's JSON gateway and the monitoring endpoints on the client port, over HTTP/1.1 and HTTP/2.
 
 mod fuzz;
 
@@ -67,13 +67,13 @@ impl HttpClient {
         (head.status.as_u16(), String::from_utf8(body.into()).unwrap())
     }
 
-    /// Returns the status code and the only JSON value of the answer.
+    /// Returns the status code and the JSON response.
     pub(crate) async fn call(&mut self, path: &str, body: &Value) -> (u16, Value) {
         let (code, text) = self.text(post(path, body.to_string())).await;
         (code, serde_json::from_str(&text).unwrap_or_else(|error| panic!("{error}: {text}")))
     }
 
-    /// Begins a stream.
+    /// Opens a stream.
     pub(crate) async fn stream(&mut self, path: &str, body: &Value) -> Lines {
         let response = self.send(post(path, body.to_string())).await;
         assert_eq!(response.status(), 200);
@@ -142,7 +142,7 @@ async fn large_values_pass_calls_and_watches() {
         assert!(read["count"] == "2" && read["kvs"][1]["value"] == value);
     }
     let watchers = async || Scrape::of(&cluster, 1).await.count("raft_watchers", &[]);
-    until("the watchers to end with their clients", async || watchers().await == 0).await;
+    until("the watchers to close with their clients", async || watchers().await == 0).await;
     let scrape = Scrape::of(&cluster, 1).await;
     let put = [("grpc_type", "unary"), ("grpc_service", "etcdserverpb.KV"), ("grpc_method", "Put")];
     assert_eq!(scrape.count("grpc_server_handling_seconds_count", &put), 4);
@@ -162,17 +162,18 @@ async fn refused_requests_change_nothing_and_keep_their_connection() {
         post("kv/put", put.to_string())
     };
     for mut client in HttpClient::both(&cluster).await {
-        // The large requests take time to encode, and a connection that is silent for 8 s counts as HTTP/2.
+        // The large requests take time to encode, and a connection that is silent for 8 s counts as
+        // HTTP/2.
         assert_eq!(client.text(get("/livez")).await.0, 200);
         for (request, code, text) in [
             (with("origin", "http://page.example", put(0)), 403, "Origin"),
             (with("origin", "null", get("/metrics")), 403, "Origin"),
             (put(800_000), 400, "etcdserver: request is too large"),
-            (put(1_500_000), 429, "the request has more than 1048576 bytes"),
-            (put(3_000_000), 429, "the body of the request has more than 2097152 bytes"),
+            (put(1_500_000), 429, "the request exceeds 1048576 bytes"),
+            (put(3_000_000), 429, "the request body exceeds 2097152 bytes"),
             (get("/v3/kv/put"), 501, "Method Not Allowed"),
             (post("kv/nothing", ""), 404, "Not Found"),
-            (post("maintenance/downgrade", ""), 501, "older formats"),
+            (post("maintenance/downgrade", ""), 501, "cannot be lowered"),
             (post("watch", "{"), 400, r#""grpc_code":3"#),
         ] {
             let (status, body) = client.text(request).await;
@@ -226,7 +227,7 @@ async fn silent_clients_can_use_both_versions_of_http() {
     let request = b"GET /livez HTTP/1.1\r\nHost: node\r\n\r\n";
     pooled.write_all(request).await.unwrap();
     assert_eq!(&pooled.read_u32().await.unwrap().to_be_bytes(), b"HTTP");
-    // A client that waits for the first bytes gets HTTP/2's frame SETTINGS.
+    // A client that waits for the server to speak first receives an HTTP/2 SETTINGS frame.
     assert_eq!(timeout(TIME_LIMIT, waiting.read_u32()).await.unwrap().unwrap() & 0xff, 4);
 }
 

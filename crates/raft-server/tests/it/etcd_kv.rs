@@ -1,4 +1,4 @@
-//! etcd's services `KV`, `Cluster`, `Maintenance` and `Auth` on real nodes.
+//! etcd's `KV`, `Cluster`, `Maintenance` and `Auth` services on real nodes.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -88,7 +88,7 @@ fn assert_error<T>(result: Result<T, Status>, code: Code, text: &str) {
 async fn every_node_serves_and_describes_the_cluster() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
-    // The first call does not wait for the first leader. Each node shows its own writes at once.
+    // The first call is sent without waiting for a leader. Each node offers read-your-writes.
     let mut revision = 1;
     for id in cluster.ids() {
         let kv = kv(&cluster, id).await;
@@ -109,7 +109,7 @@ async fn every_node_serves_and_describes_the_cluster() {
         let hash = maintenance.hash_kv(HashKvRequest { revision: 15 }).await.unwrap().into_inner();
         hashes.insert((hash.hash, hash.hash_revision));
         let scrape = Scrape::of(&cluster, id).await;
-        let gauges = ["raft_revision", "raft_oldest_revision"].map(|it| scrape.count(it, &[]));
+        let gauges = ["raft_revision", "raft_oldest_revision"].map(|name| scrape.count(name, &[]));
         assert_eq!(gauges, [revision.unsigned_abs(), 1]);
     }
     assert_eq!(hashes.len(), 1);
@@ -139,8 +139,8 @@ async fn only_the_leader_moves_its_leadership_to_a_voter() {
     };
     assert_error(move_leader(follower, follower).await, Code::FailedPrecondition, "not leader");
     assert_error(move_leader(leader, 9).await, Code::FailedPrecondition, "bad leader transferee");
-    // The leader refuses a successor that has not answered yet.
-    until("a transfer succeeds", || async { move_leader(leader, follower).await.is_ok() }).await;
+    // The leader rejects a transfer target that has not responded yet.
+    until("a successful transfer", || async { move_leader(leader, follower).await.is_ok() }).await;
     assert_eq!(cluster.leader().await, follower);
 }
 
@@ -186,7 +186,7 @@ async fn node_without_a_leader_serves_only_serializable_reads() {
     cluster.kill(other);
     let maintenance = MaintenanceClient::new(channel(&cluster, left).await);
     let status = async || maintenance.clone().status(StatusRequest {}).await.unwrap().into_inner();
-    until("the node to miss its leader", async || status().await.leader == 0).await;
+    until("the node to lose its leader", async || status().await.leader == 0).await;
     assert_eq!(status().await.errors, ["etcdserver: no leader"]);
     assert_eq!(range(&kv, serializable("key")).await.count, 1);
     let mut strict = with_long_timeout(serializable("key"));
@@ -265,7 +265,7 @@ async fn large_requests_are_refused_and_large_responses_are_not() {
         put(&kv, &format!("key{key:02}"), value.clone()).await;
     }
     let all = range(&kv, prefix("key")).await;
-    assert!(all.kvs.len() == 14 && all.kvs.iter().all(|it| it.value == value));
+    assert!(all.kvs.len() == 14 && all.kvs.iter().all(|pair| pair.value == value));
     // Kubernetes gets the current value like this when it has lost a race.
     let create = TxnRequest {
         compare: vec![Compare { key: "key00".into(), ..Compare::default() }],
@@ -280,11 +280,12 @@ async fn large_requests_are_refused_and_large_responses_are_not() {
 /// The CPU time of the threads with this name, in ticks of 10 ms.
 fn ticks_of(cluster: &Cluster, name: &str) -> u64 {
     let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
-    let stats = threads.filter_map(|it| std::fs::read_to_string(it.ok()?.path().join("stat")).ok());
+    let stats =
+        threads.filter_map(|thread| std::fs::read_to_string(thread.ok()?.path().join("stat")).ok());
     let ticks = stats.filter_map(|stat| {
         // utime and stime are the 14th and 15th field of the line.
         let fields = stat.split_once(&format!("({name}) "))?.1.split(' ');
-        Some(fields.skip(11).take(2).map(|it| it.parse::<u64>().unwrap()).sum::<u64>())
+        Some(fields.skip(11).take(2).map(|field| field.parse::<u64>().unwrap()).sum::<u64>())
     });
     ticks.sum()
 }
@@ -307,7 +308,7 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
     };
     let before = ticks_of(&cluster, "raft-server");
     assert!(before > 0, "the main thread has another name");
-    until("the thread for long reads to work", async || {
+    until("the long-read thread to do work", async || {
         let found = range(&kv, largest.clone()).await;
         assert_eq!((found.count, &*found.kvs[0].value), (40_000, &b"999"[..]));
         ticks_of(&cluster, "long-reads") >= 30
@@ -327,13 +328,13 @@ async fn reads_never_go_back_while_a_snapshot_is_loaded() {
     put(&writer, "first", "value").await;
     range(&reader, prefix("first")).await;
     cluster.signal(behind, Signal::SIGSTOP);
-    // The leader sends a silent follower at most 32 MiB and one further message, even if the leader
+    // The leader sends an unresponsive follower at most 32 MiB plus one message, even if it
     // compacts its log meanwhile.
     for key in 0..36 {
         put(&writer, &format!("key{}", key % 8), vec![7; MIB]).await;
     }
     let unsent = cluster.status(leader).await.last_index;
-    until("the other nodes to drop entries that the follower lacks", async || {
+    until("the other nodes to compact entries that the follower needs", async || {
         put(&writer, "key0", vec![7; MIB]).await;
         let firsts = [cluster.status(leader).await, cluster.status(other).await];
         firsts.iter().all(|status| unsent < status.first_index)
@@ -375,7 +376,7 @@ async fn stopping_node_answers_its_open_calls() {
     );
     let stop = async {
         begun.await.unwrap();
-        // The node accepts the calls of a connection in their order.
+        // The node accepts a connection's calls in order.
         range(&kv, prefix("key")).await;
         cluster.signal(follower, Signal::SIGTERM);
         release.send(()).unwrap();

@@ -1,4 +1,4 @@
-//! etcd's service `Watch` on real nodes.
+//! etcd's `Watch` service on real nodes.
 
 use futures_util::stream;
 use nix::sys::signal::Signal;
@@ -22,7 +22,7 @@ use crate::unread::peak_memory;
 struct Watcher(Streaming<WatchResponse>);
 
 impl Watcher {
-    /// Asks for a watcher of a prefix, with `hasleader`, and returns the first response.
+    /// Requests a prefix watcher, with `hasleader`, and returns the first response.
     async fn ask(
         channel: Channel,
         prefix: &'static str,
@@ -40,7 +40,7 @@ impl Watcher {
         (watcher, response)
     }
 
-    /// Creates a watcher on a connection of its own.
+    /// Creates a watcher on a dedicated connection.
     async fn at(cluster: &Cluster, id: u64, start_revision: i64) -> Self {
         let channel = connect(&cluster.client_address(id)).await;
         let (watcher, response) = Self::ask(channel, "key", start_revision).await;
@@ -94,7 +94,7 @@ async fn watch_at_a_follower_survives_the_leader_and_resumes_at_another_node() {
     written.extend(put(&writer, "key", 10, 10).await);
     watcher.expect(&written).await;
 
-    // A node that stops ends its streams with the code after which clients resume.
+    // On shutdown, a node closes its streams with the status code that makes clients resume.
     cluster.signal(followers[0], Signal::SIGTERM);
     let end = watcher.next().await.unwrap_err();
     assert_eq!((end.code(), end.message()), (Code::Unavailable, "etcdserver: server stopped"));
@@ -128,7 +128,7 @@ async fn watcher_outlasts_a_compaction_during_a_stall_of_its_node() {
     }
 }
 
-/// The events have 80 MiB, which the node must not keep for the slow watchers.
+/// The events total 80 MiB, which the node must not buffer for the slow watchers.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
 async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
@@ -152,7 +152,7 @@ async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
     let needed = peak_memory(&cluster, 1) - before;
     assert!(needed < 140 << 20, "{} MiB", needed >> 20);
 
-    // A slow watcher gets its events without a gap, and then learns that the others are gone.
+    // A slow watcher receives its events without a gap, then learns that the rest were compacted.
     until("the node to drop the history of the stalled streams", || async {
         Scrape::of(&cluster, 1).await.count("raft_history_bytes", &[]) <= 4 << 20
     })
@@ -169,7 +169,7 @@ async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
     assert!(last.compact_revision > written[received.len()], "{last:?}");
 
     drop(slow);
-    until("only the fast watcher remains", || async {
+    until("only the fast watcher to remain", || async {
         Scrape::of(&cluster, 1).await.count("raft_watchers", &[]) == 1
     })
     .await;

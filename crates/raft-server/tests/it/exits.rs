@@ -1,4 +1,4 @@
-//! A node continues without free file descriptors, and tells programs why it exits.
+//! A node survives file descriptor exhaustion, and reports a machine-readable exit cause.
 
 use std::process::Command;
 
@@ -10,13 +10,13 @@ use test_support::{Cluster, server, until};
 
 use crate::fault_injection::{control, with_simulated_disk};
 
-/// Starts node 1 with a file for the cause of its exit, and without log lines.
+/// Starts node 1 with an exit file, and with logging disabled.
 fn start_reporting(cluster: &mut Cluster, mut command: Command) {
     command.env("RAFT_EXIT_FILE", cluster.dir.path().join("exit")).env("RUST_LOG", "off");
     cluster.run(1, command);
 }
 
-/// Waits for the exit of node 1, and returns its code and the reported cause.
+/// Waits for node 1 to exit, and returns its exit code and the reported cause.
 async fn exit(cluster: &mut Cluster) -> (Option<i32>, Value) {
     let code = cluster.ended(1).await.code();
     let report = std::fs::read(cluster.dir.path().join("exit")).unwrap();
@@ -29,8 +29,8 @@ fn limit_files(cluster: &Cluster, current: Option<u64>) {
     prlimit(Pid::from_raw(cluster.pid(1).as_raw()), Resource::Nofile, limit).unwrap();
 }
 
-/// The writes need new segments of the log while the node can open no file. The node waits, and
-/// does not exit.
+/// The writes need new WAL segments while the node cannot open files. The node waits instead of
+/// exiting.
 #[tokio::test]
 async fn a_node_waits_for_file_descriptors() {
     let mut cluster = Cluster::new(1);
@@ -92,11 +92,15 @@ async fn the_exit_file_replaces_no_other_content() {
     assert_eq!(std::fs::read_to_string(&path).unwrap(), "something else");
 }
 
-/// A few idle clients would otherwise take the descriptors that the log needs.
+/// A few idle clients would otherwise use up the descriptors that the WAL needs.
 #[tokio::test]
 async fn a_node_does_not_start_with_too_few_file_descriptors() {
     let mut cluster = Cluster::new(1);
     cluster.start_with_descriptors(1, 48);
     assert_eq!(cluster.ended(1).await.code(), Some(2));
-    assert!(cluster.log(1).contains("may open 48 files, but needs 64"), "{}", cluster.log(1));
+    assert!(
+        cluster.log(1).contains("the open file limit is 48, but must be at least 64"),
+        "{}",
+        cluster.log(1)
+    );
 }

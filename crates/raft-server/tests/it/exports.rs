@@ -1,4 +1,4 @@
-//! An application names all types of the library's interface through `raft_server` alone.
+//! `raft_server` re-exports every type in its public API.
 
 use std::fs;
 use std::time::Duration;
@@ -63,7 +63,7 @@ async fn an_application_embeds_and_recovers_a_node() {
         StorageError::Damaged(damage),
     )))) = recover("newer")
     else {
-        panic!("the recovery must find the damage");
+        panic!("recovery must detect the corruption");
     };
     let Damage { path, .. } = *damage;
     assert!(path.ends_with("IDENTITY"), "{}", path.display());
@@ -80,7 +80,8 @@ const _: fn(ClusterSpec, ServerError, Membership) = |spec, error, membership| {
     let _: HistoryLimits = spec.history;
     let _: &EtcdConfig = &spec.etcd;
     let _: Option<Retention> = spec.etcd.retention;
-    let _: Option<&ClientRights> = spec.access.as_ref().and_then(|it: &AccessRules| it.get("web"));
+    let _: Option<&ClientRights> =
+        spec.access.as_ref().and_then(|rules: &AccessRules| rules.get("web"));
     let _: bool = spec.tls == TlsMode::On(TlsFiles::new("certs", "test"));
     let _: Option<MemberId> = membership.member_id(ID);
     let _: &Member = &membership.seats[&ID];

@@ -1,5 +1,4 @@
-//! Nodes with injected disk faults. Their disks lose unsynced data when the process ends, and fail
-//! on request.
+//! Disk fault injection. The disks lose unsynced data when the process exits, and fail on demand.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -45,11 +44,13 @@ pub(crate) fn ledger(cluster: &Cluster, id: u64) -> Value {
 
 /// Waits until the node has applied the control file with this generation.
 pub(crate) async fn await_control(cluster: &Cluster, id: u64, generation: u64) {
-    until("the control is in force", async || ledger(cluster, id)["generation"] == generation)
-        .await;
+    until("the control file to take effect", async || {
+        ledger(cluster, id)["generation"] == generation
+    })
+    .await;
 }
 
-/// Sets new keys until the node exits or refuses a write. Returns the acknowledged keys.
+/// Sets new keys until the node exits or rejects a write. Returns the acknowledged keys.
 async fn write_until_gone(
     mut kv: KvClient<Channel>,
     writer: u64,
@@ -80,8 +81,7 @@ async fn write_until_power_loss(cluster: &mut Cluster) -> Vec<String> {
     for writer in 0..8 {
         writers.spawn(write_until_gone(cluster.kv(leader).await, writer, 700));
     }
-    until("there is some load", async || cluster.status(leader).await.entries_persisted > 512)
-        .await;
+    until("some writes", async || cluster.status(leader).await.entries_persisted > 512).await;
     for id in cluster.ids() {
         cluster.signal(id, Signal::SIGSTOP);
     }
@@ -132,7 +132,7 @@ async fn survives(size: usize, writeback: f64) {
             cluster.kill(id);
         }
     }
-    assert!(cluster.log(1).contains("fault injection is on"), "{}", cluster.log(1));
+    assert!(cluster.log(1).contains("fault injection is enabled"), "{}", cluster.log(1));
 }
 
 #[tokio::test]
@@ -145,8 +145,7 @@ async fn power_loss_of_all_nodes_keeps_acknowledged_writes() {
     survives(3, 0.3).await;
 }
 
-/// The node waits for slow syncs, regardless of their duration, and stops waiting when the fault
-/// ends.
+/// The node waits for slow fsyncs however long they take, and resumes when the fault is cleared.
 #[tokio::test]
 async fn slow_syncs_only_take_longer() {
     let cluster =
@@ -154,7 +153,7 @@ async fn slow_syncs_only_take_longer() {
     assert!(ledger(&cluster, 1)["syncs_slowed"].as_u64().unwrap() > 0);
 }
 
-/// While a sync hangs, no write is acknowledged, because its data could still be lost.
+/// While an fsync hangs, no write is acknowledged, because its data could still be lost.
 #[tokio::test]
 async fn a_sync_that_hangs_acknowledges_nothing() {
     assert_writes_wait(&json!({"generation": 1, "sync_hangs": true})).await;
@@ -180,7 +179,7 @@ async fn assert_writes_wait(fault: &Value) -> Cluster {
     cluster
 }
 
-/// A node exits after a failed sync, and keeps all acknowledged writes.
+/// A node exits after a failed fsync, and keeps all acknowledged writes.
 #[tokio::test]
 async fn a_failed_sync_ends_the_node() {
     let mut cluster = Cluster::new(1);
@@ -201,7 +200,7 @@ async fn a_failed_sync_ends_the_node() {
     assert_eq!(cluster.get("key").await.as_deref(), Some(&b"value"[..]));
 }
 
-/// A node with a full disk refuses only writes, until there is free space.
+/// A node with a full disk rejects only writes, until space is freed.
 #[tokio::test]
 async fn a_full_disk_refuses_until_there_is_space() {
     let mut cluster = Cluster::new(1);
@@ -217,7 +216,7 @@ async fn a_full_disk_refuses_until_there_is_space() {
     assert_eq!(lost(&cluster, &acknowledged).await, 0);
 }
 
-/// If a bit in the middle of the log is read incorrectly, the node does not start.
+/// A bit flip in the middle of the WAL prevents startup.
 #[tokio::test]
 async fn flipped_bit_prevents_the_start() {
     let mut cluster = Cluster::new(1);
@@ -230,11 +229,11 @@ async fn flipped_bit_prevents_the_start() {
     control(&cluster, 1, &json!({"generation": 1, "read_flip": flip}));
     cluster.run(1, with_simulated_disk(&cluster, 1));
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
-    assert!(cluster.log(1).contains("is damaged at byte 1024"), "{}", cluster.log(1));
+    assert!(cluster.log(1).contains("is corrupt at byte 1024"), "{}", cluster.log(1));
     assert!(ledger(&cluster, 1)["reads_flipped"].as_u64().unwrap() > 0);
 }
 
-/// A node does not start with an invalid control. A running node ignores an invalid control.
+/// An invalid control file prevents startup. A running node ignores it.
 #[tokio::test]
 async fn invalid_control_file_is_refused() {
     let mut cluster = Cluster::new(1);
@@ -242,7 +241,7 @@ async fn invalid_control_file_is_refused() {
         ("{", "control.json: EOF while parsing an object at line 1 column 1"),
         ("[]", "control.json: invalid type: sequence"),
         ("{}", "control.json: `generation` is missing"),
-        (r#"{"generation": 1, "ful": true}"#, "control.json: there is no `ful`"),
+        (r#"{"generation": 1, "ful": true}"#, "control.json: unknown key `ful`"),
         (
             r#"{"generation": 1, "full": 1}"#,
             "control.json: invalid type: integer `1`, expected a boolean",
@@ -265,10 +264,8 @@ async fn invalid_control_file_is_refused() {
     cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("key", b"value").await;
     control(&cluster, 1, &json!({"generation": 2, "nonsense": true}));
-    until("it is rejected", async || ledger(&cluster, 1)["rejected"] == 1).await;
+    until("the control file to be rejected", async || ledger(&cluster, 1)["rejected"] == 1).await;
     assert_eq!(ledger(&cluster, 1)["generation"], 1);
-    assert!(
-        cluster.log(1).contains("there is no `nonsense`: the injected faults stay as they were")
-    );
+    assert!(cluster.log(1).contains("unknown key `nonsense`: the injected faults are unchanged"));
     cluster.put("key", b"value").await;
 }

@@ -1,4 +1,4 @@
-//! Root runs commands in a directory that belongs to the user of a service. Only root can run these tests.
+//! Root runs commands in a directory owned by a service account. These tests require root.
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
@@ -11,10 +11,10 @@ use test_support::{Cluster, can_chown};
 use crate::inspect::all_files;
 use crate::tls::{certs, logged};
 
-/// The user and the group of the service. The machine has no name for them.
+/// The service account's UID and GID, which have no names on this machine.
 const SERVICE: u32 = 4321;
 
-/// Returns a cluster of one node, whose directory `data` belongs to the service.
+/// Returns a single-node cluster whose `data` directory is owned by the service account.
 fn cluster_of_service() -> Option<Cluster> {
     if !can_chown() {
         return None;
@@ -27,7 +27,8 @@ fn cluster_of_service() -> Option<Cluster> {
     Some(cluster)
 }
 
-/// The command of a node that runs as the service. That user may not be able to reach the directory of the build.
+/// The command for a node running as the service account, which may not have access to the build
+/// directory.
 fn as_service(cluster: &Cluster) -> Command {
     let program = cluster.dir.path().join("raft-server");
     if !program.exists() {
@@ -67,7 +68,7 @@ async fn root_still_reads_its_own_files() {
     cluster.start(1);
     logged(&cluster, "ready").await;
     certs(&cluster, &["--new-authority"]);
-    logged(&cluster, "uses new certificates").await;
+    logged(&cluster, "reloaded certificates").await;
 }
 
 #[tokio::test]

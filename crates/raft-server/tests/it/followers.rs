@@ -1,5 +1,4 @@
-//! Many clients of `raft.v1.Kv` send requests to followers at the same time, while leaders are
-//! killed.
+//! Concurrent `raft.v1.Kv` clients send requests to followers while leaders are killed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -18,10 +17,9 @@ const COUNTERS: usize = 8;
 /// A key that one client sets to 1, 2, 3 and so on.
 #[derive(Default)]
 struct Counter {
-    /// The number of the last write that began.
+    /// The value of the last write that was started.
     begun: AtomicU64,
-    /// The greatest number that every later read must find or exceed, because a write of it has
-    /// ended or another read has found it.
+    /// The lower bound for later reads: the highest value that was acknowledged or read.
     known: AtomicU64,
 }
 
@@ -33,8 +31,8 @@ fn number(value: Option<&bytes::Bytes>) -> u64 {
     value.map_or(0, |value| std::str::from_utf8(value).unwrap().parse().unwrap())
 }
 
-/// Increments the counter through both followers in turn. Each write must succeed and find the
-/// number of the previous write. A write that takes effect twice or late breaks this sequence.
+/// Increments the counter, alternating between the followers. Each write must succeed and see the
+/// previous value. A duplicate or late write breaks this sequence.
 async fn write(
     mut nodes: [KvClient<Channel>; 2],
     at: usize,
@@ -56,8 +54,8 @@ async fn write(
     }
 }
 
-/// Reads all counters at one follower. A read must not return less than the greatest known number
-/// at its start, or a number that no client has written. For a number that only grows, this is
+/// Reads all counters from one follower. A read must not return less than the highest value known
+/// when it started, or a value that no client has written. For a monotonic counter, this is
 /// linearizability.
 async fn read(mut node: KvClient<Channel>, counters: Vec<Arc<Counter>>, stop: CancellationToken) {
     while !stop.is_cancelled() {
@@ -73,8 +71,8 @@ async fn read(mut node: KvClient<Channel>, counters: Vec<Arc<Counter>>, stop: Ca
     }
 }
 
-/// Writes through followers take effect exactly once, and reads at followers are linearizable,
-/// while the leader is killed again and again. The followers need only a few sessions for that.
+/// Forwarded writes take effect exactly once, and follower reads are linearizable, while the leader
+/// is killed repeatedly. The followers need only a few sessions.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn followers_serve_while_leaders_die() {
     let mut cluster = Cluster::new(3);
@@ -97,14 +95,15 @@ async fn followers_serve_while_leaders_die() {
     }
 
     for _ in 0..3 {
-        let before: Vec<u64> = counters.iter().map(|it| it.known.load(Ordering::SeqCst)).collect();
+        let before: Vec<u64> =
+            counters.iter().map(|counter| counter.known.load(Ordering::SeqCst)).collect();
         let grown = || {
             counters
                 .iter()
                 .zip(&before)
-                .all(|(it, before)| before + 5 < it.known.load(Ordering::SeqCst))
+                .all(|(counter, before)| before + 5 < counter.known.load(Ordering::SeqCst))
         };
-        until("more writes of all", async || grown()).await;
+        until("all writers to make progress", async || grown()).await;
         cluster.kill(victim);
         cluster.start(victim);
         // The killed node becomes leader again, so that the clients still send their requests to
@@ -131,8 +130,7 @@ async fn followers_serve_while_leaders_die() {
     assert!(status.sessions <= 6, "{} sessions", status.sessions);
 }
 
-/// Writes again and again until a write fails. Returns the header of the refusal, if the node sent
-/// one.
+/// Writes until a write fails. Returns the rejection's header, if the node sent one.
 async fn write_until_refused(mut node: KvClient<Channel>, at: usize) -> Option<pb::Header> {
     let request = pb::PutRequest { key: key(at), value: "value".into(), session: None };
     loop {
@@ -143,8 +141,8 @@ async fn write_until_refused(mut node: KvClient<Channel>, at: usize) -> Option<p
     }
 }
 
-/// A leader that stops transfers its leadership and forwards its open writes to the next leader, so
-/// that their clients learn the outcome.
+/// On graceful shutdown, a leader transfers leadership and forwards its pending writes to the next
+/// leader, so that their clients learn the outcome.
 #[tokio::test]
 async fn an_ending_leader_passes_its_writes_on() {
     let mut cluster = Cluster::new(3);
@@ -160,7 +158,7 @@ async fn an_ending_leader_passes_its_writes_on() {
         while let Some(refused) = clients.join_next().await {
             let Some(header) = refused.unwrap() else { continue };
             // The stopping node waits only a short time, and the next leader may be slow.
-            let is_late = header.message.ends_with("the leader did not answer in time");
+            let is_late = header.message.ends_with("the leader did not respond in time");
             assert!(header.refusal() != pb::Refusal::OutcomeUnknown || is_late, "{header:?}");
         }
         assert_eq!(cluster.ended(leader).await.code(), Some(0));
@@ -168,15 +166,15 @@ async fn an_ending_leader_passes_its_writes_on() {
     }
 }
 
-/// Asks a follower to forward a call of `ManagementRpc`.
+/// Asks a follower to forward a `ManagementRpc` call.
 fn forwarded<T>(message: T) -> tonic::Request<T> {
     let mut request = tonic::Request::new(message);
     request.metadata_mut().insert(pb::FORWARD, "1".parse().unwrap());
     request
 }
 
-/// A follower forwards a command only if the client asks for it. A repetition at another node has no
-/// second effect, and the leader's refusals reach the client.
+/// A follower forwards a command only on request. A retry on another node is deduplicated, and the
+/// leader's rejections reach the client.
 #[tokio::test]
 async fn a_follower_forwards_commands_on_request() {
     let mut cluster = Cluster::new(3);

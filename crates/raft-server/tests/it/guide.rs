@@ -1,4 +1,4 @@
-//! The guides for Rust show the complete examples, which other tests compile and run.
+//! The Rust guides show the complete examples, which other tests compile and run.
 
 use test_support::code_blocks;
 

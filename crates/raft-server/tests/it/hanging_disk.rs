@@ -1,4 +1,4 @@
-//! Nodes with a disk that hangs. Only writes may wait for it.
+//! Nodes with a hung disk. Only writes may block on it.
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
@@ -16,11 +16,11 @@ const STALLED: &str = "the disk has stalled";
 
 type WaitingPut = JoinSet<Result<tonic::Response<pb::PutResponse>, tonic::Status>>;
 
-/// Starts a node whose disk hangs, and a write that waits for the disk.
+/// Starts a node with a hung disk, and a write that blocks on it.
 async fn hanging() -> (Cluster, WaitingPut) {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
-    // These writes come one after the other, so the node is idle between them.
+    // These writes are sequential, so the node is idle between them.
     for _ in 0..100 {
         cluster.put("one at a time", b"value").await;
     }
@@ -37,7 +37,7 @@ async fn begin_put(cluster: &Cluster, id: u64) -> WaitingPut {
 }
 
 async fn assert_done(put: &mut WaitingPut) {
-    let ended = timeout(TIME_LIMIT, put.join_next()).await.expect("the write ends");
+    let ended = timeout(TIME_LIMIT, put.join_next()).await.expect("the write completes");
     assert!(ended.unwrap().unwrap().unwrap().into_inner().header.unwrap().success);
 }
 
@@ -45,8 +45,8 @@ async fn disk_wait(cluster: &Cluster, id: u64) -> f64 {
     Scrape::of(cluster, id).await.value("raft_disk_wait_seconds", &[])
 }
 
-/// The thread that sends heartbeats and answers clients does not wait for the disk, even if the
-/// node was idle when the write arrived.
+/// The thread that sends heartbeats and serves clients does not block on the disk, even if the node
+/// was idle when the write arrived.
 #[tokio::test]
 async fn a_node_goes_on_while_its_disk_hangs() {
     let (cluster, _put) = hanging().await;
@@ -58,7 +58,7 @@ async fn a_node_goes_on_while_its_disk_hangs() {
     .await;
 }
 
-/// A node reports a long stall, and completes the waiting write when the disk works again.
+/// A node reports a long stall, and completes the pending write when the disk recovers.
 #[tokio::test]
 async fn a_node_waits_for_its_disk() {
     let (cluster, mut put) = hanging().await;
@@ -72,13 +72,13 @@ async fn a_node_waits_for_its_disk() {
     assert_done(&mut put).await;
     answers(&cluster, 1, "/readyz", 200, "ok").await;
     until("the metric to fall", async || disk_wait(&cluster, 1).await < 5.0).await;
-    for line in ["the disk has not finished a write in 5 s", "the disk works again"] {
+    for line in ["the disk has not finished a write in 5 s", "the disk has recovered"] {
         until(line, async || cluster.log(1).contains(line)).await;
     }
 }
 
-/// While all disks stall, the leader stays, because no other node is better. When only its own disk
-/// still stalls, it transfers leadership. The write that has waited all the time succeeds.
+/// While all disks are stalled, the leader stays, because no other node is better. Once only its
+/// disk is stalled, it transfers leadership. The write that was pending throughout succeeds.
 #[tokio::test]
 async fn a_cluster_outlasts_a_pause_of_all_disks() {
     // A busy machine must not cause an election.
@@ -113,29 +113,32 @@ async fn a_cluster_outlasts_a_pause_of_all_disks() {
     answers(&cluster, leader, "/readyz", 200, "ok").await;
 }
 
-/// A stalled disk does not keep a node from stopping, and the waiting write is not acknowledged.
+/// A stalled disk does not block shutdown, and the pending write is not acknowledged.
 #[tokio::test]
 async fn signal_ends_a_node_that_waits_for_its_disk() {
     let (mut cluster, mut put) = hanging().await;
     until("the write to wait", async || disk_wait(&cluster, 1).await > 0.0).await;
     cluster.signal(1, Signal::SIGTERM);
     assert_eq!(cluster.ended(1).await.code(), Some(0), "{}", cluster.log(1));
-    let put = timeout(TIME_LIMIT, put.join_next()).await.expect("it is broken off");
-    assert!(!put.unwrap().unwrap().is_ok_and(|it| it.into_inner().header.unwrap().success));
+    let put = timeout(TIME_LIMIT, put.join_next()).await.expect("the write is aborted");
+    assert!(
+        !put.unwrap().unwrap().is_ok_and(|response| response.into_inner().header.unwrap().success)
+    );
 }
 
-/// A node that cannot finish its start because the disk hangs still exits on request.
+/// A node whose startup is blocked by a hung disk still exits on a signal.
 #[tokio::test]
 async fn signal_ends_a_starting_node() {
     for signal in [Signal::SIGTERM, Signal::SIGINT] {
         let mut cluster = Cluster::new(1);
         control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
         cluster.run(1, with_simulated_disk(&cluster, 1));
-        until("it to wait for its disk", async || cluster.data_dir(1).join("LOCK").exists()).await;
+        until("the node to block on its disk", async || cluster.data_dir(1).join("LOCK").exists())
+            .await;
         cluster.signal(1, signal);
         assert_eq!(cluster.ended(1).await.code(), Some(0), "{}", cluster.log(1));
         let log = cluster.log(1);
-        assert!(log.contains(&format!("{signal}: exiting during the start")), "{log}");
+        assert!(log.contains(&format!("{signal}: exiting during startup")), "{log}");
         assert!(!log.contains("ready"), "{log}");
     }
 }

@@ -1,4 +1,4 @@
-//! Invalid and unknown senders on the port for peers.
+//! Invalid and unknown senders on the peer port.
 
 use raft_api::cluster::ClusterSpec;
 use raft_api::pb;
@@ -15,8 +15,8 @@ use tonic::transport::Channel;
 use tonic::{IntoStreamingRequest as _, Streaming};
 use tonic_prost::ProstCodec;
 
-/// A frame that also announces the formats and the rules that the sender supports, like the
-/// first frame of a stream.
+/// A frame that also announces the sender's format and state machine versions, like the first frame
+/// of a stream.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Frame {
     #[prost(fixed64, tag = "1")]
@@ -89,10 +89,10 @@ async fn silent_peer_stream_is_closed() {
     let last = timeout(TIME_LIMIT, notices.message()).await.unwrap().unwrap();
     assert_eq!(last, None);
     let kept = timeout(std::time::Duration::from_secs(2), others.message()).await;
-    assert!(kept.is_err(), "the other one is heard on: {kept:?}");
+    assert!(kept.is_err(), "the other stream must stay open: {kept:?}");
 }
 
-/// A frame from another cluster, for another node or from an invalid node id is refused with the
+/// A frame from another cluster, for another node or from an invalid node ID is rejected with a
 /// reason.
 #[tokio::test]
 async fn foreign_frames_are_refused() {
@@ -102,8 +102,8 @@ async fn foreign_frames_are_refused() {
     let cases = [
         (Frame { cluster: 1, ..good.clone() }, "n1 belongs to another cluster"),
         (Frame { to: 3, ..good.clone() }, "this is n1, not n3"),
-        (Frame { from: 0, ..good.clone() }, "n1 knows no peer n0"),
-        (Frame { from: 1, ..good.clone() }, "n1 knows no peer n1"),
+        (Frame { from: 0, ..good.clone() }, "n1 has no peer n0"),
+        (Frame { from: 1, ..good.clone() }, "n1 has no peer n1"),
     ];
     for (frame, refusal) in cases {
         let (greeting, last) = send_frames(&cluster, 1, vec![frame]).await;
@@ -114,7 +114,7 @@ async fn foreign_frames_are_refused() {
     assert_eq!(cluster.status(1).await.node_id, 1, "it still serves");
 }
 
-/// Repeated refusals of the same sender cause only one log line per minute.
+/// Rejections of the same sender are rate-limited to one log line per minute.
 #[tokio::test]
 async fn peer_refusals_are_logged_rarely() {
     let mut cluster = Cluster::new(3);
@@ -148,10 +148,10 @@ async fn silent_connections_do_not_stop_a_node() {
             silent.push(TcpStream::connect(&address).await.unwrap());
         }
     }
-    // The silent connections keep no new client out.
+    // The silent connections do not lock out new clients.
     let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
     for number in 0..40 {
-        // Each write has 100 kB, so the log must open several new segments.
+        // Each write is 100 kB, so the WAL must open several new segments.
         let request = pb::PutRequest {
             key: format!("key {number}").into(),
             value: vec![7; 100_000].into(),
@@ -188,8 +188,8 @@ async fn garbage_ends_its_connection() {
     assert_eq!(cluster.status(1).await.term, 1);
 }
 
-/// The node drops invalid frames from a member, and their stream continues. They neither stop the
-/// node nor the cluster.
+/// The node drops a member's invalid frames, and keeps the stream open. They stop neither the node
+/// nor the cluster.
 #[tokio::test]
 async fn invalid_frames_do_not_stop_the_cluster() {
     let mut cluster = Cluster::new(3);
@@ -197,12 +197,15 @@ async fn invalid_frames_do_not_stop_the_cluster() {
     cluster.put("key", b"value").await;
     let incarnation = cluster.status(2).await.incarnation;
     let term = cluster.status(1).await.term;
-    // While the real node runs, no other process is accepted as this member.
+    // While the real node is running, no other process is accepted as this member.
     let impostor = Frame { incarnation, ..frame(&cluster) };
     let (_, last) = send_frames(&cluster, 1, vec![impostor]).await;
     let refusal = last.unwrap().refusal;
     let address = cluster.peer_address(2);
-    assert!(refusal.starts_with(&format!("another process runs as n2 at {address}")), "{refusal}");
+    assert!(
+        refusal.starts_with(&format!("another process is running as n2 at {address}")),
+        "{refusal}"
+    );
     cluster.kill(2);
     let good = Frame { incarnation, ..frame(&cluster) };
     let message = |body| pb::PeerMessage { term, body: Some(body) };
@@ -227,7 +230,7 @@ async fn invalid_frames_do_not_stop_the_cluster() {
         frames.push(Frame { messages: vec![message], ..good.clone() });
     }
     let (_, last) = send_frames(&cluster, 1, frames).await;
-    assert_eq!(last, None, "the stream ended because its sender ended it");
+    assert_eq!(last, None, "only the sender may close the stream");
     cluster.start(2);
     cluster.put("key", b"other").await;
     for id in cluster.ids() {

@@ -13,8 +13,7 @@ use tokio::time::sleep;
 
 use crate::fault_injection::{await_control, control, with_simulated_disk};
 
-/// Sends this request unchanged. Returns the status code and the body, or `None` if the node does
-/// not listen.
+/// Sends a raw request. Returns the status code and body, or `None` if the node is not listening.
 fn send(cluster: &Cluster, id: u64, request: &str) -> Option<(u16, String)> {
     let mut stream = TcpStream::connect(cluster.http_address(id)).ok()?;
     stream.set_read_timeout(Some(Duration::from_mins(1))).unwrap();
@@ -30,9 +29,9 @@ pub(crate) fn get(cluster: &Cluster, id: u64, path: &str) -> Option<(u16, String
     send(cluster, id, &format!("GET {path} HTTP/1.1\r\nHost: node\r\n\r\n"))
 }
 
-/// Waits until the node answers a request for this path with this code and text.
+/// Waits until the node responds to this path with this status code and body.
 pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
-    until(&format!("{path} to say {code} {text}"), async || {
+    until(&format!("{path} to return {code} {text}"), async || {
         get(cluster, id, path).is_some_and(|response| response == (code, text.to_owned()))
     })
     .await;
@@ -43,9 +42,9 @@ pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, t
 async fn a_node_is_ready_with_a_leader() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
-    answers(&cluster, 1, "/readyz", 503, "the node knows no leader").await;
+    answers(&cluster, 1, "/readyz", 503, "no leader is known").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
-    let unhealthy = r#"{"health":"false","reason":"the node knows no leader"}"#;
+    let unhealthy = r#"{"health":"false","reason":"no leader is known"}"#;
     answers(&cluster, 1, "/health?serializable=false", 503, unhealthy).await;
     let healthy = r#"{"health":"true","reason":""}"#;
     answers(&cluster, 1, "/health?exclude=NOSPACE&serializable=true", 200, healthy).await;
@@ -57,18 +56,21 @@ async fn a_node_is_ready_with_a_leader() {
         answers(&cluster, id, "/readyz/non_learner", 200, "ok").await;
     }
     cluster.kill(2);
-    answers(&cluster, 1, "/readyz", 503, "the node knows no leader").await;
+    answers(&cluster, 1, "/readyz", 503, "no leader is known").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
-    answers(&cluster, 1, "/readyz/linearizable_read", 503, "the node knows no leader").await;
+    answers(&cluster, 1, "/readyz/linearizable_read", 503, "no leader is known").await;
     answers(&cluster, 1, "/readyz?exclude=linearizable_read", 200, "ok").await;
-    let listed = "[+]data_corruption ok\n[+]serializable_read ok\n\
-                  [-]linearizable_read failed: the node knows no leader\nthe node knows no leader";
+    let listed = "[+]data_corruption ok\n\
+         [+]serializable_read ok\n\
+         [-]linearizable_read failed: no leader is known\n\
+         no leader is known";
     answers(&cluster, 1, "/readyz?verbose", 503, listed).await;
     let options = send(&cluster, 1, "OPTIONS /health HTTP/1.1\r\nHost: node\r\n\r\n");
     assert_eq!(options, Some((503, unhealthy.to_owned())));
 }
 
-/// A leader notices only after an election timeout that it has lost its majority. It serves no read meanwhile.
+/// A leader takes an election timeout to notice that it has lost quorum. It serves no reads
+/// meanwhile.
 #[tokio::test]
 async fn a_node_that_serves_no_read_is_not_ready() {
     let mut cluster = Cluster::with(2, "raft: {election_timeout: 1-2s}");
@@ -90,7 +92,7 @@ async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
     control(&cluster, 1, &json!({"generation": 2}));
     answers(&cluster, 1, "/readyz", 200, "ok").await;
 
-    // The node cannot exit at once, because its disk does not finish a write.
+    // The node cannot exit immediately, because a disk write hangs.
     control(&cluster, 1, &json!({"generation": 3, "sync_hangs": true}));
     await_control(&cluster, 1, 3).await;
     let mut kv = cluster.kv(1).await;
@@ -102,8 +104,8 @@ async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
         status.commit_index < status.last_index
     })
     .await;
-    // The program `timeout` sends the signal twice. Only a later signal makes the node exit at
-    // once.
+    // The `timeout` command sends the signal twice. Only a later signal makes the node exit
+    // immediately.
     cluster.signal(1, Signal::SIGTERM);
     sleep(Duration::from_millis(20)).await;
     cluster.signal(1, Signal::SIGTERM);
@@ -111,7 +113,7 @@ async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
 }
 
-/// A node that waits to be added is alive, but a load balancer sends it no requests.
+/// A node waiting to be added is alive, but a load balancer sends it no requests.
 #[tokio::test]
 async fn a_newcomer_is_not_ready() {
     let mut cluster = Cluster::new(1);
@@ -120,15 +122,15 @@ async fn a_newcomer_is_not_ready() {
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
 }
 
-/// All other requests get an answer too, and do not disturb the node.
+/// All other requests get a response too, and do not disturb the node.
 #[tokio::test]
 async fn other_requests_are_refused() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     answers(&cluster, 1, "/readyz", 200, "ok").await;
     let head = "HEAD /readyz HTTP/1.1\r\nHost: node\r\n\r\n";
-    assert_eq!(send(&cluster, 1, head), Some((200, String::new())), "no refusal");
-    let only = "only GET, HEAD and OPTIONS are served";
+    assert_eq!(send(&cluster, 1, head), Some((200, String::new())), "HEAD is allowed");
+    let only = "only GET, HEAD and OPTIONS are allowed";
     for method in ["POST", "PUT", "DELETE"] {
         let request =
             format!("{method} /livez HTTP/1.1\r\nHost: node\r\nContent-Length: 0\r\n\r\n");
@@ -138,15 +140,15 @@ async fn other_requests_are_refused() {
         let (code, response) = get(&cluster, 1, path).unwrap();
         assert_eq!(
             (code, response.as_str()),
-            (404, "there are /livez, /readyz, /health, /metrics and /status"),
+            (404, "not found: try /livez, /readyz, /health, /metrics or /status"),
             "{path}"
         );
     }
     let long = format!("GET /livez HTTP/1.1\r\nX: {}\r\n\r\n", "x".repeat(100_000));
     assert!(send(&cluster, 1, &long).is_none_or(|(code, _)| code == 431));
     assert!(send(&cluster, 1, "nonsense\r\n\r\n").is_none_or(|(code, _)| code == 400));
-    // Idle connections do not delay a health check. Otherwise the check would wait 5 s, their time
-    // limit, for every 32 of them.
+    // Idle connections do not delay a health check. Otherwise it would wait out their 5 s timeout
+    // for every 32 of them.
     let _permit = Permit::many_sockets();
     let silent: Vec<_> =
         (0..400).map(|_| TcpStream::connect(cluster.http_address(1)).unwrap()).collect();
@@ -157,15 +159,14 @@ async fn other_requests_are_refused() {
     cluster.put("key", b"value").await;
 }
 
-/// If another program uses the port, the node only logs a warning. Once the port is free, the node
-/// listens there.
+/// If the port is in use, the node only logs a warning, and binds it once it is free.
 #[tokio::test]
 async fn a_taken_port_keeps_no_node_from_serving() {
     let mut cluster = Cluster::new(1);
     let taken = TcpListener::bind(cluster.http_address(1)).unwrap();
     cluster.start(1);
     cluster.put("key", b"value").await;
-    let warning = "could not open the port for HTTP";
+    let warning = "could not open the HTTP port";
     until("the warning", async || cluster.log(1).contains(warning)).await;
     drop(taken);
     answers(&cluster, 1, "/readyz", 200, "ok").await;

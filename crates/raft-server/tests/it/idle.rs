@@ -1,4 +1,4 @@
-//! An idle node uses almost no processor time.
+//! An idle node uses almost no CPU time.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ fn cpu(cluster: &Cluster, id: u64) -> Duration {
 
 /// The CPU time that an idle node uses in two seconds.
 async fn used(cluster: &Cluster, id: u64) -> Duration {
-    // The CPU time of the start does not count.
+    // Exclude startup.
     tokio::time::sleep(Duration::from_secs(1)).await;
     let before = cpu(cluster, id);
     tokio::time::sleep(Duration::from_secs(2)).await;
@@ -24,7 +24,7 @@ async fn used(cluster: &Cluster, id: u64) -> Duration {
 
 const LITTLE: Duration = Duration::from_millis(200);
 
-/// A node dials unreachable peers only at intervals.
+/// A node backs off when dialling unreachable peers.
 #[tokio::test]
 async fn unreachable_peers_cost_little() {
     let mut cluster = Cluster::new(3);

@@ -65,8 +65,8 @@ async fn output_that_cannot_be_written_is_an_error() {
     }
 }
 
-/// The directory of a running, a stopped and a damaged node: each is described correctly, and its
-/// files are unchanged.
+/// The directories of a running, a stopped and a corrupt node are described correctly, and left
+/// unchanged.
 #[tokio::test]
 async fn inspect_shows_a_data_dir() {
     let mut cluster = Cluster::new(1);
@@ -91,8 +91,8 @@ async fn inspect_shows_a_data_dir() {
     let before = all_files(&dir);
     let (code, shown) = text(&dir);
     assert_eq!(code, 0, "{shown}");
-    let owner = format!("{}: n1 of cluster `test` (id {id}), ", dir.display());
-    assert!(shown.starts_with(&owner), "the id of the running node: {shown}");
+    let owner = format!("{}: n1 of cluster `test` (ID {id}), ", dir.display());
+    assert!(shown.starts_with(&owner), "the ID must match the running node's: {shown}");
     let last = status.last_index;
     let log = format!("log         {last} entries, 1@1 to {last}@1; ");
     for line in [log.as_str(), "hard state  term 1, voted for n1", "members     n1", "intact: "] {
@@ -105,9 +105,12 @@ async fn inspect_shows_a_data_dir() {
     let report = json(&dir);
     assert_eq!((&report["log"]["last"]["index"], &report["in_use"]), (&last.into(), &false.into()));
     assert_eq!(report["members"]["voters"], serde_json::json!([1]));
-    assert!(report["rules"] == 3 && shown.contains("\nrules       version 3\n"), "{shown}");
+    assert!(
+        report["rules"] == 3 && shown.contains("\nversion     state machine version 3\n"),
+        "{shown}"
+    );
     assert_eq!(report["identity"]["cluster_id"], *id);
-    assert!(all_files(&dir) == before, "a look changes nothing");
+    assert!(all_files(&dir) == before, "inspect modified the files");
 
     let segment = dir.join("wal/0000000000000001.log");
     let mut bytes = std::fs::read(&segment).unwrap();
@@ -116,7 +119,7 @@ async fn inspect_shows_a_data_dir() {
     std::fs::write(&segment, bytes).unwrap();
     let before = all_files(&dir);
     let (code, shown) = text(&dir);
-    let error = format!("error: {} is damaged at byte ", segment.display());
+    let error = format!("error: {} is corrupt at byte ", segment.display());
     assert!(code == 1 && shown.contains(&error) && shown.contains("hint: "), "{shown}");
     let report = json(&dir);
     assert_eq!(
@@ -124,11 +127,11 @@ async fn inspect_shows_a_data_dir() {
         (&false.into(), &"damaged".into())
     );
     assert!(report["problems"][0]["whole_up_to"]["index"].as_u64().unwrap() < last);
-    assert!(all_files(&dir) == before, "a look changes nothing");
+    assert!(all_files(&dir) == before, "inspect modified the files");
 }
 
-/// The content of a log after a damaged position is unknown. The report marks all values from the
-/// log as of the damage, and does not say which snapshots the log needs.
+/// The WAL's contents after a corruption are unknown. The report marks all values from the WAL as
+/// possibly stale, and does not say which snapshots the log needs.
 #[tokio::test]
 async fn inspect_reports_data_after_damage_as_unknown() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
@@ -140,14 +143,14 @@ async fn inspect_reports_data_after_damage_as_unknown() {
     let id = format!("{:016x}", cluster.identity(1).await.cluster_id);
     cluster.kill(1);
     let whole = json(&dir);
-    assert_ne!(whole["log"]["first"]["index"], 1, "the entry with the cluster's id is gone");
+    assert_ne!(whole["log"]["first"]["index"], 1, "the cluster ID entry is compacted");
     assert_eq!(whole["identity"]["cluster_id"], *id, "the snapshot has it, too");
     assert_eq!((&whole["log"]["as_of_damage"], &whole["can_start"]), (&false.into(), &true.into()));
     let newest = whole["snapshots"].as_array().unwrap().last().unwrap().clone();
     assert_eq!(newest["named_by_log"], true);
 
-    // The damage is in the middle of the log. The log names snapshots before it that no longer
-    // exist, and other snapshots after it.
+    // The corruption is in the middle of the WAL. Earlier records refer to deleted snapshots, and
+    // later records to other ones.
     let segment = dir.join("wal/0000000000000001.log");
     let mut bytes = std::fs::read(&segment).unwrap();
     let at = bytes.windows(6).position(|window| window == b"key 50").unwrap();
@@ -157,20 +160,17 @@ async fn inspect_reports_data_after_damage_as_unknown() {
     std::fs::copy(&segment, &behind).unwrap();
     let (code, shown) = text(&dir);
     assert_eq!(code, 1, "{shown}");
-    assert!(shown.contains("\nDAMAGED: the log cannot be read to its end."), "{shown}");
-    let as_of = "unknown; before the damaged part: ";
+    assert!(shown.contains("\nCORRUPT: the WAL cannot be read to the end."), "{shown}");
+    let as_of = "unknown; before the corruption: ";
     for line in ["hard state  ", "members     ", "log         "] {
         let report = shown.lines().find_map(|shown| shown.strip_prefix(line)).unwrap();
         assert!(report.starts_with(as_of), "{line}{report}");
     }
-    assert!(
-        shown.contains("0000000000000002.log  unknown: it comes after the damaged part"),
-        "{shown}"
-    );
+    assert!(shown.contains("0000000000000002.log  unknown: follows the corruption"), "{shown}");
     assert!(shown.contains("; may be needed by the log\n"), "{shown}");
     assert!(
         !shown.contains("snapshot is missing"),
-        "what is gone may have been replaced:\n{shown}"
+        "a deleted snapshot may have been superseded:\n{shown}"
     );
     let last = &newest["last"]["index"];
     assert!(
@@ -203,10 +203,10 @@ fn inspect_refuses_other_directories() {
     let dir = tempfile::tempdir().unwrap();
     let refused = |more: &[&str]| {
         let Output { status, stdout, stderr } = inspect(dir.path(), more);
-        assert_eq!((status.code(), &*stdout), (Some(2), &b""[..]), "nothing is made up");
+        assert_eq!((status.code(), &*stdout), (Some(2), &b""[..]), "no report is printed");
         String::from_utf8(stderr).unwrap()
     };
-    let nothing = "contains no data of a node\nhint: ";
+    let nothing = "contains no node data\nhint: ";
     for more in [&[][..], &["-o", "json"], &["--entries", "-o", "json"]] {
         let error = refused(more);
         assert!(error.starts_with("error: ") && error.contains(nothing), "{error}");
@@ -220,8 +220,7 @@ fn inspect_refuses_other_directories() {
     assert!(error.starts_with("error: could not open "), "{error}");
 }
 
-/// The log is printed entry by entry for programs, and equal entries are printed identically on
-/// every node.
+/// The log is printed as JSON lines, and equal entries are printed identically on every node.
 #[tokio::test]
 async fn the_log_is_shown_entry_by_entry() {
     let mut cluster = Cluster::new(3);
@@ -232,7 +231,8 @@ async fn the_log_is_shown_entry_by_entry() {
     let leader = cluster.leader().await;
     let last = cluster.status(leader).await.last_index;
     for id in cluster.ids() {
-        until("everybody has all", async || cluster.status(id).await.applied_index == last).await;
+        until("all nodes to catch up", async || cluster.status(id).await.applied_index == last)
+            .await;
     }
     // The leader is killed last, because a new leader would append an entry of its own.
     for id in cluster.ids().filter(|id| *id != leader) {

@@ -1,4 +1,4 @@
-//! Uses the handle `Kv` of the client library on clusters inside this process.
+//! The client library's `Kv` handle, against in-process clusters.
 
 use std::time::{Duration, Instant};
 
@@ -24,7 +24,7 @@ async fn invalid_address_fails_at_once_and_reads_well() {
     assert_eq!(refused(&[]).await, "the list of addresses is empty");
     assert_eq!(
         refused(&["127.0.0.1:1", "http://a:7"]).await,
-        "`http://a:7` is not an address: it is written without `http://`"
+        "`http://a:7` is not an address: write it without `http://`"
     );
 }
 
@@ -128,8 +128,7 @@ async fn handle_counts_deletes_and_manages_leases() {
     assert_eq!(kv.renew(lease).await, Err(StoreError::LeaseNotFound));
 }
 
-/// The time limit of the call that creates a watch or a lease must not apply to the later life of
-/// that watch or lease.
+/// The timeout for creating a watch or lease must not limit its lifetime.
 #[tokio::test]
 async fn watch_and_lease_outlast_their_call_and_an_outage() {
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status};
 
-/// Starts three nodes. Returns their ids and connections, with the leader first.
+/// Starts three nodes. Returns their IDs and connections, with the leader first.
 async fn started(more: &str) -> (Cluster, [u64; 3], [Channel; 3]) {
     let mut cluster = Cluster::with(3, more);
     cluster.start_all();
@@ -31,7 +31,7 @@ async fn started(more: &str) -> (Cluster, [u64; 3], [Channel; 3]) {
 async fn grant(node: &Channel, ttl: i64) -> Result<i64, Code> {
     let granted =
         LeaseClient::new(node.clone()).lease_grant(LeaseGrantRequest { ttl, id: 0 }).await;
-    granted.map(|it| it.get_ref().id).map_err(|it| it.code())
+    granted.map(|response| response.get_ref().id).map_err(|status| status.code())
 }
 
 async fn attach(node: &Channel, lease: i64, key: &'static str) {
@@ -99,8 +99,8 @@ async fn lease_is_not_confirmed_without_a_majority_and_survives_a_restart() {
     assert_eq!(renew(&node, long, true).await.unwrap(), 600);
 }
 
-/// After a restart, the follower's own timer begins again at the full TTL. So the follower must
-/// report the leader's time instead.
+/// After a restart, the follower's timer is reset to the full TTL, so the follower must report the
+/// leader's remaining TTL instead.
 #[tokio::test]
 async fn restarted_follower_reports_the_time_of_the_leader() {
     let (mut cluster, [_, follower, _], [leader, ..]) =
@@ -155,7 +155,7 @@ async fn observer_sees_the_successor_of_a_leader_whose_lease_ends() {
         timeout(TIME_LIMIT, client.campaign(request)).await.unwrap().unwrap().into_inner()
     };
     let observed = ElectionClient::new(third).observe(LeaderRequest { name: "boss".into() }).await;
-    let mut observed = observed.unwrap().into_inner().map(|it| it.unwrap().kv.unwrap());
+    let mut observed = observed.unwrap().into_inner().map(|response| response.unwrap().kv.unwrap());
     let mut next = async || timeout(TIME_LIMIT, observed.next()).await.unwrap().unwrap();
     campaign(&first, old, "old").await;
     assert_eq!(next().await.value, "old");
@@ -215,7 +215,7 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
     let (granted, refused): (Vec<_>, Vec<_>) =
         flood(600, 1400).await.into_iter().partition(Result::is_ok);
     assert!((1200..1300).contains(&granted.len()), "{}", granted.len());
-    assert!(refused.iter().all(|it| *it == Err(Code::ResourceExhausted)));
+    assert!(refused.iter().all(|result| *result == Err(Code::ResourceExhausted)));
     // A node waits two seconds for a leader with more disk space, but not for a larger quota.
     let began = Instant::now();
     assert!(flood(600, 1).await[0].is_err() && began.elapsed() < Duration::from_secs(2));
@@ -223,8 +223,8 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
     assert_eq!(cluster.status(leader).await.term, term);
 }
 
-/// If the key of a waiting call stayed, the key would get the lock later, and hold the lock until
-/// its lease ends.
+/// If a waiter's key were left behind, it would acquire the lock later, and hold it until its lease
+/// expires.
 #[tokio::test]
 async fn stopping_node_deletes_the_keys_of_its_waiting_calls() {
     let (mut cluster, ids, nodes) = started("raft: {election_timeout: 2-4s}\n").await;

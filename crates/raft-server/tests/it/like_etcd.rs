@@ -1,4 +1,5 @@
-//! The program in the place of etcd: with etcd's flags, with `etcdctl`, and beside a real etcd.
+//! The server as a drop-in replacement for etcd: with etcd's flags, with `etcdctl`, and compared
+//! with a real etcd.
 
 mod comparison;
 mod etcdctl;
@@ -23,8 +24,8 @@ fn raft_server() -> &'static Path {
     Path::new(env!("CARGO_BIN_EXE_raft-server"))
 }
 
-/// Returns the command of a member, without the flags that only its first start needs. Its name is `m` and
-/// its id.
+/// Returns a member's command, without the bootstrap flags. The member is named `m` followed by its
+/// ID.
 fn restarted_member(program: &Path, cluster: &Cluster, id: u64) -> Command {
     let mut command = Command::new(program);
     command.stdin(Stdio::null()).stdout(Stdio::null());
@@ -46,7 +47,7 @@ fn member(program: &Path, cluster: &Cluster, id: u64) -> Command {
     command
 }
 
-/// Starts a new cluster of this program or of etcd, and waits until all members answer reads.
+/// Starts a new cluster of this server or of etcd, and waits until all members serve reads.
 async fn start(program: &Path, size: usize, more: &[&str]) -> Cluster {
     let mut cluster = Cluster::new(size);
     for id in cluster.ids() {

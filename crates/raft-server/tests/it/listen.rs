@@ -1,9 +1,9 @@
-//! `cluster.listen`: a node listens at another address than the address that others use.
+//! `cluster.listen`: a node's listen address differs from its advertised address.
 
 use test_support::{Cluster, has_ipv6, server, until};
 use tokio::net::TcpStream;
 
-/// Creates a cluster of one node that listens at this host.
+/// Creates a single-node cluster that listens on this host.
 fn listening_at(host: &str) -> Cluster {
     let cluster = Cluster::new(1);
     let yaml = cluster.yaml("test", "");
@@ -40,8 +40,8 @@ async fn all_ports_of_a_node_move() {
     }
 }
 
-/// A node warns if other machines can connect without a certificate, unless the cluster file confirms
-/// this.
+/// A node warns if other machines can connect without a certificate, unless the cluster file
+/// confirms this.
 #[tokio::test]
 async fn an_open_port_needs_tls_or_a_confirmation() {
     for (more, is_open) in [("", true), ("tls: off\n", false)] {
@@ -60,7 +60,7 @@ async fn an_open_port_needs_tls_or_a_confirmation() {
 #[tokio::test]
 async fn unreachable_node_warns() {
     for (listen, addr, why) in [
-        ("", "127.0.0.1", "the address of this node is a loopback address"),
+        ("", "127.0.0.1", "this node's address is a loopback address"),
         (", listen: 127.0.0.1", "192.0.2.1", "`cluster.listen` is a loopback address"),
     ] {
         let mut cluster = Cluster::new(1);

@@ -21,13 +21,13 @@ async fn serves_with(stderr: impl Fn() -> Stdio) {
     }
 }
 
-/// The log is on a full disk.
+/// The logs go to a full disk.
 #[tokio::test]
 async fn log_output_on_a_full_disk_does_no_harm() {
     serves_with(|| File::options().write(true).open("/dev/full").unwrap().into()).await;
 }
 
-/// The program that collects the log has exited.
+/// The log collector has exited.
 #[tokio::test]
 async fn log_output_without_a_reader_does_no_harm() {
     serves_with(|| {
@@ -38,7 +38,7 @@ async fn log_output_without_a_reader_does_no_harm() {
     .await;
 }
 
-/// Creates a full pipe, as if the program that collects the log had stopped reading.
+/// Creates a full pipe, as if the log collector had stopped reading.
 fn full_pipe() -> (PipeReader, PipeWriter) {
     let (reader, mut writer) = pipe().unwrap();
     fcntl(&writer, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).unwrap();
@@ -47,7 +47,7 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
     (reader, writer)
 }
 
-/// The program that collects the log hangs. No log line is written, but the node works normally.
+/// The log collector hangs. Nothing is logged, but the node works normally.
 #[tokio::test]
 async fn blocked_log_output_does_not_delay_the_node() {
     let (_reader, writer) = full_pipe();

@@ -1,4 +1,4 @@
-//! Starts the real program and connects to it through real sockets.
+//! Integration tests that start the real binary and connect to it through real sockets.
 
 #![cfg(test)]
 

@@ -1,5 +1,4 @@
-//! Adding and removing members, transfers of leadership, and reads from any node, with real
-//! processes.
+//! Membership changes, leadership transfers and follower reads, with real processes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -16,7 +15,7 @@ use tonic_health::pb::HealthCheckRequest;
 use tonic_health::pb::health_check_response::ServingStatus;
 use tonic_health::pb::health_client::HealthClient;
 
-/// Requests a configuration again and again until the leader accepts it.
+/// Retries a configuration change until the leader accepts it.
 async fn reconfigure(cluster: &Cluster, members: Vec<pb::Member>) -> pb::SetConfigurationResponse {
     until("the leader to accept the configuration", async || {
         let answer = try_reconfigure(cluster, members.clone(), Vec::new()).await;
@@ -89,11 +88,11 @@ async fn every_founder_is_replaced() {
     let mut founder = cluster.management(1).await;
     let answer = founder.set_configuration(request).await.unwrap().into_inner();
     assert!(answer.header.unwrap().success);
-    until("n1 to be told", async || cluster.status(1).await.removed).await;
+    until("n1 to learn of its removal", async || cluster.status(1).await.removed).await;
     let change = timeout(TIME_LIMIT, changes.message()).await.unwrap();
     assert_eq!(change.unwrap().unwrap().status(), ServingStatus::NotServing);
-    // The removed node refuses requests at once. It will never know a leader. If each request
-    // waited for a leader, this loop would exceed the time limit.
+    // The removed node rejects requests immediately, because it will never have a leader. If each
+    // request waited for one, this loop would time out.
     let turned_away = async {
         for _ in 0..200 {
             let request = pb::OpenSessionRequest {};
@@ -101,7 +100,7 @@ async fn every_founder_is_replaced() {
             assert_eq!(header.unwrap().refusal(), pb::Refusal::Removed);
         }
     };
-    timeout(TIME_LIMIT, turned_away).await.expect("nobody waits at a node that was removed");
+    timeout(TIME_LIMIT, turned_away).await.expect("a removed node responds immediately");
     // The removed node reports its removal and the remaining members.
     let answer = founder.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();
     assert!(answer.removed && answer.leader_id == 0, "{answer:?}");
@@ -111,7 +110,7 @@ async fn every_founder_is_replaced() {
     assert!(message.contains(&cluster.client_address(3)), "{message}");
     cluster.kill(1);
     cluster.put("later", b"value").await;
-    until("n2 to have all", async || cluster.status(2).await.keys == 21).await;
+    until("n2 to catch up", async || cluster.status(2).await.keys == 21).await;
 
     for id in [2, 3] {
         cluster.kill(id);
@@ -141,8 +140,8 @@ async fn a_node_that_joined_starts_again_by_itself() {
     assert_eq!(cluster.status(2).await.node_id, 2);
 }
 
-/// Invalid changes, changes that are based on an old configuration, and changes that would stop the
-/// cluster are refused and have no effect.
+/// Changes that are invalid, based on a stale configuration, or would lose quorum are rejected and
+/// have no effect.
 #[tokio::test]
 async fn bad_changes_are_refused() {
     let mut cluster = Cluster::with_newcomers(3, 1);
@@ -173,7 +172,7 @@ async fn bad_changes_are_refused() {
         let answer = try_reconfigure(&cluster, members.clone(), expected).await;
         assert_eq!(answer.header.unwrap().refusal(), refusal, "{members:?}");
     }
-    // n4 does not run, so it cannot catch up and remains a learner.
+    // n4 is not running, so it cannot catch up and remains a learner.
     let answer = try_reconfigure(&cluster, voters(&[1, 2, 3, 4]), voters(&[1, 2, 3])).await;
     assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
     assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter), (3, Voter), (4, Learner)]);
@@ -181,7 +180,7 @@ async fn bad_changes_are_refused() {
     let leader = cluster.leader().await;
     let followers: Vec<u64> = (1..=3).filter(|&id| id != leader).collect();
     cluster.kill(followers[0]);
-    until("the leader to miss it", async || {
+    until("the leader to lose contact", async || {
         let peers = cluster.status(leader).await.peers;
         peers.iter().any(|peer| peer.id == followers[0] && peer.heard_ms > 1000)
     })
@@ -243,7 +242,7 @@ async fn leadership_is_handed_over() {
     let request = pb::TransferLeadershipRequest { to };
     let answer = management.transfer_leadership(request).await.unwrap().into_inner();
     assert!(answer.header.unwrap().success);
-    until("the chosen one to lead", async || cluster.leader().await == to).await;
+    until("the target to become leader", async || cluster.leader().await == to).await;
     assert_eq!(cluster.status(to).await.campaigns_transfer, 1);
 
     cluster.signal(to, Signal::SIGTERM);
@@ -254,8 +253,8 @@ async fn leadership_is_handed_over() {
     assert!(cluster.log(to).contains("transferring leadership"), "{}", cluster.log(to));
 }
 
-/// A leader that stops while another node is down waits until that node is back. Without it, a
-/// successor would have no majority.
+/// If another node is down, a leader delays its shutdown until that node is back. Otherwise its
+/// successor would have no quorum.
 #[tokio::test]
 async fn stopping_leader_waits_for_a_majority() {
     let mut cluster = Cluster::new(3);
@@ -310,8 +309,8 @@ async fn a_killed_leader_is_noticed_by_its_sockets() {
     }
 }
 
-/// A node that lost its data directory returns as a new member with its old id. A removed node that
-/// still runs detects its removal, and does not disturb the cluster.
+/// A node that lost its data directory rejoins as a new member with its old ID. A removed node that
+/// is still running detects its removal, and does not disrupt the cluster.
 #[tokio::test]
 async fn a_replaced_disk_comes_back_as_a_new_member() {
     let mut cluster = Cluster::new(3);
@@ -329,11 +328,13 @@ async fn a_replaced_disk_comes_back_as_a_new_member() {
     cluster.start_joining(lost);
     reconfigure(&cluster, voters(&cluster, &[1, 2, 3])).await;
     caught_up(&cluster, lost).await;
-    assert!(!cluster.log(leader).contains("another data directory"), "{}", cluster.log(leader));
+    for warning in ["data directory has changed", "a different data directory"] {
+        assert!(!cluster.log(leader).contains(warning), "{}", cluster.log(leader));
+    }
 
     let term = cluster.status(leader).await.term;
     reconfigure(&cluster, voters(&cluster, &others)).await;
-    until("the removed one to be told", async || cluster.status(lost).await.removed).await;
+    until("the node to learn of its removal", async || cluster.status(lost).await.removed).await;
     sleep(Duration::from_secs(1)).await;
     cluster.put("key", b"other").await;
     assert_eq!(cluster.status(leader).await.term, term, "{}", cluster.log(lost));
@@ -360,7 +361,7 @@ async fn a_removed_node_is_not_dialled_any_more() {
             seen.fetch_add(1, Ordering::Relaxed);
         }
     });
-    until("a call to the stopped member", async || calls.load(Ordering::Relaxed) > 0).await;
+    until("a connection to the stopped member", async || calls.load(Ordering::Relaxed) > 0).await;
 
     let members = [leader, other].map(|id| cluster.member(id, Voter));
     reconfigure(&cluster, members.into()).await;
@@ -372,7 +373,7 @@ async fn a_removed_node_is_not_dialled_any_more() {
         sleep(Duration::from_secs(2)).await;
         before == calls.load(Ordering::Relaxed)
     };
-    until("the calls to end", quiet).await;
+    until("the dialling to stop", quiet).await;
     cluster.put("key", b"other").await;
     assert!(quiet().await, "the removed node is dialled again");
 }
@@ -395,8 +396,8 @@ async fn adding_a_silent_node_can_be_repeated() {
     assert_eq!(answer.members[1].peer_addr, cluster.peer_address(2));
 }
 
-/// A node that was started without --join has created a cluster of its own. The attempt to add it
-/// fails with this reason.
+/// A node started without --join has bootstrapped a separate cluster. Adding it fails with this
+/// reason.
 #[tokio::test]
 async fn a_node_of_another_cluster_cannot_be_added() {
     let mut cluster = Cluster::with_newcomers(1, 1);

@@ -1,4 +1,4 @@
-//! The limits on the memory of a node, and the report about it.
+//! Memory limits and memory reporting.
 
 use bytes::Bytes;
 use raft_api::pb;
@@ -6,8 +6,8 @@ use raft_api::pb::cluster_rpc_client::ClusterRpcClient;
 use raft_kv::Command;
 use test_support::{Cluster, connect};
 
-/// Over the quota, the leader refuses writes with the reason, and accepts deletions. Afterwards, it
-/// accepts other writes again. The answer to `GetMemory` contains the limits and the size of the data.
+/// Over the quota, the leader rejects writes with a reason, but accepts deletions. Afterwards, it
+/// accepts writes again. `GetMemory` reports the limits and the data size.
 #[tokio::test]
 async fn a_used_up_quota_stops_only_writes_that_need_space() {
     let mut cluster = Cluster::with(1, "  quota: 10k\n  memory: 100MiB\n");
@@ -42,8 +42,8 @@ async fn a_used_up_quota_stops_only_writes_that_need_space() {
     assert!(1 << 20 < memory.process_bytes, "{memory:?}");
 }
 
-/// Each key counts with its overhead. A node whose state is above a lower quota starts, and
-/// accepts writes that need no further memory.
+/// Per-key overhead counts towards the quota. A node whose state exceeds a lowered quota starts,
+/// and accepts writes that need no more memory.
 #[tokio::test]
 async fn tiny_keys_use_up_the_quota() {
     let mut cluster = Cluster::with(1, "  quota: 8k\n");
@@ -75,7 +75,7 @@ async fn tiny_keys_use_up_the_quota() {
     assert_eq!(refusal(&cluster, put(99)).await, pb::Refusal::None);
 }
 
-/// The cluster file limits the history, which the node reports beside its state.
+/// The cluster file limits the history, which the node reports separately from its state.
 #[tokio::test]
 async fn history_is_limited_and_reported() {
     let mut cluster = Cluster::with(1, "  history: 2MiB\n");
@@ -93,5 +93,5 @@ async fn history_is_limited_and_reported() {
 
 async fn refusal(cluster: &Cluster, command: Command) -> pb::Refusal {
     let request = pb::ProposeRequest { data: command.encode(), session: None };
-    cluster.management(1).await.propose(request).await.expect("an answer").into_inner().refusal()
+    cluster.management(1).await.propose(request).await.expect("a response").into_inner().refusal()
 }

@@ -1,5 +1,5 @@
-//! Loads whose memory the node's estimates miss. The node must measure its process, and stay within
-//! twice `storage.memory`.
+//! Workloads whose memory use the node's estimates miss. The node must measure its actual usage,
+//! and stay within twice `storage.memory`.
 
 use bytes::{BufMut as _, Bytes};
 use raft_api::etcd::kv_client::KvClient;
@@ -20,19 +20,19 @@ async fn started() -> Cluster {
     cluster
 }
 
-/// The pages of the program do not count, because the kernel can take them back.
+/// File-backed pages do not count, because the kernel can reclaim them.
 fn assert_within_limit(cluster: &Cluster) {
     let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.pid(1)));
-    let status = status.expect("the node runs");
+    let status = status.expect("the node is running");
     let kibibytes = status.lines().find_map(|line| {
         line.strip_prefix("RssFile:")?.trim().strip_suffix(" kB")?.parse::<usize>().ok()
     });
-    let program = 1024 * kibibytes.expect("the kernel reports the pages of files");
+    let program = 1024 * kibibytes.expect("the kernel reports RssFile");
     let peak = peak_memory(cluster, 1) - program;
     assert!(peak <= 128 << 20, "{} MiB", peak >> 20);
 }
 
-/// Each call sends all of a message of 1 MiB but its last byte, which tonic keeps in a buffer.
+/// Each call sends all but the last byte of a 1 MiB message, which tonic buffers.
 #[tokio::test]
 async fn node_closes_connections_that_fill_its_memory() {
     let cluster = started().await;
@@ -57,7 +57,7 @@ async fn node_closes_connections_that_fill_its_memory() {
     cluster.put("later", b"").await;
 }
 
-/// Runs a transaction, also through a shortage of memory. Returns `false` if the quota refuses it.
+/// Runs a transaction, retrying under memory pressure. Returns `false` if it exceeds the quota.
 async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> bool {
     let success = ops.map(|op| RequestOp { request: Some(op) }).collect();
     let txn = TxnRequest { success, ..TxnRequest::default() };
@@ -69,8 +69,8 @@ async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> boo
     .await
 }
 
-/// Each round fills the quota with values of one size, and deletes 15 of every 16. The allocator
-/// cannot use the resulting gaps for the values of later rounds, which have other sizes.
+/// Each round fills the quota with values of one size, and deletes 15 of every 16. This fragments
+/// the heap: the allocator cannot reuse the gaps for the other sizes of later rounds.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
 async fn node_removes_the_gaps_that_deleted_values_leave() {

@@ -28,7 +28,8 @@ async fn write(cluster: &Cluster, leader: u64) {
     }
 }
 
-/// All metrics exist before the first request, no counter ever falls, and every answer is counted.
+/// All metrics exist before the first request, counters are monotonic, and every response is
+/// counted.
 #[tokio::test]
 async fn counters_count_and_never_fall() {
     let cluster = started(3).await;
@@ -44,7 +45,7 @@ async fn counters_count_and_never_fall() {
     let refused = pb::TransferLeadershipRequest { to: 9 };
     client.transfer_leadership(refused).await.unwrap();
     let third = Scrape::of(&cluster, leader).await;
-    assert_eq!(cluster.leader().await, leader, "the leader was not to be lost here");
+    assert_eq!(cluster.leader().await, leader, "unexpected leader change");
 
     for (before, after) in [(&first, &second), (&second, &third)] {
         assert_eq!(before.series(), after.series());
@@ -69,8 +70,8 @@ async fn counters_count_and_never_fall() {
     assert_eq!(total, WRITES + 2);
 }
 
-/// The buckets of a histogram contain each other, and its count and sum belong to the same times as
-/// in the `Stages` of the status.
+/// Histogram buckets are cumulative, and the count and sum cover the same samples as the status's
+/// `Stages`.
 #[tokio::test]
 async fn histograms_are_consistent() {
     let cluster = started(1).await;
@@ -101,7 +102,7 @@ async fn histograms_are_consistent() {
         }
         let sum = scrape.value("raft_stage_seconds_sum", &labels);
         assert_eq!(sum > 0.0, count > 0, "{name}");
-        // Each time is longer than the limit of the bucket before its own.
+        // Each sample exceeds the previous bucket's upper bound.
         let least: f64 = buckets
             .windows(2)
             .map(|pair| {
@@ -125,7 +126,7 @@ async fn gauges_show_the_state() {
     cluster.kill(down);
     let label = down.to_string();
     let of_down = [("peer", label.as_str())];
-    until("the leader to miss the other node", async || {
+    until("the leader to lose contact", async || {
         let scrape = Scrape::of(&cluster, leader).await;
         scrape.count("raft_peer_connected", &of_down) == 0
             && scrape.value("raft_peer_heard_seconds", &of_down) > 0.0
@@ -163,7 +164,7 @@ async fn gauges_show_the_state() {
     }
 }
 
-/// The page about monitoring lists all metrics with their types and labels, and no others.
+/// The monitoring page lists all metrics with their types and labels, and no others.
 #[tokio::test]
 async fn the_page_lists_all_metrics() {
     let cluster = started(3).await;

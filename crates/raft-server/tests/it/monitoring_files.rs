@@ -1,6 +1,6 @@
-//! The files in deploy/ for Prometheus and Grafana, and the examples on the page about monitoring.
+//! The Prometheus and Grafana files in deploy/, and the examples on the monitoring page.
 //!
-//! Prometheus' own tool checks them. If it is not installed, this part is skipped with a message.
+//! `promtool` checks them. If it is not installed, those checks are skipped with a message.
 
 use std::collections::BTreeSet;
 use std::fs::{read_to_string, write};
@@ -31,7 +31,7 @@ fn queries() -> Vec<String> {
     let panels = dashboard["panels"].as_array().unwrap();
     let targets = panels.iter().flat_map(|panel| panel["targets"].as_array().unwrap());
     let queries = targets.map(|target| target["expr"].as_str().unwrap().to_owned());
-    queries.map(|it| it.replace("$job", ".*").replace("$__rate_interval", "5m")).collect()
+    queries.map(|query| query.replace("$job", ".*").replace("$__rate_interval", "5m")).collect()
 }
 
 /// The series that a text mentions, each with the labels that it must have. Prometheus itself adds
@@ -87,7 +87,7 @@ async fn alerts_and_dashboard_use_existing_series() {
     }
 }
 
-/// Each alert names its section on the page.
+/// Each alert links to its runbook.
 #[test]
 fn every_alert_has_a_runbook() {
     let page = include_str!("../../../../docs/reference/monitoring.md");
@@ -134,7 +134,8 @@ async fn etcd_no_leader_fires_only_without_a_leader() {
     run(promtool(&["test", "rules", "test.yaml"]).current_dir(dir.path()));
 }
 
-/// Conditions on the metrics that etcd's other alerts and its dashboard read. Each must have a result.
+/// Conditions on the metrics that etcd's other alerts and its dashboard read. Each must have a
+/// result.
 const ETCD_QUERIES: [&str; 14] = [
     r#"rate(etcd_network_peer_sent_failures_total{To!=""}[5m]) < 0.01"#,
     r#"histogram_quantile(0.99, rate(etcd_network_peer_round_trip_time_seconds_bucket{To!=""}[5m])) > 0"#,

@@ -1,5 +1,5 @@
-//! Deliberate bugs take effect in real processes, so tests with injected faults can find them. The
-//! bugs are only in a copy of the sources, so `scripts/lab-mutants` runs these tests there.
+//! Mutation testing: each mutant takes effect in real processes, so chaos tests can find it. The
+//! mutants exist only in a copy of the sources, where `scripts/lab-mutants` runs these tests.
 
 use std::process::Command;
 
@@ -10,7 +10,7 @@ use test_support::{Cluster, server, until};
 use crate::fault_injection::{await_control, control, ledger, lost, with_simulated_disk};
 use crate::inspect;
 
-/// Returns the command with a deliberate bug.
+/// Enables a mutant in the command.
 fn with_bug(mut command: Command, name: &str) -> Command {
     command.env("RAFT_MUTANT", name);
     command
@@ -29,7 +29,7 @@ async fn put(cluster: &Cluster, id: u64, key: &str) -> bool {
     done.is_ok_and(|done| done.into_inner().header.unwrap().success)
 }
 
-/// Appends to a key as the first write of a session. A repetition must not append again.
+/// Appends to a key as the first write of a session. A retry must not append again.
 async fn append_once(cluster: &Cluster, id: u64, session: u64) {
     let command = raft_kv::Command::Append { key: "log".into(), data: "x".into() };
     let session = Some(pb::Session { id: session, sequence: 1, first_outstanding: 1 });
@@ -73,7 +73,7 @@ async fn mutant_reads_without_a_quorum() {
     }
     let request = pb::GetRequest { key: "key".into(), consistency: 0 };
     let read = cluster.kv(leader).await.get(request).await.unwrap().into_inner();
-    assert!(read.header.unwrap().success, "it has nobody to ask");
+    assert!(read.header.unwrap().success, "the mutant needs no quorum");
 }
 
 #[tokio::test]
@@ -88,8 +88,8 @@ async fn mutant_omits_session_results_from_the_snapshot() {
         cluster.put(&format!("{number}"), b"value").await;
     }
     append_once(&cluster, 1, session).await;
-    assert_eq!(cluster.get("log").await.as_deref(), Some(&b"x"[..]), "a repeat is none yet");
-    until("there is a snapshot", async || {
+    assert_eq!(cluster.get("log").await.as_deref(), Some(&b"x"[..]), "still deduplicated");
+    until("a snapshot", async || {
         inspect::json(&cluster.data_dir(1))["log"]["snapshot"]["index"].as_u64() > Some(5)
     })
     .await;
@@ -97,7 +97,7 @@ async fn mutant_omits_session_results_from_the_snapshot() {
     start_all(&mut cluster, "a snapshot does not contain the answers of sessions");
     cluster.leader().await;
     append_once(&cluster, 1, session).await;
-    assert_eq!(cluster.get("log").await.as_deref(), Some(&b"xx"[..]), "it was carried out twice");
+    assert_eq!(cluster.get("log").await.as_deref(), Some(&b"xx"[..]), "the retry is applied again");
 }
 
 #[tokio::test]
@@ -113,7 +113,7 @@ async fn mutant_keeps_session_results_only_on_the_leader() {
     cluster.kill(leader);
     let next = cluster.leader().await;
     append_once(&cluster, next, session).await;
-    assert_eq!(cluster.get("log").await.as_deref(), Some(&b"xx"[..]), "it was carried out twice");
+    assert_eq!(cluster.get("log").await.as_deref(), Some(&b"xx"[..]), "the retry is applied again");
 }
 
 #[tokio::test]
@@ -125,7 +125,7 @@ async fn mutant_compacts_before_the_snapshot_is_durable() {
     for number in 0..30 {
         cluster.put(&format!("{number}"), b"value").await;
     }
-    until("the log is cut", async || {
+    until("log compaction", async || {
         inspect::json(&cluster.data_dir(1))["log"]["snapshot"]["index"].as_u64().unwrap_or(0) > 0
     })
     .await;
@@ -136,7 +136,7 @@ async fn mutant_compacts_before_the_snapshot_is_durable() {
     assert_eq!(cluster.ended(1).await.code(), Some(2), "{}", cluster.log(1));
 }
 
-/// Changes a byte in the middle of a node's log, and starts the node with a deliberate bug.
+/// Corrupts a byte in the middle of a node's WAL, and starts the node with a mutant.
 async fn damaged(bug: &str) -> Cluster {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
@@ -178,7 +178,7 @@ async fn mutant_ignores_a_failed_sync() {
     cluster.put("before", b"value").await;
     // No other sync may be in progress, because the thread that prepares segments would report the
     // error. The next segment is not needed yet.
-    until("everything is on the disk", async || {
+    until("all data to be synced", async || {
         let ledger = ledger(&cluster, 1);
         ledger["unsynced_bytes"] == 0 && ledger["unsynced_names"] == 0
     })
@@ -194,8 +194,8 @@ async fn mutant_ignores_a_failed_sync() {
     assert_eq!(cluster.get("lost").await, None);
 }
 
-/// With a deliberate bug, the nodes acknowledge writes before any disk has them. These writes are
-/// lost with the power, so injected faults would reveal the bug.
+/// The mutant acknowledges writes before they are durable. A power loss destroys them, so fault
+/// injection would reveal the bug.
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
 async fn mutant_without_sync_loses_writes() {
@@ -208,9 +208,9 @@ async fn mutant_without_sync_loses_writes() {
         cluster.run(id, command);
     }
     cluster.put("before", b"value").await;
-    // No write may be in flight when the slow syncs begin.
+    // No write may be in flight when the slow fsyncs start.
     for id in cluster.ids() {
-        until("everybody has it", async || cluster.status(id).await.keys == 1).await;
+        until("all nodes to catch up", async || cluster.status(id).await.keys == 1).await;
         control(&cluster, id, &json!({"generation": 1, "slow_sync_ms": [600_000, 600_000]}));
         await_control(&cluster, id, 1).await;
     }

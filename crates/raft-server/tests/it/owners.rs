@@ -1,4 +1,4 @@
-//! A session belongs to the client that opened it, on whichever node its requests arrive.
+//! A session belongs to the client that opened it, whichever node receives its requests.
 
 use std::process::Command;
 
@@ -51,7 +51,7 @@ async fn put(channel: &Channel, route: Route, key: &str, session_id: u64, sequen
     if let Route::Kv = route {
         let put = KvClient::new(channel.clone()).put(pb::PutRequest { key, value, session }).await;
         return put
-            .inspect_err(|it| assert_eq!(it.code(), Code::FailedPrecondition, "{it}"))
+            .inspect_err(|status| assert_eq!(status.code(), Code::FailedPrecondition, "{status}"))
             .is_ok();
     }
     let mut management = ManagementRpcClient::new(channel.clone());

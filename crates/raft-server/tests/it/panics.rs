@@ -1,4 +1,5 @@
-//! A program that embeds a node learns of a panic of its state machine, also through the former interface.
+//! An application that embeds a node learns of a state machine panic, even through the deprecated
+//! API.
 
 #![expect(deprecated, reason = "the subject of the test")]
 
@@ -61,7 +62,8 @@ async fn run(cluster: &Cluster) -> String {
     ended.unwrap_err().to_string()
 }
 
-/// The node also reports the digest after each entry, and not only at the entries of the divergence check.
+/// The node also reports the digest after each entry, and not only at the entries of the divergence
+/// check.
 #[tokio::test]
 async fn run_returns_the_entry_at_which_apply_panicked() {
     let cluster = Cluster::new(1);
@@ -80,7 +82,7 @@ async fn run_returns_the_entry_at_which_apply_panicked() {
     };
     let (error, index) = tokio::join!(run(&cluster), client);
     let expected = format!(
-        "the node stopped after a panic while it applied log entry {index}: the account is missing"
+        "the node stopped after a panic while applying log entry {index}: the account is missing"
     );
     assert_eq!(error, expected);
 }

@@ -11,14 +11,14 @@ use crate::fault_injection::{await_control, control, ledger, with_simulated_disk
 
 const VALUE_BYTES: usize = 5_000;
 
-/// The node has written an entry to its log, but the sync of the log does not end. SIGKILL alone
-/// would keep this entry, because the operating system has it.
+/// The node has written an entry to its WAL, but the fsync hangs. SIGKILL alone would not lose the
+/// entry, because it would be in the page cache.
 #[tokio::test]
 async fn a_power_loss_destroys_only_unsynced_data() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("synced", b"value").await;
-    until("all data is synced", async || {
+    until("all data to be synced", async || {
         let ledger = ledger(&cluster, 1);
         ledger["unsynced_bytes"] == 0 && ledger["unsynced_names"] == 0
     })
@@ -31,7 +31,7 @@ async fn a_power_loss_destroys_only_unsynced_data() {
     let put = pb::PutRequest { key: "unsynced".into(), value, session: None };
     let put = tokio::time::timeout(Duration::from_millis(300), kv.put(put)).await;
     assert!(put.is_err(), "acknowledged before it was durable: {put:?}");
-    until("the node has written the entry", async || {
+    until("the node to write the entry", async || {
         let unsynced = ledger(&cluster, 1)["unsynced_bytes"].as_u64();
         Some(VALUE_BYTES as u64) <= unsynced
     })

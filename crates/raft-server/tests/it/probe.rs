@@ -42,7 +42,7 @@ fn probe_reports_and_removes_its_files() {
         trip("processes"),
         trip("one_processor"),
     ];
-    // On a machine with only one processor, the figures for two processors are missing.
+    // A single-CPU machine has no two-CPU results.
     let two = Some(trip("two_processors")).filter(|figures| !figures.is_null());
     for figures in all.into_iter().chain(two) {
         let [p50, p99, max] = ["p50_us", "p99_us", "max_us"].map(|name| number(&figures[name]));
@@ -60,12 +60,12 @@ fn probe_reports_and_removes_its_files() {
     let lines: Vec<&str> = text.lines().collect();
     for (line, begin) in [
         (1, "write and fdatasync, 4KiB, 1 writer"),
-        (2, "write and fdatasync, 4KiB, 3 at once"),
-        (3, "200 B and back, two threads"),
-        (4, "200 B and back, two processes"),
-        (5, "200 B and back, on one processor"),
-        (6, "200 B and back, on two processors"),
-        (7, "floor of one write by one client: "),
+        (2, "write and fdatasync, 4KiB, 3 writers"),
+        (3, "200 B round trip, two threads"),
+        (4, "200 B round trip, two processes"),
+        (5, "200 B round trip, on one CPU"),
+        (6, "200 B round trip, on two CPUs"),
+        (7, "minimum write latency: "),
     ] {
         assert!(lines[line].starts_with(begin), "{text}");
     }
@@ -84,9 +84,9 @@ fn probe_unusable_directory_is_one_error() {
             format!("error: cannot probe {}: No such file or directory", none.display()),
         ),
         (&file, &[], format!("error: cannot probe {}: Not a directory", file.display())),
-        (&none, &["--size", "0"], "the size must be 1 to 16777216 bytes".to_owned()),
-        (&none, &["--size", "17MiB"], "the size must be 1 to 16777216 bytes".to_owned()),
-        (&none, &["-n", "0"], "the number must be 1 to 1000000".to_owned()),
+        (&none, &["--size", "0"], "must be between 1 and 16777216 bytes".to_owned()),
+        (&none, &["--size", "17MiB"], "must be between 1 and 16777216 bytes".to_owned()),
+        (&none, &["-n", "0"], "must be between 1 and 1000000".to_owned()),
     ] {
         let Output { status, stdout, stderr } = probe(place, more);
         let stderr = String::from_utf8(stderr).unwrap();
@@ -99,7 +99,7 @@ fn probe_unusable_directory_is_one_error() {
 async fn interrupted_probe_removes_its_files() {
     let dir = tempfile::tempdir().unwrap();
     let mut child = command(dir.path(), &["-n", "1m"]).stdout(Stdio::piped()).spawn().unwrap();
-    until("it writes", async || !is_empty(dir.path())).await;
+    until("the probe to write", async || !is_empty(dir.path())).await;
     kill(Pid::from_raw(i32::try_from(child.id()).unwrap()), Signal::SIGINT).unwrap();
     let status = child.wait().unwrap();
     assert_eq!(status.code(), Some(130));

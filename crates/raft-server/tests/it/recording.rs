@@ -1,5 +1,5 @@
-//! Recordings of real processes are replayed: after a crash up to the last written step, after a
-//! clean stop completely. Changed recordings are detected.
+//! Record and replay with real processes: up to the last written step after a crash, and in full
+//! after a clean shutdown. Modified recordings are detected.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -39,7 +39,7 @@ async fn every_recording_replays() {
     let victim = cluster.leader().await;
     // The file is written several times a second, so it soon contains the latest steps.
     let file = recordings(&cluster, victim).pop().unwrap();
-    until("the writes are recorded", async || {
+    until("the writes to be recorded", async || {
         text(&replay(&file, &["--trace"]).stdout).contains("committed 21")
     })
     .await;
@@ -49,7 +49,7 @@ async fn every_recording_replays() {
     assert!(killed.status.success(), "{}", text(&killed.stdout));
     let printed = text(&killed.stdout);
     assert!(printed.contains("replayed: state and effects are identical"), "{printed}");
-    assert!(printed.contains("has no end"), "{printed}");
+    assert!(printed.contains("the recording is incomplete"), "{printed}");
     assert!(printed.contains("is Leader in term"), "{printed}");
     for more in [&[][..], &["--trace"]] {
         let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
@@ -80,7 +80,7 @@ async fn every_recording_replays() {
         );
         assert!(printed.contains("the recording is complete"), "n{id}: {printed}");
         for word in ["recorded by version", "Append prev=", "persist #", "! "] {
-            assert!(printed.contains(word), "n{id} lacks {word:?}");
+            assert!(printed.contains(word), "n{id} is missing {word:?}");
         }
     }
     assert_eq!(recordings(&cluster, victim).len(), 2, "each start has a file of its own");
@@ -103,9 +103,9 @@ async fn replay_detects_a_changed_recording() {
     let changed = replay(&file, &[]);
     assert_eq!(changed.status.code(), Some(1), "{}", text(&changed.stdout));
     let stderr = text(&changed.stderr);
-    assert!(stderr.starts_with("error: ") && stderr.contains("damaged at byte"), "{stderr}");
+    assert!(stderr.starts_with("error: ") && stderr.contains("corrupt at byte"), "{stderr}");
     assert!(
-        stderr.contains("\nhint: use an unchanged file that `raft-server --record` has written"),
+        stderr.contains("\nhint: use an unmodified file written by `raft-server --record`"),
         "{stderr}"
     );
 

@@ -1,5 +1,5 @@
-//! `raft-server recover`: two of three disks are permanently lost, and the cluster continues from
-//! the third disk.
+//! Disaster recovery with `raft-server recover`: two of three disks are permanently lost, and the
+//! cluster continues from the third.
 
 use std::fs::Permissions;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
@@ -17,7 +17,7 @@ fn recover(dir: &Path, config: &Path, more: &[&str]) -> Output {
     command.arg("recover").arg(dir).arg("--config").arg(config).args(more).output().unwrap()
 }
 
-/// Returns the error and the hint of a recovery that was refused.
+/// Returns the error and the hint of a rejected recovery.
 fn refused(dir: &Path, config: &Path, more: &[&str]) -> (String, String) {
     let Output { status, stdout: _, stderr } = recover(dir, config, more);
     let stderr = String::from_utf8(stderr).unwrap();
@@ -39,7 +39,7 @@ fn new_file(cluster: &Cluster, name: &str) -> PathBuf {
     path
 }
 
-/// A backup of an older program keeps its rules, and `restore` says how to get the new rules.
+/// An older backup keeps its state machine version, and `restore` explains how to upgrade.
 #[test]
 fn restore_of_old_rules_names_the_upgrade() {
     let cluster = Cluster::new(1);
@@ -86,7 +86,7 @@ async fn recover_makes_a_cluster_from_a_survivor() {
     let stdout = String::from_utf8(done.stdout).unwrap();
     assert_eq!(done.status.code(), Some(0), "{}", String::from_utf8_lossy(&done.stderr));
     assert!(stdout.contains("is now the only member of the new cluster `next`"), "{stdout}");
-    assert!(!stdout.contains("raft-client upgrade"), "the data has the newest rules: {stdout}");
+    assert!(!stdout.contains("raft-client upgrade"), "no upgrade is needed: {stdout}");
     let backup =
         stdout.lines().find_map(|line| line.strip_prefix("The old data directory is kept as "));
     let backup = backup.unwrap();
@@ -104,7 +104,7 @@ async fn recover_makes_a_cluster_from_a_survivor() {
     let now = cluster.status(survivor).await;
     let new = cluster.identity(survivor).await;
     assert!(new.cluster_id != 0 && new.cluster_id != old.cluster_id, "{old:?} {new:?}");
-    let id = format!("new cluster `next` (id {:016x}).", new.cluster_id);
+    let id = format!("new cluster `next` (ID {:016x}).", new.cluster_id);
     assert!(stdout.contains(&id), "{stdout}");
     assert!(applied.applied_index <= now.applied_index);
     assert!(applied.keys <= now.keys, "{} keys of {}", now.keys, applied.keys);
@@ -163,7 +163,7 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     assert_eq!(cluster.ended(1).await.code(), Some(2));
     let printed = cluster.log(1);
     assert!(
-        printed.contains("`raft-server recover` or `restore` did not finish there: repeat"),
+        printed.contains("`raft-server recover` or `restore` did not finish there: rerun"),
         "{printed}"
     );
 
@@ -177,7 +177,7 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     let (error, hint) = refused(&old, &config, &[YES]);
     assert_eq!(error, format!("{} already exists", new.display()));
     assert!(
-        hint.starts_with("it contains the data of a node") && hint.contains("Do not remove it"),
+        hint.starts_with("it contains a node's data") && hint.contains("Do not remove it"),
         "{hint}"
     );
     cluster.put("another", b"value").await;
@@ -218,7 +218,7 @@ fn owner_and_mode(path: &Path) -> ((u32, u32), u32) {
     ((metadata.uid(), metadata.gid()), metadata.mode() & 0o777)
 }
 
-/// A directory that is not the data of a node stays as it is.
+/// A directory without node data is left unchanged.
 #[test]
 fn a_wrong_directory_is_not_changed() {
     let cluster = Cluster::new(1);
@@ -232,8 +232,7 @@ fn a_wrong_directory_is_not_changed() {
     assert_eq!(all_files(&wrong).len(), 1);
 }
 
-/// Writes one key after the other, and stops during a write. Returns the status of the node at this
-/// time.
+/// Writes keys sequentially, and stops mid-write. Returns the node's status at that point.
 async fn load(cluster: &Cluster, node: u64, written: &AtomicU64) -> pb::StatusResponse {
     let load = async {
         loop {
@@ -244,7 +243,7 @@ async fn load(cluster: &Cluster, node: u64, written: &AtomicU64) -> pb::StatusRe
     };
     let enough = until("some writes", async || written.load(Ordering::Relaxed) >= 200);
     tokio::select! {
-        () = load => unreachable!("it never ends"),
+        () = load => unreachable!("the workload never stops"),
         () = enough => (),
     }
     cluster.status(node).await
@@ -260,10 +259,11 @@ async fn grow(cluster: &mut Cluster, survivor: u64, keys: u64) {
         add(cluster, survivor, id).await;
     }
     for id in [2, 3] {
-        until("a new node to have it all", async || cluster.status(id).await.keys == keys).await;
+        until("a new node to catch up", async || cluster.status(id).await.keys == keys).await;
     }
     cluster.kill(survivor);
-    until("the new nodes to carry on", async || [2, 3].contains(&cluster.leader_by(2).await)).await;
+    until("a new node to become leader", async || [2, 3].contains(&cluster.leader_by(2).await))
+        .await;
 }
 
 /// Returns the numbers of the missing keys.
@@ -313,7 +313,7 @@ fn repath(value: &serde_json::Value, from: &Path, to: &Path) -> serde_json::Valu
     serde_json::from_str(&text).unwrap()
 }
 
-/// Adds a node that waits to join as a voter.
+/// Adds a joining node as a voter.
 async fn add(cluster: &Cluster, leader: u64, id: u64) {
     let mut management = cluster.management(leader).await;
     let now = management.get_configuration(pb::GetConfigurationRequest {}).await.unwrap();

@@ -1,4 +1,4 @@
-//! Members that lost their disk. The commands in their log make them members again.
+//! Members that lost their disk rejoin with the commands in their logs.
 
 use std::process::Command;
 
@@ -6,21 +6,21 @@ use raft_api::pb;
 use raft_api::pb::MemberRole::{self, Voter};
 use test_support::{Cluster, until};
 
-/// A node restarts with an empty data directory and does not know that it lost data. Its log then
-/// contains the command that makes it a member again: it is removed and added.
+/// A node restarts with an empty data directory, unaware that it lost data. It then logs the
+/// command that removes and re-adds it.
 #[tokio::test]
 async fn lost_disk_rejoins_with_the_logged_commands() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
     for id in cluster.ids() {
-        until("all to have it", async || cluster.status(id).await.keys == 1).await;
+        until("all nodes to apply the write", async || cluster.status(id).await.keys == 1).await;
     }
     cluster.kill(3);
     std::fs::remove_dir_all(cluster.data_dir(3)).unwrap();
     cluster.start(3);
-    let marker = "add the node again as a new member: ";
-    until("it to be told", async || cluster.log(3).contains(marker)).await;
+    let marker = "re-add the node as a new member: ";
+    until("the rejoin hint", async || cluster.log(3).contains(marker)).await;
     let command =
         format!("`raft-client set-config --file {} --reconcile`", cluster.config().display());
     assert!(cluster.log(3).contains(&command), "{}", cluster.log(3));
@@ -29,7 +29,7 @@ async fn lost_disk_rejoins_with_the_logged_commands() {
     set_members(&cluster, &[(1, Voter), (2, Voter)]).await;
     set_members(&cluster, &[(1, Voter), (2, Voter), (3, Voter)]).await;
 
-    // The node takes part in decisions: without it there would be no majority.
+    // The node counts towards a quorum again.
     let leader = cluster.leader().await;
     let other = (1..=2).find(|&id| id != leader).unwrap();
     cluster.kill(other);
@@ -63,14 +63,14 @@ async fn an_older_copy_of_a_disk_is_noticed() {
         let peer = status.peers.iter().find(|peer| peer.id == victim);
         peer.is_some_and(|peer| peer.match_index == status.last_index)
     };
-    until("it to confirm all", has_confirmed).await;
+    until("the node to catch up", has_confirmed).await;
     cluster.kill(victim);
     std::fs::remove_dir_all(cluster.data_dir(victim)).unwrap();
     std::fs::rename(&copy, cluster.data_dir(victim)).unwrap();
     cluster.start(victim);
 
-    let message = "its data directory is an old copy";
-    until("it to say so", async || cluster.log(victim).contains(message)).await;
+    let message = "its data directory is new or a stale copy";
+    until("the warning", async || cluster.log(victim).contains(message)).await;
     until("more heartbeats", async || cluster.status(victim).await.messages_dropped > 10).await;
     assert_eq!(cluster.log(victim).matches(message).count(), 1, "{}", cluster.log(victim));
     let command = format!("set-config --file {} --reconcile", cluster.config().display());
@@ -81,7 +81,7 @@ async fn an_older_copy_of_a_disk_is_noticed() {
     assert!(at_victim.last_index < peer.match_index, "{at_victim:?} {peer:?}");
 }
 
-/// For a damaged data directory, the hint contains the same commands, after the advice to restore
+/// For a corrupt data directory, the hint contains the same commands, after the advice to restore
 /// the file.
 #[tokio::test]
 async fn damaged_disk_gets_rejoin_commands() {
@@ -99,8 +99,7 @@ async fn damaged_disk_gets_rejoin_commands() {
     }
 }
 
-/// No other node has the data of a single member, so there is no cluster to which the node could be
-/// added again.
+/// No other node has a sole member's data, so there is no cluster to rejoin.
 #[tokio::test]
 async fn a_damaged_disk_of_a_single_member_needs_a_backup() {
     let mut cluster = Cluster::new(1);
@@ -108,10 +107,10 @@ async fn a_damaged_disk_of_a_single_member_needs_a_backup() {
     cluster.put("key", b"value").await;
     let hint = hint_for_a_missing_log(&mut cluster).await;
     assert!(hint.contains("from a backup with `raft-server restore`"), "{hint}");
-    assert!(!hint.contains("set-config") && !hint.contains("majority"), "{hint}");
+    assert!(!hint.contains("set-config") && !hint.contains("quorum"), "{hint}");
 }
 
-/// Removes the log of node 1. Returns the hint with which the node then refuses to start.
+/// Removes the WAL of node 1. Returns the hint from its failed restart.
 async fn hint_for_a_missing_log(cluster: &mut Cluster) -> String {
     cluster.kill(1);
     std::fs::remove_file(cluster.data_dir(1).join("wal/0000000000000001.log")).unwrap();

@@ -1,4 +1,4 @@
-//! Requests that are refused, delayed, repeated or aborted.
+//! Requests that are rejected, delayed, retried or aborted.
 
 use nix::sys::signal::Signal;
 use prost::Message as _;
@@ -15,7 +15,7 @@ fn put(key: &str, value: Vec<u8>) -> bytes::Bytes {
     Command::Put { key: key.to_owned().into(), value: value.into() }.encode()
 }
 
-/// Each refusal names the violated limit, and the request has no effect.
+/// Each rejection reports the violated limit, and the request has no effect.
 #[tokio::test]
 async fn invalid_request_is_refused() {
     let mut cluster = Cluster::new(1);
@@ -63,8 +63,8 @@ async fn values_of_all_sizes_fit() {
     }
 }
 
-/// A repeated write of a session takes effect once, and its answer says so. If the session is
-/// unknown, the write is refused.
+/// A retried write in a session takes effect once, and the response marks it as a duplicate. If the
+/// session is unknown, the write is rejected.
 #[tokio::test]
 async fn a_repeat_takes_effect_once() {
     let mut cluster = Cluster::new(1);
@@ -89,7 +89,7 @@ async fn a_repeat_takes_effect_once() {
     assert_eq!(unknown.refusal(), pb::Refusal::SessionUnknown);
 }
 
-/// Returns the header that explains why a request to the key-value service was refused.
+/// Returns the header that explains why a key-value request was rejected.
 fn header_of(status: &Status) -> pb::Header {
     let header = status.metadata().get_bin("raft-header-bin").expect("a header in the trailers");
     pb::Header::decode(header.to_bytes().unwrap()).unwrap()
@@ -102,9 +102,9 @@ fn with_timeout<T>(timeout: &str, message: T) -> Request<T> {
     request
 }
 
-/// A node that knows no leader waits for a leader until the request's timeout. Then it returns an
-/// error, because a response without a value would mean that the key is not set. This is also true
-/// for reads of the node's own state, as long as it has none.
+/// A node without a leader waits for one until the request times out. It then returns an error,
+/// because an empty response would mean that the key is not set. The same applies to stale reads
+/// while the node has no state.
 #[tokio::test]
 async fn request_without_a_leader_times_out() {
     let mut cluster = Cluster::new(3);
@@ -132,7 +132,7 @@ async fn request_without_a_leader_times_out() {
     );
     for status in [put.unwrap_err(), found.unwrap_err(), pairs.unwrap_err()] {
         assert_eq!(status.code(), Code::Unavailable, "{status:?}");
-        assert_eq!(status.message(), "n1 is not the leader, and knows no leader");
+        assert_eq!(status.message(), "n1 is not the leader, and no leader is known");
         let header = header_of(&status);
         assert_eq!(header.refusal(), pb::Refusal::NotLeader);
         assert_eq!((header.success, header.leader_id, header.node_id), (false, 0, 1));
@@ -141,15 +141,15 @@ async fn request_without_a_leader_times_out() {
     assert_eq!(stale.code(), Code::Unavailable, "{stale:?}");
 }
 
-/// A restarted node has the acknowledged writes in its log, but must not apply them before a leader
-/// tells it that they are committed. Until then, it does not answer as if the store were empty.
+/// A restarted node has the acknowledged writes in its log, but must not apply them until it learns
+/// the commit index from a leader. Meanwhile, it does not respond as if the store were empty.
 #[tokio::test]
 async fn a_restarted_node_does_not_answer_from_an_empty_state() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
     for id in cluster.ids() {
-        until("all to have it", async || cluster.status(id).await.keys == 1).await;
+        until("all nodes to apply the write", async || cluster.status(id).await.keys == 1).await;
     }
     for id in cluster.ids() {
         cluster.kill(id);
@@ -159,11 +159,11 @@ async fn a_restarted_node_does_not_answer_from_an_empty_state() {
     let data = Query::Get { key: "key".into() }.encode();
     let read = pb::QueryRequest { data, consistency: pb::Consistency::Stale.into() };
     let refused = management.query(read.clone()).await.unwrap().into_inner().header.unwrap();
-    assert_eq!(refused.refusal(), pb::Refusal::NotLeader, "the client asks another node");
-    assert_eq!(refused.message, "n1 has applied nothing since its start, and knows no leader");
+    assert_eq!(refused.refusal(), pb::Refusal::NotLeader, "the client tries another node");
+    assert_eq!(refused.message, "n1 has applied nothing since startup, and no leader is known");
 
     cluster.start(2);
-    until("the node to answer", async || {
+    until("the node to serve the read", async || {
         let answer = management.clone().query(read.clone()).await.unwrap().into_inner();
         let is_answer = answer.header.unwrap().success;
         let found = is_answer.then(|| Answer::decode(&answer.result).unwrap());
@@ -173,9 +173,9 @@ async fn a_restarted_node_does_not_answer_from_an_empty_state() {
     .await;
 }
 
-/// The leader and the other follower are suspended while the leader processes a write. At the
-/// request's timeout there is no leader any more, but the old leader still has the write. So the
-/// answer must not claim that the write had no effect.
+/// The leader and the other follower are paused while a write is in flight. When the request times
+/// out, there is no leader, but the old one still has the write. The response must therefore not
+/// claim that the write had no effect.
 #[tokio::test]
 async fn a_write_that_the_leader_has_may_be_done() {
     let mut cluster = Cluster::new(3);
@@ -195,7 +195,7 @@ async fn a_write_that_the_leader_has_may_be_done() {
     let mut management = cluster.management(follower).await;
     let writing = kv.put(with_timeout("1500m", put("second")));
     let (ended, ()) = tokio::join!(writing, async {
-        until("nobody to lead", async || {
+        until("the follower to lose its leader", async || {
             let known = management.clone().get_leader(pb::GetLeaderRequest {}).await;
             known.unwrap().into_inner().leader_id == 0
         })
@@ -216,7 +216,7 @@ async fn a_write_that_the_leader_has_may_be_done() {
     drop(management.get_leader(pb::GetLeaderRequest {}).await);
 }
 
-/// Each kind of refusal has the right status code.
+/// Each rejection has the correct status code.
 #[tokio::test]
 async fn each_refusal_has_its_code() {
     let mut cluster = Cluster::new(1);
@@ -249,7 +249,7 @@ async fn a_request_waits_for_the_election() {
     assert!(header.success, "{header:?}");
 }
 
-/// A node that stops answers the requests that it cannot complete.
+/// On shutdown, a node responds to the requests that it cannot complete.
 #[tokio::test]
 async fn shutdown_answers_open_requests() {
     let mut cluster = Cluster::new(3);
@@ -269,7 +269,7 @@ async fn shutdown_answers_open_requests() {
     assert_eq!(cluster.ended(leader).await.code(), Some(0));
 }
 
-/// After a second signal, the node exits without waiting for open requests.
+/// After a second signal, the node exits without waiting for pending requests.
 #[tokio::test]
 async fn second_signal_ends_the_node_at_once() {
     // With this timeout, the leader does not step down before the signals arrive.
@@ -284,7 +284,7 @@ async fn second_signal_ends_the_node_at_once() {
     let request = pb::PutRequest { key: "key".into(), value: "value".into(), session: None };
     let writing = tokio::task::JoinSet::from_iter([async move { kv.put(request).await }]);
     let node = &cluster;
-    until("the write to begin", async || last < node.status(leader).await.last_index).await;
+    until("the write to start", async || last < node.status(leader).await.last_index).await;
     cluster.signal(leader, Signal::SIGTERM);
     cluster.signal(leader, Signal::SIGINT);
     assert_eq!(cluster.ended(leader).await.code(), Some(130), "{}", cluster.log(leader));
@@ -355,7 +355,7 @@ async fn the_largest_value_can_be_read() {
     assert!(found.header.unwrap().success && !found.swapped && found.actual == Some(value));
 }
 
-/// A message beyond the limit for all messages is refused with the status code that clients expect.
+/// An oversized message is rejected with the status code that clients expect.
 #[tokio::test]
 async fn a_message_can_be_too_large_to_be_read() {
     let mut cluster = Cluster::new(1);

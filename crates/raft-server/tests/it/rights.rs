@@ -1,5 +1,5 @@
-//! No route bypasses the check of the rights. A client that loses its rights also loses its open
-//! calls. Other users of the machine cannot read the data.
+//! Access control: no route bypasses the permission check, revocation aborts a client's open calls,
+//! and other local users cannot read the data.
 
 use std::fs::{self, Permissions};
 use std::io::Write as _;
@@ -54,7 +54,7 @@ pub(crate) fn edit(cluster: &Cluster, change: impl FnOnce(String) -> String) {
     fs::rename(new, cluster.config()).unwrap();
 }
 
-/// Connects to the port for clients with the certificate of a client or a node.
+/// Connects to the client port with a client or node certificate.
 pub(crate) async fn dial(cluster: &Cluster, who: &str) -> TlsStream<TcpStream> {
     dial_at(cluster, who, &cluster.client_address(1)).await
 }
@@ -77,7 +77,7 @@ async fn connect(cluster: &Cluster, who: &str) -> Grpc<Channel> {
     Grpc::new(channel(dial(cluster, who).await).await)
 }
 
-/// Calls a method of `raft.v1` or with a whole path, and returns its responses.
+/// Calls a `raft.v1` method or a full path, and returns its responses.
 async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(
     mut grpc: Grpc<Channel>,
     method: &str,
@@ -139,7 +139,7 @@ impl Begun {
         let mut answer = JoinSet::new();
         answer.spawn(exchange(grpc.clone(), method, Request::new(body)));
         sent.await.unwrap();
-        // The node accepts the calls of a connection in their order.
+        // The node accepts a connection's calls in order.
         call(grpc, "ManagementRpc/GetLeader", ()).await.unwrap();
         Self { release, answer }
     }
@@ -188,14 +188,16 @@ async fn every_route_checks_the_keys() {
         let writes = [propose("web/a"), propose("secret"), unreadable, propose("web/b")];
         let writes = Request::new(stream::iter(writes));
         let answers = exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
-        let ends = answers.iter().map(|it: &ProposeAnswer| (it.response.success, it.reason()));
+        let ends =
+            answers.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
         let done = (true, Reason::Other);
         let refused = (false, Reason::Denied);
         assert_eq!(ends.collect::<Vec<_>>(), [done, refused, refused, done]);
 
         let reads = Request::new(stream::iter(["web/a", "secret", "web/b"].map(query)));
         let answers = exchange(web, pb::QUERY_STREAM, reads).await.unwrap();
-        let ends = answers.iter().map(|it: &ProposeAnswer| (it.response.success, it.reason()));
+        let ends =
+            answers.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
         assert_eq!(ends.collect::<Vec<_>>(), [done, refused, done]);
     }
     let mut request = Request::new(stream::iter([query("secret")]));
@@ -219,7 +221,8 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
     let cluster = started().await;
     let web = connect(&cluster, "web").await;
     let denied = Err(Code::PermissionDenied);
-    let proposal = |it: StoreRequest| pb::ProposeRequest { data: it.encode(), session: None };
+    let proposal =
+        |request: StoreRequest| pb::ProposeRequest { data: request.encode(), session: None };
     for (name, expected) in [("web/a", Ok(())), ("secret", denied)] {
         let put = etcd::PutRequest { key: name.into(), ..Default::default() };
         let range = etcd::RangeRequest { key: name.into(), ..Default::default() };
@@ -251,14 +254,15 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
     assert_eq!(call(&admin, "/etcdserverpb.KV/Compact", compact).await, Ok(()));
 }
 
-/// To renew a lease or to attach a key to it, a client needs the right to revoke the lease.
-/// Otherwise it could keep the lock of a dead client alive, or prevent a revocation.
+/// Renewing a lease or attaching a key requires permission to revoke the lease. Otherwise a client
+/// could keep a dead client's lock alive, or prevent a revocation.
 #[tokio::test]
 async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
     let cluster = started().await;
     let admin = connect(&cluster, "admin").await;
     let web = connect(&cluster, "web").await;
-    let proposal = |it: StoreRequest| pb::ProposeRequest { data: it.encode(), session: None };
+    let proposal =
+        |request: StoreRequest| pb::ProposeRequest { data: request.encode(), session: None };
     let put = |key: &'static str, lease| etcd::PutRequest {
         key: key.into(),
         lease,
@@ -286,7 +290,7 @@ async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
         let writes = Request::new(stream::iter(writes));
         let answers: Vec<ProposeAnswer> =
             exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
-        let done: Vec<_> = answers.iter().map(|it| it.response.success).collect();
+        let done: Vec<_> = answers.iter().map(|reply| reply.response.success).collect();
         assert_eq!(done, [may, may, may, true]);
         let revoke = proposal(StoreRequest::Revoke(Revoke::new(id)));
         assert_eq!(call(&web, "ManagementRpc/Propose", revoke).await, expected);
@@ -355,7 +359,7 @@ async fn cluster_file_from_a_pipe_sets_the_rights() {
 #[tokio::test]
 async fn a_revocation_ends_the_calls_of_that_client_only() {
     let cluster = started().await;
-    // This client delays the beginning of HTTP/2.
+    // This client delays its HTTP/2 preface.
     let mut silent = dial(&cluster, "web").await;
     let web = connect(&cluster, "web").await;
     let backup = connect(&cluster, "backup").await;
@@ -376,7 +380,7 @@ async fn a_revocation_ends_the_calls_of_that_client_only() {
     kept.expect_answer().await;
 }
 
-/// The new authorities may no longer include the one that has issued the client's certificate.
+/// The new CAs may no longer include the issuer of the client's certificate.
 #[tokio::test]
 async fn other_authorities_end_all_calls() {
     let cluster = started().await;
@@ -424,7 +428,7 @@ async fn the_certificate_of_a_node_has_rights_only_while_it_is_a_member() {
 async fn the_file_of_another_cluster_gives_no_rights() {
     let cluster = started().await;
     edit(&cluster, |text| text.replace("name: test", "name: other").replace(RIGHTS, "web: all"));
-    logged(&cluster, "has the rights for another cluster").await;
+    logged(&cluster, "has permissions for a cluster other than").await;
     let read = call(&connect(&cluster, "web").await, "ManagementRpc/Query", query("secret")).await;
     assert_eq!(read, Err(Code::PermissionDenied));
 }
@@ -441,12 +445,13 @@ async fn only_the_owner_can_read_the_data() {
     let data = cluster.data_dir(1);
     let recordings = cluster.recordings();
     let open_paths = || {
-        let is_open =
-            |path: &PathBuf| path.metadata().is_ok_and(|it| it.permissions().mode() & 0o77 != 0);
+        let is_open = |path: &PathBuf| {
+            path.metadata().is_ok_and(|metadata| metadata.permissions().mode() & 0o77 != 0)
+        };
         tree(&data)
             .into_iter()
             .chain(tree(&recordings))
-            .filter(|it| *it != recordings)
+            .filter(|path| *path != recordings)
             .filter(is_open)
             .collect::<Vec<_>>()
     };
@@ -462,7 +467,7 @@ async fn only_the_owner_can_read_the_data() {
     cluster.kill(1);
     assert_eq!(open_paths(), [] as [PathBuf; 0]);
 
-    // An older program has left such modes.
+    // Older versions left such modes behind.
     for path in tree(&data) {
         fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
     }

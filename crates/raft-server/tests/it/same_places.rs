@@ -1,4 +1,5 @@
-//! A new cluster takes the places of the old one: the same cluster file with a new name, and the same data directories.
+//! In-place recovery: a new cluster reuses the old one's data directories, and its cluster file
+//! with a new name.
 
 use std::fs;
 use std::path::PathBuf;
@@ -28,17 +29,18 @@ fn done(cluster: &Cluster, arguments: &[&str]) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// Returns the error of a command that must fail, and must change no file of a node.
+/// Returns the error of a command that must fail without modifying node data.
 fn refused(cluster: &Cluster, arguments: &[&str]) -> String {
     let data = cluster.dir.path().join("data");
     let before = all_files(&data);
     let output = run(cluster, arguments);
     assert_eq!(output.status.code(), Some(2), "{output:?}");
-    assert!(all_files(&data) == before, "{arguments:?} has changed a file");
+    assert!(all_files(&data) == before, "{arguments:?} modified a file");
     String::from_utf8(output.stderr).unwrap()
 }
 
-/// Three stopped nodes of the cluster `test` with one key, and a cluster file that names the cluster `next`.
+/// Three stopped nodes of the cluster `test` with one key, and a cluster file that names the
+/// cluster `next`.
 async fn renamed() -> Cluster {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
@@ -100,7 +102,7 @@ async fn reset_corrects_an_earlier_reset_with_a_wrong_id() {
     assert_eq!(json(&cluster.data_dir(2))["identity"]["node"], 2);
 }
 
-/// With the same file on all machines, two nodes could otherwise each begin a cluster.
+/// With the same file on all machines, two nodes could otherwise each bootstrap a cluster.
 #[tokio::test]
 async fn only_the_first_node_of_the_file_gets_the_data() {
     let cluster = renamed().await;

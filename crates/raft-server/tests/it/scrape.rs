@@ -41,7 +41,7 @@ impl Scrape {
                 name.clone_into(&mut metric);
             } else if let Some(rest) = line.strip_prefix("# TYPE ") {
                 let (name, kind) = rest.split_once(' ').unwrap();
-                assert_eq!(name, metric, "the type follows the meaning");
+                assert_eq!(name, metric, "TYPE must follow HELP");
                 assert_eq!(scrape.types.insert(name.to_owned(), kind.to_owned()), None, "{line}");
             } else {
                 let (series, value) = line.rsplit_once(' ').unwrap();
@@ -59,7 +59,7 @@ impl Scrape {
         self.sample(name, labels).parse().unwrap()
     }
 
-    /// The value of a sample that is a whole number.
+    /// The value of an integer sample.
     pub(crate) fn count(&self, name: &str, labels: &[(&str, &str)]) -> u64 {
         self.sample(name, labels).parse().unwrap()
     }
@@ -74,7 +74,7 @@ impl Scrape {
         self.samples.keys().collect()
     }
 
-    /// Whether samples of this name only rise.
+    /// Whether samples with this name are monotonic.
     pub(crate) fn is_counter(&self, name: &str) -> bool {
         let part = ["_bucket", "_sum", "_count"].iter().find_map(|end| name.strip_suffix(end));
         let kind = |name: &str| self.types.get(name).map(String::as_str);

@@ -50,8 +50,8 @@ async fn single_node_serves_the_store() {
     assert!(status.syncs <= status.entries_persisted + 1, "{status:?}");
 }
 
-/// After a SIGKILL under load, every acknowledged write is there, and the restarted node has the
-/// same incarnation.
+/// Every acknowledged write survives a SIGKILL under load, and the restarted node has the same
+/// incarnation.
 #[tokio::test]
 async fn single_node_keeps_acknowledged_writes_over_a_kill() {
     let mut cluster = Cluster::new(1);

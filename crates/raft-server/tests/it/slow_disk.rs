@@ -1,6 +1,5 @@
-//! Real processes with slow disks: every sync of one node takes longer than an election timeout.
-//! These tests need strace. Without it, or without the right to use it, they are skipped with a
-//! message.
+//! Real processes with slow disks: every fsync on one node takes longer than an election timeout.
+//! These tests are skipped with a message if strace is missing or not permitted.
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, ChildStderr, Command, Stdio};
@@ -12,7 +11,7 @@ use test_support::{Cluster, installed, skip, until};
 
 use crate::http::answers;
 
-/// Delays every sync of a running process until this value is dropped.
+/// Delays every fsync of a running process until dropped.
 struct SlowDisk {
     tracer: Child,
     /// The error output of strace. strace would exit if the pipe were closed.
@@ -24,7 +23,7 @@ impl SlowDisk {
         Self::with(cluster, id, &["-e", "inject=fdatasync,fsync:delay_enter=900000"])
     }
 
-    /// Stalls only the syncs of the directory for snapshots.
+    /// Stalls only fsyncs of the snapshot directory.
     fn for_snapshots(cluster: &Cluster, id: u64) -> Option<Self> {
         let path = cluster.data_dir(id).join("snapshots");
         let injection = "inject=fdatasync,fsync:delay_enter=600000000";
@@ -73,16 +72,16 @@ async fn stalled_disk_transfers_leadership() {
         cluster.leader().await != slow
     })
     .await;
-    let stalled = cluster.log(slow).contains("the disk stalls: another node should become leader");
+    let stalled =
+        cluster.log(slow).contains("the disk has stalled: another node should become leader");
     assert!(stalled, "{}", cluster.log(slow));
 
-    // The other nodes continue, also when their leader transfers leadership to a node of its
-    // choice.
+    // The other nodes continue, even when their leader chooses a transfer target itself.
     for round in 0..5 {
         cluster.put(&format!("round {round}"), b"value").await;
         let leader = cluster.leader().await;
         assert_ne!(leader, slow);
-        until("its disk to be called slow", async || cluster.status(slow).await.disk_slow).await;
+        until("the disk to be reported slow", async || cluster.status(slow).await.disk_slow).await;
         let mut management = cluster.management(leader).await;
         let request = pb::TransferLeadershipRequest::default();
         management.transfer_leadership(request).await.unwrap();
@@ -90,12 +89,12 @@ async fn stalled_disk_transfers_leadership() {
     assert_ne!(cluster.leader().await, slow);
 
     drop(stall);
-    until("its disk to be called good", async || {
+    until("the disk to be reported healthy", async || {
         cluster.put("after", b"value").await;
         !cluster.status(slow).await.disk_slow
     })
     .await;
-    until("it to lead again", async || {
+    until("the node to lead again", async || {
         let leader = cluster.leader().await;
         let request = pb::TransferLeadershipRequest { to: slow };
         drop(cluster.management(leader).await.transfer_leadership(request).await);
@@ -121,7 +120,7 @@ async fn stalled_snapshots_are_reported_and_transfer_leadership() {
     }
     answers(&cluster, slow, "/readyz", 503, "the disk has stalled").await;
     until("another leader", async || cluster.leader().await != slow).await;
-    assert!(cluster.log(slow).contains("the disk for snapshots has not finished a write in 5 s"));
+    assert!(cluster.log(slow).contains("the snapshot disk has not finished a write in 5 s"));
 
     drop(stall);
     answers(&cluster, slow, "/readyz", 200, "ok").await;

@@ -1,15 +1,15 @@
-//! The transfer of a snapshot to a slow follower while processes are killed.
+//! Resumable InstallSnapshot transfers to a lagging follower while processes are killed.
 
 use std::time::Duration;
 
 use test_support::{Cluster, until};
 use tokio::time::sleep;
 
-/// The number of values of one mebibyte. Their transfer takes long enough to be interrupted.
+/// The number of 1 MiB values. Their transfer takes long enough to be interrupted.
 const VALUES: u64 = 48;
 const MIB: u64 = 1 << 20;
 
-/// After a restart, the node continues a transfer at the end of its staging file.
+/// After a restart, the node resumes a transfer from the end of its staging file.
 #[tokio::test]
 async fn a_transfer_goes_on_after_the_receiver_was_killed() {
     let (mut cluster, behind) = one_is_behind().await;
@@ -37,15 +37,14 @@ async fn a_transfer_goes_on_after_the_sender_was_killed() {
     cluster.kill(leader);
     cluster.start(leader);
     let all = received_all(&cluster, behind).await;
-    // The voters take snapshots in turn, so the next leader may have another snapshot. Then the
-    // node has received a part of the first snapshot and all of the second one.
+    // Snapshots are staggered, so the next leader may have a different one. The node has then
+    // received part of the first snapshot and all of the second.
     if cluster.status(behind).await.snapshot_index != held {
         let other = snapshot_size(&cluster, behind);
         assert!(all < size + other, "{all} of {size} and then {other}");
         return;
     }
-    // The node's counter continued. If the transfer had started from the beginning, the node would
-    // have received the whole snapshot in addition.
+    // The node's counter was not reset. A restarted transfer would have added the whole snapshot.
     assert!(all < size + before, "{before} and then {all} of {size}");
 }
 
@@ -75,7 +74,7 @@ fn snapshot_size(cluster: &Cluster, id: u64) -> u64 {
     files.map(|file| file.unwrap().metadata().unwrap().len()).max().unwrap()
 }
 
-/// The size of a node's staging file. The node may have received further chunks, which wait for the disk.
+/// The size of a node's staging file. More chunks may be queued for the disk.
 fn staged_bytes(cluster: &Cluster, id: u64) -> u64 {
     let path = cluster.data_dir(id).join("snapshots/incoming.part");
     path.metadata().map_or(0, |file| file.len())
@@ -91,15 +90,13 @@ async fn staged_some(cluster: &Cluster, id: u64) -> u64 {
         }
         let request = raft_api::pb::StatusRequest::default();
         let status = management.status(request).await.unwrap().into_inner();
-        assert_eq!(status.snapshot_index, 0, "it was too fast to be disturbed");
+        assert_eq!(status.snapshot_index, 0, "the transfer was too fast to interrupt");
         sleep(Duration::from_millis(1)).await;
     }
 }
 
-/// Waits until the node has caught up, and returns the number of bytes that it has received since
-/// its start.
+/// Waits until the node has caught up, and returns the bytes received since startup.
 async fn received_all(cluster: &Cluster, id: u64) -> u64 {
-    until("the node to have everything", async || cluster.status(id).await.keys == VALUES + 1)
-        .await;
+    until("the node to catch up", async || cluster.status(id).await.keys == VALUES + 1).await;
     cluster.status(id).await.snapshot_bytes_received
 }

@@ -1,4 +1,4 @@
-//! The stages of writes, as measured by three nodes.
+//! Per-stage write latency, as measured by three nodes.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -12,7 +12,7 @@ use tokio_stream::iter;
 
 const WRITES: usize = 200;
 
-/// Returns the measurements of a node since its start.
+/// Returns a node's measurements since startup.
 async fn measurements(cluster: &Cluster, id: u64) -> BTreeMap<String, Histogram<u64>> {
     let request = pb::StatusRequest { stages: true };
     let status = cluster.management(id).await.status(request).await.unwrap().into_inner();
@@ -51,7 +51,7 @@ async fn every_write_is_measured() {
         assert!(client.propose(write()).await.unwrap().into_inner().success);
         whole.record(nanos(began.elapsed())).unwrap();
     }
-    assert_eq!(cluster.leader().await, leader, "the leader was not to be lost here");
+    assert_eq!(cluster.leader().await, leader, "unexpected leader change");
 
     let since = |after: &BTreeMap<String, Histogram<u64>>, name: &str| {
         let mut times = after[name].clone();
@@ -76,7 +76,7 @@ async fn every_write_is_measured() {
         assert!((1..=2 * WRITES as u64).contains(&count), "{name}: {count}");
     }
     for id in cluster.ids().filter(|&id| id != leader) {
-        until("a follower has measured its part", || async {
+        until("a follower to measure its stages", || async {
             let measurements = measurements(&cluster, id).await;
             let counted = |name: &str| !measurements[name].is_empty();
             counted("follow") && counted("fsync") && counted("apply") && !counted("queue")
@@ -92,5 +92,5 @@ async fn every_write_is_measured() {
     for name in ["queue", "commit", "reply"] {
         assert_eq!(since(&last, name).len(), 2 * WRITES as u64 + 1, "{name}");
     }
-    assert_eq!(cluster.status(leader).await.stages, [], "it was not asked for");
+    assert_eq!(cluster.status(leader).await.stages, [], "stages were not requested");
 }

@@ -1,5 +1,4 @@
-//! Errors that prevent the start of a node. Each is reported in one line, with a hint and exit code
-//! 2.
+//! Startup errors. Each is reported in one line, with a hint and exit code 2.
 
 mod shared_memory;
 
@@ -11,7 +10,7 @@ use assert_cmd::Command;
 use raft_replica::ReadOnlyDisk;
 use test_support::{Cluster, server, until};
 
-/// Runs the program, which must fail to start. Returns the error and the hint.
+/// Runs the server, which must fail to start. Returns the error and the hint.
 fn refused(config: &Path, id: u64) -> (String, String) {
     let mut command = Command::from_std(server(config, id));
     let output = command.timeout(test_support::TIME_LIMIT).output().unwrap();
@@ -30,11 +29,11 @@ fn start_unknown_id() {
     let (error, hint) = refused(&cluster.config(), 9);
     let file = cluster.config().display().to_string();
     assert_eq!(error, format!("node 9 is not in {file}, which has nodes 1, 2, 3"));
-    assert_eq!(hint, "correct --id, or add --join if this is a new node of a running cluster");
+    assert_eq!(hint, "correct --id, or add --join if this node is joining a running cluster");
 }
 
-/// An address that is computed from the node's id is on the loopback interface, so members on other
-/// machines could not reach it.
+/// An address derived from the node ID is a loopback address, so members on other machines could
+/// not reach it.
 #[test]
 fn start_unreachable_joining_node() {
     let dir = tempfile::tempdir().unwrap();
@@ -58,9 +57,9 @@ fn start_invalid_address() {
     let taken = cluster.peer_address(1);
     let file = cluster.config().display().to_string();
     let table = [
-        ("nonsense", "`nonsense` is not an address: it is written host:port"),
+        ("nonsense", "`nonsense` is not an address: expected host:port"),
         ("127.0.0.1:65500", "the client address of node 4: 65600 is not a port"),
-        ("[::1:80", "an IPv6 address goes in brackets"),
+        ("[::1:80", "an IPv6 address must be in brackets"),
         (taken.as_str(), "is the peer address of node 4 and the peer address of node 1"),
     ];
     for (addr, why) in table {
@@ -93,7 +92,7 @@ fn start_named_file_missing() {
     assert_eq!(hint, format!("tried {}; {step}", file.display()));
 }
 
-/// Without a cluster file, the hint says how to name a file.
+/// Without a cluster file, the hint explains how to specify one.
 #[test]
 fn start_without_a_file() {
     let dir = tempfile::tempdir().unwrap();
@@ -104,8 +103,8 @@ fn start_without_a_file() {
     assert_eq!(
         String::from_utf8(output.stderr).unwrap(),
         "error: no cluster file: this directory has no cluster.yaml or configs/cluster.yaml\n\
-         hint: name one with --config FILE or RAFT_CONFIG. `raft-server --dev` runs a single node \
-         without a cluster file\n"
+         hint: specify one with --config FILE or RAFT_CONFIG. `raft-server --dev` runs a single \
+         node without a cluster file\n"
     );
 }
 
@@ -130,8 +129,8 @@ fn start_data_dir_with_tilde() {
     let output = Command::from_std(server(&cluster.config(), 1)).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert_eq!(output.status.code(), Some(2), "{stderr}");
-    assert!(stderr.contains(": `~` is not replaced in this file\n"), "{stderr}");
-    assert!(stderr.contains("\nhint: write the whole path"), "{stderr}");
+    assert!(stderr.contains(": `~` is not expanded in this file\n"), "{stderr}");
+    assert!(stderr.contains("\nhint: use the full path"), "{stderr}");
     assert!(!cluster.config().with_file_name("~").exists());
 }
 
@@ -143,7 +142,7 @@ fn start_data_dir_is_a_broken_link() {
     std::fs::create_dir_all(dir.parent().unwrap()).unwrap();
     std::os::unix::fs::symlink("/mnt/not-mounted", &dir).unwrap();
     let (error, _) = refused(&cluster.config(), 1);
-    let why = "it is a link to /mnt/not-mounted, which is not there: is that disk mounted?";
+    let why = "it is a link to /mnt/not-mounted, which does not exist: is that disk mounted?";
     assert_eq!(error, format!("could not create {}: {why}", dir.display()));
 }
 
@@ -166,7 +165,7 @@ async fn start_data_dir_released_soon() {
     std::fs::create_dir_all(&dir).unwrap();
     let previous = ReadOnlyDisk::hold(&dir).unwrap();
     cluster.start(1);
-    until("the node to wait", async || cluster.log(1).contains("waiting for its exit")).await;
+    until("the node to wait", async || cluster.log(1).contains("waiting for it to exit")).await;
     drop(previous);
     assert_eq!(cluster.leader().await, 1);
 }
@@ -215,7 +214,7 @@ fn start_port_in_use() {
         let what =
             format!("cannot listen for {whom} on {address}: Address already in use (os error 98)");
         assert_eq!(error, what);
-        assert_eq!(hint, "another process uses this port. The node may already run");
+        assert_eq!(hint, "another process is using this port. The node may already be running");
     }
 }
 
@@ -246,7 +245,7 @@ async fn start_data_dir_of_another_cluster() {
     assert!(hint.starts_with("check cluster.name and storage.dir"), "{hint}");
 }
 
-/// The error names the damaged file and the position of the damage.
+/// The error reports the corrupt file and the offset.
 #[tokio::test]
 async fn start_data_dir_damaged() {
     let mut cluster = Cluster::new(1);
@@ -266,8 +265,7 @@ async fn start_data_dir_damaged() {
     assert!(!hint.is_empty());
 }
 
-/// When the recovery removes an incomplete write from the log, the node logs the file and the
-/// position.
+/// When recovery truncates a torn write from the WAL, the node logs the file and the offset.
 #[tokio::test]
 async fn start_torn_log() {
     let mut cluster = Cluster::new(1);
@@ -284,7 +282,7 @@ async fn start_torn_log() {
     let log = cluster.log(1);
     let line = log
         .lines()
-        .find(|line| line.contains("removed an incomplete write"))
+        .find(|line| line.contains("truncated a torn write"))
         .unwrap_or_else(|| panic!("{log}"));
     assert!(line.contains("WARN") && line.contains(&segment.display().to_string()), "{line}");
     assert!(line.contains("offset=") && line.contains("last_index="), "{line}");

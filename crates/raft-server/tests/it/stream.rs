@@ -1,4 +1,4 @@
-//! Streams of writes and of reads: their order, repeated writes, and the end of a stream.
+//! Write and read streams: ordering, deduplication and closing.
 
 use nix::sys::signal::Signal;
 use raft_api::pb;
@@ -18,7 +18,7 @@ fn propose(session: Option<pb::Session>) -> pb::ProposeRequest {
     pb::ProposeRequest { data: Command::Propose { data: "data".into() }.encode(), session }
 }
 
-/// The number of proposals so far, according to the store's answer.
+/// The number of proposals so far, according to the store's response.
 fn count(answer: &pb::ProposeResponse) -> u64 {
     match Reply::decode(&answer.result) {
         Ok(Reply::Proposed { count }) => count,
@@ -29,10 +29,10 @@ fn count(answer: &pb::ProposeResponse) -> u64 {
 async fn next(
     answers: &mut Streaming<pb::ProposeResponse>,
 ) -> Result<Option<pb::ProposeResponse>, Status> {
-    timeout(TIME_LIMIT, answers.message()).await.expect("an answer, or the end")
+    timeout(TIME_LIMIT, answers.message()).await.expect("a response or end of stream")
 }
 
-/// Opens a stream to a node. Returns the sender of its requests and its answers.
+/// Opens a stream to a node. Returns the request sender and the response stream.
 async fn stream(
     cluster: &Cluster,
     id: u64,
@@ -43,8 +43,8 @@ async fn stream(
     (requests, answers.into_inner())
 }
 
-/// Even with many writes in flight, each write gets into the log once, and the log and the answers
-/// have the order of the requests.
+/// Even with many writes in flight, each is appended once, and the log and the responses are in
+/// request order.
 #[tokio::test]
 async fn stream_applies_and_answers_writes_in_order() {
     let mut cluster = Cluster::new(1);
@@ -64,11 +64,11 @@ async fn stream_applies_and_answers_writes_in_order() {
         last = answer.index;
     }
     sending.join_all().await;
-    assert_eq!(next(&mut answers).await.unwrap(), None, "all is answered, and no more comes");
+    assert_eq!(next(&mut answers).await.unwrap(), None, "no extra responses");
 }
 
-/// An invalid write is refused, and the writes before and after it take effect. A repeated write is
-/// recognized.
+/// An invalid write is rejected, and the writes before and after it take effect. A retry is
+/// deduplicated.
 #[tokio::test]
 async fn each_write_has_an_answer_of_its_own() {
     let mut cluster = Cluster::new(1);
@@ -99,8 +99,7 @@ async fn each_write_has_an_answer_of_its_own() {
     assert_eq!(seen, expected);
 }
 
-/// A node that does not lead names the leader and ends the stream. Later writes of the stream have
-/// no effect.
+/// A follower reports the leader and closes the stream. Later writes on the stream have no effect.
 #[tokio::test]
 async fn a_follower_ends_the_stream() {
     let mut cluster = Cluster::new(3);
@@ -110,7 +109,7 @@ async fn a_follower_ends_the_stream() {
     let last = cluster.status(leader).await.last_index;
     let (requests, mut answers) = stream(&cluster, follower).await;
     for _ in 0..10 {
-        // The stream may have ended already.
+        // The stream may already be closed.
         drop(requests.send(propose(None)).await);
     }
     let first = next(&mut answers).await.unwrap().unwrap();
@@ -124,9 +123,9 @@ async fn a_follower_ends_the_stream() {
     assert_eq!(cluster.status(leader).await.last_index, last);
 }
 
-/// The leadership is transferred while a stream is active. Each write that took effect, or may
-/// have, has an answer that says so, and the stream ends without an error. Writes without an answer
-/// had no effect, which the store's own count confirms.
+/// Leadership is transferred while a stream is active. Each write that took effect, or may have,
+/// gets a response that says so, and the stream closes cleanly. Writes without a response had no
+/// effect, which the store's count confirms.
 #[tokio::test]
 async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
     // With the usual timeout, a starved node could start an election that the old leader wins.
@@ -165,7 +164,7 @@ async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
     assert!((done..=done + unknown).contains(&counted), "{done} <= {counted} <= {done}+{unknown}");
 }
 
-/// A node that stops does not wait for an idle stream.
+/// Shutdown does not wait for an idle stream.
 #[tokio::test]
 async fn the_end_of_a_node_ends_its_streams() {
     let mut cluster = Cluster::new(1);
@@ -175,11 +174,11 @@ async fn the_end_of_a_node_ends_its_streams() {
     requests.send(propose(None)).await.unwrap();
     assert!(next(&mut answers).await.unwrap().unwrap().success);
     cluster.signal(1, Signal::SIGTERM);
-    assert_eq!(next(&mut answers).await.unwrap(), None, "an end without an error");
+    assert_eq!(next(&mut answers).await.unwrap(), None, "the stream closes cleanly");
     assert!(cluster.ended(1).await.success());
 }
 
-/// Sends reads of these keys in one stream, and returns its answers.
+/// Reads these keys over one stream, and returns the responses.
 async fn read_in_stream(
     cluster: &Cluster,
     id: u64,

@@ -1,4 +1,5 @@
-//! A node with TLS refuses wrong certificates, tells both ends why, and counts the refusals.
+//! mTLS: a node rejects invalid certificates, reports the reason to both ends, and counts the
+//! rejections.
 
 use std::process::Command;
 
@@ -23,7 +24,7 @@ pub(crate) fn certs(cluster: &Cluster, arguments: &[&str]) {
     assert!(output.status.success(), "{output:?}");
 }
 
-/// A cluster with certificates in which only node 1 runs.
+/// A cluster with certificates in which only node 1 is running.
 async fn started() -> Cluster {
     let mut cluster = Cluster::new(3);
     certs(&cluster, &[]);
@@ -36,7 +37,7 @@ pub(crate) async fn logged(cluster: &Cluster, words: &str) {
     until(words, async || cluster.log(1).contains(words)).await;
 }
 
-/// The certificate of node 2 of one cluster, with the authorities of another.
+/// The certificate of node 2 from one cluster, with the CAs of another.
 fn node_2_of(issuer: &Cluster, trusted: &Cluster) -> Credentials {
     let read = |of: &Cluster, name| std::fs::read(of.dir.path().join("certs").join(name)).unwrap();
     let chain = read(issuer, "n2.crt");
@@ -73,10 +74,7 @@ async fn a_node_cannot_speak_as_another_node() {
     };
     assert_eq!(refusal(&[2]).await, None);
     let why = refusal(&[3]).await.unwrap();
-    assert!(
-        why.starts_with("n3 needs a certificate of its own") && why.contains("n2.test"),
-        "{why}"
-    );
+    assert!(why.starts_with("n3 needs its own certificate") && why.contains("n2.test"), "{why}");
     logged(&cluster, &why).await;
     assert!(refusal(&[2, 3]).await.is_some(), "the sender of a stream cannot change");
     assert_eq!(Scrape::of(&cluster, 1).await.count("raft_messages_refused_total", &[]), 2);
@@ -91,30 +89,30 @@ async fn a_certificate_of_another_authority_is_refused() {
     let config = raft_api::ClusterSpec::load(&cluster.config()).unwrap();
     drop(TcpStream::connect(&config.nodes[0].peer).await.unwrap());
     let refusal = dial(&cluster, &node_2_of(&other, &cluster)).await.unwrap_err().to_string();
-    assert!(refusal.contains("authority"), "{refusal}");
-    logged(&cluster, "unknown authority").await;
+    assert!(refusal.contains("its CA"), "{refusal}");
+    logged(&cluster, "unknown CA").await;
     let labels = [("port", "peer"), ("why", "tls")];
     assert_eq!(Scrape::of(&cluster, 1).await.count("raft_connections_refused_total", &labels), 1);
 }
 
-/// A handshake that began before a renewal uses the old authorities, so the node must not accept
-/// its connection. SIGHUP, which tools send after a renewal, does not end the node.
+/// A handshake that started before a renewal uses the old CAs, so the node must not accept its
+/// connection. SIGHUP, which tools send after a renewal, does not terminate the node.
 #[tokio::test]
 async fn a_handshake_that_outlasts_the_certificates_opens_no_connection() {
     let cluster = started().await;
     let credentials = node_2_of(&cluster, &cluster);
     let slow = TcpStream::connect(cluster.peer_address(1)).await.unwrap();
-    // The node begins its handshakes in the order of the connections.
+    // The node starts handshakes in connection order.
     dial(&cluster, &credentials).await.unwrap();
     certs(&cluster, &["--new-authority"]);
     cluster.signal(1, Signal::SIGHUP);
-    logged(&cluster, "uses new certificates").await;
+    logged(&cluster, "reloaded certificates").await;
     credentials.connect(slow, NODE_1).await.unwrap_err();
     dial(&cluster, &credentials).await.unwrap();
 }
 
-/// An authority is replaced in three steps. Node 1 sees only the files of the last step, while node
-/// 2 still has the files from before the first step.
+/// A CA rotation has three steps. Node 1 sees only the files from the last step, while node 2 still
+/// has its original files.
 #[tokio::test]
 async fn removed_authority_is_trusted_only_during_the_overlap() {
     let try_overlap = async |overlap: &str, changes: usize| {
@@ -131,7 +129,7 @@ async fn removed_authority_is_trusted_only_during_the_overlap() {
             certs(&cluster, step);
         }
         cluster.signal(1, Signal::SIGCONT);
-        let changed = async || changes <= cluster.log(1).matches("uses new certificates").count();
+        let changed = async || changes <= cluster.log(1).matches("reloaded certificates").count();
         until("new certificates", changed).await;
         dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap();
         dial(&cluster, &old).await.is_ok()
@@ -147,23 +145,23 @@ async fn new_files_neither_open_the_node_nor_lock_everybody_out() {
     let other = Cluster::new(3);
     let without_rights = std::fs::read_to_string(cluster.config()).unwrap();
     std::fs::write(cluster.config(), without_rights.clone() + "access: {admin: all}\n").unwrap();
-    logged(&cluster, "uses new certificates").await;
+    logged(&cluster, "reloaded certificates").await;
     std::fs::write(cluster.config(), without_rights).unwrap();
-    logged(&cluster, "has no section `access` any more").await;
+    logged(&cluster, "no longer has an `access` section").await;
 
     certs(&other, &[]);
     for name in ["certs/n1.crt", "certs/n1.key"] {
         std::fs::copy(other.dir.path().join(name), cluster.dir.path().join(name)).unwrap();
     }
-    logged(&cluster, "peers or clients would refuse this certificate").await;
+    logged(&cluster, "peers or clients would reject this certificate").await;
     dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap();
-    assert_eq!(cluster.log(1).matches("uses new certificates").count(), 1);
+    assert_eq!(cluster.log(1).matches("reloaded certificates").count(), 1);
 }
 
 #[tokio::test]
 async fn a_client_without_tls_1_3_is_logged_and_counted() {
     let cluster = started().await;
-    // A ClientHello of TLS 1.2 with one cipher suite and one signature algorithm.
+    // A TLS 1.2 ClientHello with one cipher suite and one signature algorithm.
     let end = [0, 0, 2, 0xc0, 0x2b, 1, 0, 0, 8, 0, 13, 0, 4, 0, 2, 4, 3];
     let hello = [&[0x16, 3, 1, 0, 55, 1, 0, 0, 51, 3, 3][..], &[7; 32], &end].concat();
     let mut socket = TcpStream::connect(cluster.peer_address(1)).await.unwrap();
@@ -173,7 +171,7 @@ async fn a_client_without_tls_1_3_is_logged_and_counted() {
     assert_eq!(Scrape::of(&cluster, 1).await.count("raft_connections_refused_total", &labels), 1);
 }
 
-/// Issues a certificate for the key of node 1, with the authority of the cluster.
+/// Issues a certificate for node 1's key from the cluster's CA.
 fn issued(cluster: &Cluster, names: &[&str], valid: Duration) -> String {
     let read = |name| std::fs::read_to_string(cluster.dir.path().join("certs").join(name)).unwrap();
     let signer = KeyPair::from_pem(&read("ca.key")).unwrap();
@@ -196,7 +194,7 @@ async fn a_node_warns_before_the_certificate_of_a_client_expires() {
         web.connect(socket, NODE_1).await.unwrap();
     }
     logged(&cluster, "days=2").await;
-    assert_eq!(cluster.log(1).matches("the certificate of a client expires soon").count(), 1);
+    assert_eq!(cluster.log(1).matches("a client certificate expires soon").count(), 1);
 }
 
 #[tokio::test]
@@ -211,7 +209,7 @@ async fn a_node_with_an_expired_certificate_is_not_ready() {
         let names = [NODE_1, "any.test.raft-node.internal"];
         let end = OffsetDateTime::now_utc() + valid;
         std::fs::write(&file, issued(&cluster, &names, valid)).unwrap();
-        until("the end of the certificate", async || end < OffsetDateTime::now_utc()).await;
+        until("the certificate to expire", async || end < OffsetDateTime::now_utc()).await;
         if is_used() {
             break;
         }
@@ -221,5 +219,5 @@ async fn a_node_with_an_expired_certificate_is_not_ready() {
     until("the node to notice the expiry", async || why() == expired).await;
     logged(&cluster, "a certificate in use has expired").await;
     std::fs::write(&file, lasting).unwrap();
-    until("the renewal", async || why().1 == "the node knows no leader").await;
+    until("the renewal", async || why().1 == "no leader is known").await;
 }

@@ -26,14 +26,16 @@ async fn a_node_records_heartbeats_only_on_request() {
         cluster.put("key", b"value").await;
     }
     let some = messages(&cluster, 1, true).await;
-    assert!(some.iter().any(|it| it.kind == "append"), "{some:?}");
-    assert!(some.iter().all(|it| it.kind != "heartbeat"), "{some:?}");
+    assert!(some.iter().any(|message| message.kind == "append"), "{some:?}");
+    assert!(some.iter().all(|message| message.kind != "heartbeat"), "{some:?}");
     for first in &some {
-        let link = |it: &TraceMessage| (it.from, it.to, it.term, it.kind.clone());
-        let equal = some.iter().filter(|it| link(it) == link(first));
+        let link =
+            |message: &TraceMessage| (message.from, message.to, message.term, message.kind.clone());
+        let equal = some.iter().filter(|message| link(message) == link(first));
         assert!(first.kind != "append" || equal.count() <= 3, "{some:?}");
     }
-    let has_answer = |all: Vec<TraceMessage>| all.iter().any(|it| it.kind == "heartbeat_answer");
+    let has_answer =
+        |all: Vec<TraceMessage>| all.iter().any(|message| message.kind == "heartbeat_answer");
     until("a heartbeat", async || has_answer(messages(&cluster, 1, true).await)).await;
 }
 
@@ -74,11 +76,11 @@ async fn only_observed_nodes_record_their_steps() {
         steps.sort_by_key(|step| step.mono_us);
         steps
     };
-    until("a commit", async || steps().await.iter().any(|it| it.kind == "first_commit")).await;
+    until("a commit", async || steps().await.iter().any(|step| step.kind == "first_commit")).await;
     let steps = steps().await;
     let mut kinds = steps.iter().map(|step| &*step.kind);
     for kind in ["pre_vote_request", "pre_vote", "vote_request", "vote", "leader", "first_commit"] {
-        assert!(kinds.any(|it| it == kind), "no {kind} in its place: {steps:?}");
+        assert!(kinds.any(|found| found == kind), "{kind} is missing or out of order: {steps:?}");
     }
     let entries = trace(&cluster, cluster.leader().await).await.entries;
     assert_eq!(entries.iter().filter(|entry| entry.is_command).count(), 1, "{entries:?}");

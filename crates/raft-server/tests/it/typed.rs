@@ -1,4 +1,4 @@
-//! The encoding of typed state machines, and the faults that the module `testing` must find in them.
+//! The encoding of typed state machines, and the bugs that the `testing` module must find in them.
 
 use std::collections::{BTreeMap, HashSet};
 use std::io::{self, Write};
@@ -28,10 +28,10 @@ mod shared {
     use super::{Arc, Deserialize, Mutex, Serialize};
 
     pub(super) fn serialize<S: serde::Serializer>(
-        it: &Mutex<u64>,
+        value: &Mutex<u64>,
         to: S,
     ) -> Result<S::Ok, S::Error> {
-        it.serialize(to)
+        value.serialize(to)
     }
 
     pub(super) fn deserialize<'a, D: serde::Deserializer<'a>>(
@@ -101,7 +101,7 @@ fn message(panic: &(dyn std::any::Any + Send)) -> String {
     panic.downcast_ref::<String>().unwrap().clone()
 }
 
-/// Clusters store these bytes, so no later program may encode them in another way.
+/// Clusters persist these bytes, so later versions must not change the encoding.
 #[test]
 fn encoding_is_stable() {
     let mut machine = Faulty::default();
@@ -116,7 +116,7 @@ fn encoding_is_stable() {
     assert!(Faulty::restore(&mut &stored[..20]).is_err());
 }
 
-/// A node survives a full disk only if it gets the error of the system.
+/// A node survives a full disk only if it sees the OS error.
 #[test]
 fn snapshot_keeps_the_error_of_the_disk() {
     struct Full;
@@ -140,11 +140,14 @@ fn check_names_each_fault() {
     type Commands = fn(u64) -> Command;
     let cases: [(Commands, &str); 7] = [
         (|_| Command::Clock, "not deterministic"),
-        (|_| Command::ClockByOldRules, "After command 1 (`\"ClockByOldRules\"`) under version 1"),
+        (
+            |_| Command::ClockByOldRules,
+            "After command 1 (`\"ClockByOldRules\"`) at state machine version 1",
+        ),
         (|_| Command::Global, "the snapshots differ"),
         (Command::Unordered, "not deterministic"),
-        (|_| Command::Unsaved, "a snapshot loses a part of the state"),
-        (|_| Command::UnsavedForQueries, "the answers differ"),
+        (|_| Command::Unsaved, "a snapshot loses part of the state"),
+        (|_| Command::UnsavedForQueries, "the query results differ"),
         (|_| Command::Shared, "a snapshot changes with later commands"),
     ];
     std::thread::scope(|threads| {
@@ -177,7 +180,9 @@ async fn leader_refuses_what_it_cannot_decode_completely() {
         ("", "EOF"),
     ] {
         let error = cluster.raw_client().propose(command.into()).await.unwrap_err();
-        assert!(matches!(&error, ClientError::Failed(it) if it.kind == FailedKind::Invalid));
+        assert!(
+            matches!(&error, ClientError::Failed(failed) if failed.kind == FailedKind::Invalid)
+        );
         assert!(error.to_string().contains(words), "{error}");
     }
     let error = client.propose(Command::Unencodable).await.unwrap_err();
@@ -197,7 +202,8 @@ async fn cluster_finds_different_states() {
     assert!(message(&*panic).contains("the states differ"), "{}", message(&*panic));
 }
 
-/// Defines a version of a program that counts its commands in this field, and adds a number to its replies.
+/// Defines a state machine version that counts its commands in this field, and adds a number to its
+/// replies.
 macro_rules! counter {
     ($program:ident, $field:ident, $added:literal) => {
         #[derive(Clone, Default, Serialize, Deserialize)]
@@ -245,17 +251,17 @@ async fn panic_of_a_node_fails_the_test() {
     let proposed = cluster.client().propose(Command::Panic).within(Duration::from_secs(3)).await;
     assert!(proposed.is_err());
     let text = message(&*catch_unwind(AssertUnwindSafe(|| drop(cluster))).unwrap_err());
-    assert!(text.contains("node 1 has ended") && text.contains("a bug"), "{text}");
+    assert!(text.contains("node 1 exited") && text.contains("a bug"), "{text}");
 }
 
 #[tokio::test]
 async fn cluster_refuses_senseless_requests() {
     let error = Cluster::<KvStore>::start(0).await.unwrap_err();
-    assert_eq!(format!("{error:?}"), "a cluster has 1 to 9 nodes, not 0");
+    assert_eq!(format!("{error:?}"), "a cluster must have 1 to 9 nodes, not 0");
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     assert_eq!(cluster.restart(2).await.unwrap_err().to_string(), "the cluster has no node 2");
     let error = cluster.rolling_update::<Faulty>().await.map(drop).unwrap_err().to_string();
-    assert!(error.contains("node 1 has not started") && error.contains("faulty"), "{error}");
+    assert!(error.contains("node 1 failed to start") && error.contains("faulty"), "{error}");
 }
 
 #[tokio::test]
@@ -273,7 +279,7 @@ async fn refusals_name_their_real_cause() {
         assert!(error.contains("runs the state machine `faulty`"), "{error}");
     }
     let bare = cluster.raw_client().propose("Version".into()).await.unwrap_err().to_string();
-    assert!(bare.contains("a word needs quotes"), "{bare}");
+    assert!(bare.contains("a bare word must be quoted"), "{bare}");
     assert_eq!(cluster.client().propose(Command::Version).await, Ok(Reply::Number(2)));
 }
 
@@ -312,7 +318,7 @@ async fn all_nodes_apply_by_the_time_of_the_log_which_a_test_advances() {
         let now = client.propose(()).await.unwrap();
         let passed = now.duration_since(before).unwrap();
         assert!(hour <= passed && passed < 2 * hour, "{passed:?}");
-        // These commands cause a snapshot, from which the next restart begins.
+        // These commands trigger a snapshot, which the next restart loads.
         for _ in 0..25 {
             before = client.propose(()).await.unwrap();
         }

@@ -1,4 +1,4 @@
-//! Clients that send many requests and do not read the responses.
+//! Backpressure on clients that send many requests and do not read the responses.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tonic::codegen::http::{Request, Version};
 
-/// The number of calls of each kind. The responses to all calls together have 480 MiB.
+/// The number of calls of each type. Their responses total 480 MiB.
 const CALLS: usize = 160;
 const VALUE_BYTES: usize = 1 << 20;
 
@@ -45,15 +45,15 @@ async fn read(response: ResponseFuture) -> (String, usize) {
     (trailers["grpc-status"].to_str().unwrap().to_owned(), length)
 }
 
-/// Returns the maximum memory that the process has used so far, in bytes.
+/// Returns the process's peak RSS in bytes.
 pub(crate) fn peak_memory(cluster: &Cluster, id: u64) -> usize {
     let status = std::fs::read_to_string(format!("/proc/{}/status", cluster.pid(id))).unwrap();
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
     1024 * line.trim().strip_suffix(" kB").unwrap().parse::<usize>().unwrap()
 }
 
-/// Short requests with long responses do not use up the memory of a node, for any kind of request.
-/// Reads are answered when the client reads. A swap that failed is answered or refused.
+/// Small requests with large responses do not exhaust a node's memory, for any request type. Reads
+/// complete once the client drains them. A failed swap either completes or is rejected.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
 async fn unread_responses_have_a_limit() {
@@ -92,8 +92,7 @@ async fn unread_responses_have_a_limit() {
     let needed = peak_memory(&cluster, 1) - before;
     assert!(needed < MEMORY_MAX, "{} MiB", needed >> 20);
 
-    // The responses are read at the same time, because they share the flow-control window of the
-    // connection.
+    // The responses are read concurrently, because they share the connection's flow-control window.
     let all = async {
         tokio::join!(join_all(reads.into_iter().map(read)), join_all(swaps.into_iter().map(read)))
     };

@@ -1,4 +1,4 @@
-//! Upgrades of the formats, with real processes.
+//! Format version upgrades, with real processes.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -13,7 +13,7 @@ use test_support::{Cluster, connect, until};
 
 use crate::hostile::{Frame, frame, send_frames};
 
-/// Creates three nodes with new data directories in the format of the first version.
+/// Creates three nodes with new data directories at format version 1.
 pub(crate) fn founded_at_level_1() -> Cluster {
     let cluster = Cluster::new(3);
     let config = ClusterSpec::load(&cluster.config()).unwrap();
@@ -30,12 +30,11 @@ pub(crate) fn founded_at_level_1() -> Cluster {
     cluster
 }
 
-/// Waits until every node reports that the cluster uses this level, and returns the cluster's
-/// id.
+/// Waits until every node reports this format version, and returns the cluster ID.
 async fn reaches(cluster: &Cluster, level: u32) -> u64 {
     let mut ids = Vec::new();
     for id in cluster.ids() {
-        until("a node to use the level", async || {
+        until("a node to use the format version", async || {
             let identity = cluster.identity(id).await;
             identity.level == level && (identity.cluster_id != 0) == (level > 1)
         })
@@ -51,7 +50,7 @@ async fn request_upgrade(cluster: &Cluster, id: u64) -> pb::UpgradeResponse {
     client.upgrade(pb::UpgradeRequest {}).await.unwrap().into_inner()
 }
 
-/// Returns the leader's reason for refusing an upgrade.
+/// Returns the leader's reason for rejecting an upgrade.
 async fn refusal_to_upgrade(cluster: &Cluster) -> String {
     let leader = cluster.leader().await;
     let answer = request_upgrade(cluster, leader).await;
@@ -60,7 +59,7 @@ async fn refusal_to_upgrade(cluster: &Cluster) -> String {
     header.message
 }
 
-/// Sends a node a command that needs version 2 of the rules.
+/// Sends a node a command that requires state machine version 2.
 async fn grant_at(cluster: &Cluster, id: u64) -> pb::ProposeResponse {
     let data = Request::Grant(LeaseGrantRequest { ttl: 600, id: 1 }).encode();
     let request = pb::ProposeRequest { data, session: None };
@@ -73,7 +72,7 @@ async fn open_session(cluster: &Cluster) -> u64 {
     answer.into_inner().session_id
 }
 
-/// Makes the first write of a session, or repeats it. Returns whether it was a repetition.
+/// Sends or retries the first write of a session. Returns whether it was a duplicate.
 async fn append_once(cluster: &Cluster, session: u64) -> bool {
     let command = raft_kv::Command::Append { key: "once".into(), data: "x".into() };
     let session = Some(pb::Session { id: session, sequence: 1, first_outstanding: 1 });
@@ -88,8 +87,7 @@ fn incarnation_of(id: u64) -> Incarnation {
     Incarnation(100 + id)
 }
 
-/// A new cluster automatically has a random id, which distinguishes it from other clusters of the
-/// same name.
+/// A new cluster gets a random ID, which distinguishes it from other clusters with the same name.
 #[tokio::test]
 async fn a_new_cluster_has_an_id_of_its_own() {
     let mut one = Cluster::new(3);
@@ -106,13 +104,14 @@ async fn a_new_cluster_has_an_id_of_its_own() {
     assert_eq!(reaches(&one, LEVEL_MAX).await, id);
 }
 
-/// Requests that wait for the first leader reach it before it has applied the entry with the rules.
+/// Requests waiting for the first leader reach it before it has applied the entry that sets the
+/// state machine version.
 #[tokio::test]
 async fn a_new_cluster_never_asks_for_an_upgrade() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let ask = async |id| {
-        until("an answer of the leader", async || {
+        until("a response from the leader", async || {
             let answer = grant_at(&cluster, id).await;
             let refusal = answer.refusal();
             assert!(answer.success || refusal == pb::Refusal::NotLeader, "{answer:?}");
@@ -124,8 +123,8 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
     assert_eq!(cluster.identity(cluster.leader().await).await.rules, raft_kv::RULES_MAX);
 }
 
-/// A cluster that was created by an older program is upgraded on request, while clients write. It
-/// keeps its data and sessions, and gets a random id that it keeps after a restart.
+/// A cluster created by an older version is upgraded on request, while clients are writing. It
+/// keeps its data and sessions, and gets a random ID that survives a restart.
 #[tokio::test]
 async fn an_old_cluster_is_upgraded_under_load() {
     let mut cluster = founded_at_level_1();
@@ -161,12 +160,12 @@ async fn an_old_cluster_is_upgraded_under_load() {
         until("more writes", async || before + 20 <= written.load(Ordering::Relaxed)).await;
     };
     tokio::select! {
-        () = load => unreachable!("it never ends"),
+        () = load => unreachable!("the workload never stops"),
         () = upgrade => (),
     }
     let cluster_id = reaches(&cluster, LEVEL_MAX).await;
     let second_upgrade = request_upgrade(&cluster, cluster.leader().await).await;
-    assert!(second_upgrade.header.unwrap().success, "a repetition does no harm");
+    assert!(second_upgrade.header.unwrap().success, "upgrading is idempotent");
     assert_eq!((second_upgrade.level_before, second_upgrade.level), (LEVEL_MAX, LEVEL_MAX));
 
     for id in cluster.ids() {
@@ -183,14 +182,14 @@ async fn an_old_cluster_is_upgraded_under_load() {
     }
 }
 
-/// A cluster is upgraded only if every member's program is known to support the new level. After
-/// the upgrade, a node with an older program is refused with a message that says what to do.
+/// A cluster is upgraded only if every member is known to support the new format version.
+/// Afterwards, an older node is rejected with a message that says what to do.
 #[tokio::test]
 async fn a_node_with_an_older_program_is_named_and_then_refused() {
     let mut cluster = founded_at_level_1();
     cluster.start(1);
     cluster.start(2);
-    let silent = "n3 has not been heard from, so its program may be an older one";
+    let silent = "n3 has not been heard from, so it may be running an older version";
     assert_eq!(refusal_to_upgrade(&cluster).await, silent);
 
     let incarnation = incarnation_of(3).0;
@@ -199,7 +198,7 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
     for id in [1, 2] {
         assert_eq!(send_frames(&cluster, id, as_older_program(id)).await.1, None, "it is a member");
     }
-    assert_eq!(refusal_to_upgrade(&cluster).await, "n3 runs an older program");
+    assert_eq!(refusal_to_upgrade(&cluster).await, "n3 is running an older version");
 
     cluster.start(3);
     until("the cluster to be upgraded", async || {
@@ -211,13 +210,14 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
     cluster.kill(3);
     let (_, last) = send_frames(&cluster, 1, as_older_program(1)).await;
     let refusal =
-        "n3 runs an older program that cannot read this cluster's log: upgrade it first".to_owned();
+        "n3 is running an older version that cannot read this cluster's log: upgrade it first"
+            .to_owned();
     assert_eq!(last.map(|last| last.refusal), Some(refusal));
 }
 
-/// A node that finds no leader after its restart has not applied its log yet. It still names its
-/// cluster, because the other nodes may have founded another cluster with the same name after they
-/// lost their data.
+/// A restarted node without a leader has not applied its log yet. It still reports its cluster ID,
+/// because the other nodes may have lost their data and bootstrapped another cluster with the same
+/// name.
 #[tokio::test]
 async fn a_node_without_a_leader_names_its_cluster() {
     let mut cluster = Cluster::new(3);

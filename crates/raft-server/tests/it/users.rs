@@ -1,4 +1,4 @@
-//! Users and passwords in a cluster: no route bypasses them, and all nodes follow their changes.
+//! Password authentication and RBAC: no route bypasses them, and changes reach all nodes.
 
 mod audit;
 mod changes;
@@ -25,17 +25,17 @@ use tonic_prost::ProstCodec;
 const ROOT_PASSWORD: &str = "r00t-s3cr3t";
 const PASSWORD: &str = "w3b-s3cr3t";
 
-/// The section `auth` of all these clusters.
+/// The `auth` section of all these clusters.
 const AUTH: &str = "auth: {root_password_file: root.txt, bcrypt_cost: 4}\n";
 
-/// A client with a token, or without one, at one node.
+/// A client of one node, with or without a token.
 #[derive(Clone)]
 struct Caller {
     channel: Channel,
     token: Option<String>,
 }
 
-/// Starts a cluster in which root has its password, and `web` may use the keys that begin with `web/`.
+/// Starts a cluster with a root password, in which `web` may use the `web/` prefix.
 async fn started(size: usize, more: &str) -> (Cluster, Caller) {
     let mut cluster = Cluster::with(size, &format!("{AUTH}{more}"));
     fs::write(cluster.dir.path().join("root.txt"), format!("{ROOT_PASSWORD}\n")).unwrap();
@@ -68,7 +68,7 @@ impl Caller {
         Ok(Self { token: Some(answer.token), ..self.clone() })
     }
 
-    /// Adds a user, and a role of the same name for the keys that begin with this name and a slash.
+    /// Adds a user, and a role of the same name for the prefix `NAME/`.
     async fn add_user(&self, name: &str) {
         let perm = Some(Permission {
             perm_type: Type::Readwrite.into(),
@@ -87,8 +87,8 @@ impl Caller {
         self.call("Auth/UserGrantRole", role_of(name, name)).await.unwrap();
     }
 
-    /// Begins a call. `method` is a whole path, or a method of etcd's package, such as `KV/Put`.
-    /// With `stays_open`, the stream of requests does not end.
+    /// Starts a call. `method` is a full path, or a method in etcd's package, such as `KV/Put`.
+    /// With `stays_open`, the request stream is not closed.
     async fn begin<A: Message + Default + 'static>(
         &self,
         method: &str,
@@ -146,7 +146,7 @@ impl Caller {
         self.call("KV/Put", put(key)).await
     }
 
-    /// Returns the stream, and the answer to the request for the watcher.
+    /// Returns the stream, and the response to the create request.
     async fn watch(&self, key: &str, range_end: &str) -> (Streaming<WatchResponse>, WatchResponse) {
         let create = etcd::WatchCreateRequest {
             key: key.to_owned().into(),

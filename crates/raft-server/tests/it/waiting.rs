@@ -1,4 +1,5 @@
-//! Requests of etcd's API while disks hang: writes wait, and a member serves what it has answered.
+//! etcd API requests while disks hang: backpressure delays writes, and a member offers
+//! read-your-writes.
 
 use futures_util::future::join_all;
 use nix::sys::signal::Signal;
@@ -64,12 +65,12 @@ impl Members {
         async move { client.put(request).await.map(drop) }
     }
 
-    /// Waits until the leader has this many requests without an answer.
+    /// Waits until the leader has this many pending requests.
     async fn await_waiting(&self, count: usize) {
         let waiting = async || {
             Scrape::of(&self.cluster, self.leader).await.count("raft_requests_waiting", &[])
         };
-        until(&format!("{count} waiting requests"), async || waiting().await == count as u64).await;
+        until(&format!("{count} pending requests"), async || waiting().await == count as u64).await;
     }
 }
 
@@ -82,7 +83,7 @@ fn range_of(prefix: &'static str) -> RangeRequest {
     RangeRequest { key: prefix.into(), range_end, count_only: true, ..RangeRequest::default() }
 }
 
-/// The sizes of writes that a follower forwards in a stream, and in a call of their own.
+/// The sizes of writes that a follower forwards in a stream, and in a separate call.
 const LARGE: [usize; 2] = [8 << 10, 64 << 10];
 
 /// The leader can commit nothing, and large writes fill its window.
@@ -103,7 +104,7 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     }
     members.await_waiting(pending.len()).await;
 
-    // Some clients cancel their calls, and others have little time.
+    // Some clients cancel their calls, and others have short deadlines.
     let mut cancelled: JoinSet<_> =
         nodes.map(|id| members.put(id, "never", LARGE[1])).into_iter().collect();
     members.await_waiting(pending.len() + cancelled.len()).await;
@@ -117,7 +118,7 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
         });
     assert!(join_all(expiring).await.iter().all(Result::is_err));
 
-    // The project's own client repeats a write itself, and must learn that an attempt had no effect.
+    // The native client retries writes itself, and must learn that an attempt had no effect.
     let command = raft_kv::Command::Put { key: "never".into(), value: vec![7; LARGE[0]].into() };
     let request = pb::ProposeRequest { data: command.encode(), session: None };
     let answer = members.cluster.management(members.leader).await.propose(request).await;
@@ -135,8 +136,8 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     }
 }
 
-/// The follower's disk hangs, so the follower does not acknowledge the entry, and no heartbeat
-/// tells it of the commit. The follower must still show the write that it has answered.
+/// The follower's disk hangs, so it does not acknowledge the entry, and no heartbeat advances its
+/// commit index. It must still serve the write that it confirmed to the client.
 #[tokio::test]
 async fn last_member_shows_the_write_that_it_has_answered() {
     let members = Members::start().await;

@@ -1,4 +1,4 @@
-//! Sends random changes of valid requests. `RAFT_JSON_SEEDS=N` runs N seeds.
+//! Mutation-based fuzzing of valid requests. `RAFT_JSON_SEEDS=N` runs N seeds.
 
 use rand::rngs::ChaCha8Rng;
 use rand::seq::IndexedRandom as _;
@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::{HttpClient, key, post, started};
 
-/// Calls that end by themselves.
+/// Calls that complete without being cancelled.
 const REQUESTS: [(&str, &str); 10] = [
     ("kv/put", r#"{"key":"YQ==","value":"Yg==","lease":0,"prev_kv":true}"#),
     ("kv/range", r#"{"key":"YQ==","range_end":"AA==","limit":"5","sort_order":"DESCEND"}"#),
@@ -28,7 +28,7 @@ const REQUESTS: [(&str, &str); 10] = [
     ("auth/authenticate", r#"{"name":"a\u00e9","password":""}"#),
 ];
 
-/// They replace values.
+/// Replacement values.
 const VALUES: &str = r#"null true 0 -1 -0 1.5 1e999 9223372036854775807 -9223372036854775808 18446744073709551616
     "9223372036854775807" "-9223372036854775809" "" "=" "Y" "YQ=a" "-_8" "\ud800" "\u0000" [] [[]] [null] {} {"key":{}}"#;
 
@@ -68,7 +68,8 @@ pub(super) async fn exchange(cluster: &Cluster, request: &[u8], ending: Ending) 
 fn mutate(random: &mut ChaCha8Rng, bytes: &mut Vec<u8>) {
     let at = random.random_range(0..=bytes.len());
     let end = bytes.len().min(at + random.random_range(0..12));
-    let value = bytes[at..].iter().position(|&byte| byte == b':').map_or(at, |it| at + it + 1);
+    let value =
+        bytes[at..].iter().position(|&byte| byte == b':').map_or(at, |colon| at + colon + 1);
     let length = bytes[value..].iter().position(|byte| b",}".contains(byte)).unwrap_or(0);
     let depth = *[1, 31, 32, 33, 41, 43, 127, 3000].choose(random).unwrap();
     let (place, new): (_, Vec<u8>) = match random.random_range(0..12) {
@@ -99,17 +100,17 @@ fn broken_head(random: &mut ChaCha8Rng, path: &str) -> Vec<u8> {
     head
 }
 
-/// Returns whether the call has succeeded. A failure must be one short error that blames the request.
+/// Returns whether the call succeeded. A failure must be one short error that blames the request.
 fn check(code: u16, text: &str, request: &str) -> bool {
     let parse = |line| serde_json::from_str::<Value>(line).unwrap_or_else(|_| panic!("{request}"));
     let values: Vec<Value> = text.lines().map(parse).collect();
     if code == 200 {
-        assert!(values.iter().all(|it| it["error"].is_null()), "{request}: {text}");
+        assert!(values.iter().all(|value| value["error"].is_null()), "{request}: {text}");
         return true;
     }
     let [error] = &values[..] else { panic!("{request}: {code} {text}") };
     let message = error["message"].as_str().or(error["error"]["message"].as_str());
-    assert!(message.is_some_and(|it| (5..200).contains(&it.len())), "{request}: {text}");
+    assert!(message.is_some_and(|message| (5..200).contains(&message.len())), "{request}: {text}");
     // As in etcd, a proclamation without a leader has the code UNKNOWN.
     let is_unknown = error["code"] == 2;
     assert!([400, 404, 429].contains(&code) || is_unknown, "{request}: {code} {text}");
@@ -140,7 +141,7 @@ async fn mutated_requests_get_one_error_and_the_node_serves_on() {
                 );
             }
         }
-        assert!((10..300).contains(&successes), "seed {seed}: {successes} calls have succeeded");
+        assert!((10..300).contains(&successes), "seed {seed}: {successes} calls succeeded");
         assert_eq!(clients[0].call("kv/put", &key("last")).await.0, 200);
     }
     let log = cluster.log(1);

@@ -1,4 +1,5 @@
-//! Sends the same random requests to this server and to a real etcd, and compares the whole answers.
+//! Differential testing: sends the same random requests to this server and to a real etcd, and
+//! compares the full responses.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
@@ -28,7 +29,7 @@ const ROUNDS: usize = 6;
 const CALLS_PER_ROUND: usize = 200;
 const WATCHES_PER_ROUND: usize = 20;
 
-/// The test ends early after this number of differences.
+/// The test stops after this many differences.
 const DIFFERENCES_MAX: usize = 12;
 
 /// `RAFT_ETCD_SEEDS=N` runs N seeds.
@@ -44,7 +45,7 @@ async fn random_requests_get_the_answers_of_etcd() {
     assert!(errors.len() >= 12, "the requests do not cause all errors: {errors:#?}");
 }
 
-/// Returns the errors that both servers have answered.
+/// Returns the errors that both servers returned.
 async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
     let operations = format!("--max-txn-ops={OPERATIONS_MAX}");
     let flags =
@@ -80,12 +81,12 @@ async fn compare(etcd: &Path, seed: u64) -> BTreeSet<String> {
         generator.revision += 2;
     }
     assert!(differences.is_empty(), "seed {seed}\n{}", differences.concat());
-    assert!(generator.revision > 150, "too few writes have succeeded: {}", generator.revision);
+    assert!(generator.revision > 150, "too few writes succeeded: {}", generator.revision);
     errors
 }
 
-/// etcd reads `prev_kv` at the previous revision. So it finds none if that revision is compacted, and it
-/// skips an earlier change in the same transaction.
+/// etcd reads `prev_kv` at the previous revision. It therefore finds none if that revision is
+/// compacted, and skips an earlier change in the same transaction.
 fn hide_documented_differences(
     ours: &mut [WatchResponse],
     theirs: &mut [WatchResponse],
@@ -96,7 +97,8 @@ fn hide_documented_differences(
         pairs.flat_map(|(one, other)| one.events.iter_mut().zip(&mut other.events))
     {
         let revision = ours.kv.as_ref().unwrap().mod_revision;
-        let is_second = ours.prev_kv.as_ref().is_some_and(|it| it.mod_revision == revision);
+        let is_second =
+            ours.prev_kv.as_ref().is_some_and(|previous| previous.mod_revision == revision);
         if revision == compacted || is_second {
             ours.prev_kv = None;
             theirs.prev_kv = None;
@@ -118,26 +120,27 @@ fn difference<T: Debug + PartialEq>(
 fn version(etcd: &Path) -> [u32; 3] {
     let output = std::process::Command::new(etcd).arg("--version").output().unwrap();
     let text = String::from_utf8(output.stdout).unwrap();
-    let mut numbers = text.split(|it: char| !it.is_ascii_digit()).filter_map(|it| it.parse().ok());
+    let mut numbers =
+        text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
     [(); 3].map(|()| numbers.next().unwrap())
 }
 
-/// Reduces the ids and the term to whether they are set, and returns the revision.
+/// Reduces the IDs and the term to whether they are set, and returns the revision.
 fn anonymize(header: &mut Option<ResponseHeader>) -> i64 {
-    let header = header.as_mut().expect("each answer has a header");
+    let header = header.as_mut().expect("each response has a header");
     for number in [&mut header.cluster_id, &mut header.member_id, &mut header.raft_term] {
         *number = (*number).min(1);
     }
     header.revision
 }
 
-/// Returns the revision and the text of the answer, or the code and the text of the error.
+/// Returns the revision and the formatted response, or the error's code and message.
 async fn send(channel: &Channel, call: &Call) -> Result<(i64, String), String> {
-    let answer = timeout(TIME_LIMIT, answer(channel, call.clone())).await.unwrap();
+    let answer = timeout(TIME_LIMIT, execute(channel, call.clone())).await.unwrap();
     answer.map_err(|status| format!("{:?}: {}", status.code(), status.message()))
 }
 
-async fn answer(channel: &Channel, call: Call) -> Result<(i64, String), Status> {
+async fn execute(channel: &Channel, call: Call) -> Result<(i64, String), Status> {
     macro_rules! shown {
         ($response:expr) => {{
             let mut response = $response;
@@ -190,10 +193,12 @@ async fn change_all_keys(channel: &Channel) -> i64 {
     revision
 }
 
-/// Opens the watches in one stream, changes all keys, and returns what each watch has received up to
-/// that change. Each event gets its own response, because a server may group revisions in any way.
+/// Opens the watches in one stream, changes all keys, and returns what each watch has received up
+/// to that change. Each event gets its own response, because a server may group revisions in any
+/// way.
 async fn watch(channel: &Channel, watches: &[WatchCreateRequest]) -> Vec<Vec<WatchResponse>> {
-    let create = |it| WatchRequest { request_union: Some(RequestUnion::CreateRequest(it)) };
+    let create =
+        |request| WatchRequest { request_union: Some(RequestUnion::CreateRequest(request)) };
     let requests: Vec<_> = watches.iter().cloned().map(create).collect();
     let requests = stream::iter(requests).chain(stream::pending());
     let mut client = WatchClient::new(channel.clone());

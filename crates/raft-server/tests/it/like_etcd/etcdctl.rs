@@ -1,4 +1,4 @@
-//! The everyday commands of `etcdctl`, with three members.
+//! Everyday `etcdctl` commands against three members.
 
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -30,7 +30,7 @@ impl Etcdctl {
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()
     }
 
-    /// Returns the words of the output, or the error.
+    /// Returns the output with normalised whitespace, or the error.
     async fn run(&self, line: &str, input: &str) -> Result<String, String> {
         let mut child = self.spawn(line);
         child.stdin.take().unwrap().write_all(input.as_bytes()).await.unwrap();
@@ -51,7 +51,7 @@ impl Etcdctl {
     }
 }
 
-/// Reads lines of a command that does not end by itself.
+/// Reads lines from a long-running command.
 async fn lines(child: &mut Child, count: usize) -> Vec<String> {
     let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
     let mut read = Vec::new();
@@ -112,7 +112,7 @@ async fn etcdctl_uses_leases_locks_and_elections() {
     assert_eq!(ctl.ok("get long").await, "");
     grant(3, "short").await;
 
-    // The second process waits until the first has given up its claim.
+    // The second process waits until the first unlocks or resigns.
     for (command, count) in [("lock --ttl 60 name", 1), ("elect name proposal", 2)] {
         let mut first = ctl.spawn(command);
         let first_key = lines(&mut first, count).await.remove(0);

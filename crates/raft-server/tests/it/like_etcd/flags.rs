@@ -13,9 +13,9 @@ use super::{installed, member, raft_server, restarted_member, start};
 async fn members(cluster: &Cluster, id: u64) -> Vec<String> {
     let mut client = ClusterClient::new(connect(&cluster.client_address(id)).await);
     let listed = client.member_list(MemberListRequest { linearizable: true }).await;
-    let listed = listed.map(|it| it.into_inner().members).unwrap_or_default();
-    let line = |it: &raft_api::etcd::Member| {
-        format!("{} {} {}", it.name, it.peer_ur_ls.join(","), it.client_ur_ls.join(","))
+    let listed = listed.map(|response| response.into_inner().members).unwrap_or_default();
+    let line = |entry: &raft_api::etcd::Member| {
+        format!("{} {} {}", entry.name, entry.peer_ur_ls.join(","), entry.client_ur_ls.join(","))
     };
     listed.iter().map(line).collect()
 }
@@ -24,7 +24,7 @@ fn expected(cluster: &Cluster, id: u64, client: &str) -> String {
     format!("m{id} http://{} http://{client}", cluster.peer_address(id))
 }
 
-/// Only the log can tell the restarted members the address of the member that stays down.
+/// The restarted members can only learn the stopped member's address from the Raft log.
 #[tokio::test]
 async fn restarted_members_keep_data_and_addresses_without_the_initial_flags() {
     let mut cluster = start(raft_server(), 3, &[]).await;
@@ -48,7 +48,8 @@ async fn restarted_members_keep_data_and_addresses_without_the_initial_flags() {
         cluster.run(id, command);
     }
     let clients = [&cluster.client_address(1), "moved.example:1", &cluster.client_address(3)];
-    let all: Vec<_> = (1..).zip(clients).map(|(id, it)| expected(&cluster, id, it)).collect();
+    let all: Vec<_> =
+        (1..).zip(clients).map(|(id, client)| expected(&cluster, id, client)).collect();
     until("the list of members", async || members(&cluster, 1).await == all).await;
     let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
     let read = kv.range(RangeRequest { key: "k".into(), ..RangeRequest::default() }).await;
@@ -78,7 +79,7 @@ async fn link_with_the_name_etcd_reads_variables_and_listens_at_all_urls() {
         until("the member", async || members(&cluster, port_of).await == all).await;
     }
     let http = cluster.http_address(1);
-    until("the port for metrics", async || std::net::TcpStream::connect(&http).is_ok()).await;
+    until("the metrics port", async || std::net::TcpStream::connect(&http).is_ok()).await;
     assert!(cluster.log(1).contains("no effect: ETCD_SNAPSHOT_COUNT"), "{}", cluster.log(1));
     assert!(cluster.dir.path().join("m1.etcd/raft/IDENTITY").is_file());
 }
@@ -120,9 +121,9 @@ fn refused_flag_leaves_no_directory() {
     assert_eq!((output.status.code(), cluster.data_dir(1).exists()), (Some(2), false));
 }
 
-/// The link `member` keeps etcd from starting. Older versions of this program create no link, so a
-/// restart must add it. They also refuse a directory in which `member` exists, so the link must
-/// lead nowhere.
+/// The `member` symlink keeps etcd from starting. Older versions of this server do not create it,
+/// so a restart must add it. They also reject a directory in which `member` exists, so the link
+/// must dangle.
 #[tokio::test]
 async fn etcd_cannot_start_beside_the_data() {
     let mut cluster = start(raft_server(), 1, &[]).await;

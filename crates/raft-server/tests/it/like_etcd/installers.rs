@@ -30,8 +30,8 @@ const RKE2_FILE: &str = "listen-client-urls: https://CLIENT\nlisten-client-http-
     {cert-file: own.pem, key-file: own.pem, trusted-ca-file: ca.crt, client-cert-auth: true}\n\
     peer-transport-security: *tls";
 
-/// Each row has the tool that uses the settings, the endpoint for the client, and the settings. The
-/// settings are either variables and flags, or the text of a file.
+/// Each row has the tool, the client endpoint, and the settings: either variables and flags, or a
+/// configuration file.
 const SETTINGS: [(&str, &str, &str); 11] = [
     ("etcd's sample file", "http://CLIENT", SAMPLE_FILE),
     ("k3s and RKE2", "https://CLIENT", RKE2_FILE),
@@ -79,7 +79,7 @@ const SETTINGS: [(&str, &str, &str); 11] = [
     ),
 ];
 
-/// A directory with the authority `ca.crt`, and with a certificate and its key in `own.pem`.
+/// A directory with the CA certificate `ca.crt`, and with a certificate and its key in `own.pem`.
 fn prepared() -> Cluster {
     let cluster = Cluster::new(1);
     let mut params = CertificateParams::default();
@@ -116,9 +116,9 @@ async fn member_takes_a_write_with_each_real_configuration() {
             settings = "--config-file etcd.yml".to_owned();
         }
         let (variables, flags): (Vec<_>, Vec<_>) =
-            settings.split(' ').partition(|it| it.starts_with("ETCD_"));
+            settings.split(' ').partition(|setting| setting.starts_with("ETCD_"));
         let mut member = Command::new(raft_server());
-        member.envs(variables.iter().filter_map(|it| it.split_once('=')));
+        member.envs(variables.iter().filter_map(|variable| variable.split_once('=')));
         member.args(flags).current_dir(&dir).stdin(Stdio::null());
         cluster.run(1, member);
         let mut put = Command::new(&etcdctl);

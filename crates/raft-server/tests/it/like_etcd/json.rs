@@ -1,4 +1,5 @@
-//! Sends the same JSON requests to this server and to a real etcd, and compares the answers.
+//! Differential testing: sends the same JSON requests to this server and to a real etcd, and
+//! compares the responses.
 
 use serde_json::{Value, json};
 use test_support::Cluster;
@@ -6,7 +7,8 @@ use test_support::Cluster;
 use super::{installed, raft_server, start};
 use crate::etcd_json::HttpClient;
 
-/// Removes the numbers that differ between clusters, and a field that depends on the version of etcd.
+/// Removes the numbers that differ between clusters, and a field that depends on the version of
+/// etcd.
 fn comparable(mut answer: Value) -> Value {
     if let Value::Object(fields) = &mut answer {
         fields.remove("error");

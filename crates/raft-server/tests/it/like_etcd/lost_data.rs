@@ -9,7 +9,7 @@ use test_support::{Cluster, connect, until};
 use super::members::{add, await_removal, await_voters, join};
 use super::{raft_server, restarted_member};
 
-const CLAIM: &str = "another cluster with the same name has this node as its member";
+const CLAIM: &str = "another cluster with the same name has this node as a member";
 
 fn start(cluster: &mut Cluster, id: u64) {
     cluster.clear_log(id);
@@ -32,10 +32,10 @@ pub(super) async fn get(cluster: &Cluster, at: u64) -> String {
     let read = RangeRequest { key: "k".into(), ..RangeRequest::default() };
     until("a read", async || kv.clone().range(read.clone()).await.is_ok()).await;
     let found = kv.clone().range(read).await.unwrap().into_inner().kvs;
-    found.iter().map(|it| String::from_utf8_lossy(&it.value)).collect()
+    found.iter().map(|pair| String::from_utf8_lossy(&pair.value)).collect()
 }
 
-/// Three voters with the value `old`. The first one has founded the cluster alone.
+/// Three voters with the value `old`. The first bootstrapped the cluster alone.
 async fn grown() -> Cluster {
     let mut cluster = Cluster::new(3);
     start(&mut cluster, 1);
@@ -50,7 +50,7 @@ async fn grown() -> Cluster {
     cluster
 }
 
-/// Lets the first member found a second cluster while the others are down.
+/// Causes a split brain: the first member bootstraps again while the others are down.
 async fn split(cluster: &mut Cluster) {
     cluster.kill(2);
     cluster.kill(3);
@@ -64,14 +64,14 @@ async fn assert_exit(cluster: &mut Cluster, code: i32, text: &str) {
     assert!(cluster.log(1).contains(text), "{}", cluster.log(1));
 }
 
-/// Starts the first member without data, again and again, until its peers dial it before it founds
-/// a cluster. On a busy machine, the peers can be too late. The member must then exit.
+/// Restarts the first member without data until its peers dial it before it bootstraps. On a busy
+/// machine, the peers can be too late. The member must then exit.
 async fn start_until_found_by_peers(cluster: &mut Cluster) {
     loop {
         lose_directory(cluster);
         start(cluster, 1);
         let has_decided =
-            async || ["error: ", " last_index="].iter().any(|it| cluster.log(1).contains(it));
+            async || ["error: ", " last_index="].iter().any(|text| cluster.log(1).contains(text));
         until("the decision", has_decided).await;
         if !cluster.log(1).contains("node=n1 ") {
             return;

@@ -1,8 +1,8 @@
 //! Members that are added, promoted, moved and removed through etcd's API.
 //!
-//! An added member gets its `id` from the cluster. So the tests name a process by its `place`: its
-//! number in [`Cluster`], which selects its ports and its directory. `at` is the place of the
-//! member that gets a request.
+//! The cluster assigns a new member's `id`, so the tests identify a process by its `slot`: its
+//! number in [`Cluster`], which selects its ports and directory. `at` is the slot of the member
+//! that receives a request.
 
 use std::process::Command;
 
@@ -35,10 +35,10 @@ fn peer_url(cluster: &Cluster, place: u64) -> String {
 async fn list(cluster: &Cluster, at: u64) -> Vec<Member> {
     let request = MemberListRequest { linearizable: true };
     let listed = client(cluster, at).await.member_list(request).await;
-    listed.map(|it| it.into_inner().members).unwrap_or_default()
+    listed.map(|response| response.into_inner().members).unwrap_or_default()
 }
 
-/// Waits until the member at `at` lists exactly these started voters, and returns their ids.
+/// Waits until the member at `at` lists exactly these started voters, and returns their IDs.
 pub(super) async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> Vec<u64> {
     let voter = |&place: &u64| Member {
         name: format!("m{place}"),
@@ -47,14 +47,15 @@ pub(super) async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> 
         ..Member::default()
     };
     let are_listed = async || {
-        let listed = list(cluster, at).await.into_iter().map(|it| Member { id: 0, ..it });
+        let listed = list(cluster, at).await.into_iter().map(|entry| Member { id: 0, ..entry });
         listed.eq(places.iter().map(voter))
     };
     until("the started voters", are_listed).await;
     list(cluster, at).await.iter().map(|member| member.id).collect()
 }
 
-/// Adds a member, and returns its id and its command, as etcdctl and kubeadm make it from the response.
+/// Adds a member, and returns its ID and the command that etcdctl and kubeadm derive from the
+/// response.
 pub(super) async fn add(
     cluster: &Cluster,
     at: u64,
@@ -66,9 +67,9 @@ pub(super) async fn add(
     let added = client(cluster, at).await.member_add(request).await?.into_inner();
     let new = added.member.unwrap();
     assert_eq!(new, Member { id: new.id, peer_ur_ls, is_learner, ..Member::default() });
-    let item = |it: &Member| {
-        let name = if it.id == new.id { format!("m{place}") } else { it.name.clone() };
-        format!("{name}={}", it.peer_ur_ls[0])
+    let item = |entry: &Member| {
+        let name = if entry.id == new.id { format!("m{place}") } else { entry.name.clone() };
+        format!("{name}={}", entry.peer_ur_ls[0])
     };
     let all: Vec<_> = added.members.iter().map(item).collect();
     let mut command = restarted_member(raft_server(), cluster, place);
@@ -84,29 +85,31 @@ async fn remove(cluster: &Cluster, at: u64, id: u64) -> Result<(), Status> {
     client(cluster, at).await.member_remove(MemberRemoveRequest { id }).await.map(drop)
 }
 
-/// Removes a member. On a busy machine, the leader can lack an answer of the others for a moment.
+/// Removes a member, with retries: on a busy machine, the leader may briefly not hear from the
+/// others.
 pub(super) async fn await_removal(cluster: &Cluster, at: u64, id: u64) {
-    let is_gone =
-        async || remove(cluster, at, id).await.err().is_none_or(|it| it.code() == Code::NotFound);
+    let is_gone = async || {
+        remove(cluster, at, id).await.err().is_none_or(|status| status.code() == Code::NotFound)
+    };
     until("the removal", is_gone).await;
 }
 
-/// Adds and starts a member in the order of kubeadm.
+/// Adds and starts a member in the same order as kubeadm.
 pub(super) async fn join(cluster: &mut Cluster, at: u64, place: u64, is_learner: bool) {
     let (id, command) = add(cluster, at, place, is_learner).await.unwrap();
     if is_learner {
         assert_eq!(promote(cluster, at, id).await.unwrap_err().message(), NOT_IN_SYNC);
     }
     cluster.run(place, command);
-    let has_started = |it: &Member| it.id == id && !it.name.is_empty();
+    let has_started = |entry: &Member| entry.id == id && !entry.name.is_empty();
     until("the name", async || list(cluster, at).await.iter().any(has_started)).await;
     if is_learner {
-        assert!(list(cluster, at).await.iter().any(|it| it.id == id && it.is_learner));
+        assert!(list(cluster, at).await.iter().any(|entry| entry.id == id && entry.is_learner));
         until("the promotion", async || promote(cluster, at, id).await.is_ok()).await;
     }
 }
 
-/// Writes new keys at all members in turn, and reports the acknowledged keys.
+/// Writes new keys round-robin to all members, and reports the acknowledged ones.
 async fn write(addresses: Vec<String>, written: watch::Sender<Vec<String>>) {
     for (number, address) in addresses.iter().cycle().enumerate() {
         let key = format!("k{number:08}");
@@ -145,11 +148,13 @@ async fn grow_and_replace_the_first_member(with_learners: bool) {
     let written = written.borrow_and_update().clone();
     let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
     let stored = kv.range(all).await.unwrap().into_inner().kvs;
-    assert!(written.iter().all(|key| stored.iter().any(|it| it.key == key && it.version == 1)));
+    assert!(
+        written.iter().all(|key| stored.iter().any(|pair| pair.key == key && pair.version == 1))
+    );
     for place in cluster.ids() {
         assert_ne!(cluster.status(place).await.role(), pb::Role::Learner);
         let file = cluster.data_dir(place).join("cluster.yaml");
-        let in_file = || ClusterSpec::load(&file).unwrap().nodes.into_iter().map(|it| it.id.0);
+        let in_file = || ClusterSpec::load(&file).unwrap().nodes.into_iter().map(|node| node.id.0);
         until("the members in the file", async || in_file().eq(after.iter().copied())).await;
     }
 }
@@ -183,7 +188,7 @@ async fn voters_that_never_start_leave_the_quorum_to_a_single_member() {
     remove(&cluster, 1, id).await.unwrap();
     let output = command.output().unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
-    assert!(error.contains("the cluster exists, and has no member at 127.0.0.1:"), "{error}");
+    assert!(error.contains("the existing cluster has no member at 127.0.0.1:"), "{error}");
     assert_eq!(std::fs::read_dir(cluster.data_dir(2)).unwrap().count(), 0);
     assert_eq!(list(&cluster, 1).await.len(), 2);
 }
@@ -201,7 +206,7 @@ async fn member_without_its_disk_is_refused_and_does_not_count_for_a_removal() {
         let error = remove(&cluster, other, other).await.unwrap_err();
         error.message() == "etcdserver: unhealthy cluster"
     };
-    until("the refusal", is_refused).await;
+    until("the rejection", is_refused).await;
 
     let moved = cluster.dir.path().join("moved");
     std::fs::rename(cluster.data_dir(lost), &moved).unwrap();
@@ -237,7 +242,8 @@ async fn names_and_urls_survive_set_config_snapshots_and_a_move() {
     await_voters(&cluster, 1, &[1]).await;
     let (id, command) = add(&cluster, 1, 2, true).await.unwrap();
     cluster.run(2, command);
-    until("the name", async || list(&cluster, 1).await.iter().any(|it| it.name == "m2")).await;
+    until("the name", async || list(&cluster, 1).await.iter().any(|entry| entry.name == "m2"))
+        .await;
     cluster.kill(2);
 
     let peer_ur_ls = vec![peer_url(&cluster, 4), "http://second.example:1".to_owned()];

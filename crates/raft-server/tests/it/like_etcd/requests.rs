@@ -1,4 +1,4 @@
-//! Random requests of etcd's API, valid and invalid.
+//! Random etcd API requests, valid and invalid.
 
 use std::collections::BTreeSet;
 
@@ -16,7 +16,7 @@ use rand::{RngExt as _, SeedableRng as _};
 pub(super) const KEYS: [&[u8]; 10] =
     [b"\0", b"a", b"a\0", b"a/1", b"a/2", b"a0", b"b", b"bb", b"c", b"\xff\xff"];
 
-/// The limits that both servers get.
+/// The limits configured on both servers.
 pub(super) const OPERATIONS_MAX: usize = 12;
 pub(super) const REQUEST_BYTES_MAX: usize = 20_000;
 
@@ -41,7 +41,8 @@ pub(super) struct Generator {
     /// The current and the compacted revision, near which most revisions are chosen.
     pub(super) revision: i64,
     pub(super) compacted: i64,
-    /// Whether puts may keep a value or a lease. etcd crashes if their transaction has deleted the key.
+    /// Whether puts may keep a value or a lease. etcd crashes if their transaction has deleted the
+    /// key.
     keeps: bool,
     /// The revisions that may change a key twice. etcd loses the key if it compacts at one of them.
     ambiguous: BTreeSet<i64>,
@@ -99,7 +100,7 @@ impl Generator {
         self.revision = revision;
     }
 
-    /// Returns a watch that is refused, or sees a put or a deletion of one of the [`KEYS`].
+    /// Returns a watch that is either rejected, or sees a put or a deletion of one of the [`KEYS`].
     pub(super) fn watch(&mut self) -> WatchCreateRequest {
         let key = self.key();
         let range_end = self.range_end();
@@ -114,7 +115,7 @@ impl Generator {
             start_revision,
             filters: self.pick(&[&[][..], &[], &[0], &[1]]).to_vec(),
             prev_kv: self.one_in(2),
-            // It depends on the timing whether the id of a cancelled watch is free again.
+            // Whether a cancelled watch's ID can be reused depends on timing.
             watch_id: if start_revision < self.compacted {
                 0
             } else {
@@ -167,11 +168,11 @@ impl Generator {
         let mut range = RangeRequest {
             key: self.key(),
             range_end: self.range_end(),
-            limit: self.rarely(2, |it| it.rng.random_range(-1..5)),
+            limit: self.rarely(2, |this| this.rng.random_range(-1..5)),
             revision: self.rarely(3, Self::revision),
-            sort_order: self.rarely(2, |it| it.rng.random_range(0..3)),
+            sort_order: self.rarely(2, |this| this.rng.random_range(0..3)),
             // An unknown target crashes etcd.
-            sort_target: self.rarely(2, |it| it.rng.random_range(0..5)),
+            sort_target: self.rarely(2, |this| this.rng.random_range(0..5)),
             serializable: self.one_in(4),
             keys_only: self.one_in(5),
             count_only: self.one_in(8),

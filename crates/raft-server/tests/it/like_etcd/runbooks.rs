@@ -1,4 +1,4 @@
-//! etcd's procedures for emergencies, with its flags and its tools.
+//! etcd's disaster recovery procedures, with its flags and tools.
 
 use std::fs;
 use std::path::Path;
@@ -55,8 +55,8 @@ async fn forced_cluster_grows_again_and_a_forgotten_flag_does_not_split_it() {
     // After an outage, the member with the flag starts first.
     lose(&mut cluster, &[]);
     force(&mut cluster, 2);
-    until("the start", async || cluster.log(2).contains(" ready ")).await;
-    assert!(cluster.log(2).contains("the previous start had it too"), "{}", cluster.log(2));
+    until("startup", async || cluster.log(2).contains(" ready ")).await;
+    assert!(cluster.log(2).contains("the previous start also used it"), "{}", cluster.log(2));
     cluster.run(3, restarted_member(raft_server(), &cluster, 3));
     put(&cluster, 3, "new").await;
     assert_eq!(get(&cluster, 2).await, "new");
@@ -64,7 +64,7 @@ async fn forced_cluster_grows_again_and_a_forgotten_flag_does_not_split_it() {
     // A start without the flag permits the next recovery.
     lose(&mut cluster, &[3]);
     cluster.run(2, restarted_member(raft_server(), &cluster, 2));
-    until("the start", async || cluster.log(2).contains(" ready ")).await;
+    until("startup", async || cluster.log(2).contains(" ready ")).await;
     cluster.kill(2);
     force(&mut cluster, 2);
     assert_eq!(get(&cluster, 2).await, "new");
@@ -150,7 +150,7 @@ async fn members_take_over_the_directories_that_etcdutl_has_restored() {
     }
     for id in [3, 2, 1] {
         cluster.run(id, restarted_member(raft_server(), &cluster, id));
-        until("the start", async || cluster.log(id).contains("restored")).await;
+        until("startup", async || cluster.log(id).contains("restored")).await;
     }
     await_voters(&cluster, 1, &[1, 2, 3]).await;
     assert_eq!(get(&cluster, 3).await, "old");
@@ -163,8 +163,8 @@ async fn members_take_over_the_directories_that_etcdutl_has_restored() {
     assert_eq!(get(&cluster, 2).await, "new");
 }
 
-/// etcd's last writes may be only in its log, and not in its database. So the operator must accept
-/// their loss by running `restore`.
+/// etcd's last writes may be in its WAL but not in its database, so the operator must accept their
+/// loss by running `restore`.
 #[tokio::test]
 async fn directory_in_which_etcd_has_run_needs_restore() {
     let Some(etcd) = installed("etcd") else { return };
@@ -180,7 +180,7 @@ async fn directory_in_which_etcd_has_run_needs_restore() {
     cluster.ended(1).await;
     let refused = restarted_member(raft_server(), &cluster, 1).output().unwrap();
     assert!(String::from_utf8_lossy(&refused.stderr).contains("member/snap/db"), "{refused:?}");
-    // The leftover of a failed restoration does not count as a store.
+    // The leftovers of a failed restore do not count as a store.
     fs::create_dir_all(dir.join("raft/recovery-unfinished")).unwrap();
     let mut restore = Command::new(raft_server());
     let refused = restore.arg("restore").arg(&file).arg("--data-dir").arg(&dir).output().unwrap();

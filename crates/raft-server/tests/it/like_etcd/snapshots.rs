@@ -1,4 +1,5 @@
-//! Snapshots of etcd: the procedure of docs/guides/replace-etcd.md, and the files that `restore` refuses.
+//! etcd snapshots: the migration in docs/guides/replace-etcd.md, and the files that `restore`
+//! rejects.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,17 +20,17 @@ use super::{installed, raft_server};
 const PAGE: &str = include_str!("../../../../../docs/guides/replace-etcd.md");
 const UNIT: &str = include_str!("../../../../../deploy/raft-etcd.service");
 
-/// A snapshot of etcd with authentication enabled, 54 keys and two leases, at revision 1012.
+/// An etcd snapshot with authentication enabled, 54 keys and two leases, at revision 1012.
 const REAL: &[u8] = include_bytes!("../../../../raft-etcd/src/snapshot/etcd-3.5.30.db");
 
 #[derive(Clone, PartialEq)]
 struct Content {
     keys: Vec<KeyValue>,
-    /// For each lease: its id, its TTL, and the number of its keys.
+    /// The ID, TTL and key count of each lease.
     leases: BTreeSet<(i64, i64, usize)>,
 }
 
-/// Two hosts, and a shell with the programs and the variables of the page.
+/// Two hosts, and a shell with the guide's binaries and variables.
 struct Hosts {
     cluster: Cluster,
     bin: PathBuf,
@@ -38,7 +39,7 @@ struct Hosts {
 /// The command with these words, in the section of the page with this title.
 fn command(title: &str, words: &str) -> String {
     let section = PAGE.split_once(&format!("# {title}\n")).unwrap().1.split("\n#").next().unwrap();
-    test_support::console_commands(section).into_iter().find(|it| it.contains(words)).unwrap()
+    test_support::console_commands(section).into_iter().find(|line| line.contains(words)).unwrap()
 }
 
 impl Hosts {
@@ -58,7 +59,8 @@ impl Hosts {
         Some(Self { cluster, bin })
     }
 
-    /// A shell on a host, with the settings of its member. Each host has a directory of its own for `/var/lib`.
+    /// A shell on a host, with the settings of its member. Each host has a directory of its own for
+    /// `/var/lib`.
     fn shell(&self, host: u64, line: &str) -> Command {
         let settings = test_support::code_blocks(PAGE, "ini")[0];
         let mut settings = settings.replace(",c=http://10.0.0.3:2380", "");
@@ -90,14 +92,14 @@ impl Hosts {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Takes the place of `systemctl`. `scripts/try_guides.py` runs the page with real services.
+    /// Stands in for `systemctl`. `scripts/try_guides.py` runs the guide with real services.
     fn start(&mut self, host: u64, line: &str) {
         let shell = self.shell(host, &format!("exec {line}"));
         self.cluster.run(host, shell);
     }
 
     async fn move_from_etcd(&mut self) {
-        let command = |words| command("Move from etcd", words);
+        let command = |words| command("Migrate from etcd", words);
         let service = "raft-server --data-dir /var/lib/raft/etcd --initial-cluster-state existing";
         assert!(UNIT.contains(&service.replace("raft-server", "raft-server $DAEMON_ARGS")));
         self.run(1, &command("snapshot save"));
@@ -110,10 +112,10 @@ impl Hosts {
         self.start(2, service);
     }
 
-    /// Saves a snapshot, and returns what etcd's tool says about it.
+    /// Saves a snapshot, and returns the output of `snapshot status`.
     fn save_for_etcd(&self) -> String {
-        self.run(1, &command("Move back to etcd", "snapshot save"));
-        self.run(1, &command("Move back to etcd", "snapshot status"))
+        self.run(1, &command("Migrate back to etcd", "snapshot save"));
+        self.run(1, &command("Migrate back to etcd", "snapshot status"))
     }
 
     fn restore_etcd(&mut self) {
@@ -121,7 +123,7 @@ impl Hosts {
             self.cluster.kill(host);
         }
         for host in [1, 2] {
-            self.run(host, &command("Move back to etcd", "snapshot restore"));
+            self.run(host, &command("Migrate back to etcd", "snapshot restore"));
             self.start(host, "etcd --data-dir /var/lib/etcd/back");
         }
     }
@@ -201,7 +203,7 @@ async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back(
     hosts.save_for_etcd();
 }
 
-/// Runs a shell command in a directory. `$0` is the program.
+/// Runs a shell command in a directory. `$0` is the server binary.
 fn shell(dir: &Path, script: &str) -> (Option<i32>, String) {
     let mut shell = Command::new("sh");
     shell.args(["-c", script]).arg(raft_server()).current_dir(dir);
@@ -215,7 +217,7 @@ async fn snapshot_from_a_pipe_restores_a_node_of_a_cluster_file() {
     std::fs::write(cluster.dir.path().join("etcd.db"), REAL).unwrap();
     let (code, output) =
         shell(cluster.dir.path(), "cat etcd.db | \"$0\" restore - --id 1 --without-auth");
-    assert!(code == Some(0) && output.contains("It has dropped 1 user and 1 role"), "{output}");
+    assert!(code == Some(0) && output.contains("Dropped 1 user and 1 role"), "{output}");
     cluster.start(1);
     let (Content { keys, leases }, revision) = content(&cluster, 1).await;
     assert_eq!((keys.len(), leases.len(), revision), (54, 2, 1_000_001_012));
@@ -228,7 +230,7 @@ async fn no_node_starts_after_a_snapshot_from_a_pipe_did_not_fit_on_the_disk() {
     std::fs::write(cluster.dir.path().join("etcd.db"), REAL).unwrap();
     let script = "trap '' XFSZ; ulimit -f 16; cat etcd.db | \"$0\" restore - --id 1 --without-auth";
     let (code, output) = shell(cluster.dir.path(), script);
-    assert!(code == Some(2) && output.contains("no copy can be made in"), "{output}");
+    assert!(code == Some(2) && output.contains("cannot create a temporary copy in"), "{output}");
     cluster.start(1);
     assert_eq!(cluster.ended(1).await.code(), Some(2));
     assert!(cluster.log(1).contains("did not finish there"), "{}", cluster.log(1));
@@ -243,12 +245,12 @@ fn refused_snapshot_leaves_nothing_behind() {
     let refuse = |arguments: &str, expected: &str| {
         let (code, output) = shell(dir, &format!("\"$0\" restore etcd.db {arguments}"));
         assert!(code == Some(2) && output.contains(expected), "{arguments}: {output}");
-        let names = std::fs::read_dir(dir).unwrap().map(|it| it.unwrap().file_name());
+        let names = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
         assert_eq!(names.count(), 2, "{arguments}: {expected}");
     };
     for (file, len, expected) in [
-        (&changed[..], REAL.len() as u64, "its checksum is wrong"),
-        (REAL, 30_000, "it is cut short"),
+        (&changed[..], REAL.len() as u64, "checksum mismatch"),
+        (REAL, 30_000, "it is truncated"),
         (REAL, 1 << 40, "does not end with a checksum"),
     ] {
         std::fs::write(dir.join("etcd.db"), file).unwrap();
@@ -281,13 +283,13 @@ fn inspect_describes_a_snapshot_and_its_damage() {
     assert_eq!(serde_json::json!(found), serde_json::json!(["etcd", true, 1012, 54, 2, true]));
     assert_eq!(code, Some(0));
     for (len, expected_code, expected) in [
-        (REAL.len(), 0, "etcd.db: a snapshot of etcd\nrevision    1012\n"),
+        (REAL.len(), 0, "etcd.db: an etcd snapshot\nrevision    1012\n"),
         (
             REAL.len() - 32,
             1,
-            "enabled, 1 user and 1 role\n\netcd.db is a database of etcd, but does not end",
+            "enabled, 1 user and 1 role\n\netcd.db is an etcd database, but does not end",
         ),
-        (9000, 1, "etcd.db is a damaged snapshot of etcd: it is cut short\n"),
+        (9000, 1, "etcd.db is a corrupt etcd snapshot: it is truncated\n"),
     ] {
         let (code, text) = inspect(&REAL[..len], "");
         assert!(code == Some(expected_code) && text.contains(expected), "{text}");

@@ -1,4 +1,4 @@
-//! Members with etcd's flags for TLS admit only the processes that these flags name.
+//! Members with etcd's TLS flags admit only the processes that these flags allow.
 
 use std::fs;
 use std::process::{Command, Stdio};
@@ -23,7 +23,7 @@ use crate::tls::{channel, logged};
 
 const BOTH: &[ExtendedKeyUsagePurpose] = &[ServerAuth, ClientAuth];
 
-/// Creates the authority `NAME.crt` in the directory of a cluster.
+/// Creates the CA `NAME.crt` in the cluster's directory.
 fn authority(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
     let mut params = CertificateParams::default();
     let key = KeyPair::generate().unwrap();
@@ -53,8 +53,8 @@ fn issue(
     fs::rename(file("new"), file("pem")).unwrap();
 }
 
-/// A cluster with one authority for all certificates, as kubeadm makes it. Only the certificate
-/// `foreign` comes from another authority.
+/// A cluster with a single CA, as kubeadm sets it up. Only the `foreign` certificate comes from
+/// another CA.
 fn prepared(size: usize) -> (Cluster, Issuer<'static, KeyPair>) {
     let cluster = Cluster::new(size);
     let issuer = authority(&cluster, "ca");
@@ -74,7 +74,7 @@ fn peer_address(cluster: &Cluster, id: u64) -> String {
     cluster.peer_address(id).replace("127.0.0.1", &format!("127.0.1.{id}"))
 }
 
-/// The command of a member with TLS at both ports. Later flags replace earlier ones.
+/// The command for a member with TLS on both ports. Later flags override earlier ones.
 fn member(cluster: &Cluster, id: u64, more: &str) -> Command {
     let all = cluster.ids().map(|id| format!("m{id}=https://{}", peer_address(cluster, id)));
     let all = all.collect::<Vec<_>>().join(",");
@@ -94,7 +94,7 @@ fn member(cluster: &Cluster, id: u64, more: &str) -> Command {
 
 async fn start(cluster: &mut Cluster, id: u64, more: &str) {
     cluster.run(id, member(cluster, id, more));
-    until("the start", async || cluster.log(id).contains(" ready ")).await;
+    until("startup", async || cluster.log(id).contains(" ready ")).await;
 }
 
 /// The certificate `NAME.pem`, or none for an empty name.
@@ -120,7 +120,7 @@ async fn put(channel: Channel, key: &'static str) -> Result<(), Code> {
     KvClient::new(channel).put(request).await.map(drop).map_err(|status| status.code())
 }
 
-/// Sends one message, and returns the answers.
+/// Sends one message, and returns the responses.
 async fn call<A: prost::Message + Default + 'static>(
     channel: Channel,
     path: &str,
@@ -138,7 +138,7 @@ async fn call<A: prost::Message + Default + 'static>(
     Ok(answers)
 }
 
-/// Why member 1 refuses a stream with this certificate from the node `from`.
+/// Why member 1 rejects a stream with this certificate from node `from`.
 async fn refusal(cluster: &Cluster, name: &str, from: u64, announced: &str) -> String {
     let config = ClusterSpec::load(&cluster.data_dir(1).join("cluster.yaml")).unwrap();
     let contact = Some(pb::Contact { peer: announced.to_owned(), ..pb::Contact::default() });
@@ -211,11 +211,11 @@ async fn peer_port_admits_only_the_certificate_for_the_host_of_a_member() {
     let unused = own.replace("127.0.1.2", "127.0.1.9");
     for (name, from, announced, why) in [
         ("admin", 2, &own, "the certificate is for no host"),
-        ("m2", 3, &own, "n3 needs a certificate of its own"),
-        ("web", 2, &unused, "n2 needs a certificate of its own"),
-        ("web", 9, &own, "n9 needs a certificate of its own"),
-        ("web", 9, &unused, "n9 is unknown here, and does not answer"),
-        ("m2", 9, &own, "n9 is unknown here, and does not answer"),
+        ("m2", 3, &own, "n3 needs its own certificate"),
+        ("web", 2, &unused, "n2 needs its own certificate"),
+        ("web", 9, &own, "n9 needs its own certificate"),
+        ("web", 9, &unused, "n9 is unknown here, and does not respond"),
+        ("m2", 9, &own, "n9 is unknown here, and does not respond"),
     ] {
         let found = refusal(&cluster, name, from, announced).await;
         assert!(found.contains(why), "{name} as {from}: {found}");
@@ -242,15 +242,16 @@ async fn allowed_names_restrict_peers_in_both_directions() {
     let (mut cluster, _) = prepared(3);
     start(&mut cluster, 2, "").await;
     start(&mut cluster, 1, "--peer-cert-allowed-cn m1,m3,admin").await;
-    let why = "this process refuses the certificate of the other end: its common name `m2`";
+    let why = "the remote certificate was rejected: its common name `m2`";
     for line in ["connection rejected", "refused a connection"] {
-        let has_line = || cluster.log(1).lines().any(|it| it.contains(line) && it.contains(why));
+        let has_line =
+            || cluster.log(1).lines().any(|entry| entry.contains(line) && entry.contains(why));
         until(line, async || has_line()).await;
     }
     let port = peer_address(&cluster, 1);
     let third = peer_address(&cluster, 3);
     assert!(open(&cluster, &port, "m2").await.is_err());
-    assert!(refusal(&cluster, "m3", 2, &third).await.contains("needs a certificate of its own"));
+    assert!(refusal(&cluster, "m3", 2, &third).await.contains("needs its own certificate"));
     assert!(
         !refusal(&cluster, "admin", 3, &third).await.contains("certificate"),
         "it has no hosts"
@@ -261,9 +262,9 @@ async fn allowed_names_restrict_peers_in_both_directions() {
 async fn member_with_the_certificate_of_another_host_is_not_dialled() {
     let (mut cluster, _) = prepared(3);
     start(&mut cluster, 2, "--peer-cert-file m3.pem --peer-key-file m3.pem").await;
-    assert!(cluster.log(2).contains("peers will refuse this node"), "{}", cluster.log(2));
+    assert!(cluster.log(2).contains("peers will reject this node"), "{}", cluster.log(2));
     start(&mut cluster, 1, "").await;
-    logged(&cluster, "its subjectAltName lacks the IP address 127.0.1.2").await;
+    logged(&cluster, "its subjectAltName does not include the IP address 127.0.1.2").await;
     assert!(!cluster.log(1).contains("connected to peer"), "{}", cluster.log(1));
 }
 
@@ -283,7 +284,7 @@ async fn members_forward_writes_and_accept_an_unknown_leader() {
     );
     fs::write(cluster.config(), text).unwrap();
     cluster.start_joining(3);
-    until("the dialling of an unknown peer", async || cluster.log(3).contains("connected to peer"))
+    until("a connection to an unknown peer", async || cluster.log(3).contains("connected to peer"))
         .await;
     for id in [1, 2] {
         let channel = open(&cluster, &cluster.client_address(id), "").await.unwrap();
@@ -297,13 +298,15 @@ async fn renewed_certificate_is_used_and_a_damaged_file_is_not() {
     start(&mut cluster, 1, "").await;
     let address = cluster.client_address(1);
     let client = credentials(&cluster, "", &Protocols::all());
-    let names = async || dial(&address, &client).await.map(|it| it.remote_names()).ok();
+    let names = async || dial(&address, &client).await.map(|stream| stream.remote_names()).ok();
     fs::write(cluster.dir.path().join("server.pem"), "damaged").unwrap();
-    logged(&cluster, "keeps the old certificates").await;
+    logged(&cluster, "keeping the old certificates").await;
     assert_eq!(names().await, Some(Vec::new()));
     issue(&cluster, &issuer, "server", &["127.0.0.1", "new.example"], &[ServerAuth]);
-    until("the new certificate", async || names().await.is_some_and(|it| it == ["new.example"]))
-        .await;
+    until("the new certificate", async || {
+        names().await.is_some_and(|found| found == ["new.example"])
+    })
+    .await;
 }
 
 #[tokio::test]
@@ -334,13 +337,13 @@ async fn rights_belong_to_the_common_name() {
 fn certificate_that_peers_would_refuse_stops_the_start() {
     let (cluster, _) = prepared(1);
     for (flags, error) in [
-        ("--peer-cert-file server.pem --peer-key-file server.pem", "lacks clientAuth"),
-        ("--peer-cert-file web.pem --peer-key-file web.pem", "lacks serverAuth"),
+        ("--peer-cert-file server.pem --peer-key-file server.pem", "is missing clientAuth"),
+        ("--peer-cert-file web.pem --peer-key-file web.pem", "is missing serverAuth"),
         ("--peer-client-cert-file admin.pem --peer-client-key-file admin.pem", "no host name"),
-        ("--peer-trusted-ca-file other.crt", "unknown authority"),
+        ("--peer-trusted-ca-file other.crt", "unknown CA"),
         ("--peer-cert-allowed-cn m2", "its common name `m1` is not allowed"),
         ("--trusted-ca-file missing.crt", "cannot read"),
-        ("--key-file m1.pem", "does not belong to the certificate"),
+        ("--key-file m1.pem", "does not match the certificate"),
         ("--cipher-suites TLS_TYPO", "`TLS_TYPO` is not a supported cipher suite"),
     ] {
         let output = member(&cluster, 1, flags).output().unwrap();

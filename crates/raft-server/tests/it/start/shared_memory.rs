@@ -1,4 +1,4 @@
-//! Data below `/dev/shm`, which older programs have put into their working directory.
+//! Data under `/dev/shm`, which older versions stored in their working directory instead.
 
 use std::fs;
 use std::path::Path;
@@ -86,7 +86,7 @@ async fn member_with_flags_never_starts_empty_beside_its_data() {
     let mut setup = Setup::new(with_flags);
     setup.check("raft").await;
 
-    // In another working directory, only the cluster file shows that an older program has run.
+    // In another working directory, only the cluster file shows that an older version has run.
     let file = setup.shared.path().join("cluster.yaml");
     let text = fs::read_to_string(&file).unwrap();
     let older: Vec<_> = text.lines().filter(|line| !line.starts_with("# Relative")).collect();

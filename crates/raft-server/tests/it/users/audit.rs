@@ -1,4 +1,4 @@
-//! Nodes log the changes of users and the failed logins, and no such line contains a secret.
+//! Audit logging: nodes log user changes and failed logins, without leaking secrets.
 
 use super::*;
 use crate::scrape::Scrape;
@@ -7,8 +7,9 @@ const MISPLACED: &str = "m1spl4ced";
 
 /// Waits for a line with all these parts, and returns the number of such lines.
 async fn lines_with(cluster: &Cluster, id: u64, parts: &[&str]) -> usize {
-    let count =
-        || cluster.log(id).lines().filter(|line| parts.iter().all(|it| line.contains(it))).count();
+    let count = || {
+        cluster.log(id).lines().filter(|line| parts.iter().all(|part| line.contains(part))).count()
+    };
     until(parts[0], async || count() > 0).await;
     count()
 }
@@ -23,15 +24,18 @@ async fn every_node_logs_each_change_once() {
     for id in cluster.ids() {
         for parts in [
             ["added a user", r#"user="web""#],
-            ["gave a role a permission", r#"role="web" keys="[web/, web0)" access="READWRITE""#],
-            ["gave a user a role", r#"user="web" role="web""#],
+            [
+                "granted a permission to a role",
+                r#"role="web" keys="[web/, web0)" access="READWRITE""#,
+            ],
+            ["granted a role to a user", r#"user="web" role="web""#],
             ["added a role", r#"role="odd\nname:***""#],
             ["deleted a user", r#"user="web" by="root""#],
             ["disabled authentication", r#"by="root""#],
         ] {
             assert_eq!(lines_with(&cluster, id, &parts).await, 1, "{parts:?}");
         }
-        assert!(![MISPLACED, "$2b$", "replayed"].iter().any(|it| cluster.log(id).contains(it)));
+        assert!(![MISPLACED, "$2b$", "replayed"].iter().any(|text| cluster.log(id).contains(text)));
     }
     cluster.kill(2);
     cluster.start(2);

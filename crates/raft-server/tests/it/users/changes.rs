@@ -1,4 +1,4 @@
-//! All nodes follow the changes of the users, also across elections, restarts and snapshots.
+//! User changes reach all nodes, even across elections, restarts and snapshots.
 
 use std::pin::pin;
 use std::time::Duration;
@@ -10,16 +10,16 @@ use tokio::time::timeout;
 
 use super::*;
 
-/// A call counts as waiting if it has no answer after this time.
+/// A call counts as blocked if it has no response after this time.
 const WAITING: Duration = Duration::from_millis(2500);
 
-/// Repeats a write during an election.
+/// Retries a write during an election.
 async fn put_with_retries(caller: &Caller, key: &str) -> Result<(), Code> {
     until("a leader", async || caller.put(key).await != Err(Code::Unavailable)).await;
     caller.put(key).await
 }
 
-/// Replaces the only node by that of a new cluster with this name and these settings.
+/// Restores the only node into a new cluster with this name and these settings.
 fn restore(cluster: &mut Cluster, backup: &[u8], name: &str, more: &str) {
     cluster.kill(1);
     fs::remove_dir_all(cluster.data_dir(1)).unwrap();
@@ -83,7 +83,7 @@ async fn stream_ends_when_its_user_loses_the_right() {
         let (mut watch, _created) = user.watch(&key, "").await;
         let mut observer =
             user.begin::<()>("/v3electionpb.Election/Observe", key.clone(), false).await.unwrap();
-        // A further right ends nothing.
+        // Granting another permission closes nothing.
         root.call("Auth/UserGrantRole", role_of(&name, "web")).await.unwrap();
         root.put(&key).await.unwrap();
         assert_eq!(watch.message().await.unwrap().unwrap().events.len(), 1);
@@ -120,7 +120,7 @@ async fn token_and_rights_survive_an_election_a_received_snapshot_and_a_restart_
     };
     check(&cluster, 3).await;
     assert!(cluster.status(3).await.snapshot_bytes_received > 0);
-    // The process that has signed the token is gone.
+    // The process that signed the token is gone.
     cluster.kill(1);
     check(&cluster, 2).await;
     cluster.ids().for_each(|id| cluster.kill(id));
@@ -159,7 +159,7 @@ async fn file_replaces_a_lost_password_of_root() {
     until("the password", async || root.log_in("root", "new password").await.is_ok()).await;
     assert_eq!(root.put("key").await, Err(Code::Unauthenticated));
     root.log_in("web", PASSWORD).await.unwrap();
-    assert!(cluster.log(1).contains("passwords do not protect the port for peers"));
+    assert!(cluster.log(1).contains("passwords do not protect the peer port"));
 
     let mut without_file = Cluster::with(1, AUTH);
     without_file.start(1);
@@ -170,7 +170,7 @@ async fn file_replaces_a_lost_password_of_root() {
     );
 }
 
-/// With this cost, bcrypt needs days to hash the password of root.
+/// At this cost, bcrypt takes days to hash the root password.
 #[tokio::test]
 async fn new_cluster_serves_no_client_before_root_has_its_password() {
     let mut cluster = Cluster::with(1, "auth: {root_password_file: root.txt, bcrypt_cost: 31}\n");

@@ -1,4 +1,4 @@
-//! The library's logins, and users that certificates name.
+//! Client library logins, and certificate-based users.
 
 use raft_sdk::{Client, FaultCause, Keys, Login, Options, StoreError};
 use test_support::TIME_LIMIT;
@@ -46,7 +46,7 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
     let mut watch = web.kv().watch(Keys::prefix("web/")).await.unwrap();
     let changes = async {
         root.call("Auth/AuthEnable", ()).await.unwrap();
-        // Some tokens end before their first use.
+        // Some tokens are invalidated before their first use.
         for _ in 0..40 {
             root.call("Auth/UserChangePassword", role_of("web", PASSWORD)).await.unwrap();
         }
@@ -63,7 +63,8 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
     assert_eq!(web.append("web/list".into(), "x".into()).await.unwrap().value, 101);
     let mut appended = 0;
     while appended < 101 {
-        appended += watch.next().await.unwrap().iter().filter(|it| it.key() == "web/list").count();
+        appended +=
+            watch.next().await.unwrap().iter().filter(|event| event.key() == "web/list").count();
     }
     assert_eq!(appended, 101);
 }
@@ -79,15 +80,15 @@ async fn certificate_names_no_user_if_the_file_says_so() {
         certs(&cluster, &["root"]);
         edit(&cluster, |text| format!("{text}\n{access}"));
         cluster.start(1);
-        logged(&cluster, "gave root the password").await;
+        logged(&cluster, "set the root password from its file").await;
         let named = with_certificate(&cluster, "root").await;
         assert_eq!(named.put("key").await, Err(refusal), "{access}");
         named.log_in("root", ROOT_PASSWORD).await.unwrap().put("key").await.unwrap();
     }
 }
 
-/// The rights in the cluster file take precedence over those of a user. A token takes precedence
-/// over the certificate.
+/// Permissions in the cluster file take precedence over a user's. A token takes precedence over the
+/// certificate.
 #[tokio::test]
 async fn certificate_names_a_user_unless_the_file_lists_it() {
     for access in ["", "access: {admin: all, reader: {read: ['']}}\n"] {
@@ -96,7 +97,7 @@ async fn certificate_names_a_user_unless_the_file_lists_it() {
         certs(&cluster, &["web", "reader"]);
         edit(&cluster, |text| format!("{text}\n{access}"));
         cluster.start(1);
-        logged(&cluster, "gave root the password").await;
+        logged(&cluster, "set the root password from its file").await;
         let named = async |name| with_certificate(&cluster, name).await;
         let admin = named("admin").await;
         let web = named("web").await;
@@ -120,8 +121,8 @@ async fn certificate_names_a_user_unless_the_file_lists_it() {
     }
 }
 
-/// The nodes get `access` and the password of root in one change of the file, and restart in turn. `admin` has its
-/// rights from the file afterwards, and `web` from its user.
+/// `access` and the root password are added in one edit, followed by a rolling restart. Afterwards,
+/// `admin` has its permissions from the file, and `web` from its user.
 #[tokio::test]
 async fn nobody_is_locked_out_while_the_nodes_get_a_password_in_turn() {
     let mut cluster = Cluster::new(3);
@@ -134,20 +135,24 @@ async fn nobody_is_locked_out_while_the_nodes_get_a_password_in_turn() {
     admin.add_user("web").await;
 
     edit(&cluster, |text| format!("{text}\n{AUTH}access: {{admin: all}}\n"));
-    logged(&cluster, "belongs to the new password of root").await;
+    logged(&cluster, "depends on the new root password").await;
     assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the node has not restarted");
 
     for id in [3, 1] {
         cluster.kill(id);
         cluster.start(id);
-        until("the node to wait", async || cluster.log(id).contains("enables passwords")).await;
+        until("the node to wait", async || {
+            cluster.log(id).contains("password authentication is postponed")
+        })
+        .await;
         assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "n{id} has restarted");
     }
 
-    // The last node could be cut off, and return without a restart. The others ask it once per second.
+    // The last node could be partitioned, and return without a restart. The others poll it once per
+    // second.
     cluster.kill(2);
     tokio::time::sleep(std::time::Duration::from_secs(3)).await;
-    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the last node is away");
+    assert_eq!(puts_at_node_1(&cluster).await, [Ok(()); 3], "the last node is down");
 
     cluster.start(2);
     let stranger = with_certificate(&cluster, "stranger").await;
@@ -159,7 +164,7 @@ async fn with_certificate(cluster: &Cluster, name: &str) -> Caller {
     Caller { channel: channel(dial(cluster, name).await).await, token: None }
 }
 
-/// The results of a write of `admin`, `web` and `stranger`.
+/// The results of a write by `admin`, `web` and `stranger`.
 async fn puts_at_node_1(cluster: &Cluster) -> [Result<(), Code>; 3] {
     let put = async |name| with_certificate(cluster, name).await.put("web/a").await;
     [put("admin").await, put("web").await, put("stranger").await]

@@ -1,5 +1,5 @@
-//! What a real node answers to each kind of client, for each kind of method. `decisions.txt` has the answers, and
-//! `UPDATE_GOLDENFILES=1` accepts new ones.
+//! A golden test of a real node's authorisation decisions, for each type of client and method.
+//! `UPDATE_GOLDENFILES=1` updates `decisions.txt`.
 
 use std::fmt::Write as _;
 use std::io::Write as _;
@@ -24,7 +24,7 @@ struct Setup {
     title: &'static str,
     access: &'static str,
     trusts_certificates: bool,
-    /// `web` is also a user, `guest` is none, and `n9` is a node that is no member.
+    /// `web` is also a user, `guest` is not, and `n9` is a node that is not a member.
     certificates: &'static [&'static str],
 }
 
@@ -68,7 +68,7 @@ impl Setup {
             edit(&cluster, |text| format!("{text}\n{}", self.access));
         }
         cluster.start(1);
-        logged(&cluster, "gave root the password").await;
+        logged(&cluster, "set the root password from its file").await;
         let mut clients = Vec::new();
         for &name in self.certificates {
             let channel = channel(dial(&cluster, name).await).await;
@@ -124,7 +124,7 @@ async fn tokens(root: &Caller) -> [(&'static str, Option<String>); 6] {
     ]
 }
 
-/// The answers in the order of [`COLUMNS`].
+/// The responses in the order of [`COLUMNS`].
 async fn answers(caller: &Caller) -> [&'static str; 8] {
     let grant = etcd::LeaseGrantRequest { ttl: 60, id: 0 };
     let put = pb::PutRequest { key: "web/a".into(), ..Default::default() };
@@ -148,7 +148,7 @@ async fn answers(caller: &Caller) -> [&'static str; 8] {
     })
 }
 
-/// Fails with [`Code::Cancelled`] if the node opens the stream, but refuses the watcher.
+/// Fails with [`Code::Cancelled`] if the node opens the stream, but rejects the watcher.
 async fn watch(caller: &Caller) -> Result<(), Code> {
     let create = etcd::WatchCreateRequest { key: "web/a".into(), ..Default::default() };
     let request = etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };

@@ -1,4 +1,4 @@
-//! After its start, a node grants nothing that it has refused before, also without a leader.
+//! A restarted node allows nothing that it denied before, even without a leader.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::*;
 
 const SETTINGS: &str = "auth: {bcrypt_cost: 4}\n";
 
-/// A call counts as waiting if it has no answer after this time. A node gives up looking for a
+/// A call counts as blocked if it has no response after this time. A node gives up looking for a
 /// leader much earlier.
 const WAITING: Duration = Duration::from_millis(2500);
 
@@ -35,7 +35,7 @@ async fn take_snapshot(cluster: &Cluster, admin: &Caller) {
     until("the disk", async || last <= cluster.status(1).await.durable_index).await;
 }
 
-/// Returns a client with the token of root.
+/// Returns a client with root's token.
 async fn enable(anonymous: &Caller) -> Caller {
     anonymous.add_user("root").await;
     anonymous.call("Auth/AuthEnable", ()).await.unwrap();
@@ -69,7 +69,7 @@ async fn node_does_not_forget_that_authentication_is_enabled() {
         ["Cluster/MemberList", "Maintenance/Defragment", "/raft.v1.ClusterRpc/SetStopNotice"];
     let others = join_all(others.map(|method| waits(anonymous.call(method, ()))));
     assert_eq!(tokio::join!(waits(read_stale(&anonymous)), others), (true, vec![true; 3]));
-    // The project's own client learns the reason.
+    // The native client learns the reason.
     let options = Options {
         operation_timeout: WAITING,
         attempt_timeout: WAITING,

@@ -1,4 +1,4 @@
-//! Each route at the port for clients needs credentials and rights, or is open on purpose.
+//! Each route on the client port requires credentials and permissions, or is deliberately open.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use serde_json::json;
 use super::*;
 use crate::etcd_json::HttpClient;
 
-/// These methods show no more than the pages for monitoring, or serve the login.
+/// These methods reveal no more than the monitoring endpoints, or are needed to log in.
 const OPEN: [&str; 9] = [
     "/etcdserverpb.Auth/AuthStatus",
     "/etcdserverpb.Auth/Authenticate",
@@ -24,7 +24,7 @@ const OPEN: [&str; 9] = [
     "/raft.v1.ManagementRpc/Status",
 ];
 
-/// This service refuses each watcher instead of the stream.
+/// This service rejects individual watchers instead of the stream.
 const WATCH: &str = "/etcdserverpb.Watch/Watch";
 
 /// The paths of all methods in the descriptors.
@@ -54,7 +54,9 @@ async fn every_method_refuses_a_caller_without_credentials_or_is_open_on_purpose
         for path in methods().into_iter().filter(|path| path != WATCH) {
             let status = caller.ask::<()>(&path, ()).await.err();
             let is_login = path.ends_with("/Authenticate");
-            if is_login || status.is_none_or(|it| Reason::of_status(&it) != Reason::Credentials) {
+            if is_login
+                || status.is_none_or(|status| Reason::of_status(&status) != Reason::Credentials)
+            {
                 open.insert(path);
             }
         }
@@ -99,8 +101,8 @@ async fn user_without_the_role_root_administers_nothing() {
                        MemberList Alarm Status";
         let name = path.rsplit('/').next().unwrap();
         !["Compact", "LeaseLeases"].contains(&name)
-            && (services.iter().any(|it| path.starts_with(it))
-                || methods.split(' ').any(|it| it == name))
+            && (services.iter().any(|service| path.starts_with(service))
+                || methods.split(' ').any(|method| method == name))
     };
     for path in
         methods().iter().filter(|path| !OPEN.contains(&path.as_str()) && !is_for_users(path))
@@ -201,14 +203,14 @@ async fn no_log_backup_recording_or_metric_contains_a_password_or_a_token() {
     web.put("web/a").await.unwrap();
     let mut all = root.log_in("web", ROOT_PASSWORD).await.err().unwrap().to_string().into_bytes();
     for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
-        // The field 3 of both messages has the bytes of the file.
+        // Field 3 of both messages contains the file's bytes.
         let mut parts = root.begin::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
         while let Some(part) = parts.message().await.unwrap() {
             all.extend(part.blob);
         }
     }
     let count = |text: &str, all: &[u8]| {
-        all.windows(text.len()).filter(|it| *it == text.as_bytes()).count()
+        all.windows(text.len()).filter(|window| *window == text.as_bytes()).count()
     };
     assert_eq!(count("$2a$04$", &all), 4, "both files have the hashes of both users");
     all.extend(crate::http::get(&cluster, 1, "/metrics").unwrap().1.bytes());

@@ -1,4 +1,4 @@
-//! Streams and waiting calls of a user whose rights change, or who makes no other calls.
+//! Streams and blocking calls of a user whose permissions change, or who makes no other calls.
 
 use std::time::Duration;
 
@@ -47,7 +47,7 @@ async fn loss_of_an_unused_right_ends_nothing() {
     root.call("Auth/UserGrantRole", role_of("web", "old")).await.unwrap();
     let web = root.log_in("web", PASSWORD).await.unwrap();
 
-    // The stream has used the right, but only for a watcher that is cancelled.
+    // The stream has used the permission, but only for a cancelled watcher.
     let (requests, mut watch) =
         web.open_stream::<_, WatchResponse>("Watch/Watch", create("old/a")).await;
     let cancel = RequestUnion::CancelRequest(etcd::WatchCancelRequest { watch_id: 0 });
@@ -132,8 +132,8 @@ async fn message_on_a_stream_prolongs_its_token() {
     assert_eq!(idle.put("web/a").await, Err(Code::Unauthenticated));
 }
 
-/// A stream that was opened with a token must not keep the limits of that user after authentication
-/// has ended.
+/// A stream opened with a token must not keep that user's restrictions once authentication is
+/// disabled.
 #[tokio::test]
 async fn end_of_authentication_lifts_the_limits_of_a_user_that_writes_on_a_stream() {
     let (_cluster, root) = started(1, "").await;
