@@ -20,7 +20,7 @@ fn code_and_output(command: &mut Command) -> (i32, String) {
 /// Two of three nodes respond. If they report no leader, the client does not blame its own
 /// connection to the leader.
 #[test]
-fn the_hint_names_a_lost_leader_only_if_the_nodes_do() {
+fn hint_blames_the_leader_only_if_the_nodes_report_one() {
     let mut fakes = Fakes::start(3);
     let addrs = fakes.addrs();
     fakes.kill(1);
@@ -109,7 +109,7 @@ fn status_says_what_a_cluster_without_a_leader_needs() {
 /// JSON lists every reason why the cluster is degraded, even those that text output shows in the
 /// table.
 #[test]
-fn json_lists_nodes_that_do_not_answer_as_problems() {
+fn json_lists_unresponsive_nodes_as_problems() {
     let mut fakes = Fakes::start(3);
     fakes.world().applied = 7;
     let addrs = fakes.addrs();
@@ -127,7 +127,7 @@ fn json_lists_nodes_that_do_not_answer_as_problems() {
 
 /// A removed node does not exit by itself.
 #[test]
-fn a_removed_node_that_still_runs_degrades_nothing() {
+fn running_removed_node_does_not_degrade_the_status() {
     let fakes = Fakes::start(4);
     fakes.world().applied = 7;
     fakes.world().members.remove(&4);

@@ -17,22 +17,22 @@ use test_support::{
 
 use crate::fake::Fakes;
 
-pub(crate) fn names(dir: &Path) -> Vec<String> {
-    let names = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
-    let mut names: Vec<String> = names.map(|name| name.into_string().unwrap()).collect();
-    names.sort();
-    names
+pub(crate) fn file_names(dir: &Path) -> Vec<String> {
+    let file_names = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
+    let mut file_names: Vec<String> = file_names.map(|name| name.into_string().unwrap()).collect();
+    file_names.sort();
+    file_names
 }
 
 /// Writes keys sequentially until it is dropped.
-struct Load {
+struct Workload {
     /// The number of acknowledged writes.
     written: Arc<AtomicU64>,
     stop: Arc<AtomicBool>,
     thread: Option<thread::JoinHandle<()>>,
 }
 
-impl Load {
+impl Workload {
     fn start(real: &Cluster) -> Self {
         let config = fs::read_to_string(real.config()).unwrap();
         let clients = config.split("client: ").skip(1).map(|rest| rest.split(',').next().unwrap());
@@ -43,12 +43,12 @@ impl Load {
         let written = Arc::new(AtomicU64::new(0));
         let stop = Arc::new(AtomicBool::new(false));
         let count = Arc::clone(&written);
-        let over = Arc::clone(&stop);
+        let stopped = Arc::clone(&stop);
         let thread = thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             runtime.unwrap().block_on(async {
                 let client = Client::new(options);
-                while !over.load(Ordering::Relaxed) {
+                while !stopped.load(Ordering::Relaxed) {
                     let key = key(count.load(Ordering::Relaxed));
                     client.put(key.into(), vec![b'v'; 1000].into()).await.unwrap();
                     count.fetch_add(1, Ordering::Relaxed);
@@ -63,7 +63,7 @@ impl Load {
     }
 
     /// Waits until `count` writes are acknowledged.
-    fn reach(&self, count: u64) {
+    fn wait_for_writes(&self, count: u64) {
         wait_for(&format!("{count} writes"), || {
             assert!(!self.thread.as_ref().unwrap().is_finished(), "a write failed");
             self.written() >= count
@@ -71,11 +71,11 @@ impl Load {
     }
 }
 
-impl Drop for Load {
+impl Drop for Workload {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
-        let ended = self.thread.take().unwrap().join();
-        assert!(thread::panicking() || ended.is_ok());
+        let joined = self.thread.take().unwrap().join();
+        assert!(thread::panicking() || joined.is_ok());
     }
 }
 
@@ -92,7 +92,7 @@ pub(crate) fn new_file(real: &Cluster, ports: &[u16]) -> PathBuf {
 }
 
 /// Runs the client against the restored cluster.
-fn run_at_new(real: &Cluster, arguments: &[&str]) -> Output {
+fn run_on_restored(real: &Cluster, arguments: &[&str]) -> Output {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     client.current_dir(real.dir.path()).args(["-f", "new.yaml"]).args(arguments);
     client.output().unwrap()
@@ -111,7 +111,7 @@ fn restored(real: &Cluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<St
     let done = restore(real, backup, &config);
     assert_eq!(done.status.code(), Some(0), "{}", text(&done.stderr));
     let node = KillOnDrop(server(&config, 4).stderr(Stdio::null()).spawn().unwrap());
-    let range = run_at_new(real, &["--timeout", "1m", "range"]);
+    let range = run_on_restored(real, &["--timeout", "1m", "range"]);
     assert_eq!(range.status.code(), Some(0), "{}", text(&range.stderr));
     let keys = text(&range.stdout);
     (node, keys.lines().map(|line| line.split('\t').next().unwrap().to_owned()).collect())
@@ -123,8 +123,8 @@ fn restored(real: &Cluster, backup: &Path, ports: &[u16]) -> (KillOnDrop, Vec<St
 fn every_acknowledged_write_is_in_the_backup() {
     let mut real = Cluster::started(3);
     let _permit = Permit::load();
-    let load = Load::start(&real);
-    load.reach(200);
+    let load = Workload::start(&real);
+    load.wait_for_writes(200);
     fs::create_dir(real.path("backups")).unwrap();
     let mut backups = Vec::new();
     for round in 0..4 {
@@ -149,10 +149,10 @@ fn every_acknowledged_write_is_in_the_backup() {
         let file = real.dir.path().join(report["file"].as_str().unwrap());
         assert_eq!(file.metadata().unwrap().len(), report["bytes"].as_u64().unwrap());
         backups.push((written, file));
-        load.reach(written + 100);
+        load.wait_for_writes(written + 100);
     }
     drop(load);
-    assert_eq!(names(&real.path("backups")).len(), 3);
+    assert_eq!(file_names(&real.path("backups")).len(), 3);
     assert!(!backups[0].1.exists(), "the oldest is deleted");
 
     let (ports, _reservations) = free_ports(3);
@@ -168,7 +168,7 @@ fn every_acknowledged_write_is_in_the_backup() {
 /// The old cluster rejects a restored node as a new member, and the node remains a single-node
 /// cluster.
 #[test]
-fn the_old_cluster_refuses_a_restored_node() {
+fn the_old_cluster_rejects_a_restored_node() {
     let real = Cluster::started(3);
     assert!(real.run_client(&["--timeout", "1m", "put", "k", "v"]).status.success());
     let backup = real.path("a.backup");
@@ -181,7 +181,7 @@ fn the_old_cluster_refuses_a_restored_node() {
     let member = format!("4=127.0.0.1:{}", ports[0]);
     let added = real.run_client(&["--timeout", "3s", "set-config", "--add", &member]);
     assert_ne!(added.status.code(), Some(0), "{}", text(&added.stdout));
-    let alone = run_at_new(&real, &["get-config", "-o", "json"]);
+    let alone = run_on_restored(&real, &["get-config", "-o", "json"]);
     let alone: Value = serde_json::from_slice(&alone.stdout).unwrap();
     assert_eq!(alone["members"].as_array().unwrap().len(), 1, "{alone}");
 }
@@ -194,8 +194,8 @@ fn a_full_disk_leaves_no_file() {
     assert!(real.run_client(&["--timeout", "1m", "put", "k", &value[..100_000]]).status.success());
     assert!(real.run_client(&["put", "l", &value[..100_000]]).status.success());
     fs::create_dir(real.path("backups")).unwrap();
-    for place in ["backups", "backups/one"] {
-        let client = real.client(&["backup", place]);
+    for destination in ["backups", "backups/one"] {
+        let client = real.client(&["backup", destination]);
         let mut limited = Command::new("sh");
         limited.args(["-c", "trap '' XFSZ; ulimit -f 64; exec \"$@\"", "sh"]);
         limited.arg(client.get_program()).args(client.get_args()).current_dir(real.dir.path());
@@ -206,21 +206,21 @@ fn a_full_disk_leaves_no_file() {
             printed.contains("could not write the backup to") && printed.contains("too large"),
             "{printed}"
         );
-        assert_eq!(names(&real.path("backups")), [] as [&str; 0]);
+        assert_eq!(file_names(&real.path("backups")), [] as [&str; 0]);
     }
 }
 
-pub(crate) fn parts(data: &'static [u8], checksum: Option<u32>) -> Vec<pb::BackupResponse> {
+pub(crate) fn chunks(data: &'static [u8], checksum: Option<u32>) -> Vec<pb::BackupResponse> {
     let header = Some(pb::Header { success: true, index: 7, node_id: 2, ..pb::Header::default() });
-    let mut parts = vec![
+    let mut chunks = vec![
         pb::BackupResponse::default(),
         pb::BackupResponse { header, size: 8, ..Default::default() },
         pb::BackupResponse { data: data.into(), ..Default::default() },
     ];
-    parts.extend(
+    chunks.extend(
         checksum.map(|crc| pb::BackupResponse { checksum: Some(crc), ..Default::default() }),
     );
-    parts
+    chunks
 }
 
 /// Runs a backup to a new file. The nodes send these responses.
@@ -232,58 +232,58 @@ fn backup_from(backups: Vec<Vec<pb::BackupResponse>>) -> (Output, Vec<String>, S
     client.args(["--endpoints", &fakes.addrs().join(","), "backup", "file"]).current_dir(&dir);
     let output = client.output().unwrap();
     let content = fs::read_to_string(dir.path().join("file")).unwrap_or_default();
-    (output, names(dir.path()), content)
+    (output, file_names(dir.path()), content)
 }
 
 /// The file must be complete and match its checksum. Otherwise the client retries, and gives up
 /// after a few attempts.
 #[test]
-fn an_incomplete_or_damaged_transfer_is_no_backup() {
-    let right = crc32c::crc32c(b"the data");
-    let whole = || parts(b"the data", Some(right));
+fn incomplete_or_corrupt_transfer_creates_no_backup() {
+    let checksum = crc32c::crc32c(b"the data");
+    let complete = || chunks(b"the data", Some(checksum));
     let broken = || {
         vec![
-            parts(b"the data", None),
-            parts(b"the dat\x00", Some(right)),
-            parts(b"the dat", Some(crc32c::crc32c(b"the dat"))),
+            chunks(b"the data", None),
+            chunks(b"the dat\x00", Some(checksum)),
+            chunks(b"the dat", Some(crc32c::crc32c(b"the dat"))),
         ]
     };
-    let (output, names, content) = backup_from([&broken()[..2], &[whole()]].concat());
+    let (output, file_names, content) = backup_from([&broken()[..2], &[complete()]].concat());
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
-    assert_eq!((names, content.as_str()), (vec!["file".to_owned()], "the data"));
+    assert_eq!((file_names, content.as_str()), (vec!["file".to_owned()], "the data"));
 
-    let (output, names, _) = backup_from([broken(), vec![whole()]].concat());
+    let (output, file_names, _) = backup_from([broken(), vec![complete()]].concat());
     let printed = text(&output.stderr);
     assert_eq!(output.status.code(), Some(4), "{printed}");
     assert!(printed.starts_with("error: n2 did not send the whole backup: "), "{printed}");
     assert!(printed.contains("7 of 8 bytes"), "{printed}");
-    assert_eq!(names, [] as [&str; 0]);
+    assert_eq!(file_names, [] as [&str; 0]);
 
-    let (output, names, _) = backup_from(Vec::new());
+    let (output, file_names, _) = backup_from(Vec::new());
     let printed = text(&output.stderr);
     assert_eq!(output.status.code(), Some(4), "{printed}");
     assert!(
         printed.starts_with("error: the nodes are running an older version that does not"),
         "{printed}"
     );
-    assert_eq!(names, [] as [&str; 0]);
+    assert_eq!(file_names, [] as [&str; 0]);
 }
 
 /// The path is validated before any node is contacted.
 #[test]
-fn backup_to_an_invalid_path_is_refused_at_once() {
+fn backup_to_an_invalid_path_is_rejected_immediately() {
     let dir = tempfile::tempdir().unwrap();
     fs::write(dir.path().join("notes"), "text").unwrap();
-    let refused = |arguments: &[&str]| {
+    let rejected = |arguments: &[&str]| {
         let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
         client.args(["--endpoints", "127.0.0.1:1", "backup"]).args(arguments).current_dir(&dir);
         let output = client.output().unwrap();
         assert_eq!(output.status.code(), Some(2));
         text(&output.stderr).lines().next().unwrap().to_owned()
     };
-    assert_eq!(refused(&["notes"]), "error: notes already exists");
-    assert_eq!(refused(&["new", "--keep", "7"]), "error: new is not a directory");
-    assert_eq!(refused(&["missing/new"]), "error: missing is not a directory");
-    assert_eq!(refused(&["missing/"]), "error: missing/ does not exist");
-    assert_eq!(names(dir.path()), ["notes"]);
+    assert_eq!(rejected(&["notes"]), "error: notes already exists");
+    assert_eq!(rejected(&["new", "--keep", "7"]), "error: new is not a directory");
+    assert_eq!(rejected(&["missing/new"]), "error: missing is not a directory");
+    assert_eq!(rejected(&["missing/"]), "error: missing/ does not exist");
+    assert_eq!(file_names(dir.path()), ["notes"]);
 }

@@ -8,33 +8,33 @@ use rustix::fs::{CWD, Mode, mkfifoat};
 use rustix::pty::{OpenptFlags, openpt};
 use test_support::{Cluster, built, free_ports, text};
 
-use crate::backup::{names, new_file, parts};
+use crate::backup::{chunks, file_names, new_file};
 use crate::fake::Fakes;
 
-fn backup(fakes: &Fakes, dir: &Path, place: &str) -> Command {
+fn backup(fakes: &Fakes, dir: &Path, destination: &str) -> Command {
     let mut client = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
-    client.args(["--endpoints", &fakes.addr(1), "backup", place]).current_dir(dir);
+    client.args(["--endpoints", &fakes.addr(1), "backup", destination]).current_dir(dir);
     client
 }
 
-fn whole() -> Vec<raft_api::pb::BackupResponse> {
-    parts(b"the data", Some(crc32c::crc32c(b"the data")))
+fn complete() -> Vec<raft_api::pb::BackupResponse> {
+    chunks(b"the data", Some(crc32c::crc32c(b"the data")))
 }
 
 #[test]
 fn a_stream_gets_the_backup_and_nothing_else() {
     let fakes = Fakes::start(1);
     let dir = tempfile::tempdir().unwrap();
-    fakes.world().backups.extend([whole(), whole(), whole(), whole()]);
-    for place in ["-", "/dev/stdout"] {
-        let output = backup(&fakes, dir.path(), place).output().unwrap();
+    fakes.world().backups.extend([complete(), complete(), complete(), complete()]);
+    for destination in ["-", "/dev/stdout"] {
+        let output = backup(&fakes, dir.path(), destination).output().unwrap();
         assert_eq!((output.status.code(), &*text(&output.stdout)), (Some(0), "the data"));
         assert!(
             text(&output.stderr).starts_with("standard output contains all writes"),
             "{output:?}"
         );
     }
-    assert_eq!(names(dir.path()), [] as [&str; 0]);
+    assert_eq!(file_names(dir.path()), [] as [&str; 0]);
 
     let file = dir.path().join("file");
     let fifo = dir.path().join("fifo");
@@ -56,9 +56,9 @@ fn a_stream_gets_the_backup_and_nothing_else() {
 fn a_broken_transfer_leaves_an_incomplete_stream() {
     let fakes = Fakes::start(1);
     let dir = tempfile::tempdir().unwrap();
-    let mut two_parts = parts(b"the ", None);
-    two_parts.push(raft_api::pb::BackupResponse { data: "data".into(), ..Default::default() });
-    fakes.world().backups.extend([parts(b"the data", None), two_parts, whole()]);
+    let mut two_chunks = chunks(b"the ", None);
+    two_chunks.push(raft_api::pb::BackupResponse { data: "data".into(), ..Default::default() });
+    fakes.world().backups.extend([chunks(b"the data", None), two_chunks, complete()]);
     let output = backup(&fakes, dir.path(), "-").output().unwrap();
     assert_eq!((output.status.code(), &*text(&output.stdout)), (Some(4), "the "));
 
@@ -77,12 +77,12 @@ fn a_broken_transfer_leaves_an_incomplete_stream() {
 
 /// `restore` and `inspect` can read from a pipe, and accept only a complete backup.
 #[test]
-fn only_a_whole_backup_is_restored_from_a_pipe() {
+fn only_a_complete_backup_is_restored_from_a_pipe() {
     let real = Cluster::started(3);
     assert!(
         real.run_client(&["--timeout", "1m", "put", "k", &"v".repeat(100_000)]).status.success()
     );
-    let whole = real.run_client(&["backup", "-"]).stdout;
+    let complete = real.run_client(&["backup", "-"]).stdout;
     let (ports, _reservations) = free_ports(3);
     new_file(&real, &ports);
     let server = |arguments: &[&str], input: &[u8]| {
@@ -91,10 +91,11 @@ fn only_a_whole_backup_is_restored_from_a_pipe() {
         server.write_stdin(input).output().unwrap()
     };
     let restore = |from| ["restore", from, "--id", "4", "--config", "new.yaml"];
-    let mut flipped = whole.clone();
+    let mut flipped = complete.clone();
     flipped[50_000] ^= 1;
-    let twice = [&whole[..], &whole[..]].concat();
-    for broken in [&[], &whole[..20], &whole[..whole.len() - 1], &flipped[..], &twice[..]] {
+    let twice = [&complete[..], &complete[..]].concat();
+    for broken in [&[], &complete[..20], &complete[..complete.len() - 1], &flipped[..], &twice[..]]
+    {
         assert!(!server(&["inspect", "-"], broken).status.success());
         let output = server(&restore("-"), broken);
         assert_eq!(output.status.code(), Some(2), "{output:?}");
@@ -104,10 +105,14 @@ fn only_a_whole_backup_is_restored_from_a_pipe() {
     let endless = endless.args(["inspect", "/dev/zero"]).stdin(Stdio::null()).output().unwrap();
     assert!(text(&endless.stderr).contains("/dev/zero is not a backup"), "{endless:?}");
 
-    assert!(server(&["inspect", "-"], &whole).status.success());
-    let output = server(&restore("/dev/stdin"), &whole);
+    assert!(server(&["inspect", "-"], &complete).status.success());
+    let output = server(&restore("/dev/stdin"), &complete);
     assert!(text(&output.stdout).contains("1 item,"), "{output:?}");
     for dir in [real.dir.path().to_owned(), real.path("next/n4")] {
-        assert!(names(&dir).iter().all(|name| !name.starts_with("backup-")), "{:?}", names(&dir));
+        assert!(
+            file_names(&dir).iter().all(|name| !name.starts_with("backup-")),
+            "{:?}",
+            file_names(&dir)
+        );
     }
 }

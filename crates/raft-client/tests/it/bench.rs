@@ -53,14 +53,14 @@ fn number(json: &Value, path: &str) -> u64 {
 /// causes retries, which may add entries too.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn writes_are_as_many_as_the_servers_have_applied() {
+fn write_count_matches_the_applied_entries() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
     bench(&real, &["-n", "1", "--no-files"]);
     for pipeline in ["1", "20"] {
         let before = leader(&real);
-        let load = ["-c", "7", "--pipeline", pipeline, "-n", "2000", "--mix", "put=3,cas=1"];
-        let report = bench(&real, &[&load[..], &["-t", "1m", "--op-deadline", "1m"]].concat());
+        let workload = ["-c", "7", "--pipeline", pipeline, "-n", "2000", "--mix", "put=3,cas=1"];
+        let report = bench(&real, &[&workload[..], &["-t", "1m", "--op-deadline", "1m"]].concat());
         let after = leader(&real);
         assert_eq!(number(&report, "/ok"), 2000);
         let sessions = after.sessions - before.sessions;
@@ -74,7 +74,7 @@ fn writes_are_as_many_as_the_servers_have_applied() {
 
 /// Computes exact percentiles from the history by sorting, without histograms. Latencies exclude
 /// any time during which the benchmark itself was stalled.
-fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64>, [u64; 7]) {
+fn history_percentiles(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64>, [u64; 7]) {
     let latency = |entry: Value| {
         let called = number(&entry, "/called_ns");
         let returned = number(&entry, "/returned_ns");
@@ -105,7 +105,7 @@ fn percentiles_of_history(path: &Path, kind: &str, stalls: &[Value]) -> (Vec<u64
 /// significant digits and rounding to microseconds.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn percentiles_are_those_of_the_history() {
+fn percentiles_match_the_history() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
     let out = ["--out", "run", "--history", "history.jsonl"];
@@ -117,7 +117,7 @@ fn percentiles_are_those_of_the_history() {
     for op in ops {
         let kind = op["op"].as_str().unwrap();
         let (nanos, theirs) =
-            percentiles_of_history(&history, kind, report["stalls"].as_array().unwrap());
+            history_percentiles(&history, kind, report["stalls"].as_array().unwrap());
         assert_eq!(nanos.len() as u64, number(op, "/ok"), "{kind}");
         let names = ["p50", "p90", "p99", "p99_9", "p99_99", "max", "mean"];
         for (name, theirs) in names.iter().zip(theirs) {
@@ -148,8 +148,9 @@ fn a_pipelined_run_survives_its_leader() {
     let _permit = Permit::load();
     bench(&real, &["-n", "1", "--no-files"]);
     let leader = leader(&real).node_id;
-    let load = ["-c", "2", "--pipeline", "20", "--until-faults", "1", "-z", "1m", "--verify"];
-    let mut command = real.client(&[&["bench", "-o", "json", "--no-files"][..], &load].concat());
+    let workload = ["-c", "2", "--pipeline", "20", "--until-faults", "1", "-z", "1m", "--verify"];
+    let mut command =
+        real.client(&[&["bench", "-o", "json", "--no-files"][..], &workload].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| is_progress(&line)), "the run makes progress");
@@ -171,11 +172,11 @@ fn a_pipelined_run_survives_its_leader() {
 
 /// A paused benchmark must not be reported as a cluster outage.
 #[test]
-fn a_bench_that_was_stopped_says_so() {
+fn paused_benchmark_reports_a_stall() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
-    let load = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "-t", "9s", "--no-files"];
-    let mut command = real.client(&[&load[..], &["-o", "json"]].concat());
+    let workload = ["bench", "--wait", "1m", "-z", "5s", "-w", "0s", "-t", "9s", "--no-files"];
+    let mut command = real.client(&[&workload[..], &["-o", "json"]].concat());
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| is_progress(&line)), "the run makes progress");
@@ -205,18 +206,18 @@ fn full_pipe() -> (PipeReader, PipeWriter) {
 /// A blocked standard error does not stall the workload. A signal interrupts a blocked write of the
 /// report.
 #[test]
-fn a_reader_that_stands_still_does_not_hold_up_the_load() {
+fn blocked_output_does_not_stall_the_workload() {
     let real = Cluster::started(3);
     let (_reader, writer) = full_pipe();
-    let load = ["bench", "--wait", "1m", "-n", "50", "--no-files"];
-    let output = real.client(&load).stderr(writer).output().unwrap();
+    let workload = ["bench", "--wait", "1m", "-n", "50", "--no-files"];
+    let output = real.client(&workload).stderr(writer).output().unwrap();
     let printed = String::from_utf8(output.stdout).unwrap();
     assert_eq!(output.status.code(), Some(0), "{printed}");
     assert!(printed.contains("  50 of 50\n"), "{printed}");
 
     let (_reader, writer) = full_pipe();
-    let load = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
-    let mut child = real.client(&load).stdout(writer).stderr(Stdio::null()).spawn().unwrap();
+    let workload = ["bench", "--wait", "1m", "-n", "50", "--out", "files"];
+    let mut child = real.client(&workload).stdout(writer).stderr(Stdio::null()).spawn().unwrap();
     // The benchmark saves the report before printing it.
     wait_for("the report", || real.path("files/bench.json").exists());
     signal(&child, Signal::SIGTERM);
@@ -226,21 +227,21 @@ fn a_reader_that_stands_still_does_not_hold_up_the_load() {
 /// The output conforms to the published schema, including all optional fields. The schema rejects
 /// invalid output.
 #[test]
-fn the_file_is_as_its_schema_says() {
+fn report_conforms_to_its_schema() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/bench.schema.json");
     let schema: Value = serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap();
     let wrong = |json: &Value| schema::faults(&schema, json);
-    let loads: [&[&str]; 3] = [
+    let workloads: [&[&str]; 3] = [
         &["--mix", "put=3,get=1,cas=1", "--verify", "--calibrate", "20ms"],
         &["--mix", "append", "-r", "2000", "--arrivals", "poisson", "--interval", "10ms"],
         &["--propose", "--pipeline", "5"],
     ];
-    for load in loads {
-        let printed = bench(&real, &[&["-c", "3", "-n", "300", "--out", "run"], load].concat());
+    for workload in workloads {
+        let printed = bench(&real, &[&["-c", "3", "-n", "300", "--out", "run"], workload].concat());
         assert_eq!(wrong(&printed), [""; 0]);
-        assert!(!load.contains(&"--interval") || printed["variation"]["op/s"].is_array());
+        assert!(!workload.contains(&"--interval") || printed["variation"]["op/s"].is_array());
         let file = std::fs::read_to_string(real.path("run/bench.json")).unwrap();
         assert_eq!(serde_json::from_str::<Value>(&file).unwrap(), printed);
     }
@@ -255,9 +256,9 @@ fn the_file_is_as_its_schema_says() {
         ("/errors", json!({"timed_out": "many"})),
         ("/cluster", json!({"foreign": 1})),
     ] {
-        let mut spoilt = printed.clone();
-        *spoilt.pointer_mut(path).unwrap() = value;
-        assert_ne!(wrong(&spoilt), [""; 0], "{path}");
+        let mut invalid = printed.clone();
+        *invalid.pointer_mut(path).unwrap() = value;
+        assert_ne!(wrong(&invalid), [""; 0], "{path}");
     }
 }
 
@@ -279,7 +280,7 @@ fn report(real: &Cluster, arguments: &[&str]) -> (Option<i32>, String, String) {
 }
 
 #[test]
-fn run_that_cannot_be_saved_or_compared_is_refused() {
+fn run_that_cannot_be_saved_or_compared_is_rejected() {
     let real = Cluster::started(3);
     let dir = tempfile::tempdir().unwrap();
     let out = |name: &str| dir.path().join(name).display().to_string();
@@ -313,25 +314,25 @@ fn run_that_cannot_be_saved_or_compared_is_refused() {
 #[test]
 fn dropped_operations_fail_the_run() {
     let real = Cluster::started(3);
-    let load = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
-    let expecting = [&load[..], &["--expect", "errors<0.1%"]].concat();
+    let workload = ["-c", "1", "-z", "1s", "-r", "200k", "--op-deadline", "20ms", "--no-files"];
+    let expecting = [&workload[..], &["--expect", "errors<0.1%"]].concat();
     let (code, stdout_text, printed) = report(&real, &expecting);
     assert!(stdout_text.contains(" never sent)"), "{stdout_text}{printed}");
     assert_eq!(code, Some(6), "{stdout_text}{printed}");
-    assert_eq!(report(&real, &load).0, Some(4));
+    assert_eq!(report(&real, &workload).0, Some(4));
 }
 
 /// At a target rate of ten million operations per second, the cluster completes as many as it can.
 /// The run accounts for all others exactly, and stops on time or on a signal.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
+fn unreachable_rate_saturates_the_cluster() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
-    let load = ["bench", "--wait", "1m", "-c", "4", "-w", "0s", "-r", "10m", "--no-files"];
+    let workload = ["bench", "--wait", "1m", "-c", "4", "-w", "0s", "-r", "10m", "--no-files"];
     for arrivals in ["constant", "poisson"] {
         let more = ["-o", "json", "-z", "2s", "--arrivals", arrivals];
-        let output = real.run_client(&[&load[..], &more].concat());
+        let output = real.run_client(&[&workload[..], &more].concat());
         assert_eq!(output.status.code(), Some(4), "{}", String::from_utf8_lossy(&output.stderr));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         assert!(number(&report, "/ok") > 50, "{report}");
@@ -340,7 +341,7 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
         assert!(wrong <= if arrivals == "constant" { 0 } else { 50_000 }, "{all:?}");
     }
     for name in [Signal::SIGINT, Signal::SIGTERM] {
-        let mut command = real.client(&[&load[..], &["-z", "1h"]].concat());
+        let mut command = real.client(&[&workload[..], &["-z", "1h"]].concat());
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
         let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
         assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
@@ -353,12 +354,13 @@ fn a_rate_out_of_reach_shows_what_the_cluster_can_do() {
 /// Concurrent runs write to separate directories. If no directory can be created, the run sends
 /// nothing.
 #[test]
-fn every_run_is_kept_or_not_begun() {
+fn every_run_is_saved_or_never_starts() {
     let real = Cluster::started(3);
     std::fs::create_dir_all(real.path(".raft/test/logs")).unwrap();
     let runs = real.path(".raft/test/bench");
-    let load = ["bench", "--wait", "1m", "-n", "20", "-c", "2"];
-    let start = |_| real.client(&load).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    let workload = ["bench", "--wait", "1m", "-n", "20", "-c", "2"];
+    let start =
+        |_| real.client(&workload).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
     let benches: Vec<Child> = (0..4).map(start).collect();
     for mut bench in benches {
         assert_eq!(bench.wait().unwrap().code(), Some(0));
@@ -380,7 +382,7 @@ fn every_run_is_kept_or_not_begun() {
 
 /// HdrHistogram's log processor ignores tagged lines unless the user selects the tag.
 #[test]
-fn a_log_of_histograms_has_no_tags() {
+fn histogram_log_has_no_tags() {
     let real = Cluster::started(3);
     assert_eq!(report(&real, &["-n", "20", "--out", "run"]).0, Some(0));
     let log = std::fs::read_to_string(real.path("run/put.hlog")).unwrap();
@@ -389,20 +391,21 @@ fn a_log_of_histograms_has_no_tags() {
 }
 
 #[test]
-fn a_history_is_of_every_operation() {
+fn history_records_every_operation() {
     let real = Cluster::started(3);
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("ops.jsonl");
     let file = path.display().to_string();
-    let load = ["-c", "4", "-z", "1s", "--mix", "put=1,get=1,cas=1", "--keys", "20", "--no-files"];
-    let (code, _, printed) = report(&real, &[&load[..], &["--history", &file]].concat());
+    let workload =
+        ["-c", "4", "-z", "1s", "--mix", "put=1,get=1,cas=1", "--keys", "20", "--no-files"];
+    let (code, _, printed) = report(&real, &[&workload[..], &["--history", &file]].concat());
     assert_eq!(code, Some(0), "{printed}");
     let lines = BufReader::new(File::open(path).unwrap());
     let history = lin_check::History::read(lines).unwrap();
     let judgement = lin_check::judge(&history, lin_check::Budget::default());
     assert_eq!(judgement.verdict, lin_check::Verdict::Linearizable);
     assert_eq!(judgement.refusal, None);
-    let warmed = [&load[..], &["--history", &file, "--warmup", "200ms"]].concat();
+    let warmed = [&workload[..], &["--history", &file, "--warmup", "200ms"]].concat();
     let (code, _, printed) = report(&real, &warmed);
     assert_eq!(code, Some(2));
     assert!(printed.contains("--history needs a run without --warmup"), "{printed}");
@@ -410,23 +413,23 @@ fn a_history_is_of_every_operation() {
 
 /// The output format is selected in the same ways as for other commands.
 #[test]
-fn the_form_of_the_report_is_chosen_as_everywhere() {
+fn report_format_is_selected_as_for_other_commands() {
     let real = Cluster::started(3);
-    let load = ["bench", "--wait", "1m", "-n", "5", "--no-files"];
+    let workload = ["bench", "--wait", "1m", "-n", "5", "--no-files"];
     let is_json = |output: Output| {
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         serde_json::from_slice::<Value>(&output.stdout).is_ok()
     };
-    assert!(is_json(real.run_client(&[&["-o", "json"], &load[..]].concat())));
-    assert!(is_json(real.run_client(&[&load[..], &["-o", "json"]].concat())));
-    assert!(is_json(real.client(&load).env("RAFT_OUTPUT", "json").output().unwrap()));
-    assert!(!is_json(real.client(&load).env("RAFT_OUTPUT", "table").output().unwrap()));
+    assert!(is_json(real.run_client(&[&["-o", "json"], &workload[..]].concat())));
+    assert!(is_json(real.run_client(&[&workload[..], &["-o", "json"]].concat())));
+    assert!(is_json(real.client(&workload).env("RAFT_OUTPUT", "json").output().unwrap()));
+    assert!(!is_json(real.client(&workload).env("RAFT_OUTPUT", "table").output().unwrap()));
 }
 
 /// A run can both be verified and record a history. Histories do not support appends, so such a run
 /// uses puts.
 #[test]
-fn a_run_is_verified_and_written_down() {
+fn verified_run_can_record_a_history() {
     let real = Cluster::started(3);
     let _permit = Permit::load();
     let both = ["-n", "300", "-c", "3", "--verify", "--history", "ops.jsonl", "--no-files"];
@@ -450,10 +453,10 @@ fn a_run_is_verified_and_written_down() {
 fn a_directory_holds_one_run() {
     let real = Cluster::started(3);
     let out = real.path("out");
-    let load = ["-n", "20", "--out", "out"];
-    assert_eq!(report(&real, &[&load[..], &["--mix", "put,get"]].concat()).0, Some(0));
+    let workload = ["-n", "20", "--out", "out"];
+    assert_eq!(report(&real, &[&workload[..], &["--mix", "put,get"]].concat()).0, Some(0));
     std::fs::write(out.join("notes"), "mine").unwrap();
-    assert_eq!(report(&real, &[&load[..], &["--append"]].concat()).0, Some(0));
+    assert_eq!(report(&real, &[&workload[..], &["--append"]].concat()).0, Some(0));
     let mut names: Vec<_> =
         std::fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     names.sort();
@@ -461,7 +464,7 @@ fn a_directory_holds_one_run() {
         ["append.hgrm", "append.hlog", "bench.json", "events.jsonl", "intervals.csv", "notes"];
     assert_eq!(names, expected);
     std::fs::remove_file(out.join("bench.json")).unwrap();
-    let (code, stdout_text, printed) = report(&real, &load);
+    let (code, stdout_text, printed) = report(&real, &workload);
     assert_eq!((code, &*stdout_text), (Some(2), ""), "{printed}");
     assert!(printed.starts_with("error: --out out: it contains `"), "{printed}");
     let (code, _, printed) = report(&real, &["-n", "20", "--out", "cluster.yaml"]);
@@ -505,8 +508,9 @@ fn runs_are_found_by_their_names() {
 #[test]
 fn an_interrupted_run_is_not_saved() {
     let real = Cluster::started(3);
-    let load = ["bench", "--wait", "1m", "-z", "1m", "-w", "0s", "--no-files", "--save", "half"];
-    let mut command = real.client(&load);
+    let workload =
+        ["bench", "--wait", "1m", "-z", "1m", "-w", "0s", "--no-files", "--save", "half"];
+    let mut command = real.client(&workload);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
@@ -538,10 +542,10 @@ fn a_full_disk_is_found_before_the_run() {
 
 /// The exit code must not imply that nothing was sent.
 #[test]
-fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
+fn failure_to_save_after_the_run_exits_1() {
     let real = Cluster::started(3);
-    let load = ["bench", "--wait", "1m", "-z", "3s", "-w", "0s", "--out", "run"];
-    let mut command = real.client(&load);
+    let workload = ["bench", "--wait", "1m", "-z", "3s", "-w", "0s", "--out", "run"];
+    let mut command = real.client(&workload);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut progress = BufReader::new(child.stderr.take().unwrap()).lines().map(Result::unwrap);
     assert!(progress.any(|line| line.starts_with("after ")), "the run makes progress");
@@ -554,7 +558,7 @@ fn a_run_whose_files_cannot_be_written_at_its_end_has_sent_its_load() {
 }
 
 #[test]
-fn a_range_that_was_cut_short_says_so() {
+fn truncated_range_is_marked_incomplete() {
     let real = Cluster::started(3);
     for key in ["a", "b"] {
         assert!(real.run_client(&["put", key, "1"]).status.success());
@@ -570,11 +574,11 @@ fn a_range_that_was_cut_short_says_so() {
 
 /// The JSON output lists every expectation, and whether it was met.
 #[test]
-fn an_expectation_that_is_not_kept_is_an_object() {
+fn unmet_expectation_is_reported_in_json() {
     let real = Cluster::started(3);
     let expect = ["--expect", "ops>1000000000", "--expect", "unavail<1h"];
-    let load = ["bench", "-o", "json", "--wait", "1m", "-n", "50", "--no-files"];
-    let output = real.run_client(&[&load[..], &expect].concat());
+    let workload = ["bench", "-o", "json", "--wait", "1m", "-n", "50", "--no-files"];
+    let output = real.run_client(&[&workload[..], &expect].concat());
     assert_eq!(output.status.code(), Some(6));
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let kept: Vec<_> = [0, 1].map(|index| report["expectations"][index]["kept"].clone()).into();

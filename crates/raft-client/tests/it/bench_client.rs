@@ -57,18 +57,18 @@ impl Store {
         log.split_whitespace().map(str::to_owned).collect()
     }
 
-    fn clients_end(&self) {
-        let runs = |pid: &String| {
+    fn wait_for_clients_to_exit(&self) {
+        let is_running = |pid: &String| {
             let stat = std::fs::read_to_string(format!("/proc/{pid}/stat"));
             stat.is_ok_and(|stat| !stat.contains(") Z "))
         };
         assert!(!self.hanging().is_empty());
-        wait_for("the clients to exit", || !self.hanging().iter().any(runs));
+        wait_for("the clients to exit", || !self.hanging().iter().any(is_running));
     }
 }
 
 #[test]
-fn history_of_clients_is_linearizable_and_ends_with_all_keys() {
+fn client_history_is_linearizable_and_ends_with_all_keys() {
     if !has_python() {
         return;
     }
@@ -98,7 +98,7 @@ fn history_of_clients_is_linearizable_and_ends_with_all_keys() {
 }
 
 #[test]
-fn report_of_clients_names_no_leader() {
+fn client_report_omits_the_leader() {
     if !has_python() {
         return;
     }
@@ -111,7 +111,7 @@ fn report_of_clients_names_no_leader() {
 }
 
 #[test]
-fn wrong_client_is_a_usage_error_with_cause_and_hint() {
+fn broken_client_is_a_usage_error_with_cause_and_hint() {
     if !has_python() {
         return;
     }
@@ -131,7 +131,7 @@ fn wrong_client_is_a_usage_error_with_cause_and_hint() {
 }
 
 #[test]
-fn system_that_refuses_everything_is_not_ready() {
+fn system_that_rejects_everything_is_not_ready() {
     if !has_python() {
         return;
     }
@@ -141,7 +141,7 @@ fn system_that_refuses_everything_is_not_ready() {
 }
 
 #[test]
-fn flags_that_do_not_fit_clients_are_refused() {
+fn incompatible_flags_are_rejected() {
     if !has_python() {
         return;
     }
@@ -174,7 +174,7 @@ fn reader_keeps_its_share_while_all_writers_hang() {
     let gets = &report["ops"][1];
     assert_eq!((&puts["ok"], &puts["unknown"]), (&0.into(), &2.into()), "{report}");
     assert!((3..=20).contains(&gets["ok"].as_u64().unwrap()), "{report}");
-    store.clients_end();
+    store.wait_for_clients_to_exit();
 }
 
 #[test]
@@ -188,12 +188,12 @@ fn hanging_client_does_not_survive_a_killed_bench() {
     wait_for("the clients to hang", || !store.hanging().is_empty());
     bench.kill().unwrap();
     bench.wait().unwrap();
-    store.clients_end();
+    store.wait_for_clients_to_exit();
 }
 
 /// Every write hangs, so sustaining the rate takes more than the initial ten processes.
 #[test]
-fn a_rate_starts_further_processes_when_all_are_busy() {
+fn fixed_rate_starts_more_processes_when_all_are_busy() {
     if !has_python() {
         return;
     }
@@ -203,11 +203,11 @@ fn a_rate_starts_further_processes_when_all_are_busy() {
     wait_for("the clients to hang", || store.hanging().iter().collect::<BTreeSet<_>>().len() > 12);
     bench.kill().unwrap();
     bench.wait().unwrap();
-    store.clients_end();
+    store.wait_for_clients_to_exit();
 }
 
 #[test]
-fn write_once_names_the_lost_key() {
+fn write_once_reports_the_lost_key() {
     if !has_python() {
         return;
     }
@@ -239,7 +239,7 @@ fn deleted_key_must_stay_absent() {
 }
 
 #[test]
-fn key_that_only_some_nodes_miss_is_not_lost() {
+fn key_missing_on_only_some_nodes_is_not_lost() {
     if !has_python() {
         return;
     }
@@ -275,7 +275,7 @@ fn write_once_finds_a_loss_with_the_built_in_client() {
 
 /// All runs share one list, so later runs also see the values of earlier ones.
 #[test]
-fn final_lists_show_lost_and_repeated_values() {
+fn final_lists_show_lost_and_duplicated_values() {
     if !has_python() {
         return;
     }

@@ -36,7 +36,7 @@ fn a_verified_bench_finds_nothing_wrong() {
 }
 
 #[test]
-fn a_verified_bench_finds_what_a_cluster_loses_or_repeats() {
+fn verification_detects_lost_and_duplicated_writes() {
     let table = [
         (Act::Lose, "\nverify 200 acknowledged writes: 1 lost, 0 applied twice\n"),
         (Act::ApplyTwice, "\nverify 200 acknowledged writes: 0 lost, 1 applied twice\n"),
@@ -58,7 +58,7 @@ fn two_numbers_are_the_concurrency_and_the_requests() {
 
 /// The brief and the detailed report both end with the headline results.
 #[test]
-fn details_come_on_request() {
+fn details_are_opt_in() {
     let fakes = Fakes::start(1);
     for more in [None, Some("--details")] {
         let addr = fakes.addr(1);
@@ -154,7 +154,7 @@ fn short_plan() -> Plan {
 
 /// A stopped run soon aborts its pending operations. This must not cancel the final reads.
 #[tokio::test]
-async fn final_reads_survive_an_abort_of_the_load() {
+async fn final_reads_survive_an_aborted_workload() {
     let fakes = Fakes::start(1);
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("history.jsonl");
@@ -174,7 +174,7 @@ async fn final_reads_survive_an_abort_of_the_load() {
 
 /// The live views still show the operations during verification.
 #[tokio::test]
-async fn the_progress_keeps_the_operations_while_they_are_read_back() {
+async fn progress_retains_operations_during_verification() {
     let fakes = Fakes::start(1);
     let plan = short_plan();
     let minute = Duration::from_mins(1);
@@ -188,7 +188,7 @@ async fn the_progress_keeps_the_operations_while_they_are_read_back() {
 
 /// The rate limit also applies during the warm-up, whose writes the report counts.
 #[test]
-fn the_warm_up_keeps_the_rate() {
+fn warm_up_is_rate_limited() {
     let fakes = Fakes::start(1);
     let load = ["-c", "5", "-n", "5", "-r", "20", "-w", "500ms", "--verify", "-o", "json"];
     let output = run(&[&["--endpoints", &fakes.addr(1), "bench"][..], &load].concat());
@@ -213,7 +213,7 @@ fn a_run_with_a_rate_lasts_as_long_as_its_duration() {
 
 /// If the cluster does not recover, the run gives up long before it has tried all writes.
 #[test]
-fn a_bench_gives_up_when_the_cluster_is_gone_for_good() {
+fn benchmark_gives_up_on_a_permanent_outage() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Hang; 1000]);
@@ -240,7 +240,7 @@ fn a_bench_with_failures_exits_4() {
 
 /// The run ends on time, even if the pending writes have longer timeouts.
 #[test]
-fn a_bench_ends_on_time_though_nobody_answers() {
+fn benchmark_stops_on_time_without_responses() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Hang; 1000]);
@@ -255,7 +255,7 @@ fn a_bench_ends_on_time_though_nobody_answers() {
 /// During an outage, the progress line reports the unresponsive node instead of calling it the
 /// leader.
 #[test]
-fn a_bench_asks_why_nothing_is_acknowledged() {
+fn progress_explains_an_outage() {
     let mut fakes = Fakes::start(3);
     let mut bench = Command::new(assert_cmd::cargo::cargo_bin!("raft-client"))
         .args([
@@ -292,7 +292,7 @@ fn a_bench_asks_why_nothing_is_acknowledged() {
 
 /// A cluster that rejects writes is still available.
 #[test]
-fn refusals_are_no_outage() {
+fn rejections_are_not_an_outage() {
     let fakes = Fakes::start(1);
     let addr = fakes.addr(1);
     fakes.script(1, [Act::Refuse(Refusal::TooLarge); 1000]);
@@ -323,7 +323,7 @@ fn tiny_deadlines_are_for_writes_only() {
 
 /// Closing the terminal stops the run with a report, like Ctrl-C.
 #[test]
-fn signals_end_a_bench_with_a_report() {
+fn signals_stop_the_benchmark_with_a_report() {
     for signal in [Signal::SIGHUP, Signal::SIGINT, Signal::SIGTERM] {
         let fakes = Fakes::start(1);
         // Under `nohup`, the client would otherwise ignore SIGHUP.
@@ -337,7 +337,7 @@ fn signals_end_a_bench_with_a_report() {
             .spawn()
             .unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(fakes.writes_reach(3));
+        runtime.block_on(fakes.wait_for_writes(3));
         test_support::signal(&bench, signal);
         let output = bench.wait_with_output().unwrap();
         assert_eq!(output.status.code(), Some(130), "{signal}: {}", stderr(&output));

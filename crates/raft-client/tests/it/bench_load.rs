@@ -69,7 +69,7 @@ fn gets_that_find_nothing_get_a_warning_whose_advice_works() {
 }
 
 #[test]
-fn a_user_without_rights_meets_no_limit_and_learns_the_keys() {
+fn permission_denied_fails_expectations_and_reports_the_prefix() {
     let mut real = Cluster::new(3);
     run_certs(&real, &["web"]);
     let file = real.config();

@@ -131,7 +131,7 @@ fn oversized_key_or_value_is_not_sent() {
 
 /// The client immediately detects that a port serves a different gRPC service.
 #[test]
-fn another_service_is_no_cluster() {
+fn other_grpc_service_is_detected() {
     let (_runtime, addr) = other_service();
     for arguments in [&["get-leader"][..], &["put", "k", "v"], &["get", "k", "--stale"]] {
         let output = run(&[&["--timeout", "10m", "--endpoints", &*addr][..], arguments].concat());
@@ -239,7 +239,7 @@ fn a_log_that_cannot_be_written_changes_nothing() {
 
 /// A closed standard input is an error, whereas an empty one is an empty value.
 #[test]
-fn a_closed_standard_input_is_no_empty_value() {
+fn closed_stdin_is_not_an_empty_value() {
     let fakes = Fakes::start(1);
     let put = |input: &str| {
         let binary = assert_cmd::cargo::cargo_bin("raft-client");
@@ -284,7 +284,7 @@ fn a_cluster_file_can_be_a_pipe() {
 
 /// The write took effect, although its result could not be printed. A script must not retry it.
 #[test]
-fn a_write_without_output_may_be_done() {
+fn output_failure_reports_whether_a_write_may_have_applied() {
     let fakes = Fakes::start(1);
     let may_be_done = |arguments: &[&str]| {
         let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
@@ -304,7 +304,7 @@ fn a_write_without_output_may_be_done() {
 
 /// The `bench` subcommands send nothing, so they are safe to retry.
 #[test]
-fn an_explanation_without_output_changed_nothing() {
+fn output_failure_in_explain_reports_no_change() {
     let full = std::fs::File::options().write(true).open("/dev/full").unwrap();
     let mut command = std::process::Command::new(assert_cmd::cargo::cargo_bin!("raft-client"));
     let output = command.args(["bench", "explain"]).stdout(full).output().unwrap();
@@ -316,7 +316,7 @@ fn an_explanation_without_output_changed_nothing() {
 
 /// Only one of three voters responds, along with two removed nodes.
 #[test]
-fn removed_nodes_are_no_majority() {
+fn removed_nodes_do_not_count_towards_quorum() {
     let mut fakes = Fakes::start(5);
     let addrs = fakes.addrs();
     for id in [4, 5] {

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use crate::fake::{Fakes, mute, nobody};
 
 /// An operation that takes this long is considered hung.
-const FOR_EVER: Duration = Duration::from_secs(30);
+const HANG_TIMEOUT: Duration = Duration::from_secs(30);
 
 const WITHIN: Duration = Duration::from_millis(300);
 
@@ -20,12 +20,12 @@ fn client(addr: &str) -> Client {
     Client::new(Options { operation_timeout: WITHIN, ..Options::new([addr]) })
 }
 
-async fn ends<T>(what: &str, operation: impl Future<Output = T>) -> T {
-    timeout(FOR_EVER, operation).await.unwrap_or_else(|_| panic!("{what} hangs"))
+async fn bounded<T>(what: &str, operation: impl Future<Output = T>) -> T {
+    timeout(HANG_TIMEOUT, operation).await.unwrap_or_else(|_| panic!("{what} hangs"))
 }
 
-fn failed<T>(what: &str, ended: Result<T, ClientError>, addr: &str) {
-    match ended {
+fn failed<T>(what: &str, result: Result<T, ClientError>, addr: &str) {
+    match result {
         Err(ClientError::Failed(failed)) => {
             let mut named = failed.reasons.iter().map(|(addr, _)| addr);
             assert!(named.any(|named| named == addr), "{what} does not report {addr}: {failed}");
@@ -43,28 +43,31 @@ async fn no_operation_outlives_its_deadline() {
     for addr in [&*silent, &*gone] {
         let client = client(addr);
         let key = || "k".into();
-        failed("ready", ends("ready", client.ready(WITHIN)).await, addr);
-        failed("put", ends("put", client.put(key(), key())).await, addr);
-        failed("append", ends("append", client.append(key(), key())).await, addr);
-        failed("delete", ends("delete", client.delete(key())).await, addr);
-        failed("cas", ends("cas", client.cas(key(), None, None)).await, addr);
-        failed("propose", ends("propose", client.propose_data(key())).await, addr);
+        failed("ready", bounded("ready", client.ready(WITHIN)).await, addr);
+        failed("put", bounded("put", client.put(key(), key())).await, addr);
+        failed("append", bounded("append", client.append(key(), key())).await, addr);
+        failed("delete", bounded("delete", client.delete(key())).await, addr);
+        failed("cas", bounded("cas", client.cas(key(), None, None)).await, addr);
+        failed("propose", bounded("propose", client.propose_data(key())).await, addr);
         for consistency in [Consistency::Linearizable, Consistency::Stale] {
-            failed("get", ends("get", client.get(key(), consistency)).await, addr);
+            failed("get", bounded("get", client.get(key(), consistency)).await, addr);
             let range = client.range(key(), key(), 0, consistency);
-            failed("range", ends("range", range).await, addr);
+            failed("range", bounded("range", range).await, addr);
         }
-        failed("get_leader", ends("get_leader", client.get_leader()).await, addr);
-        failed("members", ends("members", client.get_configuration()).await, addr);
-        failed("configuration", ends("configuration", client.configuration()).await, addr);
+        failed("get_leader", bounded("get_leader", client.get_leader()).await, addr);
+        failed("members", bounded("members", client.get_configuration()).await, addr);
+        failed("configuration", bounded("configuration", client.configuration()).await, addr);
         let settled = client.settled_configuration(WITHIN);
-        failed("settled", ends("settled", settled).await, addr);
-        failed("session", ends("session", client.session_state()).await, addr);
-        let handed = ends("transfer", client.transfer_leadership(None, WITHIN)).await;
-        assert!(matches!(handed, Err(TransferError::Client(ClientError::Failed(_)))), "{handed:?}");
-        assert!(ends("status", client.status(addr)).await.status.is_err());
-        assert!(ends("all", client.status_all()).await.iter().all(|node| node.status.is_err()));
-        let applied = ends("applied", client.wait_until_applied(&[], WITHIN)).await;
+        failed("settled", bounded("settled", settled).await, addr);
+        failed("session", bounded("session", client.session_state()).await, addr);
+        let transferred = bounded("transfer", client.transfer_leadership(None, WITHIN)).await;
+        assert!(
+            matches!(transferred, Err(TransferError::Client(ClientError::Failed(_)))),
+            "{transferred:?}"
+        );
+        assert!(bounded("status", client.status(addr)).await.status.is_err());
+        assert!(bounded("all", client.status_all()).await.iter().all(|node| node.status.is_err()));
+        let applied = bounded("applied", client.wait_until_applied(&[], WITHIN)).await;
         assert!(applied.is_err(), "{applied:?}");
     }
 }
@@ -72,12 +75,12 @@ async fn no_operation_outlives_its_deadline() {
 /// The operation's deadline and those of its requests are microseconds apart. Whichever expires
 /// first, the error identifies the unresponsive node.
 #[tokio::test]
-async fn a_silent_node_is_always_named() {
+async fn a_silent_node_is_always_reported() {
     let (_mute, silent) = mute();
     let client = client(&silent);
     for _ in 0..500 {
         let within = Duration::from_millis(1);
-        let members = ends("members", client.get_configuration_within(within)).await;
+        let members = bounded("members", client.get_configuration_within(within)).await;
         failed("members", members, &silent);
     }
 }
@@ -85,13 +88,13 @@ async fn a_silent_node_is_always_named() {
 /// The leader dies after the client has prepared a membership change. The request still returns in
 /// time.
 #[tokio::test]
-async fn a_change_without_a_leader_ends() {
+async fn membership_change_without_a_leader_times_out() {
     let mut fakes = Fakes::start(1);
     let client = client(&fakes.addr(1));
     let base = until("the configuration", async || client.configuration().await).await;
     let target = edited(&base, &[]).unwrap();
     let change = MembershipChange::new(base, target).unwrap();
     fakes.kill(1);
-    let ended = ends("change", client.change_membership(&change, WITHIN)).await;
-    assert!(ended.is_err(), "{ended:?}");
+    let result = bounded("change", client.change_membership(&change, WITHIN)).await;
+    assert!(result.is_err(), "{result:?}");
 }

@@ -17,7 +17,7 @@ fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
 
 /// One live endpoint is enough, even if it is a follower and the others are down or unresponsive.
 #[tokio::test]
-async fn any_living_endpoint_leads_to_the_leader() {
+async fn any_live_endpoint_leads_to_the_leader() {
     let fakes = Fakes::start(3);
     let (_mute, mute) = mute();
     let (_nobody, nobody) = nobody();
@@ -31,7 +31,7 @@ async fn any_living_endpoint_leads_to_the_leader() {
 /// Callers arrive steadily, and give up after a second. If the longest-waiting caller always owned
 /// the next search, each search would be cancelled after 20 ms.
 #[tokio::test]
-async fn search_succeeds_although_its_callers_give_up_in_turn() {
+async fn search_survives_cancelled_callers() {
     let fakes = Fakes::start(1);
     fakes.world().get_leader_delay = Duration::from_hours(1);
     let attempt_timeout = Duration::from_mins(1);
@@ -76,7 +76,7 @@ async fn removed_endpoint_leads_to_the_members() {
 
 /// A removed node still reports the leader that removed it, which has since been removed too.
 #[tokio::test]
-async fn the_leader_of_a_removed_endpoint_is_not_taken_on_trust() {
+async fn leader_hint_from_a_removed_node_is_verified() {
     let fakes = Fakes::start(4);
     for id in [1, 2] {
         fakes.world().members.remove(&id);
@@ -141,7 +141,7 @@ async fn a_dead_leaders_successor_is_found() {
 /// If the leader is briefly unresponsive, the client queries the other nodes, without waiting for
 /// the attempt or the operation to time out.
 #[tokio::test]
-async fn a_mute_leader_is_left_as_soon_as_another_one_leads() {
+async fn unresponsive_leader_is_abandoned_for_its_successor() {
     let fakes = Fakes::start(3);
     let long_timeout = Duration::from_mins(1);
     let client = Client::new(Options {
@@ -152,7 +152,7 @@ async fn a_mute_leader_is_left_as_soon_as_another_one_leads() {
     client.put("k".into(), "1".into()).await.unwrap();
     fakes.script(1, [Act::ApplyAndHang]);
     let (written, ()) = tokio::join!(client.put("k".into(), "2".into()), async {
-        fakes.writes_reach(2).await;
+        fakes.wait_for_writes(2).await;
         fakes.elect(2);
     });
     let receipt = written.unwrap().receipt;
@@ -162,7 +162,7 @@ async fn a_mute_leader_is_left_as_soon_as_another_one_leads() {
 }
 
 #[tokio::test]
-async fn a_stale_read_asks_any_node() {
+async fn stale_read_uses_any_node() {
     let fakes = Fakes::start(2);
     let client = client([fakes.addr(2)]);
     let found = client.get("k".into(), Consistency::Stale).await.unwrap();
@@ -202,7 +202,7 @@ async fn without_a_leader_the_nodes_say_so() {
 
 /// The error distinguishes an unresponsive leader from an unknown one.
 #[tokio::test]
-async fn a_node_that_names_a_dead_leader_is_quoted() {
+async fn error_distinguishes_a_dead_leader_from_no_leader() {
     let mut fakes = Fakes::start(2);
     let operation_timeout = SHORT_TIMEOUT;
     let client = Client::new(Options { operation_timeout, ..Options::new(fakes.addrs()) });

@@ -16,7 +16,7 @@ use crate::tls::run_until;
 use crate::tls::text;
 
 const ROUND_TRIP: Duration = Duration::from_millis(340);
-const TIME_LIMIT: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Returns the address of a proxy for a node.
 async fn proxy(net: &Net, id: u64, addr: &str) -> String {
@@ -33,14 +33,14 @@ async fn behind_proxy(count: u64, attempt_timeout: Duration) -> (Fakes, Net, Cli
     let net = Net::without_idle_connections(0);
     hide(&fakes, 1, &proxy(&net, 1, &fakes.addr(1)).await);
     let options = Options::new(fakes.addrs());
-    let client = Client::new(Options { attempt_timeout, operation_timeout: TIME_LIMIT, ..options });
+    let client = Client::new(Options { attempt_timeout, operation_timeout: TIMEOUT, ..options });
     client.put("k".into(), "1".into()).await.unwrap();
     (fakes, net, client)
 }
 
 /// Only the first attempt receives a response, as when its retries are waiting for later fsyncs.
 #[tokio::test]
-async fn a_late_answer_ends_a_write() {
+async fn late_response_completes_a_write() {
     let (fakes, net, client) = behind_proxy(1, ROUND_TRIP / 2).await;
     delay(&net, 1).await;
     fakes.script(1, [Act::ApplyTwice]);
@@ -49,7 +49,7 @@ async fn a_late_answer_ends_a_write() {
 }
 
 #[tokio::test]
-async fn a_late_answer_ends_a_read_from_any_node() {
+async fn late_response_completes_a_stale_read() {
     let (_fakes, net, client) = behind_proxy(1, ROUND_TRIP / 2).await;
     delay(&net, 1).await;
     assert_eq!(client.get("k".into(), Consistency::Stale).await.unwrap().value, Some("1".into()));
@@ -58,7 +58,7 @@ async fn a_late_answer_ends_a_read_from_any_node() {
 /// After a failed attempt, the client trusts only the leader itself to confirm its leadership. The
 /// nearby follower always responds first.
 #[tokio::test]
-async fn a_near_follower_does_not_hide_a_distant_leader() {
+async fn nearby_follower_does_not_hide_a_remote_leader() {
     let (fakes, net, client) = behind_proxy(2, Options::new([""]).attempt_timeout).await;
     delay(&net, 1).await;
     fakes.script(1, [Act::Refuse(Refusal::Stopping)]);
@@ -67,7 +67,7 @@ async fn a_near_follower_does_not_hide_a_distant_leader() {
 
 /// The default options work for a cross-region cluster with TLS.
 #[tokio::test(flavor = "multi_thread")]
-async fn the_program_works_at_a_distance() {
+async fn defaults_work_across_regions() {
     let mut real = Cluster::new(3);
     let net = Net::without_idle_connections(0);
     let path = real.config();

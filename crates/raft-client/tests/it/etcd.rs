@@ -181,7 +181,7 @@ fn stderr(output: &Output) -> String {
 /// The reported puts and swaps match what the store received. The report also contains the server's
 /// term and leader.
 #[test]
-fn a_load_is_carried_out_as_it_is_reported() {
+fn report_matches_the_executed_workload() {
     let (fake, _runtime, addr) = Fake::start(None);
     let mix = ["--mix", "put=2,cas=2,get=1", "--keys", "20", "-c", "4", "-n", "1000"];
     let output = run(&addr, &[&mix[..], &["-o", "json", "--calibrate", "50ms"]].concat());
@@ -202,9 +202,9 @@ fn a_load_is_carried_out_as_it_is_reported() {
 /// The client retries a write that etcd rejected before processing it. If etcd rejects the write
 /// itself, it has failed. If etcd does not report the result, the outcome is unknown.
 #[test]
-fn etcd_answers_are_understood() {
+fn etcd_errors_are_classified() {
     let short = ["-c", "2", "-n", "4", "--op-deadline", "200ms"];
-    for (code, words, outcome, attempts) in [
+    for (code, message, outcome, attempts) in [
         (Code::Unavailable, "etcdserver: no leader", "failed", "overloaded"),
         (Code::ResourceExhausted, "etcdserver: too many requests", "failed", "overloaded"),
         (Code::ResourceExhausted, "grpc: received message larger than max", "failed", "too_large"),
@@ -223,16 +223,16 @@ fn etcd_answers_are_understood() {
         (Code::DataLoss, "etcdserver: corrupt cluster", "unknown", "outcome_unknown"),
         (Code::Internal, "it broke", "unknown", "connection_lost"),
     ] {
-        let (_fake, _runtime, addr) = Fake::start(Some((code, words)));
+        let (_fake, _runtime, addr) = Fake::start(Some((code, message)));
         let output = run(&addr, &[&short[..], &["-o", "json"]].concat());
         assert_eq!(output.status.code(), Some(4), "{}", stderr(&output));
         let report: Value = serde_json::from_slice(&output.stdout).unwrap();
         let count = |of: &Value| of.as_u64().unwrap_or(0);
         // On a busy machine, a write may time out before the first response.
-        assert!(count(&report[outcome]) > 0, "{words}: {report}");
+        assert!(count(&report[outcome]) > 0, "{message}: {report}");
         assert_eq!(count(&report["failed"]) + count(&report["unknown"]), 4, "{report}");
-        assert!(count(&report["errors"][attempts]) > 0, "{words}: {report}");
-        assert!(report["messages"].to_string().contains(words), "{report}");
+        assert!(count(&report["errors"][attempts]) > 0, "{message}: {report}");
+        assert!(report["messages"].to_string().contains(message), "{report}");
     }
 }
 
@@ -249,8 +249,8 @@ fn tap(addr: &str) -> (Arc<Mutex<BTreeMap<u8, u64>>>, String) {
             let client = client.unwrap();
             let server = TcpStream::connect(&addr).unwrap();
             let mut back = client.try_clone().unwrap();
-            let mut answers = server.try_clone().unwrap();
-            std::thread::spawn(move || std::io::copy(&mut answers, &mut back));
+            let mut responses = server.try_clone().unwrap();
+            std::thread::spawn(move || std::io::copy(&mut responses, &mut back));
             let frames = Arc::clone(&frames);
             std::thread::spawn(move || count_frames(client, server, &frames));
         }
@@ -304,10 +304,12 @@ fn a_connection_that_went_silent_is_replaced() {
             let mut client = client.unwrap();
             let mut server = TcpStream::connect(&addr).unwrap();
             let mut back = client.try_clone().unwrap();
-            let mut answers = server.try_clone().unwrap();
+            let mut responses = server.try_clone().unwrap();
             // The first connection forwards only the server's settings and a few responses.
-            let most = if number == 0 { 2000 } else { u64::MAX };
-            std::thread::spawn(move || std::io::copy(&mut (&mut answers).take(most), &mut back));
+            let bytes_max = if number == 0 { 2000 } else { u64::MAX };
+            std::thread::spawn(move || {
+                std::io::copy(&mut (&mut responses).take(bytes_max), &mut back)
+            });
             std::thread::spawn(move || std::io::copy(&mut client, &mut server));
         }
     });
@@ -319,7 +321,7 @@ fn a_connection_that_went_silent_is_replaced() {
 }
 
 /// Runs a benchmark with a history, and checks the history.
-fn judged(addr: &str, arguments: &[&str]) -> (lin_check::History, lin_check::Judgement) {
+fn check_history(addr: &str, arguments: &[&str]) -> (lin_check::History, lin_check::Judgement) {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("history.jsonl");
     let named = file.display().to_string();
@@ -337,7 +339,8 @@ fn a_history_has_the_revisions() {
     let (_fake, _runtime, addr) = Fake::start(None);
     let load = ["-n", "400", "--mix", "put=1,get=1", "--keys", "5"];
     for how in ["linearizable", "stale"] {
-        let (history, judgement) = judged(&addr, &[&load[..], &["--consistency", how]].concat());
+        let (history, judgement) =
+            check_history(&addr, &[&load[..], &["--consistency", how]].concat());
         assert_eq!(history.operations().len(), 400);
         assert_eq!(judgement.verdict, lin_check::Verdict::Linearizable);
         assert_eq!(judgement.refusal, None);
@@ -346,13 +349,13 @@ fn a_history_has_the_revisions() {
 
 /// The checker detects stale values returned by serializable reads.
 #[test]
-fn a_stale_read_is_in_the_history_as_what_it_is() {
+fn history_exposes_stale_reads() {
     let (fake, _runtime, addr) = Fake::start(None);
     fake.0.lock().unwrap().stale = Some((BTreeMap::new(), 0));
     let load = ["-n", "400", "--mix", "put=1,get=1", "--keys", "5"];
-    let (_, judgement) = judged(&addr, &load);
+    let (_, judgement) = check_history(&addr, &load);
     assert_eq!(judgement.verdict, lin_check::Verdict::Linearizable);
-    let (_, judgement) = judged(&addr, &[&load[..], &["--consistency", "stale"]].concat());
+    let (_, judgement) = check_history(&addr, &[&load[..], &["--consistency", "stale"]].concat());
     assert!(judgement.refusal.is_some());
     assert!(matches!(judgement.verdict, lin_check::Verdict::Violation(_)));
 }
@@ -401,7 +404,7 @@ impl Drop for Etcd {
 fn the_real_etcd_is_proven_linearizable_by_its_revisions() {
     let Some(etcd) = Etcd::start() else { return };
     let load = ["--wait", "30s", "-n", "2000", "--mix", "put=1,get=1", "--keys", "20"];
-    let (history, judgement) = judged(&etcd.addr, &load);
+    let (history, judgement) = check_history(&etcd.addr, &load);
     assert_eq!(history.operations().len(), 2000);
     assert_eq!(judgement.verdict, lin_check::Verdict::Linearizable);
     assert_eq!(judgement.refusal, None);
@@ -461,7 +464,7 @@ fn a_closed_connection_is_traced_to_tls() {
 /// The client immediately rejects options that etcd does not support. If no server responds, the
 /// error includes the address.
 #[test]
-fn etcd_unsupported_options_are_refused() {
+fn etcd_unsupported_options_are_rejected() {
     let (_held, addr) = crate::fake::nobody();
     for (arguments, expected) in [
         (&["--verify", "--put"][..], "error: --verify does not support etcd"),
@@ -483,21 +486,21 @@ fn etcd_unsupported_options_are_refused() {
 /// The error gives a reason for each endpoint: the first refuses connections, the second does not
 /// respond, the third closes the connection, and the fourth speaks another protocol.
 #[test]
-fn why_no_etcd_was_found_is_told_of_each_endpoint() {
+fn connection_error_gives_a_reason_per_endpoint() {
     let (_held, refusing) = crate::fake::nobody();
     let (_mute, silent) = crate::fake::mute();
-    let answering = |words: &'static [u8]| {
+    let responding = |message: &'static [u8]| {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let addr = listener.local_addr().unwrap().to_string();
         std::thread::spawn(move || {
             for stream in listener.incoming() {
-                drop(stream.unwrap().write_all(words));
+                drop(stream.unwrap().write_all(message));
             }
         });
         addr
     };
-    let closing = answering(b"");
-    let strange = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n");
+    let closing = responding(b"");
+    let strange = responding(b"HTTP/1.1 400 Bad Request\r\n\r\n");
     let all = [&*refusing, &silent, &closing, &strange].join(",");
     let output = run(&all, &["--wait", "700ms"]);
     assert_eq!(output.status.code(), Some(3), "{}", stderr(&output));

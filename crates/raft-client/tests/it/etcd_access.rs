@@ -18,7 +18,7 @@ fn bench(real: &Cluster, node: u64, arguments: &str) -> Output {
 }
 
 #[test]
-fn a_follower_names_the_leader_and_shows_no_failover() {
+fn a_follower_reports_the_leader_and_shows_no_failover() {
     let real = Cluster::started(3);
     let mut forwarded = 0;
     for node in 1..=3 {
@@ -36,7 +36,7 @@ fn a_follower_names_the_leader_and_shows_no_failover() {
 }
 
 #[test]
-fn members_of_two_clusters_are_refused() {
+fn members_of_two_clusters_are_rejected() {
     let clusters = [Cluster::started(3), Cluster::started(3)];
     for cluster in &clusters {
         assert!(bench(cluster, 1, "").status.success());
@@ -47,19 +47,19 @@ fn members_of_two_clusters_are_refused() {
 }
 
 #[test]
-fn tls_works_and_its_absence_is_named() {
+fn tls_works_and_its_absence_is_reported() {
     let mut real = Cluster::new(3);
     run_certs(&real, &[]);
     real.start_all();
     let output = bench(&real, 1, "--cert certs/admin.pem --clean");
     assert!(output.status.success(), "{}", text(&output));
     assert!(text(&output).contains("deleted this run's keys"), "{}", text(&output));
-    let refused = text(&bench(&real, 1, ""));
-    assert!(refused.contains("it requires TLS") && refused.contains("--cacert"), "{refused}");
+    let rejected = text(&bench(&real, 1, ""));
+    assert!(rejected.contains("it requires TLS") && rejected.contains("--cacert"), "{rejected}");
 }
 
 #[test]
-fn a_user_logs_in_and_a_wrong_password_is_named() {
+fn a_user_logs_in_and_a_wrong_password_is_reported() {
     let real = with_root("secret\n");
     let output = bench(&real, 1, "--user root:secret --connections 3");
     assert!(output.status.success(), "{}", text(&output));

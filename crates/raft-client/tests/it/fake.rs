@@ -37,12 +37,12 @@ static CLUSTERS: AtomicU64 = AtomicU64::new(1);
 impl Fakes {
     /// Starts nodes 1 to `count`. Node 1 is the leader in term 1.
     pub(crate) fn start(count: u64) -> Self {
-        Self::start_these(1..=count)
+        Self::start_with_ids(1..=count)
     }
 
     /// Starts the nodes with these IDs. The first is the leader in term 1. Each call creates a new
     /// cluster with the same name.
-    pub(crate) fn start_these(ids: std::ops::RangeInclusive<u64>) -> Self {
+    pub(crate) fn start_with_ids(ids: std::ops::RangeInclusive<u64>) -> Self {
         let cluster = "fake".to_owned();
         let leader = *ids.start();
         let cluster_id = CLUSTERS.fetch_add(1, Ordering::Relaxed);
@@ -129,7 +129,7 @@ impl Fakes {
     }
 
     /// Waits until the nodes have received `count` writes.
-    pub(crate) async fn writes_reach(&self, count: usize) {
+    pub(crate) async fn wait_for_writes(&self, count: usize) {
         until("the writes", async || self.world().writes.len() >= count).await;
     }
 
@@ -138,7 +138,7 @@ impl Fakes {
     }
 
     /// Expires all sessions.
-    pub(crate) fn forget_sessions(&self) {
+    pub(crate) fn expire_sessions(&self) {
         let mut world = self.world();
         world.forgotten = world.sessions;
     }

@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 use crate::fake::{Act, Fakes, mute, nobody, other_service};
 
 /// Timeout for one command.
-const TIME_LIMIT: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 pub(crate) fn run(path: &Path) {
     goldenscript::run(&mut Script::new(), path).unwrap();
@@ -140,7 +140,7 @@ impl Script {
 
     fn run_client(&mut self, words: &[String]) -> Result<String, Box<dyn Error>> {
         let mut command = Command::cargo_bin("raft-client")?;
-        command.current_dir(self.home.path()).timeout(TIME_LIMIT).write_stdin(self.stdin.clone());
+        command.current_dir(self.home.path()).timeout(TIMEOUT).write_stdin(self.stdin.clone());
         for name in ["CONFIG", "ENDPOINTS", "TIMEOUT", "OUTPUT", "TRACE", "LOG"] {
             command.env_remove(format!("RAFT_{name}"));
         }
@@ -149,8 +149,9 @@ impl Script {
         if !endpoints.is_empty() {
             command.env("RAFT_ENDPOINTS", endpoints.join(","));
         }
-        command.envs(self.variables.iter().map(|(name, value)| (name, self.addressed(value))));
-        let output = command.args(words.iter().map(|word| self.addressed(word))).output()?;
+        command
+            .envs(self.variables.iter().map(|(name, value)| (name, self.expand_addresses(value))));
+        let output = command.args(words.iter().map(|word| self.expand_addresses(word))).output()?;
         let code = output.status.code().ok_or("the command timed out")?;
         let mut shown = format!("exit {code}\n");
         for (stream, bytes) in [("out", output.stdout), ("err", output.stderr)] {
@@ -164,7 +165,7 @@ impl Script {
     }
 
     /// Replaces `<n1>` with the address of n1, and so on.
-    fn addressed(&self, word: &str) -> String {
+    fn expand_addresses(&self, word: &str) -> String {
         let mut word = word.to_owned();
         for (name, addr) in &self.names {
             word = word.replace(&format!("<{name}>"), addr);
@@ -184,7 +185,7 @@ impl Script {
         for line in text.split_inclusive('\n') {
             match serde_json::from_str::<Value>(line) {
                 Ok(mut value @ Value::Object(_)) => {
-                    blank(&mut value);
+                    mask_volatile(&mut value);
                     writeln!(scrubbed, "{value:#}").unwrap();
                 }
                 _ => scrubbed.push_str(&without_times(line, has_times)),
@@ -221,7 +222,7 @@ fn without_times(line: &str, has_times: bool) -> String {
     format!("{before} (127.0.0.1:{}){after}", reasons.join("; 127.0.0.1:"))
 }
 
-fn blank(value: &mut Value) {
+fn mask_volatile(value: &mut Value) {
     match value {
         Value::Object(fields) => {
             for (name, field) in fields.iter_mut() {
@@ -234,12 +235,12 @@ fn blank(value: &mut Value) {
                 {
                     *text = without_times(text, false);
                 } else {
-                    blank(field);
+                    mask_volatile(field);
                 }
             }
         }
         Value::Array(items) => {
-            items.iter_mut().for_each(blank);
+            items.iter_mut().for_each(mask_volatile);
             items.sort_by_key(|item| item.get("addr").map(Value::to_string));
         }
         _ => (),

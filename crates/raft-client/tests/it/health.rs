@@ -55,7 +55,7 @@ fn a_node_on_an_older_copy_of_its_disk_degrades_the_status() {
 }
 
 #[test]
-fn a_node_that_its_leader_does_not_hear_degrades_the_status() {
+fn node_unreachable_from_the_leader_degrades_the_status() {
     let fakes = started();
     fakes.world().unheard_ms = [(2, 40), (3, 1990)].into();
     assert_eq!(status(&fakes).0, 0);
@@ -111,7 +111,7 @@ fn full_disks_degrade_the_status() {
 
 /// The message does not ask for a quorum, because all nodes are running.
 #[test]
-fn a_cluster_without_a_leader_says_what_may_be_the_reason() {
+fn leaderless_status_lists_possible_causes() {
     let fakes = started();
     fakes.elect(0);
     let (code, printed) = status(&fakes);
@@ -126,7 +126,7 @@ fn a_cluster_without_a_leader_says_what_may_be_the_reason() {
 
 /// The remaining node rejects the new data directories, so there is no leader.
 #[test]
-fn empty_directories_on_a_majority_are_named() {
+fn empty_directories_on_a_majority_are_reported() {
     let fakes = started();
     fakes.elect(0);
     fakes.world().truncated_logs = [(1, 0)].into();
@@ -144,7 +144,7 @@ fn empty_directories_on_a_majority_are_named() {
 /// All nodes are running on copies, with no other symptom. The cluster works, so it is not
 /// degraded.
 #[test]
-fn copied_data_directories_are_named() {
+fn copied_data_directories_are_reported() {
     let fakes = started();
     fakes.world().copied = [1, 2, 3].into();
     let (code, printed) = status(&fakes);
@@ -160,7 +160,7 @@ fn copied_data_directories_are_named() {
 
 /// A cluster without TLS works, so it is not degraded, but `status` warns about the risk.
 #[test]
-fn open_nodes_are_named() {
+fn open_nodes_are_reported() {
     let fakes = started();
     fakes.world().open = [1, 3].into();
     let (code, printed) = status(&fakes);
@@ -172,7 +172,7 @@ fn open_nodes_are_named() {
 }
 
 #[test]
-fn status_names_certificates_that_expire_soon() {
+fn status_reports_certificates_that_expire_soon() {
     let fakes = started();
     fakes.world().certificate_days_left = [(1, 20), (2, -1), (3, 0)].into();
     let (code, printed) = status(&fakes);
@@ -184,7 +184,7 @@ fn status_names_certificates_that_expire_soon() {
 
 /// A client whose permissions were revoked on only some nodes can still use the others.
 #[test]
-fn nodes_with_different_rights_are_a_problem() {
+fn nodes_with_different_permissions_are_a_problem() {
     let fakes = started();
     fakes.world().rights = [(1, 7), (2, 5), (3, 7)].into();
     let (code, printed) = status(&fakes);
@@ -203,7 +203,7 @@ fn nodes_with_different_rights_are_a_problem() {
 
 /// The cluster file is stale. A removed member does not count as down.
 #[test]
-fn a_node_that_is_no_member_any_more_is_not_missed() {
+fn removed_member_does_not_count_as_down() {
     let mut fakes = started();
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("cluster.yaml");
@@ -229,7 +229,7 @@ fn a_node_that_is_no_member_any_more_is_not_missed() {
 /// All nodes stop, and only one restarts. Without a leader, it cannot know which of its log entries
 /// are committed.
 #[test]
-fn a_node_that_has_applied_nothing_does_not_call_a_key_unset() {
+fn node_that_has_applied_nothing_rejects_stale_reads() {
     let mut real = Cluster::started(3);
     let put = real.run_client(&["--timeout", "30s", "put", "k", "v"]);
     assert!(put.status.success(), "{put:?}");

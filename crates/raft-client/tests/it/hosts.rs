@@ -170,7 +170,7 @@ fn ip(arguments: &[&str]) -> Result<(), String> {
 /// Writes continue while the leader's host is partitioned, and reach all nodes once the partition
 /// heals.
 #[test]
-fn a_host_is_cut_off_and_comes_back() {
+fn cluster_survives_a_partitioned_host() {
     let Some(hosts) = Hosts::started() else { return };
     let mut expected = Vec::new();
     let mut write = |hosts: &Hosts, phase: &str| {

@@ -19,7 +19,7 @@ fn page(address: &str) -> Value {
 /// A node serves the same fields that the client reports for it, except those that only the client
 /// can know. Tools can use either source.
 #[test]
-fn the_status_page_has_the_fields_of_the_client() {
+fn status_page_matches_the_client_report() {
     let real = Cluster::started(3);
     assert!(real.run_client(&["--timeout", "50s", "put", "key", "value"]).status.success());
     let output = real.run_client(&["status", "-o", "json"]);

@@ -20,7 +20,7 @@ fn client(endpoints: impl IntoIterator<Item = String>) -> Client {
 /// original cluster, node 3's cluster, and the client's endpoints.
 fn split(is_old: bool) -> (Fakes, Fakes, [String; 3]) {
     let mut ours = Fakes::start(3);
-    let theirs = Fakes::start_these(3..=3);
+    let theirs = Fakes::start_with_ids(3..=3);
     ours.kill(3);
     let stolen = theirs.addr(3);
     ours.world().addrs.insert(3, stolen.clone());
@@ -37,7 +37,7 @@ async fn write(client: &Client, key: &str) -> Result<u64, ClientError> {
 }
 
 #[tokio::test]
-async fn a_node_that_founded_its_own_cluster_gets_nothing() {
+async fn separately_bootstrapped_node_receives_no_requests() {
     for is_old in [false, true] {
         let (mut ours, theirs, addrs) = split(is_old);
         for _ in 0..10 {
@@ -107,7 +107,7 @@ async fn reads_from_any_member_do_not_reach_another_cluster() {
 #[tokio::test]
 async fn without_a_majority_in_one_cluster_nothing_is_sent() {
     for is_old in [false, true] {
-        let clusters = [1, 2, 3].map(|id| Fakes::start_these(id..=id));
+        let clusters = [1, 2, 3].map(|id| Fakes::start_with_ids(id..=id));
         for fakes in &clusters {
             fakes.world().is_old = is_old;
         }
@@ -131,10 +131,10 @@ async fn without_a_majority_in_one_cluster_nothing_is_sent() {
 /// Two of three nodes have lost their data and bootstrapped a new cluster. The user specifies only
 /// the third node, which still has the data, so the client must not use the new cluster.
 #[tokio::test]
-async fn the_members_of_a_named_node_do_not_lead_to_another_cluster() {
+async fn member_discovery_does_not_switch_clusters() {
     for is_old in [false, true] {
         let mut ours = Fakes::start(3);
-        let theirs = Fakes::start_these(1..=2);
+        let theirs = Fakes::start_with_ids(1..=2);
         for id in [1, 2] {
             ours.kill(id);
             let stolen = theirs.addr(id);
@@ -173,7 +173,7 @@ async fn a_cluster_that_was_shrunk_works_with_an_old_file() {
 #[tokio::test]
 async fn a_client_stays_with_its_cluster() {
     let mut ours = Fakes::start(2);
-    let theirs = Fakes::start_these(1..=1);
+    let theirs = Fakes::start_with_ids(1..=1);
     let client = Client::new(Options {
         operation_timeout: SHORT_TIMEOUT,
         ..Options::new([ours.addr(1), ours.addr(2), theirs.addr(1)])
@@ -206,7 +206,7 @@ async fn a_cluster_that_gets_an_id_is_still_the_same() {
 
 /// The client checks the node's identity once per connection, not per request.
 #[tokio::test]
-async fn a_node_is_asked_once_for_each_connection_who_it_is() {
+async fn identity_is_checked_once_per_connection() {
     let fakes = Fakes::start(1);
     let client = client(fakes.addrs());
     for _ in 0..20 {
@@ -261,7 +261,7 @@ fn status_advises_nothing_for_two_healthy_clusters() {
 
 /// `raft-server recover` has created a cluster with a different name from the data on n3.
 #[test]
-fn status_does_not_advise_to_undo_a_recovery() {
+fn status_does_not_advise_undoing_a_recovery() {
     let (_ours, theirs, addrs) = split(false);
     theirs.world().cluster = "recovered".to_owned();
     let (code, printed) = run(&addrs, &["status"]);
@@ -322,7 +322,7 @@ fn a_node_is_counted_once_however_its_address_is_spelled() {
 
 /// The nodes have new addresses, but the configuration still has the old ones.
 #[test]
-fn a_member_that_answers_elsewhere_is_not_missed() {
+fn member_at_a_new_address_does_not_count_as_down() {
     let fakes = Fakes::start(2);
     fakes.world().applied = 4;
     let addrs = fakes.addrs();

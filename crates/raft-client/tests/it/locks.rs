@@ -31,7 +31,7 @@ fn hold(real: &Cluster, ttl: &str, script: &str) -> (Child, BufReader<ChildStdou
 }
 
 #[tokio::test]
-async fn lock_over_ordinary_keys_is_refused() {
+async fn lock_over_ordinary_keys_is_rejected() {
     let real = Cluster::started(3);
     let client = library_client(&real).await;
     client.put("job/mode".into(), "fast".into()).await.unwrap();
@@ -71,7 +71,7 @@ async fn lock_passes_to_the_next_contender_with_a_higher_token() {
 }
 
 #[tokio::test]
-async fn lock_command_passes_on_signals_and_the_exit_code() {
+async fn lock_command_forwards_signals_and_the_exit_code() {
     let real = Cluster::started(3);
     let client = library_client(&real).await;
     let script =
@@ -102,7 +102,7 @@ async fn lock_command_passes_on_signals_and_the_exit_code() {
 
 /// The processes ignore SIGTERM, and one of them is an orphan in a session of its own.
 #[tokio::test]
-async fn holder_without_a_majority_ends_its_command_before_the_lease() {
+async fn holder_without_quorum_kills_its_command_before_lease_expiry() {
     let mut real = Cluster::started(3);
     let leader = library_client(&real).await.get_leader().await.unwrap().node;
     let (mut holder, mut output) =

@@ -25,7 +25,7 @@ pub(crate) fn three_and_one() -> Fakes {
     fakes
 }
 
-fn newcomer(fakes: &Fakes, id: u64, role: MemberRole) -> Member {
+fn new_member(fakes: &Fakes, id: u64, role: MemberRole) -> Member {
     let client = fakes.addr(id);
     Member { id, role, peer: format!("10.0.0.9:{id}"), client, http: format!("10.0.0.9:9{id}") }
 }
@@ -33,7 +33,7 @@ fn newcomer(fakes: &Fakes, id: u64, role: MemberRole) -> Member {
 /// A change that replaces node 2 with node 4.
 async fn replacement(fakes: &Fakes, client: &Client) -> MembershipChange {
     let base = client.configuration().await.unwrap();
-    let edits = [Edit::Add(newcomer(fakes, 4, MemberRole::Voter)), Edit::Remove(2)];
+    let edits = [Edit::Add(new_member(fakes, 4, MemberRole::Voter)), Edit::Remove(2)];
     let target = edited(&base, &edits).unwrap();
     MembershipChange::new(base, target).unwrap()
 }
@@ -49,13 +49,13 @@ fn expected(request: &SetConfigurationRequest) -> Vec<(u64, Wire)> {
 }
 
 #[tokio::test]
-async fn a_change_is_asked_for_as_a_whole() {
+async fn change_is_sent_as_one_request() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
     let done = client.change_membership(&change, LONG).await.unwrap();
     assert_eq!(ids(&done.configuration, MemberRole::Voter), [1, 3, 4]);
-    assert_eq!(done.configuration.member(4), Some(&newcomer(&fakes, 4, MemberRole::Voter)));
+    assert_eq!(done.configuration.member(4), Some(&new_member(&fakes, 4, MemberRole::Voter)));
     assert_eq!(done.attempts, 1);
     let changes = fakes.world().changes.clone();
     assert_eq!(expected(&changes[0]), [1, 2, 3].map(|id| (id, Wire::Voter)));
@@ -66,7 +66,7 @@ async fn a_change_is_asked_for_as_a_whole() {
 /// The first leader fails after it has added the new member as a learner. The second leader fails
 /// with the joint configuration in its log. The third leader completes the change.
 #[tokio::test]
-async fn a_change_goes_on_under_the_next_leaders() {
+async fn change_survives_leader_changes() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
@@ -108,11 +108,11 @@ async fn a_silent_leader_does_not_hold_up_a_change() {
 
 /// The client retries a change after a transient rejection.
 #[tokio::test]
-async fn change_is_retried_after_temporary_refusals() {
+async fn change_is_retried_after_transient_rejections() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
-    let momentary = [
+    let transient = [
         Refusal::MembershipTooEarly,
         Refusal::MembershipInProgress,
         Refusal::Transferring,
@@ -121,15 +121,15 @@ async fn change_is_retried_after_temporary_refusals() {
         Refusal::Stopping,
         Refusal::MembershipChanged,
     ];
-    for refusal in momentary {
+    for refusal in transient {
         fakes.on_next_change(move |_, _| Some((refusal, "")));
     }
     let done = client.change_membership(&change, LONG).await.unwrap();
-    assert_eq!(usize::try_from(done.attempts), Ok(momentary.len() + 1));
+    assert_eq!(usize::try_from(done.attempts), Ok(transient.len() + 1));
 }
 
 #[tokio::test]
-async fn change_refusal_has_the_message_of_the_leader() {
+async fn rejected_change_includes_the_leaders_message() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
@@ -176,7 +176,7 @@ async fn change_yields_to_a_concurrent_change() {
 
 /// On a timeout, the error contains the configuration reached so far.
 #[tokio::test]
-async fn an_unfinished_change_says_how_far_it_came() {
+async fn unfinished_change_reports_its_progress() {
     let fakes = three_and_one();
     let client = client(fakes.addrs());
     let change = replacement(&fakes, &client).await;
@@ -202,7 +202,7 @@ async fn a_client_survives_the_replacement_of_every_member() {
     for (old, new) in [(1, 4), (2, 5), (3, 6)] {
         fakes.start_node(new);
         let base = client.configuration().await.unwrap();
-        let edits = [Edit::Add(newcomer(&fakes, new, MemberRole::Voter)), Edit::Remove(old)];
+        let edits = [Edit::Add(new_member(&fakes, new, MemberRole::Voter)), Edit::Remove(old)];
         let target = edited(&base, &edits).unwrap();
         let change = MembershipChange::new(base, target).unwrap();
         client.change_membership(&change, LONG).await.unwrap();
@@ -250,7 +250,7 @@ async fn writer_learns_new_members() {
 
 /// Removed nodes still know the current members. The client queries them before they are gone.
 #[tokio::test]
-async fn former_members_lead_to_the_present_ones() {
+async fn former_members_lead_to_the_current_ones() {
     let mut fakes = Fakes::start(3);
     fakes.start_node(4);
     let operation_timeout = Duration::from_secs(1);

@@ -25,7 +25,7 @@ fn commands() -> Vec<String> {
 }
 
 #[test]
-fn completions_know_every_command() {
+fn completions_include_every_command() {
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
         let script = out(&["completions", shell]);
         for command in commands() {
@@ -73,13 +73,13 @@ fn help_lists_the_exit_codes_of_the_manual() {
     let help = out(&["--help"]);
     let reported = help.split_once("Exit codes:\n").expect("the help lists exit codes").1;
     let is_code = |word: &&str| word.parse::<u8>().is_ok();
-    let mut helped: Vec<&str> = reported.split_whitespace().filter(is_code).collect();
-    helped.sort_unstable();
+    let mut in_help: Vec<&str> = reported.split_whitespace().filter(is_code).collect();
+    in_help.sort_unstable();
     let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/programs.md");
     let page = std::fs::read_to_string(page).unwrap();
     let rows = page.lines().filter_map(|line| line.strip_prefix("| ")?.split_once(" | "));
     let rows = rows.filter(|(_, meanings)| !meanings.starts_with("- |")).map(|(code, _)| code);
-    let mut paged: Vec<&str> = rows.filter(is_code).collect();
-    paged.sort_unstable();
-    assert_eq!(helped, paged);
+    let mut in_manual: Vec<&str> = rows.filter(is_code).collect();
+    in_manual.sort_unstable();
+    assert_eq!(in_help, in_manual);
 }

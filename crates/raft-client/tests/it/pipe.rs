@@ -71,7 +71,7 @@ async fn stream_unaccepted_writes_are_sent_again() {
 /// A write was applied although the response reports an unknown outcome. The node deduplicates the
 /// retry.
 #[tokio::test]
-async fn stream_repeated_write_is_recognised() {
+async fn stream_retry_is_deduplicated() {
     let fakes = Fakes::start(1);
     let client = client(&fakes);
     put(&client, 0).await.unwrap();
@@ -87,7 +87,7 @@ async fn stream_repeated_write_is_recognised() {
 /// If a stream breaks, the outcomes of its writes are unknown. They stay unknown if no node can be
 /// reached.
 #[tokio::test]
-async fn a_broken_stream_leaves_a_doubt() {
+async fn broken_stream_is_an_unknown_outcome() {
     let mut fakes = Fakes::start(1);
     let client = client(&fakes);
     put(&client, 0).await.unwrap();
@@ -96,7 +96,7 @@ async fn a_broken_stream_leaves_a_doubt() {
     let command = raft_kv::Command::Delete { key: "k".into() }.encode();
     let writing = client.propose_within(command, within);
     let killing = async {
-        fakes.writes_reach(2).await;
+        fakes.wait_for_writes(2).await;
         fakes.kill(1);
     };
     let (written, ()) = tokio::join!(writing, killing);

@@ -37,7 +37,7 @@ impl Joiners {
     }
 
     /// A three-node cluster that stores one key.
-    fn founded() -> Self {
+    fn bootstrapped() -> Self {
         let joiners = Self::start(&[1, 2, 3]);
         joiners.succeeds("set-config --file 3.yaml --found");
         joiners.succeeds("-f 3.yaml put key value");
@@ -86,7 +86,7 @@ impl Joiners {
     }
 
     /// Runs the commands concurrently.
-    fn at_once<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
+    fn run_concurrently<const N: usize>(&self, lines: [&str; N]) -> [Output; N] {
         let children = lines.map(|line| self.command(line).spawn().unwrap());
         children.map(finish)
     }
@@ -132,7 +132,7 @@ impl Joiners {
 }
 
 #[tokio::test]
-async fn founding_needs_all_nodes_and_happens_once() {
+async fn bootstrap_requires_all_nodes_and_happens_once() {
     const FOUND: &str = "set-config --file 3.yaml --found --wait";
     let mut joiners = Joiners::start(&[1, 2]);
     drop(
@@ -140,7 +140,7 @@ async fn founding_needs_all_nodes_and_happens_once() {
     );
     assert!(joiners.identity(1).await.members.is_empty());
     joiners.start_node(3);
-    for output in joiners.at_once([FOUND; 3]) {
+    for output in joiners.run_concurrently([FOUND; 3]) {
         assert!(output.status.success(), "{output:?}");
     }
     let mut clusters = BTreeSet::new();
@@ -158,7 +158,7 @@ async fn founding_needs_all_nodes_and_happens_once() {
 
 /// Simulates bootstrap requests from a client that was paused, or has a different cluster file.
 #[tokio::test]
-async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
+async fn node_rejects_a_bootstrap_that_may_have_missed_a_cluster() {
     let joiners = Joiners::start(&[1, 2]);
     let first = joiners.identity(1).await.incarnation;
     let second = joiners.identity(2).await.incarnation;
@@ -187,8 +187,8 @@ async fn node_refuses_a_founder_that_may_have_missed_a_cluster() {
 }
 
 #[tokio::test]
-async fn lost_majority_is_neither_replaced_nor_founded_again() {
-    let mut joiners = Joiners::founded();
+async fn quorum_loss_triggers_neither_replacement_nor_bootstrap() {
+    let mut joiners = Joiners::bootstrapped();
     for id in [1, 2] {
         joiners.wipe(id);
         joiners.start_node(id);
@@ -209,7 +209,7 @@ async fn lost_majority_is_neither_replaced_nor_founded_again() {
 
 #[tokio::test]
 async fn members_grow_and_shrink_with_old_data_directories() {
-    let mut joiners = Joiners::founded();
+    let mut joiners = Joiners::bootstrapped();
     assert_eq!(joiners.succeeds("set-config --file 5.yaml --shrink"), "nothing to do\n");
     joiners.start_node(4);
     joiners.start_node(5);
@@ -224,7 +224,7 @@ async fn members_grow_and_shrink_with_old_data_directories() {
     assert_eq!(joiners.succeeds("set-config --file 1.yaml --shrink"), "the members are n1\n");
     joiners.start_node(4);
     joiners.start_node(5);
-    for output in joiners.at_once([grow; 2]) {
+    for output in joiners.run_concurrently([grow; 2]) {
         assert!(output.status.success(), "{output:?}");
     }
     assert_eq!(joiners.voters().await, [1, 2, 3, 4, 5]);
@@ -234,7 +234,7 @@ async fn members_grow_and_shrink_with_old_data_directories() {
 
 #[tokio::test]
 async fn watch_replaces_an_empty_member_and_undoes_no_removal() {
-    let mut joiners = Joiners::founded();
+    let mut joiners = Joiners::bootstrapped();
     joiners.wipe(2);
     joiners.start_node(2);
     assert!(joiners.succeeds("-f 3.yaml set-config --file 3.yaml").ends_with("nothing to do\n"));
@@ -274,11 +274,11 @@ async fn node_of_another_cluster_is_not_added() {
 }
 
 #[tokio::test]
-async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
-    let mut joiners = Joiners::founded();
+async fn can_stop_waits_for_quorum_and_admits_one_of_two_nodes() {
+    let mut joiners = Joiners::bootstrapped();
     joiners.cluster.kill(3);
     assert!(joiners.succeeds("-f 3.yaml health --can-stop 3").starts_with("n3 can stop"));
-    let [mistyped] = joiners.at_once(["-f 3.yaml health --can-stop 67"]);
+    let [mistyped] = joiners.run_concurrently(["-f 3.yaml health --can-stop 67"]);
     assert_eq!(mistyped.status.code(), Some(2), "{mistyped:?}");
     let reason = "down, behind or about to stop: n3";
     let mut commands = [
@@ -289,18 +289,18 @@ async fn can_stop_waits_for_a_majority_and_lets_one_of_two_nodes_go() {
     ];
     assert_eq!(commands[0].0.try_wait().unwrap(), None);
     joiners.start_node(3);
-    let mut ended = || {
+    let mut exits = || {
         commands.each_mut().map(|child| child.0.try_wait().unwrap().map(|status| status.success()))
     };
-    until("one command to exit", async || ended() != [None, None]).await;
-    let [third] = joiners.at_once(["-f 3.yaml health --can-stop 3 --timeout 700ms"]);
+    until("one command to exit", async || exits() != [None, None]).await;
+    let [third] = joiners.run_concurrently(["-f 3.yaml health --can-stop 3 --timeout 700ms"]);
     assert_eq!(third.status.code(), Some(TIMED_OUT), "{third:?}");
-    assert!([[Some(true), None], [None, Some(true)]].contains(&ended()), "{:?}", ended());
+    assert!([[Some(true), None], [None, Some(true)]].contains(&exits()), "{:?}", exits());
 }
 
 #[tokio::test]
-async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
-    let mut joiners = Joiners::founded();
+async fn can_stop_requires_a_response_and_a_hook_survives_errors() {
+    let mut joiners = Joiners::bootstrapped();
     let file = joiners.cluster.path("3.yaml");
     let copy = joiners.cluster.path("copy.yaml");
     let settings = fs::read_to_string(file).unwrap();
@@ -313,7 +313,7 @@ async fn can_stop_needs_the_answer_of_a_node_and_a_hook_outlasts_its_errors() {
 
     // The command cannot tell whether n1 and n2 are down, or form a quorum that it cannot reach.
     joiners.kill(&[1, 2]);
-    let [silent, leaderless] = joiners.at_once([
+    let [silent, leaderless] = joiners.run_concurrently([
         "-f 3.yaml health --can-stop 2 --allow-shutdown --timeout 8s",
         "-f 3.yaml health --can-stop 3",
     ]);

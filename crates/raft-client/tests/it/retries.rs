@@ -54,14 +54,14 @@ async fn a_hint_is_followed() {
 
 /// If two nodes redirect to each other, the client backs off.
 #[tokio::test]
-async fn hints_in_a_circle_end_in_pauses() {
+async fn redirect_loop_backs_off() {
     let fakes = Fakes::start(2);
     let client = warm(&fakes).await;
     fakes.elect(0);
     fakes.script(1, [Act::NotLeader { hint: 2 }; 100]);
     fakes.script(2, [Act::NotLeader { hint: 1 }; 100]);
     let (written, ()) = tokio::join!(put(&client), async {
-        fakes.writes_reach(3).await;
+        fakes.wait_for_writes(3).await;
         tokio::time::sleep(Duration::from_millis(200)).await;
         fakes.world().script.clear();
         fakes.elect(2);
@@ -72,7 +72,7 @@ async fn hints_in_a_circle_end_in_pauses() {
 
 /// The client retries after a transient rejection, because the write had no effect.
 #[tokio::test]
-async fn temporary_refusals_are_retried() {
+async fn transient_rejections_are_retried() {
     let fakes = Fakes::start(1);
     let client = warm(&fakes).await;
     let refusals = [Refusal::Overloaded, Refusal::Stopping, Refusal::DiskFull];
@@ -85,7 +85,7 @@ async fn temporary_refusals_are_retried() {
 
 /// The client does not retry after a permanent rejection.
 #[tokio::test]
-async fn final_refusals_end_the_write_at_once() {
+async fn permanent_rejections_are_not_retried() {
     let table = [
         (Refusal::TooLarge, FailedKind::TooLarge),
         (Refusal::Invalid, FailedKind::Invalid),
@@ -105,7 +105,7 @@ async fn final_refusals_end_the_write_at_once() {
 /// The node applied the write, but could not acknowledge it. The retry has the same sequence
 /// number, so it is deduplicated.
 #[tokio::test]
-async fn a_repeat_after_a_doubt_applies_once() {
+async fn retry_after_an_unknown_outcome_applies_once() {
     for act in [Act::ApplyInDoubt, Act::ApplyAndHang] {
         let fakes = Fakes::start(1);
         let client = warm(&fakes).await;
@@ -123,7 +123,7 @@ async fn a_repeat_after_a_doubt_applies_once() {
 async fn an_expired_session_is_replaced_if_nothing_is_in_doubt() {
     let fakes = Fakes::start(1);
     let client = warm(&fakes).await;
-    fakes.forget_sessions();
+    fakes.expire_sessions();
     let receipt = put(&client).await.unwrap().receipt;
     assert!(!receipt.duplicate);
     let sessions: Vec<u64> = fakes.world().writes.iter().map(|(_, session)| session.id).collect();
@@ -133,7 +133,7 @@ async fn an_expired_session_is_replaced_if_nothing_is_in_doubt() {
 /// A process exits during a write, and the next process resumes its session and retries. The write
 /// is applied exactly once, whether or not the first process had sent it.
 #[tokio::test]
-async fn resumed_session_recognises_the_earlier_write() {
+async fn resumed_session_deduplicates_the_earlier_write() {
     for was_made in [true, false] {
         let fakes = Fakes::start(1);
         let before = warm(&fakes).await;
@@ -161,7 +161,7 @@ async fn a_resumed_session_that_expired_leaves_its_first_write_unknown() {
     let fakes = Fakes::start(1);
     let before = warm(&fakes).await;
     let state = before.session_state().await.unwrap();
-    fakes.forget_sessions();
+    fakes.expire_sessions();
     let client = Client::new(Options::new([fakes.addr(1)]));
     client.resume(state);
     let error = put(&client).await.unwrap_err();
@@ -174,7 +174,7 @@ async fn a_resumed_session_that_expired_leaves_its_first_write_unknown() {
 
 /// After an attempt with unknown outcome, a new session could apply the write twice.
 #[tokio::test]
-async fn an_expired_session_after_a_doubt_is_an_unknown_outcome() {
+async fn session_expiry_during_a_retry_is_an_unknown_outcome() {
     let fakes = Fakes::start(1);
     let client = warm(&fakes).await;
     fakes.script(1, [Act::ApplyInDoubt]);

@@ -43,9 +43,9 @@ impl Terminal {
         let mut screen = keyboard.try_clone().unwrap();
         let (sender, shown) = sync_channel(1000);
         std::thread::spawn(move || {
-            let mut piece = [0; 4096];
-            while let Ok(count @ 1..) = screen.read(&mut piece) {
-                if sender.send(piece[..count].to_vec()).is_err() {
+            let mut chunk = [0; 4096];
+            while let Ok(count @ 1..) = screen.read(&mut chunk) {
+                if sender.send(chunk[..count].to_vec()).is_err() {
                     break;
                 }
             }
@@ -57,9 +57,9 @@ impl Terminal {
     fn await_text(&mut self, wanted: &str) {
         let deadline = Instant::now() + TIME_LIMIT;
         while !self.seen.contains(wanted) {
-            let piece = self.shown.recv_timeout(deadline.saturating_duration_since(Instant::now()));
-            let piece = piece.unwrap_or_else(|_| panic!("no {wanted} in {}", self.seen));
-            self.seen.push_str(&String::from_utf8_lossy(&piece));
+            let chunk = self.shown.recv_timeout(deadline.saturating_duration_since(Instant::now()));
+            let chunk = chunk.unwrap_or_else(|_| panic!("no {wanted} in {}", self.seen));
+            self.seen.push_str(&String::from_utf8_lossy(&chunk));
         }
     }
 
@@ -85,7 +85,7 @@ impl Drop for Terminal {
 /// A key or a signal stops the run. The full report follows on the normal screen, and the terminal
 /// settings are restored.
 #[test]
-fn a_key_ends_the_run_and_the_terminal_is_as_before() {
+fn key_stops_the_run_and_restores_the_terminal() {
     let real = Cluster::started(3);
     assert!(real.run_client(&["bench", "--wait", "1m", "-n", "1", "--no-files"]).status.success());
     for (key, size) in [(&b"xq"[..], [40, 10]), (b"\x03", [80, 24])] {

@@ -184,7 +184,7 @@ fn set_config_invalid_edit_exits_2() {
 }
 
 #[test]
-fn set_config_refusal_exits_4() {
+fn set_config_rejection_exits_4() {
     let fakes = three_and_one();
     let table = [
         (Refusal::MembershipUnreachable, "--force"),
@@ -215,7 +215,7 @@ fn set_config_refusal_exits_4() {
 
 /// The new member did not catch up. The error gives its current role and the command to remove it.
 #[test]
-fn set_config_names_a_lagging_newcomer_and_its_remedy() {
+fn set_config_reports_a_lagging_new_member_and_the_fix() {
     let fakes = three_and_one();
     fakes.on_next_change(|world: &mut World, request| {
         world.stage(request);
@@ -242,7 +242,7 @@ fn an_idle_learner_does_not_hold_up_a_wait() {
 /// A leader that removes itself still leads until a successor is elected. The table shows the
 /// successor.
 #[test]
-fn the_table_after_a_change_has_a_leader_who_is_a_member() {
+fn table_shows_the_successor_of_a_removed_leader() {
     let fakes = three_and_one();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let (code, out, err) = std::thread::scope(|scope| {
@@ -304,7 +304,7 @@ fn set_config_timeout_exits_124() {
 /// The command times out because the new member is not running. The error says so, and explains how
 /// to start it.
 #[test]
-fn a_silent_newcomer_is_named_when_time_is_up() {
+fn timeout_reports_an_unresponsive_new_member() {
     let real = test_support::Cluster::started(3);
     assert!(real.run_client(&["get-leader", "--wait", "30s"]).status.success());
     let (ports, _reservations) = test_support::free_ports(1);
@@ -350,7 +350,7 @@ fn removing_a_silent_node_warns_if_it_may_have_the_only_copy() {
 
 /// A script may change the membership while the cluster is still starting.
 #[test]
-fn set_config_waits_for_a_cluster_that_starts() {
+fn set_config_waits_for_a_starting_cluster() {
     let (_nobody, addr) = nobody();
     let mut child = std::process::Command::new(assert_cmd::cargo::cargo_bin("raft-client"))
         .args(["--endpoints", &addr, "set-config", "--remove", "1"])
@@ -359,9 +359,9 @@ fn set_config_waits_for_a_cluster_that_starts() {
         .unwrap();
     let mut line = String::new();
     BufReader::new(child.stderr.take().unwrap()).read_line(&mut line).unwrap();
-    let ended = child.try_wait().unwrap();
+    let exit_status = child.try_wait().unwrap();
     child.kill().unwrap();
     child.wait().unwrap();
     assert!(line.starts_with("warning: all nodes refused the connection"), "{line}");
-    assert_eq!(ended, None);
+    assert_eq!(exit_status, None);
 }

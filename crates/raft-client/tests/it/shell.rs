@@ -37,7 +37,7 @@ fn shell_distinguishes_interrupted_reads_and_writes() {
 
 /// The shell reports a line that is not UTF-8, and executes the lines around it.
 #[test]
-fn a_line_that_is_not_text_does_not_end_the_shell() {
+fn invalid_utf8_does_not_exit_the_shell() {
     let fakes = Fakes::start(1);
     let mut command = Command::cargo_bin("raft-client").unwrap();
     command.args(["--endpoints", &fakes.addr(1), "shell"]);

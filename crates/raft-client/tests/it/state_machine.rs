@@ -29,15 +29,15 @@ fn the_counter_returns_its_results_and_its_reasons() {
     assert_eq!(run(&real, &["propose", "--raw", "add 5"]), printed("5"));
     assert_eq!(run(&real, &["propose", "--raw", "add -2"]), printed("3"));
 
-    let refused = |what, why| {
+    let rejected = |what, why| {
         let error = format!("could not run the {what}: the state machine rejected it: {why}");
         (4, String::new(), format!("error: {error}\n"))
     };
-    let why = "a command is `add`, a blank and a number";
-    assert_eq!(run(&real, &["propose", "--raw", "multiply 5"]), refused("command", why));
+    let why = "a command is `add`, a space and a number";
+    assert_eq!(run(&real, &["propose", "--raw", "multiply 5"]), rejected("command", why));
     let why = "a query is `value` or `largest`";
-    assert_eq!(run(&real, &["query", "smallest"]), refused("query", why));
-    assert_eq!(run(&real, &["query", "smallest", "--stale"]), refused("query", why));
+    assert_eq!(run(&real, &["query", "smallest"]), rejected("query", why));
+    assert_eq!(run(&real, &["query", "smallest", "--stale"]), rejected("query", why));
 
     std::fs::write(real.path("large"), vec![b'1'; 5 << 20]).unwrap();
     let (code, _, error) = run(&real, &["propose", "--raw", "@large"]);
@@ -47,7 +47,7 @@ fn the_counter_returns_its_results_and_its_reasons() {
 }
 
 #[test]
-fn each_command_of_the_store_names_the_other_state_machine() {
+fn store_commands_report_a_custom_state_machine() {
     let real = counter_cluster();
     let commands = [
         "put k v",

@@ -20,7 +20,7 @@ fn a_node_that_is_down_degrades_the_status() {
 }
 
 #[test]
-fn status_names_a_member_that_has_not_started() {
+fn status_reports_a_member_that_has_not_started() {
     let fakes = Fakes::start(2);
     fakes.world().applied = 3;
     let added = fakes.world().member(3, MemberRole::Learner);

@@ -64,7 +64,7 @@ async fn watch_and_transactions_survive_killed_nodes() {
 }
 
 #[tokio::test]
-async fn transaction_that_is_repeated_at_the_next_leader_is_applied_once() {
+async fn transaction_retried_on_the_next_leader_is_applied_once() {
     let mut real = Cluster::started(3);
     let client = library_client(&real).await;
     let leader = leader(&client).await;
@@ -142,7 +142,7 @@ async fn compacted_revision_is_a_typed_error() {
 
 /// Compares the output of each command with tests/screens/store.txt.
 #[tokio::test]
-async fn commands_for_keys_print_their_results_and_errors() {
+async fn key_commands_print_their_results_and_errors() {
     let real = Cluster::started(3);
     let lease = library_client(&real)
         .await

@@ -61,10 +61,10 @@ fn only_known_clients_are_served() {
         client.args(["--endpoints", &address]).args(arguments);
         text(&client.output().unwrap())
     };
-    let refused = plain(&["get", "web/a"]);
+    let rejected = plain(&["get", "web/a"]);
     assert!(
-        refused.contains("it requires TLS") && refused.contains("raft-server certs"),
-        "{refused}"
+        rejected.contains("it requires TLS") && rejected.contains("raft-server certs"),
+        "{rejected}"
     );
     let status = plain(&["status"]);
     assert!(status.contains("rejects this client") && !status.contains("recover"), "{status}");
@@ -73,11 +73,11 @@ fn only_known_clients_are_served() {
     let other = Cluster::new(3);
     run_certs(&other, &[]);
     let foreign = other.dir.path().join("certs/admin.pem");
-    let refused = real.run_client(&["--cert", foreign.to_str().unwrap(), "get", "web/a"]);
-    assert_eq!(refused.status.code(), Some(4), "{}", text(&refused));
+    let rejected = real.run_client(&["--cert", foreign.to_str().unwrap(), "get", "web/a"]);
+    assert_eq!(rejected.status.code(), Some(4), "{}", text(&rejected));
     let why = "this client rejected the node's certificate: it is signed by an unknown CA";
-    assert!(text(&refused).contains(why), "{}", text(&refused));
-    assert!(text(&refused).contains("hint: the node needs"), "{}", text(&refused));
+    assert!(text(&rejected).contains(why), "{}", text(&rejected));
+    assert!(text(&rejected).contains("hint: the node needs"), "{}", text(&rejected));
     let status = text(&real.run_client(&["--cert", foreign.to_str().unwrap(), "status"]));
     assert!(status.contains("UNTRUSTED") && !status.contains("rejects this client"), "{status}");
 
@@ -120,15 +120,16 @@ fn a_node_needs_its_own_certificate() {
     let certs = real.path("certs");
     let stolen = real.path("stolen");
     copy(&certs, &stolen);
-    for ending in ["crt", "key"] {
-        fs::copy(certs.join(format!("n2.{ending}")), stolen.join(format!("n3.{ending}"))).unwrap();
+    for extension in ["crt", "key"] {
+        fs::copy(certs.join(format!("n2.{extension}")), stolen.join(format!("n3.{extension}")))
+            .unwrap();
     }
     let file = fs::read_to_string(real.config()).unwrap();
-    let false_file = real.path("false.yaml");
-    fs::write(&false_file, file.replace("dir: certs", "dir: stolen")).unwrap();
-    let refused = real.run_server(&["--id", "3", "--config", "false.yaml"]);
-    assert_eq!(refused.status.code(), Some(2), "{}", text(&refused));
-    let reported = text(&refused);
+    let impostor_file = real.path("false.yaml");
+    fs::write(&impostor_file, file.replace("dir: certs", "dir: stolen")).unwrap();
+    let rejected = real.run_server(&["--id", "3", "--config", "false.yaml"]);
+    assert_eq!(rejected.status.code(), Some(2), "{}", text(&rejected));
+    let reported = text(&rejected);
     assert!(
         reported.contains("n2.test.raft-node.internal") && reported.contains(", not for n3"),
         "{reported}"
@@ -145,15 +146,15 @@ fn a_node_needs_its_own_certificate() {
     assert!(real.log(1).contains("refused a connection to the peer port"));
 
     fs::write(certs.join("admin.pem"), "damaged").unwrap();
-    let damaged = text(&real.run_client(&["status"]));
-    assert!(damaged.contains("admin.pem: invalid certificate"), "{damaged}");
+    let corrupt = text(&real.run_client(&["status"]));
+    assert!(corrupt.contains("admin.pem: invalid certificate"), "{corrupt}");
 }
 
 /// A running cluster enables TLS with two rolling restarts, then rotates its CA and all
 /// certificates. No write fails in the meantime.
 #[test]
 #[ignore = "long: scripts/check runs it"]
-fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
+fn running_cluster_enables_tls_and_rotates_its_ca() {
     let mut real = Cluster::started(3);
     assert!(real.run_client(&["put", "a", "1"]).status.success());
     let load = ["bench", "-c", "2", "--rate", "200", "--verify", "-z", "2m", "-o", "json"];
@@ -173,26 +174,26 @@ fn a_running_cluster_changes_to_tls_and_replaces_its_authority() {
     fs::write(&file, strict).unwrap();
     restart_all(&mut real);
     for step in [&["--new-authority"][..], &[], &["--remove-old-authority"]] {
-        let before: Vec<usize> = (1..=3).map(|id| renewals(&real, id)).collect();
+        let before: Vec<usize> = (1..=3).map(|id| reloads(&real, id)).collect();
         run_certs(&real, step);
         run_until(&real, &["get", "a"], |output| {
             output.status.success()
-                && real.ids().zip(&before).all(|(id, &count)| count < renewals(&real, id))
+                && real.ids().zip(&before).all(|(id, &count)| count < reloads(&real, id))
         });
     }
     let pid = Pid::from_raw(i32::try_from(load.id()).unwrap());
     nix::sys::signal::kill(pid, Signal::SIGINT).unwrap();
-    let ended = load.wait_with_output().unwrap();
-    let report: serde_json::Value = serde_json::from_slice(&ended.stdout).unwrap();
+    let finished = load.wait_with_output().unwrap();
+    let report: serde_json::Value = serde_json::from_slice(&finished.stdout).unwrap();
     let unsuccessful = ["failed", "unknown"].map(|key| report[key].as_u64());
-    assert_eq!(unsuccessful, [Some(0); 2], "{}", text(&ended));
-    assert_eq!(report["forgotten"], serde_json::json!([]), "{}", text(&ended));
+    assert_eq!(unsuccessful, [Some(0); 2], "{}", text(&finished));
+    assert_eq!(report["forgotten"], serde_json::json!([]), "{}", text(&finished));
 }
 
 /// The client has the files from the last rotation step, while the node still has the original
 /// ones.
 #[tokio::test]
-async fn running_client_trusts_a_removed_authority_only_shortly() {
+async fn running_client_trusts_a_removed_ca_only_briefly() {
     let mut real = Cluster::new(3);
     run_certs(&real, &[]);
     real.start(1);
@@ -219,20 +220,20 @@ async fn running_client_trusts_a_removed_authority_only_shortly() {
 }
 
 /// How often a node has reloaded its certificates.
-fn renewals(real: &Cluster, id: u64) -> usize {
+fn reloads(real: &Cluster, id: u64) -> usize {
     real.log(id).matches("reloaded certificates").count()
 }
 
 /// Node certificates also include their host, so they work for `tls.clients`.
 #[test]
-fn client_with_only_authorities_checks_the_host() {
+fn client_with_only_a_ca_checks_the_host() {
     let mut real = Cluster::new(3);
     run_certs(&real, &[]);
     let file = real.config();
     let with_dir = fs::read_to_string(&file).unwrap();
     let ports = "clients: {cert: certs/n1.crt, key: certs/n1.key}";
-    let refused = real.run_client(&["--cert", "certs/ca.crt", "status"]);
-    assert_eq!(refused.status.code(), Some(2), "`tls.dir` needs a client: {}", text(&refused));
+    let rejected = real.run_client(&["--cert", "certs/ca.crt", "status"]);
+    assert_eq!(rejected.status.code(), Some(2), "`tls.dir` needs a client: {}", text(&rejected));
     fs::write(&file, with_dir.replace("dir: certs", ports)).unwrap();
     real.start_all();
     run_until(&real, &["--cert", "certs/ca.crt", "put", "k", "1"], |output| {
@@ -252,7 +253,7 @@ fn client_with_only_authorities_checks_the_host() {
     assert!(output.status.success(), "{}", text(&output));
 
     let other_host = real.client_address(1).replace("127.0.0.1", "localhost");
-    let refused =
+    let rejected =
         real.run_client(&["--cert", "certs/ca.crt", "--endpoints", &other_host, "status"]);
-    assert!(text(&refused).contains(", not for localhost"), "{}", text(&refused));
+    assert!(text(&rejected).contains(", not for localhost"), "{}", text(&rejected));
 }

@@ -35,7 +35,7 @@ async fn transfer_reaches_the_named_node() {
 
 /// The client retries after a transient rejection, and follows a leader change.
 #[tokio::test]
-async fn transfer_is_retried_after_temporary_refusals() {
+async fn transfer_is_retried_after_transient_rejections() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     fakes.on_next_transfer(|_, _| Some((Refusal::Transferring, "")));
@@ -49,7 +49,7 @@ async fn transfer_is_retried_after_temporary_refusals() {
 
 /// A transfer without a response succeeds if the leader has changed as requested.
 #[tokio::test]
-async fn transfer_without_an_answer_checks_the_leader() {
+async fn transfer_without_a_response_checks_the_leader() {
     for to in [None, Some(2)] {
         let fakes = Fakes::start(3);
         let client = client(&fakes);
@@ -64,7 +64,7 @@ async fn transfer_without_an_answer_checks_the_leader() {
 
 /// Another node is elected several times in a row.
 #[tokio::test]
-async fn transfer_to_another_node_is_repeated_and_reported() {
+async fn transfer_won_by_another_node_is_retried_and_reported() {
     let fakes = Fakes::start(3);
     let client = client(&fakes);
     for leader in [2, 1, 2] {
@@ -87,7 +87,7 @@ fn run(fakes: &Fakes, arguments: &[&str]) -> (i32, String, String) {
 }
 
 #[test]
-fn transfer_command_names_both_leaders() {
+fn transfer_command_reports_both_leaders() {
     let fakes = Fakes::start(3);
     let one = fakes.addr(1);
     let two = fakes.addr(2);
@@ -119,7 +119,7 @@ fn transfer_command_names_both_leaders() {
 
 /// The first transfer elects the wrong node. The command retries, and reports the final leader.
 #[test]
-fn the_program_names_the_node_that_leads_in_the_end() {
+fn command_reports_the_final_leader() {
     let fakes = Fakes::start(3);
     fakes.on_next_transfer(|world: &mut World, _| {
         world.elect(3);

@@ -46,7 +46,7 @@ impl Node {
                 leader = hint;
                 refusal = pb::Refusal::NotLeader;
             }
-            Some(Act::Refuse(because)) => refusal = because,
+            Some(Act::Refuse(reason)) => refusal = reason,
             Some(Act::Hang) => return None,
             _ if world.leader != self.id => refusal = pb::Refusal::NotLeader,
             _ if session.id <= world.forgotten => refusal = pb::Refusal::SessionUnknown,
@@ -145,9 +145,9 @@ impl ClusterRpc for Node {
         &self,
         _: Request<pb::BackupRequest>,
     ) -> Result<Response<BoxStream<'static, Result<pb::BackupResponse, Status>>>, Status> {
-        let parts = self.world().backups.pop_front();
-        let parts = parts.ok_or_else(|| Status::unimplemented(""))?;
-        Ok(Response::new(stream::iter(parts.into_iter().map(Ok)).boxed()))
+        let chunks = self.world().backups.pop_front();
+        let chunks = chunks.ok_or_else(|| Status::unimplemented(""))?;
+        Ok(Response::new(stream::iter(chunks.into_iter().map(Ok)).boxed()))
     }
 
     async fn upgrade(
@@ -185,7 +185,7 @@ impl ManagementRpc for Node {
         let world = self.world();
         let pb::Header { leader_id, leader_addr, term, node_id, .. } =
             world.header(self.id, pb::Refusal::None);
-        let answer = match world.removed.get(&node_id) {
+        let response = match world.removed.get(&node_id) {
             Some(left) => pb::GetLeaderResponse {
                 term,
                 node_id,
@@ -204,7 +204,7 @@ impl ManagementRpc for Node {
                 ..pb::GetLeaderResponse::default()
             },
         };
-        Ok(Response::new(answer))
+        Ok(Response::new(response))
     }
 
     async fn get_configuration(
@@ -231,10 +231,10 @@ impl ManagementRpc for Node {
         &self,
         request: Request<pb::SetConfigurationRequest>,
     ) -> Result<Response<pb::SetConfigurationResponse>, Status> {
-        let answer = {
+        let response = {
             let mut world = self.world();
-            let ended = world.change(self.id, &request.into_inner());
-            ended.map(|(refusal, message)| {
+            let outcome = world.change(self.id, &request.into_inner());
+            outcome.map(|(refusal, message)| {
                 let message = message.to_owned();
                 let header = Some(pb::Header { message, ..world.header(self.id, refusal) });
                 let members = world.members.values().cloned().collect();
@@ -242,8 +242,8 @@ impl ManagementRpc for Node {
                 pb::SetConfigurationResponse { header, members, joint }
             })
         };
-        match answer {
-            Some(answer) => Ok(Response::new(answer)),
+        match response {
+            Some(response) => Ok(Response::new(response)),
             None => std::future::pending().await,
         }
     }
@@ -254,8 +254,8 @@ impl ManagementRpc for Node {
     ) -> Result<Response<pb::TransferLeadershipResponse>, Status> {
         let header = {
             let mut world = self.world();
-            let ended = world.transfer(self.id, request.into_inner().to);
-            ended.map(|(refusal, message)| {
+            let outcome = world.transfer(self.id, request.into_inner().to);
+            outcome.map(|(refusal, message)| {
                 let message = message.to_owned();
                 pb::Header { message, ..world.header(self.id, refusal) }
             })
@@ -290,7 +290,9 @@ impl ManagementRpc for Node {
         assert!(is_command || self.world().echoes, "the client sends store commands");
         let session = request.session.expect("writes have a session");
         match server.write(session, &request.data) {
-            Some(answer) => Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..answer })),
+            Some(response) => {
+                Ok(Response::new(pb::ProposeResponse { node_id: self.id, ..response }))
+            }
             None => std::future::pending().await,
         }
     }
@@ -303,18 +305,18 @@ impl ManagementRpc for Node {
         request: Request<Streaming<pb::ProposeRequest>>,
     ) -> Result<Response<Self::ProposeStreamStream>, Status> {
         let node = Self { id: self.id, world: Arc::clone(&self.world) };
-        let answers = stream::unfold(Some((node, request.into_inner())), async |state| {
+        let responses = stream::unfold(Some((node, request.into_inner())), async |state| {
             let (node, mut requests) = state?;
             let request = requests.message().await.ok()??;
             let session = request.session.expect("writes have a session");
-            let answer = match node.write(session, &request.data) {
-                Some(answer) => answer,
+            let response = match node.write(session, &request.data) {
+                Some(response) => response,
                 None => std::future::pending().await,
             };
-            let rest = answer.success.then_some((node, requests));
-            Some((Ok(answer), rest))
+            let rest = response.success.then_some((node, requests));
+            Some((Ok(response), rest))
         });
-        Ok(Response::new(answers.boxed()))
+        Ok(Response::new(responses.boxed()))
     }
 
     async fn query(

@@ -19,8 +19,8 @@ impl Hosts {
         fs::write(self.dir.path().join(format!("hosts-{CLIENT}")), names).unwrap();
     }
 
-    fn has_logged(&self, host: usize, words: &str) -> bool {
-        self.log(host).contains(words)
+    fn has_logged(&self, host: usize, message: &str) -> bool {
+        self.log(host).contains(message)
     }
 }
 
