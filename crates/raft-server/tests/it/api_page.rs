@@ -54,8 +54,8 @@ from raft.v1 import kv_pb2, kv_pb2_grpc
 put = kv_pb2.PutRequest(key=b'balanced', value=b'yes')
 print(kv_pb2_grpc.KvStub(channel).Put(put, timeout=60, wait_for_ready=True).header.node_id)
 ";
-    let answered_by = python(&format!("{}{write}", programs[1]));
-    assert_eq!(answered_by.trim(), cluster.leader().await.to_string());
+    let responder = python(&format!("{}{write}", programs[1]));
+    assert_eq!(responder.trim(), cluster.leader().await.to_string());
 }
 
 #[tokio::test]
@@ -71,12 +71,12 @@ async fn the_examples_with_grpcurl() {
     let mut printed = Vec::new();
     for command in &commands {
         let command = command.replace("SESSION", &session);
-        let answer = run(Command::new("sh").args(["-c", &command]));
-        let answer: serde_json::Value = serde_json::from_str(&answer).unwrap();
-        if let Some(id) = answer["sessionId"].as_str() {
+        let response = run(Command::new("sh").args(["-c", &command]));
+        let response: serde_json::Value = serde_json::from_str(&response).unwrap();
+        if let Some(id) = response["sessionId"].as_str() {
             id.clone_into(&mut session);
         }
-        printed.push(answer);
+        printed.push(response);
     }
     assert_eq!(printed.len(), 5);
     assert_eq!(printed[1]["value"], "aGVsbG8=", "hello");

@@ -38,11 +38,11 @@ async fn cluster_replicates() {
 
     let follower = cluster.ids().find(|&id| id != leader).unwrap();
     let request = pb::ProposeRequest { data: put("x", "y").encode(), session: None };
-    let refused = cluster.management(follower).await.propose(request).await.unwrap().into_inner();
-    assert!(!refused.success);
-    assert_eq!(refused.refusal(), pb::Refusal::NotLeader);
-    assert_eq!(refused.leader_id, leader);
-    assert_eq!(refused.leader_addr, cluster.client_address(leader));
+    let rejected = cluster.management(follower).await.propose(request).await.unwrap().into_inner();
+    assert!(!rejected.success);
+    assert_eq!(rejected.refusal(), pb::Refusal::NotLeader);
+    assert_eq!(rejected.leader_id, leader);
+    assert_eq!(rejected.leader_addr, cluster.client_address(leader));
 
     let mut management = cluster.management(follower).await;
     let configuration = management.get_configuration(pb::GetConfigurationRequest {}).await;
@@ -55,7 +55,7 @@ async fn cluster_replicates() {
 /// After each SIGKILL of the leader, another node leads and no acknowledged write is lost. The
 /// killed node catches up after its restart.
 #[tokio::test]
-async fn survives_the_death_of_leaders() {
+async fn survives_leader_crashes() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     for round in 0..3 {
@@ -224,7 +224,7 @@ async fn count(nodes: Vec<KvClient<Channel>>, stop: CancellationToken) -> u64 {
 /// the next leader transfers its leadership. Each write takes effect exactly once: if a swap took
 /// effect a second time, it would find another number.
 #[tokio::test]
-async fn every_node_serves_writes_through_changes_of_leader() {
+async fn every_node_serves_writes_across_leader_changes() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -261,7 +261,7 @@ fn number(value: &[u8]) -> u64 {
 
 /// A session is valid on every node: a write retried on another node takes effect exactly once.
 #[tokio::test]
-async fn a_session_holds_on_every_node() {
+async fn a_session_is_valid_on_every_node() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;
@@ -284,7 +284,7 @@ async fn a_session_holds_on_every_node() {
 
     let unknown = pb::CasRequest { session: session(opened.session_id + 1), ..request };
     for id in cluster.ids() {
-        let refused = cluster.kv(id).await.cas(unknown.clone()).await.unwrap_err();
-        assert_eq!(refused.code(), Code::FailedPrecondition, "{refused:?}");
+        let rejected = cluster.kv(id).await.cas(unknown.clone()).await.unwrap_err();
+        assert_eq!(rejected.code(), Code::FailedPrecondition, "{rejected:?}");
     }
 }

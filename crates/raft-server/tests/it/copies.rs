@@ -71,8 +71,8 @@ async fn a_copy_does_not_stand_in_for_its_original() {
     assert!(copy.log(1).contains("set-config --file") && copy.log(1).contains("recover"));
     until("no leader", async || original.status(3).await.leader_id == 0).await;
     // Logging is asynchronous.
-    let refused = "refused a connection from a peer";
-    until("the refusal in the log", async || original.log(3).contains(refused)).await;
+    let rejected = "refused a connection from a peer";
+    until("the refusal in the log", async || original.log(3).contains(rejected)).await;
 
     original.start(1);
     original.put("other", b"value").await;
@@ -171,8 +171,8 @@ async fn set_members(cluster: &Cluster, members: Vec<pb::Member>) {
         }
         let members = members.clone();
         let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
-        let answer = cluster.management(leader).await.set_configuration(request).await.unwrap();
-        answer.into_inner().header.unwrap().success
+        let response = cluster.management(leader).await.set_configuration(request).await.unwrap();
+        response.into_inner().header.unwrap().success
     })
     .await;
 }

@@ -51,11 +51,11 @@ async fn a_counter_is_replicated() {
 
     // The state machine rejects invalid commands before they get into the log.
     let last = cluster.status(1).await.last_index;
-    let refused = propose(&cluster, "multiply 5").await;
-    assert_eq!(refused.refusal(), pb::Refusal::Invalid);
-    assert!(refused.message.contains("a command is `add`"), "{}", refused.message);
-    let refused = query(&cluster, 2, "smallest").await.header.unwrap();
-    assert_eq!(refused.refusal(), pb::Refusal::Invalid);
+    let rejected = propose(&cluster, "multiply 5").await;
+    assert_eq!(rejected.refusal(), pb::Refusal::Invalid);
+    assert!(rejected.message.contains("a command is `add`"), "{}", rejected.message);
+    let rejected = query(&cluster, 2, "smallest").await.header.unwrap();
+    assert_eq!(rejected.refusal(), pb::Refusal::Invalid);
     assert_eq!(cluster.status(1).await.last_index, last);
     // The methods of the key-value store do not exist.
     let get = pb::GetRequest { key: "x".into(), consistency: 0 };
@@ -73,7 +73,7 @@ async fn a_counter_is_replicated() {
 
 /// The counter has no snapshot, so only its log identifies its state machine.
 #[tokio::test]
-async fn the_store_refuses_the_data_of_the_counter() {
+async fn the_store_rejects_counter_data() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, node(&cluster, 1));
     propose(&cluster, "add 5").await;
@@ -114,7 +114,7 @@ fn output(dir: &Path, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn the_documentation_names_the_program() {
+fn help_uses_the_binary_name() {
     let dir = tempfile::tempdir().unwrap();
     let output = |arguments: &[&str]| output(dir.path(), arguments);
     let own = format!("raft-server {VERSION}");
@@ -138,7 +138,7 @@ fn the_documentation_names_the_program() {
 }
 
 #[tokio::test]
-async fn status_and_advice_name_the_program() {
+async fn status_and_hints_use_the_binary_name() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, node(&cluster, 1));
     propose(&cluster, "add 5").await;
@@ -154,8 +154,8 @@ async fn status_and_advice_name_the_program() {
     fs::write(dir.join("raft-server new.yaml"), cluster.yaml("new", "")).unwrap();
     let inspected = output(dir, &["inspect", "raft-server data"]);
     assert!(inspected.contains("with `counter recover`"), "{inspected}");
-    let refused = output(dir, &["recover", ".", "-f", "raft-server new.yaml"]);
-    assert!(refused.contains("hint: `counter inspect DATA_DIR`"), "{refused}");
+    let rejected = output(dir, &["recover", ".", "-f", "raft-server new.yaml"]);
+    assert!(rejected.contains("hint: `counter inspect DATA_DIR`"), "{rejected}");
     let recover =
         ["recover", "raft-server data", "-f", "raft-server new.yaml", "--accept-data-loss"];
     let steps = output(dir, &recover);

@@ -18,8 +18,8 @@ fn assert_systemd_accepts(name: &str) {
     let dir = tempfile::tempdir().unwrap();
     let unit = std::fs::read_to_string(root().join("deploy").join(name)).unwrap();
     // The binary need not be installed.
-    let program = format!("ExecStart={} ", env!("CARGO_BIN_EXE_raft-server"));
-    let adapted = unit.replace("ExecStart=raft-server ", &program);
+    let binary = format!("ExecStart={} ", env!("CARGO_BIN_EXE_raft-server"));
+    let adapted = unit.replace("ExecStart=raft-server ", &binary);
     assert_ne!(unit, adapted);
     let file = dir.path().join(name);
     std::fs::write(&file, adapted).unwrap();
@@ -82,13 +82,13 @@ fn the_cluster_file_for_kubernetes_is_valid() {
 fn the_image_is_complete() {
     let dir = tempfile::tempdir().unwrap();
     let archive = dir.path().join("image.tar");
-    let image = |program: &str| {
+    let image = |binary: &str| {
         let mut command = Command::new(root().join("scripts/image"));
-        command.arg(&archive).args(["raft:test", program]).output().unwrap()
+        command.arg(&archive).args(["raft:test", binary]).output().unwrap()
     };
-    let refused = image(env!("CARGO_BIN_EXE_raft-server"));
-    assert_eq!(refused.status.code(), Some(2));
-    assert!(text(&refused.stderr).contains("is not linked statically"), "{refused:?}");
+    let rejected = image(env!("CARGO_BIN_EXE_raft-server"));
+    assert_eq!(rejected.status.code(), Some(2));
+    assert!(text(&rejected.stderr).contains("is not linked statically"), "{rejected:?}");
     assert!(!archive.exists());
 
     // A statically linked binary that every distribution has.

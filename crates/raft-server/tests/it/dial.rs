@@ -86,7 +86,7 @@ async fn dial_overrides_peer_addresses() {
 
 /// Invalid --dial options are reported before the node opens any file.
 #[test]
-fn dial_invalid_option_is_refused() {
+fn dial_invalid_option_is_rejected() {
     let cluster = Cluster::new(2);
     let table: [(&[&str], &str); 5] = [
         (&["2"], "expected N=HOST:PORT"),

@@ -26,8 +26,8 @@ impl SmallDisk {
     fn fill(&self) {
         use std::io::Write as _;
         let mut ballast = std::fs::File::create(self.ballast()).unwrap();
-        for piece in [64 << 10, 4 << 10, 512, 1] {
-            while ballast.write_all(&vec![1; piece]).is_ok() {}
+        for chunk in [64 << 10, 4 << 10, 512, 1] {
+            while ballast.write_all(&vec![1; chunk]).is_ok() {}
         }
     }
 
@@ -100,7 +100,7 @@ async fn put_until_full(cluster: &Cluster, id: u64, from: u64) -> u64 {
 /// A node with a full disk rejects only writes. It keeps running, survives a restart, and accepts
 /// writes again once space is freed. No acknowledged write is lost.
 #[tokio::test]
-async fn a_full_disk_refuses_writes_until_there_is_space() {
+async fn a_full_disk_rejects_writes_until_there_is_space() {
     let mut cluster = Cluster::new(1);
     let Some(disk) = SmallDisk::mount(&cluster.data_dir(1), "size=8m") else { return };
     cluster.start(1);
@@ -200,12 +200,12 @@ async fn full_disk_transfers_leadership() {
         cluster.log(full)
     );
     disk.free();
-    agree(&cluster).await;
+    assert_converged(&cluster).await;
     assert_eq!(pid, cluster.pid(full), "the process restarted");
 }
 
 /// Waits until all nodes have applied the same entries, and compares their states.
-async fn agree(cluster: &Cluster) {
+async fn assert_converged(cluster: &Cluster) {
     let replicas = until("all nodes to apply the same entries", async || {
         let mut replicas = Vec::new();
         for id in cluster.ids() {
@@ -226,7 +226,7 @@ async fn agree(cluster: &Cluster) {
 /// After a failed write or sync, the node acknowledges nothing and the process exits. The other
 /// nodes continue, and after its restart the node reaches the same state.
 #[tokio::test]
-async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
+async fn a_disk_error_is_fatal_and_acknowledges_nothing() {
     for (call, when, expected) in [
         ("fdatasync", 60, "could not sync"),
         ("pwrite64", 60, "could not append to"),
@@ -253,7 +253,7 @@ async fn an_error_of_the_disk_ends_the_process_without_an_acknowledgement() {
             let key = format!("key {number}");
             assert!(cluster.get(&key).await.is_some(), "{key} of {written}, {call}");
         }
-        agree(&cluster).await;
+        assert_converged(&cluster).await;
     }
 }
 
@@ -290,7 +290,7 @@ async fn single_node_acknowledges_nothing_after_a_failed_sync() {
 
 /// An unreadable file is not reported as corrupt. The error includes its path.
 #[tokio::test]
-async fn a_read_error_is_refused_at_the_start() {
+async fn a_read_error_prevents_startup() {
     let mut cluster = Cluster::new(1);
     let Some(_) = injected(&cluster, 1, "pread64:error=EIO:when=1") else { return };
     cluster.start(1);
@@ -303,7 +303,7 @@ async fn a_read_error_is_refused_at_the_start() {
         let injection = format!("pread64:error=EIO:when={when}");
         let command = injected(&cluster, 1, &injection).expect("strace worked before");
         cluster.run(1, command);
-        let status = ended_or_ready(&mut cluster, 1).await;
+        let status = exited_or_ready(&mut cluster, 1).await;
         let log = cluster.log(1);
         cluster.clear_log(1);
         if status == Some(2) && log.contains("could not read ") {
@@ -323,20 +323,20 @@ async fn a_read_error_is_refused_at_the_start() {
 /// If the data directory of a running node is deleted, the node notices at the next write and does
 /// not acknowledge it.
 #[tokio::test]
-async fn a_vanished_directory_ends_the_process() {
+async fn a_deleted_data_directory_is_fatal() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
     std::fs::remove_dir_all(cluster.data_dir(1)).unwrap();
-    let answer = put(&cluster, 1, "other", 10).await;
-    assert!(answer.as_ref().is_err_and(is_gone), "{answer:?}");
+    let response = put(&cluster, 1, "other", 10).await;
+    assert!(response.as_ref().is_err_and(is_gone), "{response:?}");
     assert_eq!(cluster.ended(1).await.code(), Some(1));
     assert!(cluster.log(1).contains("was deleted while it was in use"), "{}", cluster.log(1));
 }
 
 /// A node does not start from a data directory that it cannot write.
 #[test]
-fn a_read_only_disk_is_refused_at_the_start() {
+fn a_read_only_disk_prevents_startup() {
     let cluster = Cluster::new(1);
     let Some(_disk) = SmallDisk::mount(&cluster.data_dir(1), "size=8m,ro") else { return };
     let output = server(&cluster.config(), 1).output().unwrap();
@@ -349,7 +349,7 @@ fn a_read_only_disk_is_refused_at_the_start() {
 async fn put_anywhere(cluster: &Cluster, key: &str) {
     until("a node to accept a put", async || {
         for id in cluster.ids() {
-            if put_if_there(cluster, id, key).await {
+            if try_put(cluster, id, key).await {
                 return true;
             }
         }
@@ -359,18 +359,18 @@ async fn put_anywhere(cluster: &Cluster, key: &str) {
 }
 
 /// Sends a write to a node that may be down.
-async fn put_if_there(cluster: &Cluster, id: u64, key: &str) -> bool {
+async fn try_put(cluster: &Cluster, id: u64, key: &str) -> bool {
     let endpoint = Endpoint::from_shared(format!("http://{}", cluster.client_address(id)));
     let Ok(channel) = endpoint.unwrap().connect().await else { return false };
     let key = key.to_owned().into();
     let value = vec![7; 10].into();
     let request = pb::PutRequest { key, value, session: None };
-    let answer = pb::kv_client::KvClient::new(channel).put(request).await;
-    answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)
+    let response = pb::kv_client::KvClient::new(channel).put(request).await;
+    response.is_ok_and(|response| response.into_inner().header.unwrap().success)
 }
 
 /// Returns the exit code of a node that failed to start, or `None` if it started.
-async fn ended_or_ready(cluster: &mut Cluster, id: u64) -> Option<i32> {
+async fn exited_or_ready(cluster: &mut Cluster, id: u64) -> Option<i32> {
     until("the node to exit or to serve", async || {
         cluster.has_ended(id).is_some() || cluster.log(id).contains("ready")
     })

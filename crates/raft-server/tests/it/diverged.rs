@@ -13,7 +13,7 @@ const WRITES: u64 = 4_200;
 const WRITERS: u64 = 12;
 
 #[tokio::test]
-async fn a_node_with_another_state_ends() {
+async fn a_diverged_node_exits() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     for number in 0..10 {

@@ -24,8 +24,8 @@ async fn with_data() -> Cluster {
     cluster.start_all();
     cluster.put("key", b"value").await;
     for id in cluster.ids() {
-        let knows_all = async || cluster.status(id).await.keys == 1;
-        until("the write to be applied", knows_all).await;
+        let has_applied = async || cluster.status(id).await.keys == 1;
+        until("the write to be applied", has_applied).await;
     }
     cluster
 }
@@ -37,7 +37,7 @@ fn lose_disk(cluster: &mut Cluster, id: u64) {
 }
 
 #[tokio::test]
-async fn a_lone_node_says_what_it_waits_for() {
+async fn a_lone_node_logs_that_it_needs_a_quorum() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     await_log(&cluster, 1, "1 of 3 nodes are reachable, including this one, and 2 are needed")
@@ -89,8 +89,8 @@ async fn a_node_that_lost_its_disk_is_not_ready() {
             [0, 0]
         );
         let mut health = HealthClient::new(connect(&cluster.client_address(lost)).await);
-        let answer = health.check(HealthCheckRequest::default()).await.unwrap();
-        assert_eq!(answer.get_ref().status(), ServingStatus::NotServing);
+        let response = health.check(HealthCheckRequest::default()).await.unwrap();
+        assert_eq!(response.get_ref().status(), ServingStatus::NotServing);
         cluster.kill(lost);
     }
 }

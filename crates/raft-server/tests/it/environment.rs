@@ -9,7 +9,7 @@ use nix::sys::signal::Signal;
 use test_support::{Cluster, TIME_LIMIT, until};
 
 /// The server command with a cluster file and without `--id`.
-fn program(cluster: &Cluster, id: &str) -> Command {
+fn server_command(cluster: &Cluster, id: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_raft-server"));
     command.arg("--config").arg(cluster.config()).env("RAFT_ID", id);
     command.stdin(Stdio::null()).stdout(Stdio::null());
@@ -25,23 +25,23 @@ async fn the_id_can_come_from_the_environment() {
         ("0", "error: RAFT_ID is `0`, which is not a valid node ID\n"),
         ("7", "error: node 7 is not in "),
     ] {
-        let output = program(&cluster, id).output().unwrap();
+        let output = server_command(&cluster, id).output().unwrap();
         let stderr = String::from_utf8(output.stderr).unwrap();
         assert!(output.status.code() == Some(2) && stderr.starts_with(error), "{stderr}");
         assert!(stderr.contains("\nhint: "), "{stderr}");
     }
-    let mut command = program(&cluster, "7");
+    let mut command = server_command(&cluster, "7");
     command.args(["--id", "1"]);
     cluster.run(1, command);
     assert_eq!(cluster.leader().await, 1);
     cluster.kill(1);
-    let command = program(&cluster, "1");
+    let command = server_command(&cluster, "1");
     cluster.run(1, command);
     assert_eq!(cluster.leader().await, 1);
 }
 
 /// The voluntary context switches of each connection thread.
-fn waits_of_connection_threads(cluster: &Cluster) -> Vec<u64> {
+fn connection_thread_waits(cluster: &Cluster) -> Vec<u64> {
     let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
     let statuses = threads
         .filter_map(|thread| std::fs::read_to_string(thread.ok()?.path().join("status")).ok());
@@ -55,14 +55,15 @@ fn waits_of_connection_threads(cluster: &Cluster) -> Vec<u64> {
 #[tokio::test]
 async fn connections_are_spread_over_the_threads_from_the_environment() {
     let mut cluster = Cluster::new(1);
-    let output = program(&cluster, "1").env("RAFT_CONNECTION_THREADS", "many").output().unwrap();
+    let output =
+        server_command(&cluster, "1").env("RAFT_CONNECTION_THREADS", "many").output().unwrap();
     let error = "error: RAFT_CONNECTION_THREADS is `many`: must be a number from 0 to 64\n";
     assert_eq!((output.status.code(), &*String::from_utf8_lossy(&output.stderr)), (Some(2), error));
-    let mut command = program(&cluster, "1");
+    let mut command = server_command(&cluster, "1");
     command.env("RAFT_CONNECTION_THREADS", "3");
     cluster.run(1, command);
     cluster.put("key", b"value").await;
-    let before = waits_of_connection_threads(&cluster);
+    let before = connection_thread_waits(&cluster);
     let mut clients = Vec::new();
     for _ in 0..9 {
         clients.push(cluster.kv(1).await);
@@ -71,7 +72,7 @@ async fn connections_are_spread_over_the_threads_from_the_environment() {
         let get = raft_api::pb::GetRequest { key: "key".into(), consistency: 0 };
         assert!(clients[number % 9].get(get).await.unwrap().into_inner().header.unwrap().success);
     }
-    let waits: Vec<_> = (waits_of_connection_threads(&cluster).iter().zip(before))
+    let waits: Vec<_> = (connection_thread_waits(&cluster).iter().zip(before))
         .map(|(after, before)| after - before)
         .collect();
     assert!(waits.len() == 3 && waits.iter().all(|&count| count > 20), "{waits:?}");
@@ -80,9 +81,9 @@ async fn connections_are_spread_over_the_threads_from_the_environment() {
 }
 
 #[tokio::test]
-async fn node_without_tls_warns_of_etcds_variables_for_tls() {
+async fn node_without_tls_warns_about_etcd_tls_variables() {
     let mut cluster = Cluster::new(1);
-    let mut command = program(&cluster, "1");
+    let mut command = server_command(&cluster, "1");
     command.envs([("ETCD_CLIENT_CERT_AUTH", "true"), ("ETCD_TRUSTED_CA_FILE", "ca.crt")]);
     command.envs([("ETCD_PEER_CLIENT_CERT_AUTH", "false"), ("ETCD_NAME", "a")]);
     cluster.run(1, command);
@@ -93,7 +94,7 @@ async fn node_without_tls_warns_of_etcds_variables_for_tls() {
 
 /// systemd starts a service with `Type=notify` and dependent units only after this message.
 #[tokio::test]
-async fn the_service_manager_learns_when_a_node_serves_and_stops() {
+async fn the_service_manager_is_notified_of_readiness_and_shutdown() {
     let mut cluster = Cluster::new(1);
     let path = cluster.dir.path().join("notify").display().to_string();
     for (name, address) in [
@@ -107,7 +108,7 @@ async fn the_service_manager_learns_when_a_node_serves_and_stops() {
             let len = socket.recv(&mut message).unwrap();
             String::from_utf8(message[..len].to_vec()).unwrap()
         };
-        let mut command = program(&cluster, "1");
+        let mut command = server_command(&cluster, "1");
         command.env("NOTIFY_SOCKET", name);
         cluster.run(1, command);
         assert_eq!(receive(), "READY=1\n");

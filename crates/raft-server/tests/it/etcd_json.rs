@@ -155,7 +155,7 @@ async fn large_values_pass_calls_and_watches() {
 }
 
 #[tokio::test]
-async fn refused_requests_change_nothing_and_keep_their_connection() {
+async fn rejected_requests_change_nothing_and_keep_their_connection() {
     let cluster = started().await;
     let put = |bytes| {
         let put = json!({ "key": "YQ==", "value": "A".repeat(bytes) });
@@ -184,15 +184,15 @@ async fn refused_requests_change_nothing_and_keep_their_connection() {
 }
 
 #[tokio::test]
-async fn timeout_ends_a_stream_and_a_missing_body() {
+async fn streams_and_missing_bodies_time_out() {
     let cluster = started().await;
     let mut client = HttpClient::http1(&cluster).await;
     let watch = post("watch", json!({ "create_request": key("a") }).to_string());
     let (_, text) = client.text(with("grpc-timeout", "200m", watch)).await;
     assert!(text.lines().last().unwrap().contains(r#""grpc_code":4"#), "{text}");
     let head = "POST /v3/kv/put HTTP/1.1\r\nGrpc-Timeout: 50m\r\nContent-Length: 9\r\n\r\n{";
-    let answer = fuzz::exchange(&cluster, head.as_bytes(), fuzz::Ending::Wait).await;
-    assert!(answer.starts_with("HTTP/1.1 504 "), "{answer}");
+    let response = fuzz::exchange(&cluster, head.as_bytes(), fuzz::Ending::Wait).await;
+    assert!(response.starts_with("HTTP/1.1 504 "), "{response}");
 }
 
 #[tokio::test]
@@ -232,7 +232,7 @@ async fn silent_clients_can_use_both_versions_of_http() {
 }
 
 #[tokio::test]
-async fn json_calls_have_the_rights_of_the_certificate() {
+async fn json_calls_have_the_permissions_of_the_certificate() {
     let cluster = rights::started().await;
     let mut web = HttpClient::Http2(tls::channel(rights::dial(&cluster, "web").await).await);
     for (path, body, code) in [
@@ -245,8 +245,8 @@ async fn json_calls_have_the_rights_of_the_certificate() {
     ] {
         assert_eq!(web.call(path, &body).await.0, code, "{path} {body}");
     }
-    let mut refused = web.stream("watch", &json!({ "create_request": key("secret") })).await;
-    assert_eq!(refused.next().await.unwrap()["result"]["canceled"], true);
+    let mut rejected = web.stream("watch", &json!({ "create_request": key("secret") })).await;
+    assert_eq!(rejected.next().await.unwrap()["result"]["canceled"], true);
     let mut lines = web.stream("watch", &json!({ "create_request": key("web/a") })).await;
     assert_eq!(lines.next().await.unwrap()["result"]["canceled"], Value::Null);
 

@@ -52,12 +52,12 @@ fn with_long_timeout<T>(message: T) -> Request<T> {
     request
 }
 
-fn put_of(key: &str, value: impl Into<Bytes>) -> PutRequest {
+fn put_request(key: &str, value: impl Into<Bytes>) -> PutRequest {
     PutRequest { key: key.to_owned().into(), value: value.into(), ..PutRequest::default() }
 }
 
 async fn put(kv: &KvClient<Channel>, key: &str, value: impl Into<Bytes>) -> i64 {
-    let response = kv.clone().put(with_long_timeout(put_of(key, value))).await.unwrap();
+    let response = kv.clone().put(with_long_timeout(put_request(key, value))).await.unwrap();
     response.into_inner().header.unwrap().revision
 }
 
@@ -126,8 +126,8 @@ async fn every_node_serves_and_describes_the_cluster() {
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.unwrap();
     let path = "/etcdserverpb.KV/RangeStream".try_into().unwrap();
-    let answer = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
-    assert_error(answer, Code::Unimplemented, "`Range`");
+    let response = grpc.unary::<(), (), _>(Request::new(()), path, ProstCodec::default()).await;
+    assert_error(response, Code::Unimplemented, "`Range`");
 }
 
 #[tokio::test]
@@ -150,12 +150,12 @@ async fn followers_hide_a_killed_leader() {
     let (mut cluster, leader, followers) = started("").await;
     let nodes = [kv(&cluster, followers[0]).await, kv(&cluster, followers[1]).await];
     let writes = AtomicU64::new(0);
-    let is_over = AtomicBool::new(false);
+    let is_done = AtomicBool::new(false);
     let client = async |number: usize| {
         let kv = &nodes[number % 2];
         let key = format!("key{number}");
         let mut version = 0;
-        while !is_over.load(Ordering::Relaxed) {
+        while !is_done.load(Ordering::Relaxed) {
             let revision = put(kv, &key, "value").await;
             version += 1;
             let get = RangeRequest { key: key.clone().into(), ..RangeRequest::default() };
@@ -169,7 +169,7 @@ async fn followers_hide_a_killed_leader() {
         cluster.kill(leader);
         let before = writes.load(Ordering::Relaxed);
         until("more writes", async || writes.load(Ordering::Relaxed) > before + 100).await;
-        is_over.store(true, Ordering::Relaxed);
+        is_done.store(true, Ordering::Relaxed);
     };
     tokio::join!(join_all((0..32).map(client)), killer);
     let revision = range(&nodes[0], prefix("key")).await.header.unwrap().revision;
@@ -236,8 +236,8 @@ async fn full_quota_shows_at_every_node_until_keys_are_deleted() {
         put(&kv, key, vec![0; 30_000]).await;
     }
     assert_eq!(alarms(leader).await, (vec![], 0));
-    let refused = kv.put(with_long_timeout(put_of("d", vec![0; 30_000]))).await;
-    assert_error(refused, Code::ResourceExhausted, "etcdserver: mvcc: database space exceeded");
+    let rejected = kv.put(with_long_timeout(put_request("d", vec![0; 30_000]))).await;
+    assert_error(rejected, Code::ResourceExhausted, "etcdserver: mvcc: database space exceeded");
     let full = (vec![format!("memberID:{leader} alarm:NOSPACE ")], 1);
     for id in cluster.ids() {
         until("the alarm", async || alarms(id).await == full).await;
@@ -250,15 +250,19 @@ async fn full_quota_shows_at_every_node_until_keys_are_deleted() {
 }
 
 #[tokio::test]
-async fn large_requests_are_refused_and_large_responses_are_not() {
+async fn large_requests_are_rejected_and_large_responses_are_not() {
     let (cluster, _, [follower, _]) = started("etcd: {request_max: 1536KiB}\n").await;
     let mut kv = kv(&cluster, follower).await;
-    let refused = kv.put(put_of("key", vec![0; 3 * MIB / 2])).await;
-    assert_error(refused, Code::InvalidArgument, "etcdserver: request is too large");
-    assert_error(kv.put(put_of("key", vec![0; 2 * MIB])).await, Code::ResourceExhausted, "large");
-    let success = ops((0..129).map(|key| Op::RequestPut(put_of(&key.to_string(), ""))));
-    let refused = kv.txn(TxnRequest { success, ..TxnRequest::default() }).await;
-    assert_error(refused, Code::InvalidArgument, "etcdserver: too many operations in txn request");
+    let rejected = kv.put(put_request("key", vec![0; 3 * MIB / 2])).await;
+    assert_error(rejected, Code::InvalidArgument, "etcdserver: request is too large");
+    assert_error(
+        kv.put(put_request("key", vec![0; 2 * MIB])).await,
+        Code::ResourceExhausted,
+        "large",
+    );
+    let success = ops((0..129).map(|key| Op::RequestPut(put_request(&key.to_string(), ""))));
+    let rejected = kv.txn(TxnRequest { success, ..TxnRequest::default() }).await;
+    assert_error(rejected, Code::InvalidArgument, "etcdserver: too many operations in txn request");
 
     let value = Bytes::from(vec![7; 3 * MIB / 2 - 100]);
     for key in 0..14 {
@@ -269,7 +273,7 @@ async fn large_requests_are_refused_and_large_responses_are_not() {
     // Kubernetes gets the current value like this when it has lost a race.
     let create = TxnRequest {
         compare: vec![Compare { key: "key00".into(), ..Compare::default() }],
-        success: ops([Op::RequestPut(put_of("key00", ""))]),
+        success: ops([Op::RequestPut(put_request("key00", ""))]),
         failure: ops([Op::RequestRange(prefix("key00"))]),
     };
     let lost = kv.txn(with_long_timeout(create)).await.unwrap().into_inner();
@@ -278,7 +282,7 @@ async fn large_requests_are_refused_and_large_responses_are_not() {
 }
 
 /// The CPU time of the threads with this name, in ticks of 10 ms.
-fn ticks_of(cluster: &Cluster, name: &str) -> u64 {
+fn cpu_ticks(cluster: &Cluster, name: &str) -> u64 {
     let threads = std::fs::read_dir(format!("/proc/{}/task", cluster.pid(1))).unwrap();
     let stats =
         threads.filter_map(|thread| std::fs::read_to_string(thread.ok()?.path().join("stat")).ok());
@@ -291,12 +295,12 @@ fn ticks_of(cluster: &Cluster, name: &str) -> u64 {
 }
 
 #[tokio::test]
-async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
+async fn huge_range_does_not_block_the_heartbeat_thread() {
     let mut cluster = Cluster::with(1, "etcd: {operations_max: 1000}\n");
     cluster.start(1);
     let mut kv = kv(&cluster, 1).await;
     for batch in 0..40 {
-        let puts = (0..1000).map(|key| put_of(&format!("key{batch}/{key}"), key.to_string()));
+        let puts = (0..1000).map(|key| put_request(&format!("key{batch}/{key}"), key.to_string()));
         let success = ops(puts.map(Op::RequestPut));
         kv.txn(with_long_timeout(TxnRequest { success, ..TxnRequest::default() })).await.unwrap();
     }
@@ -306,15 +310,15 @@ async fn huge_range_leaves_the_thread_of_the_heartbeats_free() {
         limit: 1,
         ..prefix("key")
     };
-    let before = ticks_of(&cluster, "raft-server");
+    let before = cpu_ticks(&cluster, "raft-server");
     assert!(before > 0, "the main thread has another name");
     until("the long-read thread to do work", async || {
         let found = range(&kv, largest.clone()).await;
         assert_eq!((found.count, &*found.kvs[0].value), (40_000, &b"999"[..]));
-        ticks_of(&cluster, "long-reads") >= 30
+        cpu_ticks(&cluster, "long-reads") >= 30
     })
     .await;
-    let main = ticks_of(&cluster, "raft-server") - before;
+    let main = cpu_ticks(&cluster, "raft-server") - before;
     assert!(main < 30, "{main}");
 }
 
@@ -354,17 +358,17 @@ async fn reads_never_go_back_while_a_snapshot_is_loaded() {
 }
 
 #[tokio::test]
-async fn stopping_node_answers_its_open_calls() {
+async fn graceful_shutdown_completes_pending_calls() {
     let (mut cluster, _, [follower, _]) = started("").await;
     let channel = channel(&cluster, follower).await;
     let kv = KvClient::new(channel.clone());
     put(&kv, "key", "first").await;
-    let (begun_end, begun) = oneshot::channel();
+    let (started_sender, body_started) = oneshot::channel();
     let (release, released) = oneshot::channel();
     let body = stream::once(async move {
-        begun_end.send(()).unwrap();
+        started_sender.send(()).unwrap();
         released.await.unwrap();
-        put_of("key", "second")
+        put_request("key", "second")
     });
     let mut grpc = Grpc::new(channel);
     grpc.ready().await.unwrap();
@@ -375,14 +379,14 @@ async fn stopping_node_answers_its_open_calls() {
         ProstCodec::default(),
     );
     let stop = async {
-        begun.await.unwrap();
+        body_started.await.unwrap();
         // The node accepts a connection's calls in order.
         range(&kv, prefix("key")).await;
         cluster.signal(follower, Signal::SIGTERM);
         release.send(()).unwrap();
     };
-    let (answer, ()) = tokio::join!(call, stop);
-    match answer {
+    let (response, ()) = tokio::join!(call, stop);
+    match response {
         Ok(written) => assert_eq!(written.into_inner().header.unwrap().revision, 3),
         // The node waits only a short time for a slow leader, but it never just disconnects.
         late => assert_error(late, Code::Unavailable, "etcdserver: request timed out"),
@@ -391,14 +395,14 @@ async fn stopping_node_answers_its_open_calls() {
 }
 
 #[tokio::test]
-async fn old_cluster_names_the_upgrade() {
-    let mut cluster = crate::upgrade::founded_at_level_1();
+async fn old_cluster_suggests_an_upgrade() {
+    let mut cluster = crate::upgrade::bootstrapped_at_level_1();
     cluster.start_all();
     for id in cluster.ids() {
         let mut kv = kv(&cluster, id).await;
         let hint = "`raft-client upgrade`";
         assert_error(
-            kv.put(with_long_timeout(put_of("key", ""))).await,
+            kv.put(with_long_timeout(put_request("key", ""))).await,
             Code::FailedPrecondition,
             hint,
         );

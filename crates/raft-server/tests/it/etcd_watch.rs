@@ -23,7 +23,7 @@ struct Watcher(Streaming<WatchResponse>);
 
 impl Watcher {
     /// Requests a prefix watcher, with `hasleader`, and returns the first response.
-    async fn ask(
+    async fn open(
         channel: Channel,
         prefix: &'static str,
         start_revision: i64,
@@ -43,7 +43,7 @@ impl Watcher {
     /// Creates a watcher on a dedicated connection.
     async fn at(cluster: &Cluster, id: u64, start_revision: i64) -> Self {
         let channel = connect(&cluster.client_address(id)).await;
-        let (watcher, response) = Self::ask(channel, "key", start_revision).await;
+        let (watcher, response) = Self::open(channel, "key", start_revision).await;
         assert!(response.created && !response.canceled, "{response:?}");
         watcher
     }
@@ -110,7 +110,7 @@ async fn watch_at_a_follower_survives_the_leader_and_resumes_at_another_node() {
 /// After its pause, the follower applies the writes together with their compaction. Its watcher
 /// must still get all events.
 #[tokio::test]
-async fn watcher_outlasts_a_compaction_during_a_stall_of_its_node() {
+async fn watcher_survives_a_compaction_while_its_node_is_paused() {
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-3s}\n");
     cluster.start_all();
     let leader = cluster.leader().await;
@@ -176,19 +176,19 @@ async fn slow_watchers_delay_no_other_watcher_and_need_little_memory() {
 }
 
 #[tokio::test]
-async fn watch_needs_the_right_to_read_and_ends_with_it() {
+async fn watch_requires_read_permission_and_closes_on_revocation() {
     let cluster = started().await;
     let admin = tls::channel(dial(&cluster, "admin").await).await;
     let web = tls::channel(dial(&cluster, "web").await).await;
-    let (_, refusal) = Watcher::ask(web.clone(), "secret", 1).await;
+    let (_, refusal) = Watcher::open(web.clone(), "secret", 1).await;
     assert!(refusal.canceled && refusal.cancel_reason.ends_with("permission denied"));
 
-    let (mut watcher, _) = Watcher::ask(web, "web/", 1).await;
+    let (mut watcher, _) = Watcher::open(web, "web/", 1).await;
     put(&admin, "secret", 1, 1).await;
     watcher.expect(&put(&admin, "web/a", 1, 1).await).await;
 
     edit(&cluster, |text| text.replace("read: [web/]", "read: [other/]"));
     assert_eq!(watcher.next().await.unwrap_err().code(), Code::Unavailable);
     let web = tls::channel(dial(&cluster, "web").await).await;
-    assert!(Watcher::ask(web, "web/", 1).await.1.canceled);
+    assert!(Watcher::open(web, "web/", 1).await.1.canceled);
 }

@@ -42,8 +42,8 @@ async fn a_node_waits_for_file_descriptors() {
     limit_files(&cluster, Some(3));
     let write = async {
         for _ in 0..30 {
-            let answer = kv.put(put.clone()).await.unwrap().into_inner();
-            assert!(answer.header.unwrap().success);
+            let response = kv.put(put.clone()).await.unwrap().into_inner();
+            assert!(response.header.unwrap().success);
         }
     };
     let release = async {
@@ -56,7 +56,7 @@ async fn a_node_waits_for_file_descriptors() {
 }
 
 #[tokio::test]
-async fn the_exit_file_names_the_cause() {
+async fn the_exit_file_reports_the_cause() {
     let mut cluster = Cluster::new(1);
     let command = with_simulated_disk(&cluster, 1);
     start_reporting(&mut cluster, command);
@@ -82,7 +82,7 @@ async fn the_exit_file_names_the_cause() {
 }
 
 #[tokio::test]
-async fn the_exit_file_replaces_no_other_content() {
+async fn the_exit_file_does_not_overwrite_other_content() {
     let mut cluster = Cluster::new(1);
     let path = cluster.dir.path().join("exit");
     let config = cluster.config();

@@ -181,7 +181,7 @@ async fn assert_writes_wait(fault: &Value) -> Cluster {
 
 /// A node exits after a failed fsync, and keeps all acknowledged writes.
 #[tokio::test]
-async fn a_failed_sync_ends_the_node() {
+async fn a_failed_fsync_is_fatal() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("key", b"value").await;
@@ -202,7 +202,7 @@ async fn a_failed_sync_ends_the_node() {
 
 /// A node with a full disk rejects only writes, until space is freed.
 #[tokio::test]
-async fn a_full_disk_refuses_until_there_is_space() {
+async fn a_full_disk_rejects_until_there_is_space() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
     cluster.put("key", b"value").await;
@@ -218,7 +218,7 @@ async fn a_full_disk_refuses_until_there_is_space() {
 
 /// A bit flip in the middle of the WAL prevents startup.
 #[tokio::test]
-async fn flipped_bit_prevents_the_start() {
+async fn flipped_bit_prevents_startup() {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
     for key in ["a", "b", "c"] {
@@ -235,7 +235,7 @@ async fn flipped_bit_prevents_the_start() {
 
 /// An invalid control file prevents startup. A running node ignores it.
 #[tokio::test]
-async fn invalid_control_file_is_refused() {
+async fn invalid_control_file_is_rejected() {
     let mut cluster = Cluster::new(1);
     let table = [
         ("{", "control.json: EOF while parsing an object at line 1 column 1"),

@@ -15,7 +15,7 @@ use crate::tls::{certs, logged};
 const SERVICE: u32 = 4321;
 
 /// Returns a single-node cluster whose `data` directory is owned by the service account.
-fn cluster_of_service() -> Option<Cluster> {
+fn service_cluster() -> Option<Cluster> {
     if !can_chown() {
         return None;
     }
@@ -30,14 +30,14 @@ fn cluster_of_service() -> Option<Cluster> {
 /// The command for a node running as the service account, which may not have access to the build
 /// directory.
 fn as_service(cluster: &Cluster) -> Command {
-    let program = cluster.dir.path().join("raft-server");
-    if !program.exists() {
+    let binary = cluster.dir.path().join("raft-server");
+    if !binary.exists() {
         let built = env!("CARGO_BIN_EXE_raft-server");
-        if fs::hard_link(built, &program).is_err() {
-            assert!(Command::new("cp").arg(built).arg(&program).status().unwrap().success());
+        if fs::hard_link(built, &binary).is_err() {
+            assert!(Command::new("cp").arg(built).arg(&binary).status().unwrap().success());
         }
     }
-    let mut command = Command::new(program);
+    let mut command = Command::new(binary);
     command.args(["--id", "1", "--config"]).arg(cluster.config());
     command.current_dir(&cluster.dir).uid(SERVICE).gid(SERVICE);
     command
@@ -50,7 +50,7 @@ fn owner(path: &Path) -> (u32, u32) {
 
 #[tokio::test]
 async fn the_service_starts_after_root_has_run_its_node() {
-    let Some(mut cluster) = cluster_of_service() else { return };
+    let Some(mut cluster) = service_cluster() else { return };
     cluster.start(1);
     cluster.put("key", b"of root").await;
     cluster.kill(1);
@@ -63,7 +63,7 @@ async fn the_service_starts_after_root_has_run_its_node() {
 
 #[tokio::test]
 async fn root_still_reads_its_own_files() {
-    let Some(mut cluster) = cluster_of_service() else { return };
+    let Some(mut cluster) = service_cluster() else { return };
     certs(&cluster, &[]);
     cluster.start(1);
     logged(&cluster, "ready").await;
@@ -73,7 +73,7 @@ async fn root_still_reads_its_own_files() {
 
 #[tokio::test]
 async fn a_node_whose_data_belongs_to_root_keeps_this_owner() {
-    let Some(mut cluster) = cluster_of_service() else { return };
+    let Some(mut cluster) = service_cluster() else { return };
     let dir = cluster.data_dir(1);
     fs::create_dir(&dir).unwrap();
     cluster.start(1);
@@ -87,12 +87,12 @@ async fn a_node_whose_data_belongs_to_root_keeps_this_owner() {
 }
 
 #[tokio::test]
-async fn an_error_about_permissions_names_the_file_and_its_owner() {
-    let Some(mut cluster) = cluster_of_service() else { return };
+async fn a_permission_error_reports_the_file_and_its_owner() {
+    let Some(mut cluster) = service_cluster() else { return };
     cluster.run(1, as_service(&cluster));
     cluster.put("key", b"value").await;
     cluster.kill(1);
-    let names_root = |path: &Path| {
+    let assert_blames_root = |path: &Path| {
         let output = as_service(&cluster).output().unwrap();
         let stderr = String::from_utf8_lossy(&output.stderr);
         assert!(stderr.contains(&format!("{} belongs to root", path.display())), "{stderr}");
@@ -100,11 +100,11 @@ async fn an_error_about_permissions_names_the_file_and_its_owner() {
     let dir = cluster.data_dir(1);
     for path in [dir.join("LOCK"), dir.join("IDENTITY"), dir.join("wal"), dir] {
         chown(&path, Some(0), None).unwrap();
-        names_root(&path);
+        assert_blames_root(&path);
         chown(&path, Some(SERVICE), None).unwrap();
     }
     certs(&cluster, &[]);
-    names_root(&cluster.dir.path().join("certs/n1.key"));
+    assert_blames_root(&cluster.dir.path().join("certs/n1.key"));
     fs::set_permissions(cluster.config(), fs::Permissions::from_mode(0o600)).unwrap();
-    names_root(&cluster.config());
+    assert_blames_root(&cluster.config());
 }

@@ -18,7 +18,7 @@ const COUNTERS: usize = 8;
 #[derive(Default)]
 struct Counter {
     /// The value of the last write that was started.
-    begun: AtomicU64,
+    started: AtomicU64,
     /// The lower bound for later reads: the highest value that was acknowledged or read.
     known: AtomicU64,
 }
@@ -42,7 +42,7 @@ async fn write(
     let mut last = 0_u64;
     while !stop.is_cancelled() {
         let next = last + 1;
-        counter.begun.store(next, Ordering::SeqCst);
+        counter.started.store(next, Ordering::SeqCst);
         let expected = (last != 0).then(|| last.to_string().into());
         let value = Some(next.to_string().into());
         let request = pb::CasRequest { key: key(at), expected, value, session: None };
@@ -64,8 +64,8 @@ async fn read(mut node: KvClient<Channel>, counters: Vec<Arc<Counter>>, stop: Ca
             let request = pb::GetRequest { key: key(at), consistency: 0 };
             let response = node.get(request).await.unwrap().into_inner();
             let found = number(response.value.as_ref());
-            let begun = counter.begun.load(Ordering::SeqCst);
-            assert!((known..=begun).contains(&found), "{at}: {known} ≤ {found} ≤ {begun}");
+            let started = counter.started.load(Ordering::SeqCst);
+            assert!((known..=started).contains(&found), "{at}: {known} ≤ {found} ≤ {started}");
             counter.known.fetch_max(found, Ordering::SeqCst);
         }
     }
@@ -124,14 +124,14 @@ async fn followers_serve_while_leaders_die() {
     }
     for (at, counter) in counters.iter().enumerate() {
         let found = cluster.get(std::str::from_utf8(&key(at)).unwrap()).await.map(Into::into);
-        assert_eq!(number(found.as_ref()), counter.begun.load(Ordering::SeqCst));
+        assert_eq!(number(found.as_ref()), counter.started.load(Ordering::SeqCst));
     }
     let status = cluster.status(victim).await;
     assert!(status.sessions <= 6, "{} sessions", status.sessions);
 }
 
 /// Writes until a write fails. Returns the rejection's header, if the node sent one.
-async fn write_until_refused(mut node: KvClient<Channel>, at: usize) -> Option<pb::Header> {
+async fn write_until_rejected(mut node: KvClient<Channel>, at: usize) -> Option<pb::Header> {
     let request = pb::PutRequest { key: key(at), value: "value".into(), session: None };
     loop {
         if let Err(status) = node.put(request.clone()).await {
@@ -144,19 +144,19 @@ async fn write_until_refused(mut node: KvClient<Channel>, at: usize) -> Option<p
 /// On graceful shutdown, a leader transfers leadership and forwards its pending writes to the next
 /// leader, so that their clients learn the outcome.
 #[tokio::test]
-async fn an_ending_leader_passes_its_writes_on() {
+async fn a_stopping_leader_forwards_its_writes() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     for _ in 0..3 {
         let leader = cluster.leader().await;
         let node = cluster.kv(leader).await;
         let mut clients: JoinSet<_> =
-            (0..16).map(|at| write_until_refused(node.clone(), at)).collect();
+            (0..16).map(|at| write_until_rejected(node.clone(), at)).collect();
         let last = cluster.status(leader).await.last_index;
         until("some writes", async || last + 50 < cluster.status(leader).await.last_index).await;
         cluster.signal(leader, Signal::SIGTERM);
-        while let Some(refused) = clients.join_next().await {
-            let Some(header) = refused.unwrap() else { continue };
+        while let Some(rejected) = clients.join_next().await {
+            let Some(header) = rejected.unwrap() else { continue };
             // The stopping node waits only a short time, and the next leader may be slow.
             let is_late = header.message.ends_with("the leader did not respond in time");
             assert!(header.refusal() != pb::Refusal::OutcomeUnknown || is_late, "{header:?}");

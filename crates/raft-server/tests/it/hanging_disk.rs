@@ -9,15 +9,15 @@ use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::fault_injection::{await_control, control, with_simulated_disk};
-use crate::http::{answers, get};
+use crate::http::{await_response, get};
 use crate::scrape::Scrape;
 
 const STALLED: &str = "the disk has stalled";
 
-type WaitingPut = JoinSet<Result<tonic::Response<pb::PutResponse>, tonic::Status>>;
+type PendingPut = JoinSet<Result<tonic::Response<pb::PutResponse>, tonic::Status>>;
 
 /// Starts a node with a hung disk, and a write that blocks on it.
-async fn hanging() -> (Cluster, WaitingPut) {
+async fn hanging() -> (Cluster, PendingPut) {
     let mut cluster = Cluster::new(1);
     cluster.run(1, with_simulated_disk(&cluster, 1));
     // These writes are sequential, so the node is idle between them.
@@ -26,17 +26,17 @@ async fn hanging() -> (Cluster, WaitingPut) {
     }
     control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
     await_control(&cluster, 1, 1).await;
-    let put = begin_put(&cluster, 1).await;
+    let put = start_put(&cluster, 1).await;
     (cluster, put)
 }
 
-async fn begin_put(cluster: &Cluster, id: u64) -> WaitingPut {
+async fn start_put(cluster: &Cluster, id: u64) -> PendingPut {
     let mut kv = cluster.kv(id).await;
     let request = pb::PutRequest { key: "waiting".into(), value: "value".into(), session: None };
     JoinSet::from_iter([async move { kv.put(request).await }])
 }
 
-async fn assert_done(put: &mut WaitingPut) {
+async fn assert_done(put: &mut PendingPut) {
     let ended = timeout(TIME_LIMIT, put.join_next()).await.expect("the write completes");
     assert!(ended.unwrap().unwrap().unwrap().into_inner().header.unwrap().success);
 }
@@ -48,7 +48,7 @@ async fn disk_wait(cluster: &Cluster, id: u64) -> f64 {
 /// The thread that sends heartbeats and serves clients does not block on the disk, even if the node
 /// was idle when the write arrived.
 #[tokio::test]
-async fn a_node_goes_on_while_its_disk_hangs() {
+async fn a_node_stays_responsive_while_its_disk_hangs() {
     let (cluster, _put) = hanging().await;
     // The write is in the log, and the node can report that it is not durable.
     until("the write to wait for the disk", async || {
@@ -62,7 +62,7 @@ async fn a_node_goes_on_while_its_disk_hangs() {
 #[tokio::test]
 async fn a_node_waits_for_its_disk() {
     let (cluster, mut put) = hanging().await;
-    answers(&cluster, 1, "/readyz", 503, STALLED).await;
+    await_response(&cluster, 1, "/readyz", 503, STALLED).await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
     assert!(disk_wait(&cluster, 1).await >= 5.0);
     assert!(cluster.get("one at a time").await.is_some());
@@ -70,7 +70,7 @@ async fn a_node_waits_for_its_disk() {
 
     control(&cluster, 1, &json!({"generation": 2}));
     assert_done(&mut put).await;
-    answers(&cluster, 1, "/readyz", 200, "ok").await;
+    await_response(&cluster, 1, "/readyz", 200, "ok").await;
     until("the metric to fall", async || disk_wait(&cluster, 1).await < 5.0).await;
     for line in ["the disk has not finished a write in 5 s", "the disk has recovered"] {
         until(line, async || cluster.log(1).contains(line)).await;
@@ -80,7 +80,7 @@ async fn a_node_waits_for_its_disk() {
 /// While all disks are stalled, the leader stays, because no other node is better. Once only its
 /// disk is stalled, it transfers leadership. The write that was pending throughout succeeds.
 #[tokio::test]
-async fn a_cluster_outlasts_a_pause_of_all_disks() {
+async fn a_cluster_survives_a_stall_of_all_disks() {
     // A busy machine must not cause an election.
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 400-800ms}");
     for id in cluster.ids() {
@@ -92,9 +92,9 @@ async fn a_cluster_outlasts_a_pause_of_all_disks() {
         control(&cluster, id, &json!({"generation": 1, "sync_hangs": true}));
         await_control(&cluster, id, 1).await;
     }
-    let mut put = begin_put(&cluster, leader).await;
+    let mut put = start_put(&cluster, leader).await;
     for id in cluster.ids() {
-        answers(&cluster, id, "/readyz", 503, STALLED).await;
+        await_response(&cluster, id, "/readyz", 503, STALLED).await;
     }
     assert_eq!(cluster.leader().await, leader);
     let earlier = cluster.status(leader).await;
@@ -110,12 +110,12 @@ async fn a_cluster_outlasts_a_pause_of_all_disks() {
     assert_done(&mut put).await;
     until("another leader", async || cluster.leader().await != leader).await;
     control(&cluster, leader, &json!({"generation": 2}));
-    answers(&cluster, leader, "/readyz", 200, "ok").await;
+    await_response(&cluster, leader, "/readyz", 200, "ok").await;
 }
 
 /// A stalled disk does not block shutdown, and the pending write is not acknowledged.
 #[tokio::test]
-async fn signal_ends_a_node_that_waits_for_its_disk() {
+async fn signal_stops_a_node_with_a_hung_disk() {
     let (mut cluster, mut put) = hanging().await;
     until("the write to wait", async || disk_wait(&cluster, 1).await > 0.0).await;
     cluster.signal(1, Signal::SIGTERM);
@@ -128,7 +128,7 @@ async fn signal_ends_a_node_that_waits_for_its_disk() {
 
 /// A node whose startup is blocked by a hung disk still exits on a signal.
 #[tokio::test]
-async fn signal_ends_a_starting_node() {
+async fn signal_stops_a_starting_node() {
     for signal in [Signal::SIGTERM, Signal::SIGINT] {
         let mut cluster = Cluster::new(1);
         control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));

@@ -95,7 +95,7 @@ async fn silent_peer_stream_is_closed() {
 /// A frame from another cluster, for another node or from an invalid node ID is rejected with a
 /// reason.
 #[tokio::test]
-async fn foreign_frames_are_refused() {
+async fn foreign_frames_are_rejected() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     let good = frame(&cluster);
@@ -116,7 +116,7 @@ async fn foreign_frames_are_refused() {
 
 /// Rejections of the same sender are rate-limited to one log line per minute.
 #[tokio::test]
-async fn peer_refusals_are_logged_rarely() {
+async fn peer_rejection_logs_are_rate_limited() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
     let stranger = Frame { cluster: 1, ..frame(&cluster) };
@@ -159,10 +159,10 @@ async fn silent_connections_do_not_stop_a_node() {
         };
         assert!(kv.put(request).await.unwrap().into_inner().header.unwrap().success);
     }
-    let mut answer = Vec::new();
+    let mut response = Vec::new();
     for mut socket in silent {
         // The node closes or resets the connection.
-        drop(timeout(TIME_LIMIT, socket.read_to_end(&mut answer)).await.unwrap());
+        drop(timeout(TIME_LIMIT, socket.read_to_end(&mut response)).await.unwrap());
     }
     cluster.put("key", b"somebody new is let in").await;
     let log = cluster.log(1);
@@ -173,16 +173,16 @@ async fn silent_connections_do_not_stop_a_node() {
 
 /// Invalid bytes on either port only close their own connection.
 #[tokio::test]
-async fn garbage_ends_its_connection() {
+async fn garbage_closes_its_connection() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
     for address in [cluster.peer_address(1), cluster.client_address(1)] {
         let mut socket = TcpStream::connect(&address).await.unwrap();
         socket.write_all(&[0xa5; 4096]).await.unwrap();
-        let mut answer = Vec::new();
+        let mut response = Vec::new();
         // The node closes or resets the connection.
-        drop(timeout(TIME_LIMIT, socket.read_to_end(&mut answer)).await.unwrap());
+        drop(timeout(TIME_LIMIT, socket.read_to_end(&mut response)).await.unwrap());
     }
     cluster.put("key", b"value").await;
     assert_eq!(cluster.status(1).await.term, 1);

@@ -30,7 +30,7 @@ pub(crate) fn get(cluster: &Cluster, id: u64, path: &str) -> Option<(u16, String
 }
 
 /// Waits until the node responds to this path with this status code and body.
-pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
+pub(crate) async fn await_response(cluster: &Cluster, id: u64, path: &str, code: u16, text: &str) {
     until(&format!("{path} to return {code} {text}"), async || {
         get(cluster, id, path).is_some_and(|response| response == (code, text.to_owned()))
     })
@@ -42,29 +42,29 @@ pub(crate) async fn answers(cluster: &Cluster, id: u64, path: &str, code: u16, t
 async fn a_node_is_ready_with_a_leader() {
     let mut cluster = Cluster::new(3);
     cluster.start(1);
-    answers(&cluster, 1, "/readyz", 503, "no leader is known").await;
+    await_response(&cluster, 1, "/readyz", 503, "no leader is known").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
     let unhealthy = r#"{"health":"false","reason":"no leader is known"}"#;
-    answers(&cluster, 1, "/health?serializable=false", 503, unhealthy).await;
+    await_response(&cluster, 1, "/health?serializable=false", 503, unhealthy).await;
     let healthy = r#"{"health":"true","reason":""}"#;
-    answers(&cluster, 1, "/health?exclude=NOSPACE&serializable=true", 200, healthy).await;
+    await_response(&cluster, 1, "/health?exclude=NOSPACE&serializable=true", 200, healthy).await;
     cluster.start(2);
-    answers(&cluster, 1, "/health", 200, healthy).await;
+    await_response(&cluster, 1, "/health", 200, healthy).await;
     for id in [1, 2] {
-        answers(&cluster, id, "/readyz", 200, "ok").await;
-        answers(&cluster, id, "/livez?verbose", 200, "[+]serializable_read ok\nok").await;
-        answers(&cluster, id, "/readyz/non_learner", 200, "ok").await;
+        await_response(&cluster, id, "/readyz", 200, "ok").await;
+        await_response(&cluster, id, "/livez?verbose", 200, "[+]serializable_read ok\nok").await;
+        await_response(&cluster, id, "/readyz/non_learner", 200, "ok").await;
     }
     cluster.kill(2);
-    answers(&cluster, 1, "/readyz", 503, "no leader is known").await;
+    await_response(&cluster, 1, "/readyz", 503, "no leader is known").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
-    answers(&cluster, 1, "/readyz/linearizable_read", 503, "no leader is known").await;
-    answers(&cluster, 1, "/readyz?exclude=linearizable_read", 200, "ok").await;
+    await_response(&cluster, 1, "/readyz/linearizable_read", 503, "no leader is known").await;
+    await_response(&cluster, 1, "/readyz?exclude=linearizable_read", 200, "ok").await;
     let listed = "[+]data_corruption ok\n\
          [+]serializable_read ok\n\
          [-]linearizable_read failed: no leader is known\n\
          no leader is known";
-    answers(&cluster, 1, "/readyz?verbose", 503, listed).await;
+    await_response(&cluster, 1, "/readyz?verbose", 503, listed).await;
     let options = send(&cluster, 1, "OPTIONS /health HTTP/1.1\r\nHost: node\r\n\r\n");
     assert_eq!(options, Some((503, unhealthy.to_owned())));
 }
@@ -76,21 +76,21 @@ async fn a_node_that_serves_no_read_is_not_ready() {
     let mut cluster = Cluster::with(2, "raft: {election_timeout: 1-2s}");
     cluster.start_all();
     let leader = cluster.leader().await;
-    answers(&cluster, leader, "/readyz", 200, "ok").await;
+    await_response(&cluster, leader, "/readyz", 200, "ok").await;
     cluster.kill(3 - leader);
     assert_eq!(get(&cluster, leader, "/readyz").map(|(code, _)| code), Some(503));
 }
 
 /// A node that is starting or stopping is alive but not ready.
 #[tokio::test]
-async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
+async fn a_starting_or_stopping_node_is_alive_but_not_ready() {
     let mut cluster = Cluster::new(1);
     control(&cluster, 1, &json!({"generation": 1, "sync_hangs": true}));
     cluster.run(1, with_simulated_disk(&cluster, 1));
-    answers(&cluster, 1, "/readyz", 503, "the node is starting").await;
+    await_response(&cluster, 1, "/readyz", 503, "the node is starting").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
     control(&cluster, 1, &json!({"generation": 2}));
-    answers(&cluster, 1, "/readyz", 200, "ok").await;
+    await_response(&cluster, 1, "/readyz", 200, "ok").await;
 
     // The node cannot exit immediately, because a disk write hangs.
     control(&cluster, 1, &json!({"generation": 3, "sync_hangs": true}));
@@ -109,7 +109,7 @@ async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
     cluster.signal(1, Signal::SIGTERM);
     sleep(Duration::from_millis(20)).await;
     cluster.signal(1, Signal::SIGTERM);
-    answers(&cluster, 1, "/readyz", 503, "the node is shutting down").await;
+    await_response(&cluster, 1, "/readyz", 503, "the node is shutting down").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
 }
 
@@ -118,16 +118,16 @@ async fn a_node_that_starts_or_ends_is_alive_and_not_ready() {
 async fn a_newcomer_is_not_ready() {
     let mut cluster = Cluster::new(1);
     cluster.start_joining(1);
-    answers(&cluster, 1, "/readyz", 503, "the node is not a member of the cluster").await;
+    await_response(&cluster, 1, "/readyz", 503, "the node is not a member of the cluster").await;
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
 }
 
 /// All other requests get a response too, and do not disturb the node.
 #[tokio::test]
-async fn other_requests_are_refused() {
+async fn other_requests_are_rejected() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
-    answers(&cluster, 1, "/readyz", 200, "ok").await;
+    await_response(&cluster, 1, "/readyz", 200, "ok").await;
     let head = "HEAD /readyz HTTP/1.1\r\nHost: node\r\n\r\n";
     assert_eq!(send(&cluster, 1, head), Some((200, String::new())), "HEAD is allowed");
     let only = "only GET, HEAD and OPTIONS are allowed";
@@ -152,16 +152,16 @@ async fn other_requests_are_refused() {
     let _permit = Permit::many_sockets();
     let silent: Vec<_> =
         (0..400).map(|_| TcpStream::connect(cluster.http_address(1)).unwrap()).collect();
-    let began = std::time::Instant::now();
+    let started_at = std::time::Instant::now();
     assert_eq!(get(&cluster, 1, "/livez"), Some((200, "ok".to_owned())));
-    assert!(began.elapsed() < Duration::from_secs(30), "{:?}", began.elapsed());
+    assert!(started_at.elapsed() < Duration::from_secs(30), "{:?}", started_at.elapsed());
     drop(silent);
     cluster.put("key", b"value").await;
 }
 
 /// If the port is in use, the node only logs a warning, and binds it once it is free.
 #[tokio::test]
-async fn a_taken_port_keeps_no_node_from_serving() {
+async fn a_node_serves_while_its_http_port_is_in_use() {
     let mut cluster = Cluster::new(1);
     let taken = TcpListener::bind(cluster.http_address(1)).unwrap();
     cluster.start(1);
@@ -169,5 +169,5 @@ async fn a_taken_port_keeps_no_node_from_serving() {
     let warning = "could not open the HTTP port";
     until("the warning", async || cluster.log(1).contains(warning)).await;
     drop(taken);
-    answers(&cluster, 1, "/readyz", 200, "ok").await;
+    await_response(&cluster, 1, "/readyz", 200, "ok").await;
 }

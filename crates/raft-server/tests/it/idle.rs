@@ -22,7 +22,7 @@ async fn used(cluster: &Cluster, id: u64) -> Duration {
     cpu(cluster, id).saturating_sub(before)
 }
 
-const LITTLE: Duration = Duration::from_millis(200);
+const IDLE_CPU_MAX: Duration = Duration::from_millis(200);
 
 /// A node backs off when dialling unreachable peers.
 #[tokio::test]
@@ -31,7 +31,7 @@ async fn unreachable_peers_cost_little() {
     cluster.start(1);
     drop(cluster.management(1).await);
     let used = used(&cluster, 1).await;
-    assert!(used < LITTLE, "{used:?}");
+    assert!(used < IDLE_CPU_MAX, "{used:?}");
 }
 
 /// The leader of an idle cluster is idle.
@@ -41,7 +41,7 @@ async fn idle_cluster_costs_little() {
     cluster.start_all();
     let leader = cluster.leader().await;
     let used = used(&cluster, leader).await;
-    assert!(used < LITTLE, "{used:?}");
+    assert!(used < IDLE_CPU_MAX, "{used:?}");
 }
 
 /// Writes, backups and peers wait for the snapshot thread. With a low priority, that thread would

@@ -133,7 +133,7 @@ async fn inspect_shows_a_data_dir() {
 /// The WAL's contents after a corruption are unknown. The report marks all values from the WAL as
 /// possibly stale, and does not say which snapshots the log needs.
 #[tokio::test]
-async fn inspect_reports_data_after_damage_as_unknown() {
+async fn inspect_reports_data_after_corruption_as_unknown() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 20, trailing: 10}}\n");
     let dir = cluster.data_dir(1);
     cluster.start(1);
@@ -142,11 +142,14 @@ async fn inspect_reports_data_after_damage_as_unknown() {
     }
     let id = format!("{:016x}", cluster.identity(1).await.cluster_id);
     cluster.kill(1);
-    let whole = json(&dir);
-    assert_ne!(whole["log"]["first"]["index"], 1, "the cluster ID entry is compacted");
-    assert_eq!(whole["identity"]["cluster_id"], *id, "the snapshot has it, too");
-    assert_eq!((&whole["log"]["as_of_damage"], &whole["can_start"]), (&false.into(), &true.into()));
-    let newest = whole["snapshots"].as_array().unwrap().last().unwrap().clone();
+    let intact = json(&dir);
+    assert_ne!(intact["log"]["first"]["index"], 1, "the cluster ID entry is compacted");
+    assert_eq!(intact["identity"]["cluster_id"], *id, "the snapshot has it, too");
+    assert_eq!(
+        (&intact["log"]["as_of_damage"], &intact["can_start"]),
+        (&false.into(), &true.into())
+    );
+    let newest = intact["snapshots"].as_array().unwrap().last().unwrap().clone();
     assert_eq!(newest["named_by_log"], true);
 
     // The corruption is in the middle of the WAL. Earlier records refer to deleted snapshots, and
@@ -181,8 +184,8 @@ async fn inspect_reports_data_after_damage_as_unknown() {
 
     let report = json(&dir);
     assert_eq!(report["problems"].as_array().unwrap().len(), 1, "{report:#}");
-    for place in [&report["log"]["as_of_damage"], &report["hard_state"]["as_of_damage"]] {
-        assert_eq!(place, &true, "{report:#}");
+    for field in [&report["log"]["as_of_damage"], &report["hard_state"]["as_of_damage"]] {
+        assert_eq!(field, &true, "{report:#}");
     }
     assert_eq!(report["members_as_of_damage"], true);
     assert_eq!(report["safe_up_to"], newest["last"]);
@@ -199,20 +202,20 @@ async fn inspect_reports_data_after_damage_as_unknown() {
 }
 
 #[test]
-fn inspect_refuses_other_directories() {
+fn inspect_rejects_other_directories() {
     let dir = tempfile::tempdir().unwrap();
-    let refused = |more: &[&str]| {
+    let rejected = |more: &[&str]| {
         let Output { status, stdout, stderr } = inspect(dir.path(), more);
         assert_eq!((status.code(), &*stdout), (Some(2), &b""[..]), "no report is printed");
         String::from_utf8(stderr).unwrap()
     };
     let nothing = "contains no node data\nhint: ";
     for more in [&[][..], &["-o", "json"], &["--entries", "-o", "json"]] {
-        let error = refused(more);
+        let error = rejected(more);
         assert!(error.starts_with("error: ") && error.contains(nothing), "{error}");
     }
     std::fs::write(dir.path().join("notes.txt"), "mine").unwrap();
-    let error = refused(&[]);
+    let error = rejected(&[]);
     assert!(error.contains("is not a data directory") && error.contains("\nhint: "), "{error}");
     let output = inspect(&dir.path().join("nowhere"), &[]);
     assert_eq!(output.status.code(), Some(2));

@@ -15,15 +15,15 @@ const SHORT: Duration = Duration::from_millis(300);
 const TTL: Duration = Duration::from_mins(1);
 
 #[tokio::test]
-async fn invalid_address_fails_at_once_and_reads_well() {
-    let refused = async |endpoints: &[&str]| {
+async fn invalid_address_fails_immediately_with_a_readable_error() {
+    let rejected = async |endpoints: &[&str]| {
         let connecting = connect(endpoints.iter().copied());
         let error = futures_util::FutureExt::now_or_never(connecting).unwrap().unwrap_err();
         format!("{:?}", StoreError::from(error))
     };
-    assert_eq!(refused(&[]).await, "the list of addresses is empty");
+    assert_eq!(rejected(&[]).await, "the list of addresses is empty");
     assert_eq!(
-        refused(&["127.0.0.1:1", "http://a:7"]).await,
+        rejected(&["127.0.0.1:1", "http://a:7"]).await,
         "`http://a:7` is not an address: write it without `http://`"
     );
 }
@@ -63,11 +63,11 @@ async fn each_call_has_its_own_deadline_and_consistency() {
     cluster.kill(1).await;
     cluster.kill(2).await;
 
-    let began = Instant::now();
+    let started_at = Instant::now();
     assert!(kv.get("k").within(SHORT).await.unwrap_err().is_transient());
     assert!(kv.txn(Txn::new().then(Op::put("k", "w"))).within(SHORT).await.is_err());
     assert!(kv.scan("k").within(SHORT).next().await.is_err());
-    assert!(began.elapsed() < kv.client().options().operation_timeout);
+    assert!(started_at.elapsed() < kv.client().options().operation_timeout);
     assert_eq!(kv.get("k").stale().await.unwrap().unwrap(), "v");
     assert_eq!(kv.read(Keys::all()).stale().await.unwrap().count, 1);
     assert_eq!(kv.scan("k").stale().count().await, 1);
@@ -106,8 +106,8 @@ async fn watch_continues_a_scan_without_a_gap() {
         let mut watch = kv.watch_from(Keys::prefix(prefix), revision + 1).await.unwrap();
         assert_eq!(watch.next().await.unwrap()[0].key(), &between);
     }
-    let mut refused = kv.scan("");
-    assert!(refused.next().await.is_err() && refused.revision().await.is_err());
+    let mut rejected = kv.scan("");
+    assert!(rejected.next().await.is_err() && rejected.revision().await.is_err());
 }
 
 #[tokio::test]
@@ -172,7 +172,7 @@ async fn mirror_reads_again_after_a_compaction() {
 }
 
 #[tokio::test]
-async fn wait_for_a_lock_ends_at_its_limit_and_leaves_the_queue() {
+async fn lock_waiter_times_out_and_leaves_the_queue() {
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
     let kv = cluster.kv();
     let first = kv.campaign("l", "first", TTL).await.unwrap();

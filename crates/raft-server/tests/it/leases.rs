@@ -63,7 +63,7 @@ async fn until_key_count(node: &Channel, lease: i64, count: usize) {
 }
 
 #[tokio::test]
-async fn renewed_lease_survives_a_killed_leader_and_ends_when_abandoned() {
+async fn renewed_lease_survives_a_killed_leader_and_expires_when_abandoned() {
     let (mut cluster, [leader, ..], [_, follower, other]) = started("").await;
     let lease = grant(&follower, 3).await.unwrap();
     let ttl = Duration::from_secs(3);
@@ -83,7 +83,7 @@ async fn renewed_lease_survives_a_killed_leader_and_ends_when_abandoned() {
 }
 
 #[tokio::test]
-async fn lease_is_not_confirmed_without_a_majority_and_survives_a_restart() {
+async fn lease_is_not_confirmed_without_a_quorum_and_survives_a_restart() {
     let (mut cluster, [leader, second, third], [node, ..]) = started("").await;
     let long = grant(&node, 600).await.unwrap();
     attach(&node, long, "long").await;
@@ -102,7 +102,7 @@ async fn lease_is_not_confirmed_without_a_majority_and_survives_a_restart() {
 /// After a restart, the follower's timer is reset to the full TTL, so the follower must report the
 /// leader's remaining TTL instead.
 #[tokio::test]
-async fn restarted_follower_reports_the_time_of_the_leader() {
+async fn restarted_follower_reports_the_leaders_ttl() {
     let (mut cluster, [_, follower, _], [leader, ..]) =
         started("raft: {election_timeout: 2-3s}\n").await;
     let id = grant(&leader, 600).await.unwrap();
@@ -145,7 +145,7 @@ async fn lock_passes_to_a_waiter_at_another_node_after_a_killed_leader() {
 }
 
 #[tokio::test]
-async fn observer_sees_the_successor_of_a_leader_whose_lease_ends() {
+async fn observer_sees_the_next_leader_after_a_lease_is_revoked() {
     let (_cluster, _, [first, second, third]) = started("").await;
     let old = grant(&first, 600).await.unwrap();
     let new = grant(&first, 600).await.unwrap();
@@ -212,13 +212,13 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
         leases.unwrap().into_inner().leases.is_empty()
     })
     .await;
-    let (granted, refused): (Vec<_>, Vec<_>) =
+    let (granted, rejected): (Vec<_>, Vec<_>) =
         flood(600, 1400).await.into_iter().partition(Result::is_ok);
     assert!((1200..1300).contains(&granted.len()), "{}", granted.len());
-    assert!(refused.iter().all(|result| *result == Err(Code::ResourceExhausted)));
+    assert!(rejected.iter().all(|result| *result == Err(Code::ResourceExhausted)));
     // A node waits two seconds for a leader with more disk space, but not for a larger quota.
-    let began = Instant::now();
-    assert!(flood(600, 1).await[0].is_err() && began.elapsed() < Duration::from_secs(2));
+    let started_at = Instant::now();
+    assert!(flood(600, 1).await[0].is_err() && started_at.elapsed() < Duration::from_secs(2));
     assert_eq!(renew(&node, granted[0].unwrap(), true).await.unwrap(), 600);
     assert_eq!(cluster.status(leader).await.term, term);
 }
@@ -226,7 +226,7 @@ async fn flood_of_leases_causes_no_election_and_stops_at_the_quota() {
 /// If a waiter's key were left behind, it would acquire the lock later, and hold it until its lease
 /// expires.
 #[tokio::test]
-async fn stopping_node_deletes_the_keys_of_its_waiting_calls() {
+async fn stopping_node_deletes_the_keys_of_its_lock_waiters() {
     let (mut cluster, ids, nodes) = started("raft: {election_timeout: 2-4s}\n").await;
     let lock = async |node: &Channel, lease| {
         LockClient::new(node.clone()).lock(LockRequest { name: "lock".into(), lease }).await

@@ -26,8 +26,8 @@ fn raft_server() -> &'static Path {
 
 /// Returns a member's command, without the bootstrap flags. The member is named `m` followed by its
 /// ID.
-fn restarted_member(program: &Path, cluster: &Cluster, id: u64) -> Command {
-    let mut command = Command::new(program);
+fn restarted_member(binary: &Path, cluster: &Cluster, id: u64) -> Command {
+    let mut command = Command::new(binary);
     command.stdin(Stdio::null()).stdout(Stdio::null());
     command.args(["--name", &format!("m{id}"), "--data-dir"]).arg(cluster.data_dir(id));
     command.arg(format!("--listen-peer-urls=http://{}", cluster.peer_address(id)));
@@ -39,19 +39,19 @@ fn restarted_member(program: &Path, cluster: &Cluster, id: u64) -> Command {
 }
 
 /// Returns the command of a member of a new cluster.
-fn member(program: &Path, cluster: &Cluster, id: u64) -> Command {
+fn member(binary: &Path, cluster: &Cluster, id: u64) -> Command {
     let all = cluster.ids().map(|id| format!("m{id}=http://{}", cluster.peer_address(id)));
-    let mut command = restarted_member(program, cluster, id);
+    let mut command = restarted_member(binary, cluster, id);
     command.arg(format!("--initial-cluster={}", all.collect::<Vec<_>>().join(",")));
     command.arg(format!("--initial-advertise-peer-urls=http://{}", cluster.peer_address(id)));
     command
 }
 
 /// Starts a new cluster of this server or of etcd, and waits until all members serve reads.
-async fn start(program: &Path, size: usize, more: &[&str]) -> Cluster {
+async fn start(binary: &Path, size: usize, more: &[&str]) -> Cluster {
     let mut cluster = Cluster::new(size);
     for id in cluster.ids() {
-        let mut command = member(program, &cluster, id);
+        let mut command = member(binary, &cluster, id);
         command.args(more);
         cluster.run(id, command);
     }

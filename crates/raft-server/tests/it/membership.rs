@@ -18,8 +18,8 @@ use tonic_health::pb::health_client::HealthClient;
 /// Retries a configuration change until the leader accepts it.
 async fn reconfigure(cluster: &Cluster, members: Vec<pb::Member>) -> pb::SetConfigurationResponse {
     until("the leader to accept the configuration", async || {
-        let answer = try_reconfigure(cluster, members.clone(), Vec::new()).await;
-        if answer.header.as_ref().unwrap().success { Ok(answer) } else { Err(answer) }
+        let response = try_reconfigure(cluster, members.clone(), Vec::new()).await;
+        if response.header.as_ref().unwrap().success { Ok(response) } else { Err(response) }
     })
     .await
 }
@@ -57,7 +57,7 @@ fn ids(members: &[pb::Member]) -> Vec<(u64, pb::MemberRole)> {
 /// have all data and find each other after a restart. The removed node detects its removal and
 /// refers clients to the members.
 #[tokio::test]
-async fn every_founder_is_replaced() {
+async fn every_initial_member_is_replaced() {
     let mut cluster = Cluster::with_newcomers(1, 2);
     cluster.start(1);
     for number in 0..20 {
@@ -67,16 +67,19 @@ async fn every_founder_is_replaced() {
     cluster.join(3);
     until("n2 to wait", async || cluster.log(2).contains("waiting to join a cluster")).await;
     let mut health = HealthClient::new(connect(&cluster.client_address(2)).await);
-    let of_kv = || HealthCheckRequest { service: "raft.v1.Kv".to_owned() };
-    assert_eq!(health.check(of_kv()).await.unwrap().get_ref().status(), ServingStatus::NotServing);
+    let kv_check = || HealthCheckRequest { service: "raft.v1.Kv".to_owned() };
+    assert_eq!(
+        health.check(kv_check()).await.unwrap().get_ref().status(),
+        ServingStatus::NotServing
+    );
     let mut health = HealthClient::new(connect(&cluster.client_address(1)).await);
-    let mut changes = health.watch(of_kv()).await.unwrap().into_inner();
+    let mut changes = health.watch(kv_check()).await.unwrap().into_inner();
     assert_eq!(changes.message().await.unwrap().unwrap().status(), ServingStatus::Serving);
 
     let voters = |ids: &[u64]| ids.iter().map(|&id| cluster.member(id, Voter)).collect::<Vec<_>>();
-    let answer = reconfigure(&cluster, voters(&[1, 2, 3])).await;
-    assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter), (3, Voter)]);
-    assert!(!answer.joint);
+    let response = reconfigure(&cluster, voters(&[1, 2, 3])).await;
+    assert_eq!(ids(&response.members), [(1, Voter), (2, Voter), (3, Voter)]);
+    assert!(!response.joint);
     caught_up(&cluster, 2).await;
     caught_up(&cluster, 3).await;
 
@@ -85,27 +88,28 @@ async fn every_founder_is_replaced() {
         members: voters(&[2, 3]),
         ..pb::SetConfigurationRequest::default()
     };
-    let mut founder = cluster.management(1).await;
-    let answer = founder.set_configuration(request).await.unwrap().into_inner();
-    assert!(answer.header.unwrap().success);
+    let mut initial_member = cluster.management(1).await;
+    let response = initial_member.set_configuration(request).await.unwrap().into_inner();
+    assert!(response.header.unwrap().success);
     until("n1 to learn of its removal", async || cluster.status(1).await.removed).await;
     let change = timeout(TIME_LIMIT, changes.message()).await.unwrap();
     assert_eq!(change.unwrap().unwrap().status(), ServingStatus::NotServing);
     // The removed node rejects requests immediately, because it will never have a leader. If each
     // request waited for one, this loop would time out.
-    let turned_away = async {
+    let rejections = async {
         for _ in 0..200 {
             let request = pb::OpenSessionRequest {};
-            let header = founder.open_session(request).await.unwrap().into_inner().header;
+            let header = initial_member.open_session(request).await.unwrap().into_inner().header;
             assert_eq!(header.unwrap().refusal(), pb::Refusal::Removed);
         }
     };
-    timeout(TIME_LIMIT, turned_away).await.expect("a removed node responds immediately");
+    timeout(TIME_LIMIT, rejections).await.expect("a removed node responds immediately");
     // The removed node reports its removal and the remaining members.
-    let answer = founder.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();
-    assert!(answer.removed && answer.leader_id == 0, "{answer:?}");
-    assert_eq!(answer.member_addrs, [2, 3].map(|id| cluster.client_address(id)));
-    let header = founder.open_session(pb::OpenSessionRequest {}).await.unwrap().into_inner().header;
+    let response = initial_member.get_leader(pb::GetLeaderRequest {}).await.unwrap().into_inner();
+    assert!(response.removed && response.leader_id == 0, "{response:?}");
+    assert_eq!(response.member_addrs, [2, 3].map(|id| cluster.client_address(id)));
+    let header =
+        initial_member.open_session(pb::OpenSessionRequest {}).await.unwrap().into_inner().header;
     let message = header.unwrap().message;
     assert!(message.contains(&cluster.client_address(3)), "{message}");
     cluster.kill(1);
@@ -143,7 +147,7 @@ async fn a_node_that_joined_starts_again_by_itself() {
 /// Changes that are invalid, based on a stale configuration, or would lose quorum are rejected and
 /// have no effect.
 #[tokio::test]
-async fn bad_changes_are_refused() {
+async fn bad_changes_are_rejected() {
     let mut cluster = Cluster::with_newcomers(3, 1);
     for id in 1..=3 {
         cluster.start(id);
@@ -169,13 +173,13 @@ async fn bad_changes_are_refused() {
         (voters(&[1, 2]), voters(&[1, 2]), pb::Refusal::MembershipChanged),
     ];
     for (members, expected, refusal) in cases {
-        let answer = try_reconfigure(&cluster, members.clone(), expected).await;
-        assert_eq!(answer.header.unwrap().refusal(), refusal, "{members:?}");
+        let response = try_reconfigure(&cluster, members.clone(), expected).await;
+        assert_eq!(response.header.unwrap().refusal(), refusal, "{members:?}");
     }
     // n4 is not running, so it cannot catch up and remains a learner.
-    let answer = try_reconfigure(&cluster, voters(&[1, 2, 3, 4]), voters(&[1, 2, 3])).await;
-    assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
-    assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter), (3, Voter), (4, Learner)]);
+    let response = try_reconfigure(&cluster, voters(&[1, 2, 3, 4]), voters(&[1, 2, 3])).await;
+    assert_eq!(response.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
+    assert_eq!(ids(&response.members), [(1, Voter), (2, Voter), (3, Voter), (4, Learner)]);
     // A majority of the two requested voters needs both, and one of them is down.
     let leader = cluster.leader().await;
     let followers: Vec<u64> = (1..=3).filter(|&id| id != leader).collect();
@@ -186,8 +190,8 @@ async fn bad_changes_are_refused() {
     })
     .await;
     let two = [leader, followers[0]].map(|id| cluster.member(id, Voter)).to_vec();
-    let answer = try_reconfigure(&cluster, two, vec![]).await;
-    assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipUnreachable);
+    let response = try_reconfigure(&cluster, two, vec![]).await;
+    assert_eq!(response.header.unwrap().refusal(), pb::Refusal::MembershipUnreachable);
     cluster.put("other", b"value").await;
 }
 
@@ -207,8 +211,8 @@ async fn a_learner_reads_and_does_not_lead() {
     assert_eq!(read.value.as_deref(), Some(&b"value"[..]));
     let request = pb::TransferLeadershipRequest { to: 2 };
     let mut management = cluster.management(1).await;
-    let refused = management.transfer_leadership(request).await.unwrap().into_inner();
-    assert_eq!(refused.header.unwrap().refusal(), pb::Refusal::Transfer);
+    let rejected = management.transfer_leadership(request).await.unwrap().into_inner();
+    assert_eq!(rejected.header.unwrap().refusal(), pb::Refusal::Transfer);
     assert_eq!(cluster.status(2).await.role(), pb::Role::Learner);
 }
 
@@ -240,8 +244,8 @@ async fn leadership_is_handed_over() {
     let to = cluster.ids().find(|&id| id != leader).unwrap();
     let mut management = cluster.management(leader).await;
     let request = pb::TransferLeadershipRequest { to };
-    let answer = management.transfer_leadership(request).await.unwrap().into_inner();
-    assert!(answer.header.unwrap().success);
+    let response = management.transfer_leadership(request).await.unwrap().into_inner();
+    assert!(response.header.unwrap().success);
     until("the target to become leader", async || cluster.leader().await == to).await;
     assert_eq!(cluster.status(to).await.campaigns_transfer, 1);
 
@@ -256,7 +260,7 @@ async fn leadership_is_handed_over() {
 /// If another node is down, a leader delays its shutdown until that node is back. Otherwise its
 /// successor would have no quorum.
 #[tokio::test]
-async fn stopping_leader_waits_for_a_majority() {
+async fn stopping_leader_waits_for_a_quorum() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -381,19 +385,19 @@ async fn a_removed_node_is_not_dialled_any_more() {
 /// A new member that could not be reached, because its address was wrong, becomes a voter when it
 /// runs and is added again.
 #[tokio::test]
-async fn adding_a_silent_node_can_be_repeated() {
+async fn adding_an_unreachable_node_can_be_retried() {
     let mut cluster = Cluster::with_newcomers(1, 1);
     cluster.start(1);
     cluster.put("key", b"value").await;
     let nowhere = pb::Member { peer_addr: "127.0.0.1:1".to_owned(), ..cluster.member(2, Voter) };
-    let answer = try_reconfigure(&cluster, vec![cluster.member(1, Voter), nowhere], vec![]).await;
-    assert_eq!(answer.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
+    let response = try_reconfigure(&cluster, vec![cluster.member(1, Voter), nowhere], vec![]).await;
+    assert_eq!(response.header.unwrap().refusal(), pb::Refusal::MembershipBehind);
     cluster.join(2);
     let both = vec![cluster.member(1, Voter), cluster.member(2, Voter)];
-    let answer = try_reconfigure(&cluster, both, vec![]).await;
-    assert!(answer.header.as_ref().unwrap().success, "{answer:?}");
-    assert_eq!(ids(&answer.members), [(1, Voter), (2, Voter)]);
-    assert_eq!(answer.members[1].peer_addr, cluster.peer_address(2));
+    let response = try_reconfigure(&cluster, both, vec![]).await;
+    assert!(response.header.as_ref().unwrap().success, "{response:?}");
+    assert_eq!(ids(&response.members), [(1, Voter), (2, Voter)]);
+    assert_eq!(response.members[1].peer_addr, cluster.peer_address(2));
 }
 
 /// A node started without --join has bootstrapped a separate cluster. Adding it fails with this
@@ -412,8 +416,8 @@ async fn a_node_of_another_cluster_cannot_be_added() {
 
     let members = vec![cluster.member(1, Voter), cluster.member(2, Voter)];
     let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
-    let answer = cluster.management(1).await.set_configuration(request).await.unwrap();
-    let header = answer.into_inner().header.unwrap();
+    let response = cluster.management(1).await.set_configuration(request).await.unwrap();
+    let header = response.into_inner().header.unwrap();
     assert_eq!(header.refusal(), pb::Refusal::MembershipBehind);
     let expected = "n2 belongs to another cluster that is also named test";
     assert!(header.message.contains(expected), "{}", header.message);
@@ -422,7 +426,7 @@ async fn a_node_of_another_cluster_cannot_be_added() {
 
 /// The file of the first node lists only that node, as after `raft-server restore`.
 #[tokio::test]
-async fn empty_node_that_has_founded_alone_stops_for_its_former_peer() {
+async fn empty_node_that_bootstrapped_alone_stops_for_its_former_peer() {
     let mut cluster = Cluster::with_newcomers(1, 1);
     cluster.start(1);
     cluster.put("key", b"value").await;

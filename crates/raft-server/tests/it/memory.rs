@@ -9,7 +9,7 @@ use test_support::{Cluster, connect};
 /// Over the quota, the leader rejects writes with a reason, but accepts deletions. Afterwards, it
 /// accepts writes again. `GetMemory` reports the limits and the data size.
 #[tokio::test]
-async fn a_used_up_quota_stops_only_writes_that_need_space() {
+async fn a_full_quota_blocks_only_writes_that_need_space() {
     let mut cluster = Cluster::with(1, "  quota: 10k\n  memory: 100MiB\n");
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
@@ -84,11 +84,11 @@ async fn history_is_limited_and_reported() {
         cluster.put("key", &vec![b'x'; 100_000]).await;
     }
     let mut client = ClusterRpcClient::new(connect(&cluster.client_address(1)).await);
-    let answer = client.get_memory(pb::GetMemoryRequest {}).await.unwrap();
-    let history = answer.metadata().get(raft_api::status_warnings::HISTORY_BYTES).unwrap();
+    let response = client.get_memory(pb::GetMemoryRequest {}).await.unwrap();
+    let history = response.metadata().get(raft_api::status_warnings::HISTORY_BYTES).unwrap();
     let history: u64 = history.to_str().unwrap().parse().unwrap();
     assert!((3 << 19..=2 << 20).contains(&history), "{history}");
-    assert_eq!(answer.into_inner().state_bytes, 100_003 + 160);
+    assert_eq!(response.into_inner().state_bytes, 100_003 + 160);
 }
 
 async fn refusal(cluster: &Cluster, command: Command) -> pb::Refusal {

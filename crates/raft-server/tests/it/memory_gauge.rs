@@ -27,8 +27,8 @@ fn assert_within_limit(cluster: &Cluster) {
     let kibibytes = status.lines().find_map(|line| {
         line.strip_prefix("RssFile:")?.trim().strip_suffix(" kB")?.parse::<usize>().ok()
     });
-    let program = 1024 * kibibytes.expect("the kernel reports RssFile");
-    let peak = peak_memory(cluster, 1) - program;
+    let file_backed = 1024 * kibibytes.expect("the kernel reports RssFile");
+    let peak = peak_memory(cluster, 1) - file_backed;
     assert!(peak <= 128 << 20, "{} MiB", peak >> 20);
 }
 
@@ -73,7 +73,7 @@ async fn write(kv: &mut KvClient<Channel>, ops: impl Iterator<Item = Op>) -> boo
 /// the heap: the allocator cannot reuse the gaps for the other sizes of later rounds.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
-async fn node_removes_the_gaps_that_deleted_values_leave() {
+async fn node_recovers_from_heap_fragmentation() {
     let cluster = started().await;
     let mut kv = KvClient::new(connect(&cluster.client_address(1)).await);
     for len in [1000, 1500, 2000, 3000, 4000] {

@@ -31,7 +31,7 @@ async fn write(cluster: &Cluster, leader: u64) {
 /// All metrics exist before the first request, counters are monotonic, and every response is
 /// counted.
 #[tokio::test]
-async fn counters_count_and_never_fall() {
+async fn counters_are_complete_and_monotonic() {
     let cluster = started(3).await;
     let leader = cluster.leader().await;
     let first = Scrape::of(&cluster, leader).await;
@@ -42,8 +42,8 @@ async fn counters_count_and_never_fall() {
     let query = pb::QueryRequest { data: query, consistency: 0 };
     let mut client = cluster.management(leader).await;
     assert!(client.query(query).await.unwrap().into_inner().header.unwrap().success);
-    let refused = pb::TransferLeadershipRequest { to: 9 };
-    client.transfer_leadership(refused).await.unwrap();
+    let rejected = pb::TransferLeadershipRequest { to: 9 };
+    client.transfer_leadership(rejected).await.unwrap();
     let third = Scrape::of(&cluster, leader).await;
     assert_eq!(cluster.leader().await, leader, "unexpected leader change");
 
@@ -56,16 +56,16 @@ async fn counters_count_and_never_fall() {
             assert!(old <= new, "{series:?}");
         }
     }
-    let ended = |scrape: &Scrape, kind: &str, end: &str| {
+    let completed = |scrape: &Scrape, kind: &str, end: &str| {
         scrape.count("raft_requests_total", &[("kind", kind), ("end", end)])
     };
-    assert_eq!(ended(&second, "write", "done"), WRITES);
-    assert_eq!(ended(&third, "read", "done"), 1);
-    assert_eq!(ended(&third, "admin", "refused"), 1);
+    assert_eq!(completed(&second, "write", "done"), WRITES);
+    assert_eq!(completed(&third, "read", "done"), 1);
+    assert_eq!(completed(&third, "admin", "refused"), 1);
     let total: u64 = ["write", "read", "admin"]
         .iter()
         .flat_map(|kind| ["done", "refused", "overloaded", "unknown"].map(|end| (kind, end)))
-        .map(|(kind, end)| ended(&third, kind, end))
+        .map(|(kind, end)| completed(&third, kind, end))
         .sum();
     assert_eq!(total, WRITES + 2);
 }
@@ -125,11 +125,11 @@ async fn gauges_show_the_state() {
     let follower = cluster.ids().find(|&id| id != leader && id != down).unwrap();
     cluster.kill(down);
     let label = down.to_string();
-    let of_down = [("peer", label.as_str())];
+    let down_labels = [("peer", label.as_str())];
     until("the leader to lose contact", async || {
         let scrape = Scrape::of(&cluster, leader).await;
-        scrape.count("raft_peer_connected", &of_down) == 0
-            && scrape.value("raft_peer_heard_seconds", &of_down) > 0.0
+        scrape.count("raft_peer_connected", &down_labels) == 0
+            && scrape.value("raft_peer_heard_seconds", &down_labels) > 0.0
     })
     .await;
     cluster.put("key", b"other").await;
@@ -156,7 +156,7 @@ async fn gauges_show_the_state() {
         assert!(size > 0 && value("raft_disk_free_bytes") <= size);
         assert!(value("raft_leader_changes_total") >= 1);
         assert!(scrape.count("raft_connections", &[("port", "client")]) >= 1);
-        let behind = scrape.count("raft_peer_behind_entries", &of_down);
+        let behind = scrape.count("raft_peer_behind_entries", &down_labels);
         assert_eq!(behind > 0, id == leader, "{behind}");
         let other = if id == leader { follower } else { leader }.to_string();
         assert_eq!(scrape.count("raft_peer_connected", &[("peer", &other)]), 1);
@@ -188,8 +188,8 @@ async fn the_page_lists_all_metrics() {
         .collect();
 
     let own = include_str!("../../../../docs/reference/monitoring.md");
-    let of_etcd = include_str!("../../../../docs/dev/etcd-compatibility.md");
-    let page = [own, of_etcd].map(|page| page.split_once("\n## Metrics").unwrap().1).concat();
+    let etcd_page = include_str!("../../../../docs/dev/etcd-compatibility.md");
+    let page = [own, etcd_page].map(|page| page.split_once("\n## Metrics").unwrap().1).concat();
     let mut listed = BTreeMap::new();
     for row in page.lines().filter(|line| line.starts_with("| `")) {
         let cells: Vec<&str> = row.split(" | ").collect();

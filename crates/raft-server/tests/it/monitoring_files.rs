@@ -38,9 +38,9 @@ fn queries() -> Vec<String> {
 /// the labels `job` and `instance`.
 fn mentioned(text: &str) -> BTreeSet<(String, LabelSet)> {
     let is_name = |letter: char| letter.is_ascii_alphanumeric() || letter == '_';
-    let begins = ["raft_", "process_"].into_iter().flat_map(|prefix| text.match_indices(prefix));
-    let begins = begins.filter(|(at, _)| !text[..*at].ends_with(is_name));
-    begins
+    let starts = ["raft_", "process_"].into_iter().flat_map(|prefix| text.match_indices(prefix));
+    let starts = starts.filter(|(at, _)| !text[..*at].ends_with(is_name));
+    starts
         .map(|(at, _)| {
             let rest = &text[at..];
             let end = rest.find(|letter| !is_name(letter)).unwrap_or(rest.len());

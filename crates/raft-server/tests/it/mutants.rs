@@ -11,14 +11,14 @@ use crate::fault_injection::{await_control, control, ledger, lost, with_simulate
 use crate::inspect;
 
 /// Enables a mutant in the command.
-fn with_bug(mut command: Command, name: &str) -> Command {
+fn with_mutant(mut command: Command, name: &str) -> Command {
     command.env("RAFT_MUTANT", name);
     command
 }
 
-fn start_all(cluster: &mut Cluster, bug: &str) {
+fn start_all(cluster: &mut Cluster, mutant: &str) {
     for id in cluster.ids() {
-        let command = with_bug(server(&cluster.config(), id), bug);
+        let command = with_mutant(server(&cluster.config(), id), mutant);
         cluster.run(id, command);
     }
 }
@@ -120,7 +120,7 @@ async fn mutant_keeps_session_results_only_on_the_leader() {
 #[ignore = "only for the copy of the sources with deliberate bugs"]
 async fn mutant_compacts_before_the_snapshot_is_durable() {
     let mut cluster = Cluster::with(1, "raft: {snapshot: {entries: 10, trailing: 1}}\n");
-    let command = with_bug(with_simulated_disk(&cluster, 1), "a snapshot is not synced");
+    let command = with_mutant(with_simulated_disk(&cluster, 1), "a snapshot is not synced");
     cluster.run(1, command);
     for number in 0..30 {
         cluster.put(&format!("{number}"), b"value").await;
@@ -137,7 +137,7 @@ async fn mutant_compacts_before_the_snapshot_is_durable() {
 }
 
 /// Corrupts a byte in the middle of a node's WAL, and starts the node with a mutant.
-async fn damaged(bug: &str) -> Cluster {
+async fn start_corrupted(mutant: &str) -> Cluster {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     for key in ["one", "two", "three"] {
@@ -150,21 +150,21 @@ async fn damaged(bug: &str) -> Cluster {
     let value = at + bytes[at..].windows(5).position(|window| window == b"value").unwrap();
     bytes[value] = b'V';
     std::fs::write(&segment, bytes).unwrap();
-    start_all(&mut cluster, bug);
+    start_all(&mut cluster, mutant);
     cluster
 }
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
 async fn mutant_ignores_checksums() {
-    let cluster = damaged("the log's checksums are not checked").await;
+    let cluster = start_corrupted("the log's checksums are not checked").await;
     assert_eq!(cluster.get("two").await.as_deref(), Some(&b"Value"[..]));
 }
 
 #[tokio::test]
 #[ignore = "only for the copy of the sources with deliberate bugs"]
-async fn mutant_truncates_a_damaged_log() {
-    let cluster = damaged("damage in the middle of the log is truncated").await;
+async fn mutant_truncates_a_corrupt_log() {
+    let cluster = start_corrupted("damage in the middle of the log is truncated").await;
     assert_eq!(cluster.get("one").await.as_deref(), Some(&b"value"[..]));
     assert_eq!(cluster.get("three").await, None);
 }
@@ -173,7 +173,7 @@ async fn mutant_truncates_a_damaged_log() {
 #[ignore = "only for the copy of the sources with deliberate bugs"]
 async fn mutant_ignores_a_failed_sync() {
     let mut cluster = Cluster::new(1);
-    let command = with_bug(with_simulated_disk(&cluster, 1), "a failed sync is ignored");
+    let command = with_mutant(with_simulated_disk(&cluster, 1), "a failed sync is ignored");
     cluster.run(1, command);
     cluster.put("before", b"value").await;
     // No other sync may be in progress, because the thread that prepares segments would report the
@@ -201,7 +201,7 @@ async fn mutant_ignores_a_failed_sync() {
 async fn mutant_without_sync_loses_writes() {
     let mut cluster = Cluster::new(3);
     for id in cluster.ids() {
-        let command = with_bug(
+        let command = with_mutant(
             with_simulated_disk(&cluster, id),
             "nodes acknowledge entries before they are synced",
         );

@@ -14,8 +14,8 @@ use tonic::transport::{Channel, Endpoint};
 
 async fn connect(cluster: &Cluster, client: &str, id: u64) -> Channel {
     let pem = std::fs::read(cluster.dir.path().join(format!("certs/{client}.pem"))).unwrap();
-    let authority = std::fs::read(cluster.dir.path().join("certs/ca.crt")).unwrap();
-    let credentials = Credentials::from_pem(&pem, &pem, &authority).unwrap();
+    let ca = std::fs::read(cluster.dir.path().join("certs/ca.crt")).unwrap();
+    let credentials = Credentials::from_pem(&pem, &pem, &ca).unwrap();
     let socket = TcpStream::connect(cluster.client_address(id)).await.unwrap();
     let socket = credentials.connect(socket, "any.test.raft-node.internal").await.unwrap();
     let mut socket = Some(TokioIo::new(socket));
@@ -57,18 +57,18 @@ async fn put(channel: &Channel, route: Route, key: &str, session_id: u64, sequen
     let mut management = ManagementRpcClient::new(channel.clone());
     let data = raft_kv::Command::Put { key, value }.encode();
     let request = pb::ProposeRequest { data, session };
-    let answer = if let Route::Stream = route {
-        let answers = management.propose_stream(tokio_stream::once(request)).await.unwrap();
-        answers.into_inner().message().await.unwrap().unwrap()
+    let response = if let Route::Stream = route {
+        let responses = management.propose_stream(tokio_stream::once(request)).await.unwrap();
+        responses.into_inner().message().await.unwrap().unwrap()
     } else {
         management.propose(route.request(request)).await.unwrap().into_inner()
     };
-    assert!(answer.success || answer.refusal() == pb::Refusal::SessionUnknown, "{answer:?}");
-    answer.success
+    assert!(response.success || response.refusal() == pb::Refusal::SessionUnknown, "{response:?}");
+    response.success
 }
 
 #[tokio::test]
-async fn no_route_leads_into_the_session_of_another_client() {
+async fn no_route_can_use_another_clients_session() {
     // With two voters and long timeouts, the leader stays the same on a busy machine.
     let mut cluster = Cluster::with(2, "raft: {election_timeout: 2-3s}\n");
     let mut certs = Command::new(env!("CARGO_BIN_EXE_raft-server"));

@@ -75,8 +75,8 @@ async fn run_returns_the_entry_at_which_apply_panicked() {
         let mut digests = ClusterRpcClient::new(connect(&cluster.client_address(1)).await);
         let now = digests.get_digest(pb::GetDigestRequest {}).await.unwrap().into_inner();
         assert_eq!((now.applied_index, now.digest), (index, Some(1)));
-        if let Ok(answer) = node.propose(request("fail")).await {
-            assert_eq!(answer.get_ref().refusal(), pb::Refusal::OutcomeUnknown);
+        if let Ok(response) = node.propose(request("fail")).await {
+            assert_eq!(response.get_ref().refusal(), pb::Refusal::OutcomeUnknown);
         }
         index + 1
     };

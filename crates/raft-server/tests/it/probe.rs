@@ -43,11 +43,11 @@ fn probe_reports_and_removes_its_files() {
         trip("one_processor"),
     ];
     // A single-CPU machine has no two-CPU results.
-    let two = Some(trip("two_processors")).filter(|figures| !figures.is_null());
-    for figures in all.into_iter().chain(two) {
-        let [p50, p99, max] = ["p50_us", "p99_us", "max_us"].map(|name| number(&figures[name]));
+    let two = Some(trip("two_processors")).filter(|results| !results.is_null());
+    for results in all.into_iter().chain(two) {
+        let [p50, p99, max] = ["p50_us", "p99_us", "max_us"].map(|name| number(&results[name]));
         assert!(
-            p50 > 0.0 && p50 <= p99 && p99 <= max && number(&figures["per_s"]) > 0.0,
+            p50 > 0.0 && p50 <= p99 && p99 <= max && number(&results["per_s"]) > 0.0,
             "{report:#}"
         );
     }
@@ -58,7 +58,7 @@ fn probe_reports_and_removes_its_files() {
     let output = probe(dir.path(), &["-n", "3"]);
     let text = String::from_utf8(output.stdout).unwrap();
     let lines: Vec<&str> = text.lines().collect();
-    for (line, begin) in [
+    for (line, prefix) in [
         (1, "write and fdatasync, 4KiB, 1 writer"),
         (2, "write and fdatasync, 4KiB, 3 writers"),
         (3, "200 B round trip, two threads"),
@@ -67,7 +67,7 @@ fn probe_reports_and_removes_its_files() {
         (6, "200 B round trip, on two CPUs"),
         (7, "minimum write latency: "),
     ] {
-        assert!(lines[line].starts_with(begin), "{text}");
+        assert!(lines[line].starts_with(prefix), "{text}");
     }
 }
 
@@ -77,7 +77,7 @@ fn probe_unusable_directory_is_one_error() {
     let file = dir.path().join("file");
     std::fs::write(&file, "").unwrap();
     let none = dir.path().join("none");
-    for (place, more, expected) in [
+    for (path, more, expected) in [
         (
             &none,
             &[][..],
@@ -88,7 +88,7 @@ fn probe_unusable_directory_is_one_error() {
         (&none, &["--size", "17MiB"], "must be between 1 and 16777216 bytes".to_owned()),
         (&none, &["-n", "0"], "must be between 1 and 1000000".to_owned()),
     ] {
-        let Output { status, stdout, stderr } = probe(place, more);
+        let Output { status, stdout, stderr } = probe(path, more);
         let stderr = String::from_utf8(stderr).unwrap();
         assert_eq!((status.code(), stdout.len()), (Some(2), 0), "{stderr}");
         assert!(stderr.contains(&expected) && stderr.matches("error: ").count() == 1, "{stderr}");

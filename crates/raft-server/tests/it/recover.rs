@@ -18,7 +18,7 @@ fn recover(dir: &Path, config: &Path, more: &[&str]) -> Output {
 }
 
 /// Returns the error and the hint of a rejected recovery.
-fn refused(dir: &Path, config: &Path, more: &[&str]) -> (String, String) {
+fn rejected(dir: &Path, config: &Path, more: &[&str]) -> (String, String) {
     let Output { status, stdout: _, stderr } = recover(dir, config, more);
     let stderr = String::from_utf8(stderr).unwrap();
     assert_eq!(status.code(), Some(2), "{stderr}");
@@ -41,7 +41,7 @@ fn new_file(cluster: &Cluster, name: &str) -> PathBuf {
 
 /// An older backup keeps its state machine version, and `restore` explains how to upgrade.
 #[test]
-fn restore_of_old_rules_names_the_upgrade() {
+fn restoring_an_old_backup_suggests_an_upgrade() {
     let cluster = Cluster::new(1);
     let old =
         Path::new(env!("CARGO_MANIFEST_DIR")).join("../raft-replica/tests/golden/kv/level3-rules1");
@@ -74,12 +74,12 @@ async fn recover_makes_a_cluster_from_a_survivor() {
         cluster.kill(id);
         std::fs::remove_dir_all(cluster.data_dir(id)).unwrap();
     }
-    let (error, _) = refused(&dir, &new, &[YES]);
+    let (error, _) = rejected(&dir, &new, &[YES]);
     assert_eq!(error, format!("{} is in use by process {}", dir.display(), cluster.pid(survivor)));
     cluster.kill(survivor);
 
     let before = json(&dir);
-    assert_invalid_recoveries_are_refused(&cluster, &dir, &new);
+    assert_invalid_recoveries_are_rejected(&cluster, &dir, &new);
     assert_eq!(json(&dir), before, "nothing has changed");
 
     let done = recover(&dir, &new, &[YES]);
@@ -138,7 +138,7 @@ fn recover_with_small_files(dir: &Path, config: &Path, signal: bool) -> Output {
 /// A recovery into another directory fails, is killed, succeeds, and is repeated. No node starts
 /// from incomplete data, and the old directory never changes.
 #[tokio::test]
-async fn the_new_directory_is_complete_or_does_not_count() {
+async fn recovery_into_a_new_directory_is_atomic() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
@@ -174,7 +174,7 @@ async fn the_new_directory_is_complete_or_does_not_count() {
     until("the node to lead", async || cluster.leader_by(1).await == 1).await;
     assert_eq!(cluster.status(1).await.keys, 1);
 
-    let (error, hint) = refused(&old, &config, &[YES]);
+    let (error, hint) = rejected(&old, &config, &[YES]);
     assert_eq!(error, format!("{} already exists", new.display()));
     assert!(
         hint.starts_with("it contains a node's data") && hint.contains("Do not remove it"),
@@ -225,10 +225,10 @@ fn a_wrong_directory_is_not_changed() {
     let new = new_file(&cluster, "next");
     let wrong = cluster.dir.path().join("wrong");
     std::fs::create_dir(&wrong).unwrap();
-    refused(&wrong, &new, &[YES]);
+    rejected(&wrong, &new, &[YES]);
     assert_eq!(all_files(&wrong), []);
     std::fs::write(wrong.join("letter"), "text").unwrap();
-    refused(&wrong, &new, &[YES]);
+    rejected(&wrong, &new, &[YES]);
     assert_eq!(all_files(&wrong).len(), 1);
 }
 
@@ -276,9 +276,9 @@ async fn missing_keys(cluster: &Cluster, count: u64) -> Vec<u64> {
         let mut found = None;
         while found.is_none() {
             for client in &mut clients {
-                let answer = client.get(request.clone()).await;
-                let answer = answer.ok().map(tonic::Response::into_inner);
-                found = found.or(answer.filter(|a| a.header.as_ref().unwrap().success));
+                let response = client.get(request.clone()).await;
+                let response = response.ok().map(tonic::Response::into_inner);
+                found = found.or(response.filter(|a| a.header.as_ref().unwrap().success));
             }
         }
         if found.unwrap().value.is_none() {
@@ -288,22 +288,22 @@ async fn missing_keys(cluster: &Cluster, count: u64) -> Vec<u64> {
     missing
 }
 
-fn assert_invalid_recoveries_are_refused(cluster: &Cluster, dir: &Path, new: &Path) {
+fn assert_invalid_recoveries_are_rejected(cluster: &Cluster, dir: &Path, new: &Path) {
     let output = recover(dir, new, &[]);
     assert_eq!(output.status.code(), Some(2));
-    let outlook = String::from_utf8(output.stdout).unwrap();
+    let preview = String::from_utf8(output.stdout).unwrap();
     let last = &json(dir)["log"]["last"];
     let expected = format!("is entry {} of term {}.", last["index"], last["term"]);
-    assert!(outlook.contains(&expected) && !outlook.contains("entry 0"), "{outlook}");
-    let (error, _) = refused(dir, new, &[]);
+    assert!(preview.contains(&expected) && !preview.contains("entry 0"), "{preview}");
+    let (error, _) = rejected(dir, new, &[]);
     assert_eq!(error, "nothing was changed: add --accept-data-loss to create the new cluster");
     let same = new_file(cluster, "test");
-    let (error, hint) = refused(dir, &same, &[YES]);
+    let (error, hint) = rejected(dir, &same, &[YES]);
     assert!(error.ends_with("already belongs to cluster `test`"), "{error}");
     assert!(hint.starts_with("change cluster.name in the new file"), "{hint}");
     new_file(cluster, "next");
     let nowhere = cluster.dir.path().join("nowhere");
-    let (error, _) = refused(&nowhere, new, &[YES]);
+    let (error, _) = rejected(&nowhere, new, &[YES]);
     assert!(error.contains("No such file"), "{error}");
 }
 
@@ -322,8 +322,8 @@ async fn add(cluster: &Cluster, leader: u64, id: u64) {
     until("a node to be added", async || {
         let members = members.clone();
         let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
-        let answer = management.clone().set_configuration(request).await;
-        answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success)
+        let response = management.clone().set_configuration(request).await;
+        response.is_ok_and(|response| response.into_inner().header.unwrap().success)
     })
     .await;
 }

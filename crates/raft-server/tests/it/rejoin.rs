@@ -84,7 +84,7 @@ async fn an_older_copy_of_a_disk_is_noticed() {
 /// For a corrupt data directory, the hint contains the same commands, after the advice to restore
 /// the file.
 #[tokio::test]
-async fn damaged_disk_gets_rejoin_commands() {
+async fn corrupt_disk_gets_rejoin_commands() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -101,7 +101,7 @@ async fn damaged_disk_gets_rejoin_commands() {
 
 /// No other node has a sole member's data, so there is no cluster to rejoin.
 #[tokio::test]
-async fn a_damaged_disk_of_a_single_member_needs_a_backup() {
+async fn a_corrupt_disk_of_a_single_member_needs_a_backup() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     cluster.put("key", b"value").await;
@@ -128,8 +128,8 @@ async fn set_members(cluster: &Cluster, members: &[(u64, MemberRole)]) {
         for id in [1, 2] {
             let members = members.clone();
             let request = pb::SetConfigurationRequest { members, expected: vec![], force: false };
-            let answer = cluster.management(id).await.set_configuration(request).await;
-            done |= answer.is_ok_and(|answer| answer.into_inner().header.unwrap().success);
+            let response = cluster.management(id).await.set_configuration(request).await;
+            done |= response.is_ok_and(|response| response.into_inner().header.unwrap().success);
         }
         done
     })

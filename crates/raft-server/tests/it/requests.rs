@@ -17,7 +17,7 @@ fn put(key: &str, value: Vec<u8>) -> bytes::Bytes {
 
 /// Each rejection reports the violated limit, and the request has no effect.
 #[tokio::test]
-async fn invalid_request_is_refused() {
+async fn invalid_request_is_rejected() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
@@ -66,7 +66,7 @@ async fn values_of_all_sizes_fit() {
 /// A retried write in a session takes effect once, and the response marks it as a duplicate. If the
 /// session is unknown, the write is rejected.
 #[tokio::test]
-async fn a_repeat_takes_effect_once() {
+async fn a_retry_is_deduplicated() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     let mut client = cluster.management(1).await;
@@ -77,11 +77,11 @@ async fn a_repeat_takes_effect_once() {
         session: Some(pb::Session { id, sequence: 1, first_outstanding: 1 }),
     };
     let first = client.propose(propose(opened.session_id)).await.unwrap().into_inner();
-    let repeat = client.propose(propose(opened.session_id)).await.unwrap().into_inner();
+    let retry = client.propose(propose(opened.session_id)).await.unwrap().into_inner();
     assert_eq!((first.success, first.duplicate), (true, false));
-    assert_eq!((repeat.success, repeat.duplicate), (true, true));
-    assert_eq!(repeat.index, first.index);
-    assert_eq!(Reply::decode(&repeat.result).unwrap(), Reply::Proposed { count: 1 });
+    assert_eq!((retry.success, retry.duplicate), (true, true));
+    assert_eq!(retry.index, first.index);
+    assert_eq!(Reply::decode(&retry.result).unwrap(), Reply::Proposed { count: 1 });
     let status = cluster.status(1).await;
     assert_eq!((status.sessions, status.duplicates), (1, 1));
 
@@ -144,7 +144,7 @@ async fn request_without_a_leader_times_out() {
 /// A restarted node has the acknowledged writes in its log, but must not apply them until it learns
 /// the commit index from a leader. Meanwhile, it does not respond as if the store were empty.
 #[tokio::test]
-async fn a_restarted_node_does_not_answer_from_an_empty_state() {
+async fn a_restarted_node_does_not_serve_an_empty_state() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -158,17 +158,17 @@ async fn a_restarted_node_does_not_answer_from_an_empty_state() {
     let mut management = cluster.management(1).await;
     let data = Query::Get { key: "key".into() }.encode();
     let read = pb::QueryRequest { data, consistency: pb::Consistency::Stale.into() };
-    let refused = management.query(read.clone()).await.unwrap().into_inner().header.unwrap();
-    assert_eq!(refused.refusal(), pb::Refusal::NotLeader, "the client tries another node");
-    assert_eq!(refused.message, "n1 has applied nothing since startup, and no leader is known");
+    let rejected = management.query(read.clone()).await.unwrap().into_inner().header.unwrap();
+    assert_eq!(rejected.refusal(), pb::Refusal::NotLeader, "the client tries another node");
+    assert_eq!(rejected.message, "n1 has applied nothing since startup, and no leader is known");
 
     cluster.start(2);
     until("the node to serve the read", async || {
-        let answer = management.clone().query(read.clone()).await.unwrap().into_inner();
-        let is_answer = answer.header.unwrap().success;
-        let found = is_answer.then(|| Answer::decode(&answer.result).unwrap());
+        let response = management.clone().query(read.clone()).await.unwrap().into_inner();
+        let succeeded = response.header.unwrap().success;
+        let found = succeeded.then(|| Answer::decode(&response.result).unwrap());
         assert!(found.is_none() || found == Some(Answer::Value(Some("value".into()))), "{found:?}");
-        is_answer
+        succeeded
     })
     .await;
 }
@@ -177,7 +177,7 @@ async fn a_restarted_node_does_not_answer_from_an_empty_state() {
 /// out, there is no leader, but the old one still has the write. The response must therefore not
 /// claim that the write had no effect.
 #[tokio::test]
-async fn a_write_that_the_leader_has_may_be_done() {
+async fn a_write_that_reached_the_leader_has_an_unknown_outcome() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;
@@ -201,13 +201,13 @@ async fn a_write_that_the_leader_has_may_be_done() {
         })
         .await;
     });
-    let refused = ended.unwrap_err();
-    assert_eq!(header_of(&refused).refusal(), pb::Refusal::OutcomeUnknown, "{refused:?}");
-    assert!(matches!(refused.code(), Code::Unknown | Code::DeadlineExceeded), "{refused:?}");
+    let rejected = ended.unwrap_err();
+    assert_eq!(header_of(&rejected).refusal(), pb::Refusal::OutcomeUnknown, "{rejected:?}");
+    assert!(matches!(rejected.code(), Code::Unknown | Code::DeadlineExceeded), "{rejected:?}");
 
     // The next write reaches no leader.
-    let refused = kv.put(with_timeout("1S", put("third"))).await.unwrap_err();
-    assert_eq!(refused.code(), Code::Unavailable, "{refused:?}");
+    let rejected = kv.put(with_timeout("1S", put("third"))).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::Unavailable, "{rejected:?}");
     for id in cluster.ids().filter(|&id| id != follower) {
         cluster.signal(id, Signal::SIGCONT);
     }
@@ -218,7 +218,7 @@ async fn a_write_that_the_leader_has_may_be_done() {
 
 /// Each rejection has the correct status code.
 #[tokio::test]
-async fn each_refusal_has_its_code() {
+async fn each_rejection_has_its_code() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     let mut kv = cluster.kv(1).await;
@@ -251,7 +251,7 @@ async fn a_request_waits_for_the_election() {
 
 /// On shutdown, a node responds to the requests that it cannot complete.
 #[tokio::test]
-async fn shutdown_answers_open_requests() {
+async fn shutdown_responds_to_pending_requests() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;
@@ -271,7 +271,7 @@ async fn shutdown_answers_open_requests() {
 
 /// After a second signal, the node exits without waiting for pending requests.
 #[tokio::test]
-async fn second_signal_ends_the_node_at_once() {
+async fn second_signal_terminates_the_node_immediately() {
     // With this timeout, the leader does not step down before the signals arrive.
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-4s}\n");
     cluster.start_all();
@@ -361,11 +361,11 @@ async fn a_message_can_be_too_large_to_be_read() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     let put = pb::PutRequest { key: "key".into(), value: vec![7; 17 << 20].into(), session: None };
-    let refused = cluster.kv(1).await.put(put).await.unwrap_err();
-    assert_eq!(refused.code(), Code::ResourceExhausted, "{refused:?}");
+    let rejected = cluster.kv(1).await.put(put).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::ResourceExhausted, "{rejected:?}");
     let data = vec![7; 17 << 20].into();
     let mut management = cluster.management(1).await.max_encoding_message_size(64 << 20);
     let request = pb::ProposeRequest { data, session: None };
-    let refused = management.propose(request).await.unwrap_err();
-    assert_eq!(refused.code(), Code::ResourceExhausted, "{refused:?}");
+    let rejected = management.propose(request).await.unwrap_err();
+    assert_eq!(rejected.code(), Code::ResourceExhausted, "{rejected:?}");
 }

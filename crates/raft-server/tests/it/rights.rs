@@ -33,7 +33,7 @@ use tonic_prost::ProstCodec;
 
 use crate::tls::{certs, channel, logged};
 
-const RIGHTS: &str =
+const PERMISSIONS: &str =
     "admin: all, backup: all, web: {read: [web/], write: [web/]}, reader: {read: ['']}";
 
 /// Starts node 1 as the only member. Node 2 has a certificate, too.
@@ -41,7 +41,7 @@ pub(crate) async fn started() -> Cluster {
     let mut cluster = Cluster::with_newcomers(1, 1);
     certs(&cluster, &["backup", "web", "reader"]);
     certs(&cluster, &["--node", "2"]);
-    edit(&cluster, |text| format!("{text}\naccess: {{{RIGHTS}}}\n"));
+    edit(&cluster, |text| format!("{text}\naccess: {{{PERMISSIONS}}}\n"));
     cluster.start(1);
     logged(&cluster, "ready").await;
     call(&connect(&cluster, "admin").await, "Kv/Put", put("secret")).await.unwrap();
@@ -99,9 +99,9 @@ async fn call(
     method: &str,
     message: impl Message + 'static,
 ) -> Result<(), Code> {
-    let answer =
+    let response =
         exchange::<_, ()>(grpc.clone(), method, Request::new(stream::iter([message]))).await;
-    answer.map(drop).map_err(|status| status.code())
+    response.map(drop).map_err(|status| status.code())
 }
 
 fn put(key: &'static str) -> pb::PutRequest {
@@ -118,41 +118,41 @@ fn query(key: &'static str) -> pb::QueryRequest {
 }
 
 /// A call whose headers have reached the node, and whose message has not been sent.
-struct Begun {
+struct PendingCall {
     release: oneshot::Sender<()>,
-    answer: JoinSet<Result<Vec<()>, Status>>,
+    response: JoinSet<Result<Vec<()>, Status>>,
 }
 
-impl Begun {
+impl PendingCall {
     async fn new(
         grpc: &Grpc<Channel>,
         method: &'static str,
         message: impl Message + 'static,
     ) -> Self {
-        let (sent_end, sent) = oneshot::channel();
+        let (sent_sender, sent) = oneshot::channel();
         let (release, released) = oneshot::channel();
         let body = stream::once(async move {
-            sent_end.send(()).unwrap();
+            sent_sender.send(()).unwrap();
             released.await.unwrap_or_default();
             message
         });
-        let mut answer = JoinSet::new();
-        answer.spawn(exchange(grpc.clone(), method, Request::new(body)));
+        let mut response = JoinSet::new();
+        response.spawn(exchange(grpc.clone(), method, Request::new(body)));
         sent.await.unwrap();
         // The node accepts a connection's calls in order.
         call(grpc, "ManagementRpc/GetLeader", ()).await.unwrap();
-        Self { release, answer }
+        Self { release, response }
     }
 
-    async fn expect_end(mut self) {
-        let answer =
-            timeout(TIME_LIMIT, self.answer.join_next()).await.expect("the call is still open");
-        answer.unwrap().unwrap().unwrap_err();
+    async fn expect_aborted(mut self) {
+        let response =
+            timeout(TIME_LIMIT, self.response.join_next()).await.expect("the call is still open");
+        response.unwrap().unwrap().unwrap_err();
     }
 
-    async fn expect_answer(mut self) {
+    async fn expect_response(mut self) {
         self.release.send(()).unwrap();
-        assert_eq!(self.answer.join_next().await.unwrap().unwrap().unwrap().len(), 1);
+        assert_eq!(self.response.join_next().await.unwrap().unwrap().unwrap().len(), 1);
     }
 }
 
@@ -165,7 +165,7 @@ async fn every_route_checks_the_keys() {
         for (name, expected) in [("web/a", Ok(())), ("secret", denied)] {
             let key = || Bytes::from(name);
             let range = pb::RangeRequest { start: key(), end: "web0".into(), ..Default::default() };
-            let answers = [
+            let responses = [
                 call(&web, "Kv/Put", put(name)).await,
                 call(&web, "Kv/Get", pb::GetRequest { key: key(), consistency: 0 }).await,
                 call(&web, "Kv/Cas", pb::CasRequest { key: key(), ..Default::default() }).await,
@@ -174,11 +174,11 @@ async fn every_route_checks_the_keys() {
                 call(&web, "ManagementRpc/Propose", propose(name)).await,
                 call(&web, "ManagementRpc/Query", query(name)).await,
             ];
-            assert_eq!(answers, [expected; 7], "{name}");
+            assert_eq!(responses, [expected; 7], "{name}");
             let mut relayed = Request::new(stream::iter([propose(name)]));
             relayed.metadata_mut().insert(pb::FORWARD, "1".parse().unwrap());
-            let answer = exchange::<_, ()>(web.clone(), "ManagementRpc/Propose", relayed).await;
-            assert_eq!(answer.map(drop).map_err(|status| status.code()), expected, "{name}");
+            let response = exchange::<_, ()>(web.clone(), "ManagementRpc/Propose", relayed).await;
+            assert_eq!(response.map(drop).map_err(|status| status.code()), expected, "{name}");
         }
         let unreadable = pb::ProposeRequest { data: "?".into(), session: None };
         assert_eq!(call(&web, "ManagementRpc/Propose", unreadable.clone()).await, denied);
@@ -187,18 +187,18 @@ async fn every_route_checks_the_keys() {
 
         let writes = [propose("web/a"), propose("secret"), unreadable, propose("web/b")];
         let writes = Request::new(stream::iter(writes));
-        let answers = exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
-        let ends =
-            answers.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
+        let responses = exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
+        let outcomes =
+            responses.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
         let done = (true, Reason::Other);
-        let refused = (false, Reason::Denied);
-        assert_eq!(ends.collect::<Vec<_>>(), [done, refused, refused, done]);
+        let rejected = (false, Reason::Denied);
+        assert_eq!(outcomes.collect::<Vec<_>>(), [done, rejected, rejected, done]);
 
         let reads = Request::new(stream::iter(["web/a", "secret", "web/b"].map(query)));
-        let answers = exchange(web, pb::QUERY_STREAM, reads).await.unwrap();
-        let ends =
-            answers.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
-        assert_eq!(ends.collect::<Vec<_>>(), [done, refused, done]);
+        let responses = exchange(web, pb::QUERY_STREAM, reads).await.unwrap();
+        let outcomes =
+            responses.iter().map(|reply: &ProposeAnswer| (reply.response.success, reply.reason()));
+        assert_eq!(outcomes.collect::<Vec<_>>(), [done, rejected, done]);
     }
     let mut request = Request::new(stream::iter([query("secret")]));
     request.metadata_mut().insert("grpc-encoding", "deflate".parse().unwrap());
@@ -231,7 +231,7 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
         let txn = etcd::TxnRequest { compare, ..Default::default() };
         let serial = (name == "secret").then_some(1);
         let revoke = Revoke { serial, ..Revoke::new(1) };
-        let answers = [
+        let responses = [
             call(&web, "/etcdserverpb.KV/Put", put.clone()).await,
             call(&web, "/etcdserverpb.KV/Range", range).await,
             call(&web, "/etcdserverpb.KV/DeleteRange", delete).await,
@@ -240,13 +240,13 @@ async fn requests_with_revisions_check_the_keys_on_every_route() {
             call(&web, "ManagementRpc/Propose", proposal(StoreRequest::Txn(txn))).await,
             call(&web, "ManagementRpc/Propose", proposal(StoreRequest::Revoke(revoke))).await,
         ];
-        assert_eq!(answers, [expected; 7], "{name}");
+        assert_eq!(responses, [expected; 7], "{name}");
     }
     let compact = etcd::CompactionRequest { revision: 2, physical: false };
     let writes = Request::new(stream::iter([proposal(StoreRequest::Compact(compact))]));
-    let answers: Vec<ProposeAnswer> =
+    let responses: Vec<ProposeAnswer> =
         exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
-    assert_eq!(answers[0].reason(), Reason::Denied);
+    assert_eq!(responses[0].reason(), Reason::Denied);
     assert_eq!(call(&web, "/etcdserverpb.KV/Compact", compact).await, denied);
     assert_eq!(call(&web, "/etcdserverpb.Maintenance/HashKV", ()).await, denied);
     assert_eq!(call(&web, "/etcdserverpb.Maintenance/Status", ()).await, Ok(()));
@@ -268,7 +268,7 @@ async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
         lease,
         ..Default::default()
     };
-    for (id, key, may) in [(1, "web/own", true), (2, "secret", false), (3, "x", false)] {
+    for (id, key, allowed) in [(1, "web/own", true), (2, "secret", false), (3, "x", false)] {
         let grant = etcd::LeaseGrantRequest { ttl: 600, id };
         call(&admin, "/etcdserverpb.Lease/LeaseGrant", grant).await.unwrap();
         for key in [key, "web/first"] {
@@ -277,7 +277,7 @@ async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
         let failure = Some(etcd::request_op::Request::RequestPut(put("web/a", id)));
         let failure = vec![etcd::RequestOp { request: failure }];
         let txn = etcd::TxnRequest { failure, ..Default::default() };
-        let expected = if may { Ok(()) } else { Err(Code::PermissionDenied) };
+        let expected = if allowed { Ok(()) } else { Err(Code::PermissionDenied) };
         assert_eq!(call(&web, "/etcdserverpb.KV/Put", put("web/a", id)).await, expected);
         assert_eq!(call(&web, "/etcdserverpb.KV/Txn", txn.clone()).await, expected);
         let renew = StoreRequest::Renew(etcd::LeaseKeepAliveRequest { id });
@@ -288,17 +288,17 @@ async fn renewing_and_attaching_need_all_keys_of_the_lease_on_every_route() {
         }
         let writes: Vec<_> = requests.into_iter().chain([other]).map(proposal).collect();
         let writes = Request::new(stream::iter(writes));
-        let answers: Vec<ProposeAnswer> =
+        let responses: Vec<ProposeAnswer> =
             exchange(web.clone(), "ManagementRpc/ProposeStream", writes).await.unwrap();
-        let done: Vec<_> = answers.iter().map(|reply| reply.response.success).collect();
-        assert_eq!(done, [may, may, may, true]);
+        let done: Vec<_> = responses.iter().map(|reply| reply.response.success).collect();
+        assert_eq!(done, [allowed, allowed, allowed, true]);
         let revoke = proposal(StoreRequest::Revoke(Revoke::new(id)));
         assert_eq!(call(&web, "ManagementRpc/Propose", revoke).await, expected);
     }
 }
 
 #[tokio::test]
-async fn builder_sets_tls_rights_and_limits_without_a_file() {
+async fn builder_sets_tls_permissions_and_limits_without_a_file() {
     let cluster = Cluster::new(1);
     certs(&cluster, &["web"]);
     fs::remove_file(cluster.config()).unwrap();
@@ -307,8 +307,8 @@ async fn builder_sets_tls_rights_and_limits_without_a_file() {
     let mut spec = ClusterSpec::new("test", &[(id, &cluster.peer_address(1))], dir).unwrap();
     spec.nodes[0].client = cluster.client_address(1);
     spec.nodes[0].http = cluster.http_address(1);
-    let rights = ClientRights::Limited { read: Vec::new(), write: vec!["web/".to_owned()] };
-    let rules = AccessRules::from([("web".to_owned(), rights)]);
+    let permissions = ClientRights::Limited { read: Vec::new(), write: vec!["web/".to_owned()] };
+    let rules = AccessRules::from([("web".to_owned(), permissions)]);
     let builder = || ServerBuilder::new(spec.clone(), id).access(rules.clone());
     let with_tls = |certs| builder().tls(TlsFiles::new(dir.join(certs), "test"));
     let stop = CancellationToken::new();
@@ -340,12 +340,12 @@ async fn builder_sets_tls_rights_and_limits_without_a_file() {
 }
 
 #[tokio::test]
-async fn cluster_file_from_a_pipe_sets_the_rights() {
+async fn cluster_file_from_a_pipe_sets_the_permissions() {
     let mut cluster = Cluster::new(1);
     certs(&cluster, &["web"]);
     let text = fs::read_to_string(cluster.config()).unwrap();
     let (reader, mut writer) = std::io::pipe().unwrap();
-    write!(writer, "{text}\naccess: {{{RIGHTS}}}\n").unwrap();
+    write!(writer, "{text}\naccess: {{{PERMISSIONS}}}\n").unwrap();
     drop(writer);
     let mut command = server(Path::new("/dev/stdin"), 1);
     command.stdin(reader).current_dir(cluster.dir.path());
@@ -357,40 +357,40 @@ async fn cluster_file_from_a_pipe_sets_the_rights() {
 }
 
 #[tokio::test]
-async fn a_revocation_ends_the_calls_of_that_client_only() {
+async fn revocation_aborts_only_that_clients_calls() {
     let cluster = started().await;
     // This client delays its HTTP/2 preface.
     let mut silent = dial(&cluster, "web").await;
     let web = connect(&cluster, "web").await;
     let backup = connect(&cluster, "backup").await;
     let revoked = [
-        Begun::new(&web, "ManagementRpc/Query", query("web/a")).await,
-        Begun::new(&web, "ManagementRpc/Propose", propose("web/a")).await,
-        Begun::new(&web, "Kv/Put", put("web/a")).await,
-        Begun::new(&web, "/etcdserverpb.KV/Put", put("web/a")).await,
-        Begun::new(&backup, "ClusterRpc/Backup", ()).await,
+        PendingCall::new(&web, "ManagementRpc/Query", query("web/a")).await,
+        PendingCall::new(&web, "ManagementRpc/Propose", propose("web/a")).await,
+        PendingCall::new(&web, "Kv/Put", put("web/a")).await,
+        PendingCall::new(&web, "/etcdserverpb.KV/Put", put("web/a")).await,
+        PendingCall::new(&backup, "ClusterRpc/Backup", ()).await,
     ];
-    let kept = Begun::new(&connect(&cluster, "admin").await, "Kv/Put", put("other")).await;
-    edit(&cluster, |text| text.replace(RIGHTS, "admin: all, web: {read: [other/]}"));
+    let kept = PendingCall::new(&connect(&cluster, "admin").await, "Kv/Put", put("other")).await;
+    edit(&cluster, |text| text.replace(PERMISSIONS, "admin: all, web: {read: [other/]}"));
     for call in revoked {
-        call.expect_end().await;
+        call.expect_aborted().await;
     }
     let closed = timeout(TIME_LIMIT, silent.read_to_end(&mut Vec::new())).await;
     assert!(closed.is_ok(), "the connection is still open");
-    kept.expect_answer().await;
+    kept.expect_response().await;
 }
 
 /// The new CAs may no longer include the issuer of the client's certificate.
 #[tokio::test]
-async fn other_authorities_end_all_calls() {
+async fn a_ca_change_aborts_all_calls() {
     let cluster = started().await;
-    let begun = Begun::new(&connect(&cluster, "admin").await, "Kv/Put", put("a")).await;
+    let pending = PendingCall::new(&connect(&cluster, "admin").await, "Kv/Put", put("a")).await;
     certs(&cluster, &["--new-authority"]);
-    begun.expect_end().await;
+    pending.expect_aborted().await;
 }
 
 #[tokio::test]
-async fn the_certificate_of_a_node_has_rights_only_while_it_is_a_member() {
+async fn node_certificate_has_permissions_only_while_a_member() {
     let cluster = started().await;
     let admin = ManagementRpcClient::new(channel(dial(&cluster, "admin").await).await);
     let set_members = async |ids: &[u64]| {
@@ -408,7 +408,7 @@ async fn the_certificate_of_a_node_has_rights_only_while_it_is_a_member() {
     assert_eq!(read().await, Err(Code::PermissionDenied));
     set_members(&[1, 2]).await;
     assert_eq!(read().await, Ok(()));
-    let begun = Begun::new(&connect(&cluster, "n2").await, "Kv/Put", put("secret")).await;
+    let pending = PendingCall::new(&connect(&cluster, "n2").await, "Kv/Put", put("secret")).await;
     let mut peer =
         Grpc::new(channel(dial_at(&cluster, "n2", &cluster.peer_address(1)).await).await);
     peer.ready().await.unwrap();
@@ -419,15 +419,17 @@ async fn the_certificate_of_a_node_has_rights_only_while_it_is_a_member() {
     assert!(forwarded.message().await.unwrap().unwrap().success);
     set_members(&[1]).await;
     assert_eq!(read().await, Err(Code::PermissionDenied));
-    begun.expect_end().await;
+    pending.expect_aborted().await;
     let end = timeout(TIME_LIMIT, forwarded.message()).await.expect("the stream is still open");
     assert_eq!(end.ok().flatten(), None);
 }
 
 #[tokio::test]
-async fn the_file_of_another_cluster_gives_no_rights() {
+async fn the_file_of_another_cluster_gives_no_permissions() {
     let cluster = started().await;
-    edit(&cluster, |text| text.replace("name: test", "name: other").replace(RIGHTS, "web: all"));
+    edit(&cluster, |text| {
+        text.replace("name: test", "name: other").replace(PERMISSIONS, "web: all")
+    });
     logged(&cluster, "has permissions for a cluster other than").await;
     let read = call(&connect(&cluster, "web").await, "ManagementRpc/Query", query("secret")).await;
     assert_eq!(read, Err(Code::PermissionDenied));
@@ -455,10 +457,10 @@ async fn only_the_owner_can_read_the_data() {
             .filter(is_open)
             .collect::<Vec<_>>()
     };
-    let program = server(&cluster.config(), 1);
+    let command = server(&cluster.config(), 1);
     let mut shell = Process::new("sh");
-    shell.args(["-c", "umask 0; exec \"$@\"", "sh"]).arg(program.get_program());
-    shell.args(program.get_args()).arg("--record").arg(&recordings);
+    shell.args(["-c", "umask 0; exec \"$@\"", "sh"]).arg(command.get_program());
+    shell.args(command.get_args()).arg("--record").arg(&recordings);
     cluster.run(1, shell);
     for key in ["a", "b", "c"] {
         cluster.put(key, b"1").await;

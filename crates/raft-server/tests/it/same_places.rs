@@ -30,7 +30,7 @@ fn done(cluster: &Cluster, arguments: &[&str]) -> String {
 }
 
 /// Returns the error of a command that must fail without modifying node data.
-fn refused(cluster: &Cluster, arguments: &[&str]) -> String {
+fn rejected(cluster: &Cluster, arguments: &[&str]) -> String {
     let data = cluster.dir.path().join("data");
     let before = all_files(&data);
     let output = run(cluster, arguments);
@@ -85,7 +85,7 @@ async fn reset_leaves_the_data_of_its_cluster_and_of_a_running_node() {
     let output = run(&cluster, &["reset", "--id", "1"]);
     assert!(String::from_utf8_lossy(&output.stderr).contains("is in use by"), "{output:?}");
     cluster.kill(1);
-    assert!(refused(&cluster, &["reset", "--id", "7"]).contains("node 7 is not in"));
+    assert!(rejected(&cluster, &["reset", "--id", "7"]).contains("node 7 is not in"));
 
     fs::write(cluster.config(), cluster.yaml("test", "")).unwrap();
     cluster.start(1);
@@ -107,9 +107,9 @@ async fn reset_corrects_an_earlier_reset_with_a_wrong_id() {
 async fn only_the_first_node_of_the_file_gets_the_data() {
     let cluster = renamed().await;
     let recover = ["recover", "data/n2", "--accept-data-loss"];
-    assert!(refused(&cluster, &recover).contains("must list node 2 first"));
+    assert!(rejected(&cluster, &recover).contains("must list node 2 first"));
     done(&cluster, &["reset", "--id", "3"]);
-    let error = refused(&cluster, &["restore", &backup(), "--id", "3"]);
+    let error = rejected(&cluster, &["restore", &backup(), "--id", "3"]);
     assert!(error.contains("must list node 3 first"), "{error}");
 
     let file = cluster.yaml("next", "");
@@ -121,7 +121,7 @@ async fn only_the_first_node_of_the_file_gets_the_data() {
 }
 
 #[tokio::test]
-async fn recovery_can_be_repeated_and_keeps_later_writes() {
+async fn recovery_is_idempotent_and_keeps_later_writes() {
     let mut cluster = renamed().await;
     let recover = ["recover", "data/n1", "--accept-data-loss"];
     done(&cluster, &recover);
@@ -139,14 +139,14 @@ async fn restore_replaces_a_directory_only_until_its_node_has_served() {
     let mut cluster = renamed().await;
     let backup = backup();
     let restore = ["restore", &backup, "--id", "1"];
-    assert!(refused(&cluster, &restore).contains("raft-server reset"));
+    assert!(rejected(&cluster, &restore).contains("raft-server reset"));
 
     done(&cluster, &["reset", "--id", "1"]);
     cluster.start(1);
     until("the node to wait", async || cluster.log(1).contains("waiting to join")).await;
     cluster.kill(1);
     done(&cluster, &restore);
-    refused(&cluster, &["restore", "cluster.yaml", "--id", "1"]);
+    rejected(&cluster, &["restore", "cluster.yaml", "--id", "1"]);
     let printed = done(&cluster, &restore);
     let (_, kept) = printed.lines().find_map(|line| line.split_once(" is kept as ")).unwrap();
     assert_eq!(json(kept.as_ref())["identity"]["cluster_name"], "next", "restore deletes nothing");
@@ -155,5 +155,5 @@ async fn restore_replaces_a_directory_only_until_its_node_has_served() {
     cluster.put("new", b"value").await;
     cluster.kill(1);
     assert!(!cluster.log(1).contains("is a copy"), "{}", cluster.log(1));
-    assert!(refused(&cluster, &restore).contains("already exists"));
+    assert!(rejected(&cluster, &restore).contains("already exists"));
 }

@@ -28,9 +28,9 @@ async fn single_node_serves_the_store() {
         value: value.map(|text| text.to_owned().into()),
         session: None,
     };
-    let refused = kv.cas(cas(Some("0"), Some("9"))).await.unwrap().into_inner();
-    assert!(!refused.swapped);
-    assert_eq!(refused.actual.as_deref(), Some(&b"1"[..]));
+    let rejected = kv.cas(cas(Some("0"), Some("9"))).await.unwrap().into_inner();
+    assert!(!rejected.swapped);
+    assert_eq!(rejected.actual.as_deref(), Some(&b"1"[..]));
     assert!(kv.cas(cas(Some("1"), Some("9"))).await.unwrap().into_inner().swapped);
 
     let range = pb::RangeRequest { consistency: 1, limit: 1, ..pb::RangeRequest::default() };
@@ -134,8 +134,8 @@ async fn single_node_reports_its_health() {
     }
     let unknown = tonic_health::pb::HealthCheckRequest { service: "no.such".to_owned() };
     assert_eq!(health.check(unknown.clone()).await.unwrap_err().code(), tonic::Code::NotFound);
-    let answer = health.watch(unknown).await.unwrap().into_inner().message().await.unwrap();
-    assert_eq!(answer.unwrap().status().as_str_name(), "SERVICE_UNKNOWN");
+    let response = health.watch(unknown).await.unwrap().into_inner().message().await.unwrap();
+    assert_eq!(response.unwrap().status().as_str_name(), "SERVICE_UNKNOWN");
 
     let mut client = reflection::server_reflection_client::ServerReflectionClient::new(channel);
     let list = reflection::ServerReflectionRequest {
@@ -144,9 +144,9 @@ async fn single_node_reports_its_health() {
             String::new(),
         )),
     };
-    let answers = client.server_reflection_info(tokio_stream::once(list)).await.unwrap();
-    let answer = answers.into_inner().message().await.unwrap().unwrap();
-    let listed = format!("{answer:?}");
+    let responses = client.server_reflection_info(tokio_stream::once(list)).await.unwrap();
+    let response = responses.into_inner().message().await.unwrap().unwrap();
+    let listed = format!("{response:?}");
     let kv = kv_server::SERVICE_NAME;
     assert!(listed.contains(kv) && listed.contains("raft.v1.ManagementRpc"), "{listed}");
     assert!(listed.contains("etcdserverpb.KV"), "{listed}");

@@ -9,7 +9,7 @@ use nix::unistd::Pid;
 use raft_api::pb;
 use test_support::{Cluster, installed, skip, until};
 
-use crate::http::answers;
+use crate::http::await_response;
 
 /// Delays every fsync of a running process until dropped.
 struct SlowDisk {
@@ -118,10 +118,10 @@ async fn stalled_snapshots_are_reported_and_transfer_leadership() {
     for _ in 0..50 {
         cluster.put("meanwhile", b"value").await;
     }
-    answers(&cluster, slow, "/readyz", 503, "the disk has stalled").await;
+    await_response(&cluster, slow, "/readyz", 503, "the disk has stalled").await;
     until("another leader", async || cluster.leader().await != slow).await;
     assert!(cluster.log(slow).contains("the snapshot disk has not finished a write in 5 s"));
 
     drop(stall);
-    answers(&cluster, slow, "/readyz", 200, "ok").await;
+    await_response(&cluster, slow, "/readyz", 200, "ok").await;
 }

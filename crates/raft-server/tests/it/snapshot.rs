@@ -11,7 +11,7 @@ const MIB: u64 = 1 << 20;
 
 /// After a restart, the node resumes a transfer from the end of its staging file.
 #[tokio::test]
-async fn a_transfer_goes_on_after_the_receiver_was_killed() {
+async fn a_transfer_resumes_after_the_receiver_was_killed() {
     let (mut cluster, behind) = one_is_behind().await;
     let size = snapshot_size(&cluster, cluster.leader().await);
     cluster.start(behind);
@@ -27,7 +27,7 @@ async fn a_transfer_goes_on_after_the_receiver_was_killed() {
 /// The sender of a snapshot is killed. If the next leader has the same snapshot, the node requests
 /// only the rest.
 #[tokio::test]
-async fn a_transfer_goes_on_after_the_sender_was_killed() {
+async fn a_transfer_resumes_after_the_sender_was_killed() {
     let (mut cluster, behind) = one_is_behind().await;
     let leader = cluster.leader().await;
     let size = snapshot_size(&cluster, leader);

@@ -45,11 +45,11 @@ async fn every_write_is_measured() {
     cluster.put("typed", b"0").await;
     let mut client = cluster.management(leader).await;
     let before = measurements(&cluster, leader).await;
-    let mut whole = Histogram::<u64>::new(3).unwrap();
+    let mut total = Histogram::<u64>::new(3).unwrap();
     for _ in 0..WRITES {
-        let began = Instant::now();
+        let started_at = Instant::now();
         assert!(client.propose(write()).await.unwrap().into_inner().success);
-        whole.record(nanos(began.elapsed())).unwrap();
+        total.record(nanos(started_at.elapsed())).unwrap();
     }
     assert_eq!(cluster.leader().await, leader, "unexpected leader change");
 
@@ -66,11 +66,11 @@ async fn every_write_is_measured() {
         // Each write's stage is shorter than the complete write, so this comparison holds on any
         // machine.
         let part = times.value_at_quantile(0.5);
-        let whole = whole.value_at_quantile(0.5);
-        assert!(part <= whole + whole / 50, "{name}: {part} ns of {whole} ns");
+        let total = total.value_at_quantile(0.5);
+        assert!(part <= total + total / 50, "{name}: {part} ns of {total} ns");
         sum += part;
     }
-    assert!(sum <= 3 * whole.value_at_quantile(0.5) + 1000, "{sum} ns");
+    assert!(sum <= 3 * total.value_at_quantile(0.5) + 1000, "{sum} ns");
     for name in ["apply", "wal wait", "wal write", "fsync"] {
         let count = since(&after, name).len();
         assert!((1..=2 * WRITES as u64).contains(&count), "{name}: {count}");
@@ -84,9 +84,9 @@ async fn every_write_is_measured() {
         .await;
     }
 
-    let mut answers =
+    let mut responses =
         client.propose_stream(iter(vec![write(); WRITES])).await.unwrap().into_inner();
-    while answers.message().await.unwrap().is_some() {}
+    while responses.message().await.unwrap().is_some() {}
     cluster.put("typed", b"1").await;
     let last = measurements(&cluster, leader).await;
     for name in ["queue", "commit", "reply"] {

@@ -11,7 +11,7 @@ use raft_replica::ReadOnlyDisk;
 use test_support::{Cluster, server, until};
 
 /// Runs the server, which must fail to start. Returns the error and the hint.
-fn refused(config: &Path, id: u64) -> (String, String) {
+fn startup_error(config: &Path, id: u64) -> (String, String) {
     let mut command = Command::from_std(server(config, id));
     let output = command.timeout(test_support::TIME_LIMIT).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();
@@ -26,7 +26,7 @@ fn refused(config: &Path, id: u64) -> (String, String) {
 #[test]
 fn start_unknown_id() {
     let cluster = Cluster::new(3);
-    let (error, hint) = refused(&cluster.config(), 9);
+    let (error, hint) = startup_error(&cluster.config(), 9);
     let file = cluster.config().display().to_string();
     assert_eq!(error, format!("node 9 is not in {file}, which has nodes 1, 2, 3"));
     assert_eq!(hint, "correct --id, or add --join if this node is joining a running cluster");
@@ -86,7 +86,7 @@ fn start_invalid_address() {
 fn start_named_file_missing() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("nowhere.yaml");
-    let (error, hint) = refused(&file, 1);
+    let (error, hint) = startup_error(&file, 1);
     assert_eq!(error, format!("{}: no such file", file.display()));
     let step = "`chaos-ctl init > cluster.yaml` writes a cluster file";
     assert_eq!(hint, format!("tried {}; {step}", file.display()));
@@ -115,8 +115,8 @@ fn start_unknown_key() {
     let output = Command::from_std(server(&cluster.config(), 1)).output().unwrap();
     assert_eq!(output.status.code(), Some(2));
     let stderr = String::from_utf8(output.stderr).unwrap();
-    let place = format!("error: {}:", cluster.config().display());
-    assert!(stderr.starts_with(&place), "{stderr}");
+    let prefix = format!("error: {}:", cluster.config().display());
+    assert!(stderr.starts_with(&prefix), "{stderr}");
     assert!(stderr.contains("hartbeat") && stderr.contains("heartbeat"), "{stderr}");
 }
 
@@ -141,7 +141,7 @@ fn start_data_dir_is_a_broken_link() {
     let dir = cluster.data_dir(1);
     std::fs::create_dir_all(dir.parent().unwrap()).unwrap();
     std::os::unix::fs::symlink("/mnt/not-mounted", &dir).unwrap();
-    let (error, _) = refused(&cluster.config(), 1);
+    let (error, _) = startup_error(&cluster.config(), 1);
     let why = "it is a link to /mnt/not-mounted, which does not exist: is that disk mounted?";
     assert_eq!(error, format!("could not create {}: {why}", dir.display()));
 }
@@ -151,7 +151,7 @@ async fn start_data_dir_in_use() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
-    let (error, _) = refused(&cluster.config(), 1);
+    let (error, _) = startup_error(&cluster.config(), 1);
     let dir = cluster.data_dir(1);
     let pid = cluster.pid(1);
     assert_eq!(error, format!("{} is in use by process {pid}", dir.display()));
@@ -183,7 +183,7 @@ async fn start_data_dir_in_use_without_lock_file() {
         ours.yaml("test", "").replace("dir: data/n{id}", &format!("dir: {}", dir.display()));
     std::fs::write(ours.config(), elsewhere).unwrap();
     for config in [cluster.config(), ours.config()] {
-        let (error, _) = refused(&config, 1);
+        let (error, _) = startup_error(&config, 1);
         assert_eq!(error, format!("{} is in use by another process", dir.display()));
     }
     cluster.put("key", b"other").await;
@@ -197,7 +197,7 @@ async fn start_data_dir_in_use_without_lock_file() {
 fn a_taken_port_leaves_no_data_dir() {
     let cluster = Cluster::new(1);
     let _taken = TcpListener::bind(cluster.client_address(1)).unwrap();
-    let (error, _) = refused(&cluster.config(), 1);
+    let (error, _) = startup_error(&cluster.config(), 1);
     assert!(error.starts_with("cannot listen for clients"), "{error}");
     assert!(!cluster.data_dir(1).exists());
 }
@@ -210,7 +210,7 @@ fn start_port_in_use() {
         let cluster = Cluster::new(1);
         let address: String = address(&cluster, 1);
         let _taken = TcpListener::bind(&address).unwrap();
-        let (error, hint) = refused(&cluster.config(), 1);
+        let (error, hint) = startup_error(&cluster.config(), 1);
         let what =
             format!("cannot listen for {whom} on {address}: Address already in use (os error 98)");
         assert_eq!(error, what);
@@ -226,7 +226,7 @@ async fn start_data_dir_of_another_node() {
     drop(cluster.management(1).await);
     cluster.kill(1);
     std::fs::rename(cluster.data_dir(1), cluster.data_dir(2)).unwrap();
-    let (error, _) = refused(&cluster.config(), 2);
+    let (error, _) = startup_error(&cluster.config(), 2);
     let dir = cluster.data_dir(2).display().to_string();
     assert_eq!(error, format!("{dir} belongs to node 1, not to node 2"));
 }
@@ -239,7 +239,7 @@ async fn start_data_dir_of_another_cluster() {
     drop(cluster.management(1).await);
     cluster.kill(1);
     std::fs::write(cluster.config(), cluster.yaml("other", "")).unwrap();
-    let (error, hint) = refused(&cluster.config(), 1);
+    let (error, hint) = startup_error(&cluster.config(), 1);
     let dir = cluster.data_dir(1).display().to_string();
     assert_eq!(error, format!("{dir} belongs to cluster `test`, not to `other`"));
     assert!(hint.starts_with("check cluster.name and storage.dir"), "{hint}");
@@ -247,7 +247,7 @@ async fn start_data_dir_of_another_cluster() {
 
 /// The error reports the corrupt file and the offset.
 #[tokio::test]
-async fn start_data_dir_damaged() {
+async fn start_data_dir_corrupt() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     for number in 0..20 {
@@ -259,7 +259,7 @@ async fn start_data_dir_damaged() {
     let at = bytes.windows(5).position(|window| window == b"key 3").unwrap();
     bytes[at] ^= 1;
     std::fs::write(&segment, bytes).unwrap();
-    let (error, hint) = refused(&cluster.config(), 1);
+    let (error, hint) = startup_error(&cluster.config(), 1);
     assert!(error.contains(&segment.display().to_string()), "{error}");
     assert!(error.contains("at byte"), "{error}");
     assert!(!hint.is_empty());
@@ -308,15 +308,15 @@ fn start_data_dir_unwritable() {
 
 #[test]
 fn start_usage_errors() {
-    let program = || Command::new(env!("CARGO_BIN_EXE_raft-server"));
-    let output = program().arg("--version").output().unwrap();
+    let command = || Command::new(env!("CARGO_BIN_EXE_raft-server"));
+    let output = command().arg("--version").output().unwrap();
     assert_eq!(output.status.code(), Some(0));
     let version = concat!("raft-server ", env!("CARGO_PKG_VERSION"), "\n");
     assert_eq!(String::from_utf8(output.stdout).unwrap(), version);
-    let help = String::from_utf8(program().arg("--help").output().unwrap().stdout).unwrap();
+    let help = String::from_utf8(command().arg("--help").output().unwrap().stdout).unwrap();
     assert!(help.contains("raft-server --id 1 --config cluster.yaml"), "{help}");
-    assert_eq!(program().args(["--id", "0"]).output().unwrap().status.code(), Some(2));
-    assert_eq!(program().output().unwrap().status.code(), Some(2));
+    assert_eq!(command().args(["--id", "0"]).output().unwrap().status.code(), Some(2));
+    assert_eq!(command().output().unwrap().status.code(), Some(2));
 }
 
 /// Returns the only file below `dir` that contains these bytes.

@@ -19,17 +19,17 @@ fn propose(session: Option<pb::Session>) -> pb::ProposeRequest {
 }
 
 /// The number of proposals so far, according to the store's response.
-fn count(answer: &pb::ProposeResponse) -> u64 {
-    match Reply::decode(&answer.result) {
+fn count(response: &pb::ProposeResponse) -> u64 {
+    match Reply::decode(&response.result) {
         Ok(Reply::Proposed { count }) => count,
-        other => panic!("{other:?} of {answer:?}"),
+        other => panic!("{other:?} of {response:?}"),
     }
 }
 
 async fn next(
-    answers: &mut Streaming<pb::ProposeResponse>,
+    responses: &mut Streaming<pb::ProposeResponse>,
 ) -> Result<Option<pb::ProposeResponse>, Status> {
-    timeout(TIME_LIMIT, answers.message()).await.expect("a response or end of stream")
+    timeout(TIME_LIMIT, responses.message()).await.expect("a response or end of stream")
 }
 
 /// Opens a stream to a node. Returns the request sender and the response stream.
@@ -39,18 +39,18 @@ async fn stream(
 ) -> (mpsc::Sender<pb::ProposeRequest>, Streaming<pb::ProposeResponse>) {
     let (requests, queue) = mpsc::channel(64);
     let mut client = cluster.management(id).await;
-    let answers = client.propose_stream(ReceiverStream::new(queue)).await.unwrap();
-    (requests, answers.into_inner())
+    let responses = client.propose_stream(ReceiverStream::new(queue)).await.unwrap();
+    (requests, responses.into_inner())
 }
 
 /// Even with many writes in flight, each is appended once, and the log and the responses are in
 /// request order.
 #[tokio::test]
-async fn stream_applies_and_answers_writes_in_order() {
+async fn stream_preserves_write_order() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
-    let (requests, mut answers) = stream(&cluster, 1).await;
+    let (requests, mut responses) = stream(&cluster, 1).await;
     let sending = tokio::task::JoinSet::from_iter([async move {
         for _ in 0..MANY {
             requests.send(propose(None)).await.unwrap();
@@ -58,26 +58,26 @@ async fn stream_applies_and_answers_writes_in_order() {
     }]);
     let mut last = 0;
     for number in 1..=MANY {
-        let answer = next(&mut answers).await.unwrap().unwrap();
-        assert!(answer.success && last < answer.index, "{answer:?} after index {last}");
-        assert_eq!(count(&answer), number);
-        last = answer.index;
+        let response = next(&mut responses).await.unwrap().unwrap();
+        assert!(response.success && last < response.index, "{response:?} after index {last}");
+        assert_eq!(count(&response), number);
+        last = response.index;
     }
     sending.join_all().await;
-    assert_eq!(next(&mut answers).await.unwrap(), None, "no extra responses");
+    assert_eq!(next(&mut responses).await.unwrap(), None, "no extra responses");
 }
 
 /// An invalid write is rejected, and the writes before and after it take effect. A retry is
 /// deduplicated.
 #[tokio::test]
-async fn each_write_has_an_answer_of_its_own() {
+async fn each_write_gets_a_response() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     let mut client = cluster.management(1).await;
     let opened = client.open_session(pb::OpenSessionRequest {}).await.unwrap().into_inner();
     let id = opened.session_id;
     let under = |sequence| propose(Some(pb::Session { id, sequence, first_outstanding: 1 }));
-    let (requests, mut answers) = stream(&cluster, 1).await;
+    let (requests, mut responses) = stream(&cluster, 1).await;
     let nonsense = pb::ProposeRequest { data: "what?".into(), session: None };
     let lost = propose(Some(pb::Session { id: id + 1, sequence: 1, first_outstanding: 1 }));
     for request in [under(1), nonsense, under(1), lost, under(2)] {
@@ -85,8 +85,8 @@ async fn each_write_has_an_answer_of_its_own() {
     }
     let mut seen = Vec::new();
     for _ in 0..5 {
-        let answer = next(&mut answers).await.unwrap().unwrap();
-        seen.push((answer.refusal(), answer.duplicate));
+        let response = next(&mut responses).await.unwrap().unwrap();
+        seen.push((response.refusal(), response.duplicate));
     }
     let done = pb::Refusal::None;
     let expected = [
@@ -101,22 +101,22 @@ async fn each_write_has_an_answer_of_its_own() {
 
 /// A follower reports the leader and closes the stream. Later writes on the stream have no effect.
 #[tokio::test]
-async fn a_follower_ends_the_stream() {
+async fn a_follower_closes_the_stream() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let leader = cluster.leader().await;
     let follower = cluster.ids().find(|&id| id != leader).unwrap();
     let last = cluster.status(leader).await.last_index;
-    let (requests, mut answers) = stream(&cluster, follower).await;
+    let (requests, mut responses) = stream(&cluster, follower).await;
     for _ in 0..10 {
         // The stream may already be closed.
         drop(requests.send(propose(None)).await);
     }
-    let first = next(&mut answers).await.unwrap().unwrap();
+    let first = next(&mut responses).await.unwrap().unwrap();
     assert_eq!((first.refusal(), first.leader_id), (pb::Refusal::NotLeader, leader));
     let mut rest = 0;
-    while let Some(answer) = next(&mut answers).await.unwrap() {
-        assert_eq!(answer.refusal(), pb::Refusal::NotLeader);
+    while let Some(response) = next(&mut responses).await.unwrap() {
+        assert_eq!(response.refusal(), pb::Refusal::NotLeader);
         rest += 1;
     }
     assert!(rest < 10);
@@ -127,27 +127,27 @@ async fn a_follower_ends_the_stream() {
 /// gets a response that says so, and the stream closes cleanly. Writes without a response had no
 /// effect, which the store's count confirms.
 #[tokio::test]
-async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
+async fn leader_change_closes_the_stream_after_responding_to_accepted_writes() {
     // With the usual timeout, a starved node could start an election that the old leader wins.
     let mut cluster = Cluster::with(3, "raft: {election_timeout: 2-3s}\n");
     cluster.start_all();
     let leader = cluster.leader().await;
-    let (requests, mut answers) = stream(&cluster, leader).await;
+    let (requests, mut responses) = stream(&cluster, leader).await;
     let sending = tokio::task::JoinSet::from_iter([async move {
         while requests.send(propose(None)).await.is_ok() {}
     }]);
     let mut done = 0;
     let mut unknown = 0;
     for _ in 0..200 {
-        assert!(next(&mut answers).await.unwrap().unwrap().success);
+        assert!(next(&mut responses).await.unwrap().unwrap().success);
         done += 1;
     }
     let mut client = cluster.management(leader).await;
     let transferring = tokio::task::JoinSet::from_iter([async move {
         client.transfer_leadership(pb::TransferLeadershipRequest { to: 0 }).await.unwrap()
     }]);
-    while let Some(answer) = next(&mut answers).await.unwrap() {
-        match answer.refusal() {
+    while let Some(response) = next(&mut responses).await.unwrap() {
+        match response.refusal() {
             pb::Refusal::None => done += 1,
             pb::Refusal::OutcomeUnknown => unknown += 1,
             pb::Refusal::NotLeader | pb::Refusal::Transferring | pb::Refusal::Overloaded => (),
@@ -166,15 +166,15 @@ async fn leader_change_ends_the_stream_and_answers_accepted_writes() {
 
 /// Shutdown does not wait for an idle stream.
 #[tokio::test]
-async fn the_end_of_a_node_ends_its_streams() {
+async fn shutdown_closes_streams() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     assert_eq!(cluster.leader().await, 1);
-    let (requests, mut answers) = stream(&cluster, 1).await;
+    let (requests, mut responses) = stream(&cluster, 1).await;
     requests.send(propose(None)).await.unwrap();
-    assert!(next(&mut answers).await.unwrap().unwrap().success);
+    assert!(next(&mut responses).await.unwrap().unwrap().success);
     cluster.signal(1, Signal::SIGTERM);
-    assert_eq!(next(&mut answers).await.unwrap(), None, "the stream closes cleanly");
+    assert_eq!(next(&mut responses).await.unwrap(), None, "the stream closes cleanly");
     assert!(cluster.ended(1).await.success());
 }
 
@@ -197,25 +197,25 @@ async fn read_in_stream(
 }
 
 #[tokio::test]
-async fn stream_answers_reads_in_order() {
+async fn stream_preserves_read_order() {
     let mut cluster = Cluster::new(1);
     cluster.start(1);
     for key in ["a", "b"] {
         cluster.put(key, key.as_bytes()).await;
     }
     let keys = ["a", "b", "missing"].repeat(2000);
-    let mut answers =
+    let mut responses =
         read_in_stream(&cluster, 1, keys.clone(), pb::Consistency::Linearizable).await;
     for key in keys {
-        let answer = next(&mut answers).await.unwrap().unwrap();
+        let response = next(&mut responses).await.unwrap().unwrap();
         let value = (key != "missing").then(|| key.into());
-        assert_eq!(Answer::decode(&answer.result).unwrap(), Answer::Value(value));
+        assert_eq!(Answer::decode(&response.result).unwrap(), Answer::Value(value));
     }
-    assert_eq!(next(&mut answers).await.unwrap(), None);
+    assert_eq!(next(&mut responses).await.unwrap(), None);
 }
 
 #[tokio::test]
-async fn every_read_in_a_stream_needs_a_majority() {
+async fn every_read_in_a_stream_needs_a_quorum() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     cluster.put("key", b"value").await;
@@ -223,7 +223,7 @@ async fn every_read_in_a_stream_needs_a_majority() {
     for follower in cluster.ids().filter(|id| *id != leader) {
         cluster.kill(follower);
     }
-    let mut answers = read_in_stream(&cluster, leader, vec!["key"], pb::Consistency::Stale).await;
-    let answer = next(&mut answers).await.unwrap().unwrap();
-    assert_eq!(answer.refusal(), pb::Refusal::NotLeader, "{answer:?}");
+    let mut responses = read_in_stream(&cluster, leader, vec!["key"], pb::Consistency::Stale).await;
+    let response = next(&mut responses).await.unwrap().unwrap();
+    assert_eq!(response.refusal(), pb::Refusal::NotLeader, "{response:?}");
 }

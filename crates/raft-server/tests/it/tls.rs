@@ -33,8 +33,8 @@ async fn started() -> Cluster {
     cluster
 }
 
-pub(crate) async fn logged(cluster: &Cluster, words: &str) {
-    until(words, async || cluster.log(1).contains(words)).await;
+pub(crate) async fn logged(cluster: &Cluster, text: &str) {
+    until(text, async || cluster.log(1).contains(text)).await;
 }
 
 /// The certificate of node 2 from one cluster, with the CAs of another.
@@ -62,7 +62,7 @@ pub(crate) async fn channel(socket: TlsStream<TcpStream>) -> Channel {
 }
 
 #[tokio::test]
-async fn a_node_cannot_speak_as_another_node() {
+async fn a_node_cannot_impersonate_another() {
     let cluster = started().await;
     let channel = channel(dial(&cluster, &node_2_of(&cluster, &cluster)).await.unwrap()).await;
     let refusal = async |senders: &[u64]| {
@@ -81,7 +81,7 @@ async fn a_node_cannot_speak_as_another_node() {
 }
 
 #[tokio::test]
-async fn a_certificate_of_another_authority_is_refused() {
+async fn a_certificate_of_another_ca_is_rejected() {
     let cluster = started().await;
     let other = Cluster::new(3);
     certs(&other, &[]);
@@ -114,7 +114,7 @@ async fn a_handshake_that_outlasts_the_certificates_opens_no_connection() {
 /// A CA rotation has three steps. Node 1 sees only the files from the last step, while node 2 still
 /// has its original files.
 #[tokio::test]
-async fn removed_authority_is_trusted_only_during_the_overlap() {
+async fn removed_ca_is_trusted_only_during_the_overlap() {
     let try_overlap = async |overlap: &str, changes: usize| {
         let mut cluster = Cluster::new(3);
         certs(&cluster, &[]);
@@ -143,10 +143,10 @@ async fn removed_authority_is_trusted_only_during_the_overlap() {
 async fn new_files_neither_open_the_node_nor_lock_everybody_out() {
     let cluster = started().await;
     let other = Cluster::new(3);
-    let without_rights = std::fs::read_to_string(cluster.config()).unwrap();
-    std::fs::write(cluster.config(), without_rights.clone() + "access: {admin: all}\n").unwrap();
+    let without_access = std::fs::read_to_string(cluster.config()).unwrap();
+    std::fs::write(cluster.config(), without_access.clone() + "access: {admin: all}\n").unwrap();
     logged(&cluster, "reloaded certificates").await;
-    std::fs::write(cluster.config(), without_rights).unwrap();
+    std::fs::write(cluster.config(), without_access).unwrap();
     logged(&cluster, "no longer has an `access` section").await;
 
     certs(&other, &[]);
@@ -184,7 +184,7 @@ fn issued(cluster: &Cluster, names: &[&str], valid: Duration) -> String {
 }
 
 #[tokio::test]
-async fn a_node_warns_before_the_certificate_of_a_client_expires() {
+async fn a_node_warns_before_a_client_certificate_expires() {
     let cluster = started().await;
     let read = |name| std::fs::read(cluster.dir.path().join("certs").join(name)).unwrap();
     let chain = issued(&cluster, &["web.test.raft-client.internal"], Duration::hours(60));
@@ -201,7 +201,7 @@ async fn a_node_warns_before_the_certificate_of_a_client_expires() {
 async fn a_node_with_an_expired_certificate_is_not_ready() {
     let cluster = started().await;
     let file = cluster.dir.path().join("certs/n1.crt");
-    let lasting = std::fs::read(&file).unwrap();
+    let long_lived = std::fs::read(&file).unwrap();
     let is_used = || cluster.log(1).contains("expires soon");
     // On a busy machine, a certificate can expire before the node reads it.
     for seconds in [3, 10, 40] {
@@ -218,6 +218,6 @@ async fn a_node_with_an_expired_certificate_is_not_ready() {
     let expired = (503, "the certificate in n1.crt has expired".to_owned());
     until("the node to notice the expiry", async || why() == expired).await;
     logged(&cluster, "a certificate in use has expired").await;
-    std::fs::write(&file, lasting).unwrap();
+    std::fs::write(&file, long_lived).unwrap();
     until("the renewal", async || why().1 == "no leader is known").await;
 }

@@ -34,9 +34,9 @@ async fn a_node_records_heartbeats_only_on_request() {
         let equal = some.iter().filter(|message| link(message) == link(first));
         assert!(first.kind != "append" || equal.count() <= 3, "{some:?}");
     }
-    let has_answer =
+    let has_response =
         |all: Vec<TraceMessage>| all.iter().any(|message| message.kind == "heartbeat_answer");
-    until("a heartbeat", async || has_answer(messages(&cluster, 1, true).await)).await;
+    until("a heartbeat", async || has_response(messages(&cluster, 1, true).await)).await;
 }
 
 /// A node can decide an election right after its restart, before its observer has connected again.

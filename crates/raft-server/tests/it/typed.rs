@@ -118,7 +118,7 @@ fn encoding_is_stable() {
 
 /// A node survives a full disk only if it sees the OS error.
 #[test]
-fn snapshot_keeps_the_error_of_the_disk() {
+fn snapshot_preserves_the_os_error() {
     struct Full;
     impl Write for Full {
         fn write(&mut self, _: &[u8]) -> io::Result<usize> {
@@ -136,7 +136,7 @@ fn snapshot_keeps_the_error_of_the_disk() {
 }
 
 #[test]
-fn check_names_each_fault() {
+fn check_reports_each_bug() {
     type Commands = fn(u64) -> Command;
     let cases: [(Commands, &str); 7] = [
         (|_| Command::Clock, "not deterministic"),
@@ -151,11 +151,11 @@ fn check_names_each_fault() {
         (|_| Command::Shared, "a snapshot changes with later commands"),
     ];
     std::thread::scope(|threads| {
-        for (command, words) in cases {
+        for (command, expected) in cases {
             threads.spawn(move || {
                 let check = || assert_deterministic::<Faulty>((0..30).map(command), [()]);
                 let text = message(&*catch_unwind(check).unwrap_err());
-                assert!(text.contains(words), "{text}");
+                assert!(text.contains(expected), "{text}");
             });
         }
         threads.spawn(|| {
@@ -168,11 +168,11 @@ fn check_names_each_fault() {
 }
 
 #[tokio::test]
-async fn leader_refuses_what_it_cannot_decode_completely() {
+async fn leader_rejects_what_it_cannot_decode_completely() {
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
     let client = cluster.client();
     assert_eq!(client.propose(Command::Version).await, Ok(Reply::Number(2)));
-    for (command, words) in [
+    for (command, expected) in [
         (r#"{"Sound":{"key":1,"dry_run":true}}"#, "unknown field `dry_run`"),
         (r#"{"Sound":{"key":1}} x"#, "trailing characters"),
         (r#""Other""#, "unknown variant `Other`"),
@@ -183,7 +183,7 @@ async fn leader_refuses_what_it_cannot_decode_completely() {
         assert!(
             matches!(&error, ClientError::Failed(failed) if failed.kind == FailedKind::Invalid)
         );
-        assert!(error.to_string().contains(words), "{error}");
+        assert!(error.to_string().contains(expected), "{error}");
     }
     let error = client.propose(Command::Unencodable).await.unwrap_err();
     assert!(
@@ -205,14 +205,14 @@ async fn cluster_finds_different_states() {
 /// Defines a state machine version that counts its commands in this field, and adds a number to its
 /// replies.
 macro_rules! counter {
-    ($program:ident, $field:ident, $added:literal) => {
+    ($name:ident, $field:ident, $added:literal) => {
         #[derive(Clone, Default, Serialize, Deserialize)]
-        struct $program {
+        struct $name {
             #[serde(default)]
             $field: u64,
         }
 
-        impl Typed for $program {
+        impl Typed for $name {
             const NAME: &str = "counter";
             type Command = ();
             type Reply = u64;
@@ -255,7 +255,7 @@ async fn panic_of_a_node_fails_the_test() {
 }
 
 #[tokio::test]
-async fn cluster_refuses_senseless_requests() {
+async fn cluster_rejects_invalid_requests() {
     let error = Cluster::<KvStore>::start(0).await.unwrap_err();
     assert_eq!(format!("{error:?}"), "a cluster must have 1 to 9 nodes, not 0");
     let cluster = Cluster::<KvStore>::start(1).await.unwrap();
@@ -265,7 +265,7 @@ async fn cluster_refuses_senseless_requests() {
 }
 
 #[tokio::test]
-async fn refusals_name_their_real_cause() {
+async fn rejections_report_their_real_cause() {
     let cluster = Cluster::<Faulty>::start(1).await.unwrap();
     let kv = cluster.raw_client().kv();
     let errors = [
@@ -306,7 +306,7 @@ impl Typed for Stopwatch {
 }
 
 #[tokio::test]
-async fn all_nodes_apply_by_the_time_of_the_log_which_a_test_advances() {
+async fn all_nodes_use_the_log_time_that_a_test_advances() {
     let cluster = Cluster::<Stopwatch>::start(3).await.unwrap();
     let hour = Duration::from_hours(1);
     let client = cluster.client();

@@ -36,10 +36,10 @@ fn call(requests: &mut SendRequest<Bytes>, path: &str, message: &impl Message) -
 async fn read(response: ResponseFuture) -> (String, usize) {
     let (head, mut body) = response.await.unwrap().into_parts();
     let mut length = 0;
-    while let Some(piece) = body.data().await {
-        let piece = piece.unwrap();
-        length += piece.len();
-        body.flow_control().release_capacity(piece.len()).unwrap();
+    while let Some(chunk) = body.data().await {
+        let chunk = chunk.unwrap();
+        length += chunk.len();
+        body.flow_control().release_capacity(chunk.len()).unwrap();
     }
     let trailers = body.trailers().await.unwrap().unwrap_or(head.headers);
     (trailers["grpc-status"].to_str().unwrap().to_owned(), length)

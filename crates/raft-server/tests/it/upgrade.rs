@@ -14,7 +14,7 @@ use test_support::{Cluster, connect, until};
 use crate::hostile::{Frame, frame, send_frames};
 
 /// Creates three nodes with new data directories at format version 1.
-pub(crate) fn founded_at_level_1() -> Cluster {
+pub(crate) fn bootstrapped_at_level_1() -> Cluster {
     let cluster = Cluster::new(3);
     let config = ClusterSpec::load(&cluster.config()).unwrap();
     for id in cluster.ids() {
@@ -51,11 +51,11 @@ async fn request_upgrade(cluster: &Cluster, id: u64) -> pb::UpgradeResponse {
 }
 
 /// Returns the leader's reason for rejecting an upgrade.
-async fn refusal_to_upgrade(cluster: &Cluster) -> String {
+async fn upgrade_rejection(cluster: &Cluster) -> String {
     let leader = cluster.leader().await;
-    let answer = request_upgrade(cluster, leader).await;
-    let header = answer.header.unwrap();
-    assert_eq!((answer.level, header.refusal()), (1, pb::Refusal::Invalid), "{header:?}");
+    let response = request_upgrade(cluster, leader).await;
+    let header = response.header.unwrap();
+    assert_eq!((response.level, header.refusal()), (1, pb::Refusal::Invalid), "{header:?}");
     header.message
 }
 
@@ -68,8 +68,8 @@ async fn grant_at(cluster: &Cluster, id: u64) -> pb::ProposeResponse {
 
 async fn open_session(cluster: &Cluster) -> u64 {
     let mut management = cluster.management(cluster.leader().await).await;
-    let answer = management.open_session(pb::OpenSessionRequest {}).await.unwrap();
-    answer.into_inner().session_id
+    let response = management.open_session(pb::OpenSessionRequest {}).await.unwrap();
+    response.into_inner().session_id
 }
 
 /// Sends or retries the first write of a session. Returns whether it was a duplicate.
@@ -78,9 +78,9 @@ async fn append_once(cluster: &Cluster, session: u64) -> bool {
     let session = Some(pb::Session { id: session, sequence: 1, first_outstanding: 1 });
     let request = pb::ProposeRequest { data: command.encode(), session };
     let mut management = cluster.management(cluster.leader().await).await;
-    let answer = management.propose(request).await.unwrap().into_inner();
-    assert!(answer.success, "{answer:?}");
-    answer.duplicate
+    let response = management.propose(request).await.unwrap().into_inner();
+    assert!(response.success, "{response:?}");
+    response.duplicate
 }
 
 fn incarnation_of(id: u64) -> Incarnation {
@@ -89,7 +89,7 @@ fn incarnation_of(id: u64) -> Incarnation {
 
 /// A new cluster gets a random ID, which distinguishes it from other clusters with the same name.
 #[tokio::test]
-async fn a_new_cluster_has_an_id_of_its_own() {
+async fn a_new_cluster_has_a_unique_id() {
     let mut one = Cluster::new(3);
     let mut two = Cluster::new(1);
     one.start_all();
@@ -112,10 +112,10 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
     cluster.start_all();
     let ask = async |id| {
         until("a response from the leader", async || {
-            let answer = grant_at(&cluster, id).await;
-            let refusal = answer.refusal();
-            assert!(answer.success || refusal == pb::Refusal::NotLeader, "{answer:?}");
-            answer.success || answer.leader_id != 0
+            let response = grant_at(&cluster, id).await;
+            let refusal = response.refusal();
+            assert!(response.success || refusal == pb::Refusal::NotLeader, "{response:?}");
+            response.success || response.leader_id != 0
         })
         .await;
     };
@@ -127,15 +127,15 @@ async fn a_new_cluster_never_asks_for_an_upgrade() {
 /// keeps its data and sessions, and gets a random ID that survives a restart.
 #[tokio::test]
 async fn an_old_cluster_is_upgraded_under_load() {
-    let mut cluster = founded_at_level_1();
+    let mut cluster = bootstrapped_at_level_1();
     cluster.start_all();
     assert_eq!(reaches(&cluster, 1).await, 0);
     let old_session = open_session(&cluster).await;
     assert!(old_session < 100, "{old_session} is not the index of an entry");
     assert!(!append_once(&cluster, old_session).await);
-    let refused = grant_at(&cluster, cluster.leader().await).await;
-    assert_eq!(refused.refusal(), pb::Refusal::Invalid);
-    assert!(refused.message.contains(&StoreError::NotUpgraded.to_string()), "{refused:?}");
+    let rejected = grant_at(&cluster, cluster.leader().await).await;
+    assert_eq!(rejected.refusal(), pb::Refusal::Invalid);
+    assert!(rejected.message.contains(&StoreError::NotUpgraded.to_string()), "{rejected:?}");
 
     let written = AtomicU64::new(0);
     let load = async {
@@ -151,10 +151,10 @@ async fn an_old_cluster_is_upgraded_under_load() {
         let follower = cluster.ids().find(|&id| id != leader).unwrap();
         let header = request_upgrade(&cluster, follower).await.header.unwrap();
         assert_eq!((header.refusal(), header.leader_id), (pb::Refusal::NotLeader, leader));
-        let answer = request_upgrade(&cluster, leader).await;
-        assert!(answer.header.as_ref().unwrap().success, "{answer:?}");
-        assert_eq!((answer.level_before, answer.level), (1, LEVEL_MAX));
-        assert_eq!((answer.rules_before, answer.rules), (1, raft_kv::RULES_MAX));
+        let response = request_upgrade(&cluster, leader).await;
+        assert!(response.header.as_ref().unwrap().success, "{response:?}");
+        assert_eq!((response.level_before, response.level), (1, LEVEL_MAX));
+        assert_eq!((response.rules_before, response.rules), (1, raft_kv::RULES_MAX));
         assert!(grant_at(&cluster, leader).await.success);
         let before = written.load(Ordering::Relaxed);
         until("more writes", async || before + 20 <= written.load(Ordering::Relaxed)).await;
@@ -185,20 +185,20 @@ async fn an_old_cluster_is_upgraded_under_load() {
 /// A cluster is upgraded only if every member is known to support the new format version.
 /// Afterwards, an older node is rejected with a message that says what to do.
 #[tokio::test]
-async fn a_node_with_an_older_program_is_named_and_then_refused() {
-    let mut cluster = founded_at_level_1();
+async fn an_older_node_is_reported_and_then_rejected() {
+    let mut cluster = bootstrapped_at_level_1();
     cluster.start(1);
     cluster.start(2);
     let silent = "n3 has not been heard from, so it may be running an older version";
-    assert_eq!(refusal_to_upgrade(&cluster).await, silent);
+    assert_eq!(upgrade_rejection(&cluster).await, silent);
 
     let incarnation = incarnation_of(3).0;
     let first_frame = Frame { from: 3, incarnation, level: 0, ..frame(&cluster) };
-    let as_older_program = |to| vec![Frame { to, ..first_frame.clone() }];
+    let as_older_version = |to| vec![Frame { to, ..first_frame.clone() }];
     for id in [1, 2] {
-        assert_eq!(send_frames(&cluster, id, as_older_program(id)).await.1, None, "it is a member");
+        assert_eq!(send_frames(&cluster, id, as_older_version(id)).await.1, None, "it is a member");
     }
-    assert_eq!(refusal_to_upgrade(&cluster).await, "n3 is running an older version");
+    assert_eq!(upgrade_rejection(&cluster).await, "n3 is running an older version");
 
     cluster.start(3);
     until("the cluster to be upgraded", async || {
@@ -208,7 +208,7 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
     .await;
     reaches(&cluster, LEVEL_MAX).await;
     cluster.kill(3);
-    let (_, last) = send_frames(&cluster, 1, as_older_program(1)).await;
+    let (_, last) = send_frames(&cluster, 1, as_older_version(1)).await;
     let refusal =
         "n3 is running an older version that cannot read this cluster's log: upgrade it first"
             .to_owned();
@@ -219,7 +219,7 @@ async fn a_node_with_an_older_program_is_named_and_then_refused() {
 /// because the other nodes may have lost their data and bootstrapped another cluster with the same
 /// name.
 #[tokio::test]
-async fn a_node_without_a_leader_names_its_cluster() {
+async fn a_node_without_a_leader_reports_its_cluster_id() {
     let mut cluster = Cluster::new(3);
     cluster.start_all();
     let id = reaches(&cluster, LEVEL_MAX).await;

@@ -64,8 +64,9 @@ impl Caller {
 
     async fn log_in(&self, name: &str, password: &str) -> Result<Self, Status> {
         let request = etcd::AuthenticateRequest { name: name.into(), password: password.into() };
-        let answer: etcd::AuthenticateResponse = self.ask("Auth/Authenticate", request).await?;
-        Ok(Self { token: Some(answer.token), ..self.clone() })
+        let response: etcd::AuthenticateResponse =
+            self.request("Auth/Authenticate", request).await?;
+        Ok(Self { token: Some(response.token), ..self.clone() })
     }
 
     /// Adds a user, and a role of the same name for the prefix `NAME/`.
@@ -84,12 +85,12 @@ impl Caller {
         self.call("Auth/RoleAdd", name.to_owned()).await.unwrap();
         let permission = etcd::AuthRoleGrantPermissionRequest { name: name.into(), perm };
         self.call("Auth/RoleGrantPermission", permission).await.unwrap();
-        self.call("Auth/UserGrantRole", role_of(name, name)).await.unwrap();
+        self.call("Auth/UserGrantRole", role_request(name, name)).await.unwrap();
     }
 
     /// Starts a call. `method` is a full path, or a method in etcd's package, such as `KV/Put`.
     /// With `stays_open`, the request stream is not closed.
-    async fn begin<A: Message + Default + 'static>(
+    async fn start_call<A: Message + Default + 'static>(
         &self,
         method: &str,
         message: impl Message + 'static,
@@ -118,7 +119,7 @@ impl Caller {
             .into_inner())
     }
 
-    /// Like [`Self::begin`], but also returns a sender for further requests.
+    /// Like [`Self::start_call`], but also returns a sender for further requests.
     async fn open_stream<Q: Message + 'static, A: Message + Default + 'static>(
         &self,
         method: &str,
@@ -130,16 +131,16 @@ impl Caller {
         (sender, self.send(method, requests).await.unwrap())
     }
 
-    async fn ask<A: Message + Default + 'static>(
+    async fn request<A: Message + Default + 'static>(
         &self,
         method: &str,
         message: impl Message + 'static,
     ) -> Result<A, Status> {
-        Ok(self.begin(method, message, false).await?.message().await?.unwrap_or_default())
+        Ok(self.start_call(method, message, false).await?.message().await?.unwrap_or_default())
     }
 
     async fn call(&self, method: &str, message: impl Message + 'static) -> Result<(), Code> {
-        self.ask(method, message).await.map_err(|status| status.code())
+        self.request(method, message).await.map_err(|status| status.code())
     }
 
     async fn put(&self, key: &str) -> Result<(), Code> {
@@ -155,7 +156,7 @@ impl Caller {
         };
         let request =
             etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
-        let mut stream = self.begin("Watch/Watch", request, true).await.unwrap();
+        let mut stream = self.start_call("Watch/Watch", request, true).await.unwrap();
         let first = stream.message().await.unwrap().unwrap();
         (stream, first)
     }
@@ -166,6 +167,6 @@ fn put(key: &str) -> etcd::PutRequest {
 }
 
 /// The request that grants or revokes a role.
-fn role_of(user: &str, role: &str) -> etcd::AuthUserGrantRoleRequest {
+fn role_request(user: &str, role: &str) -> etcd::AuthUserGrantRoleRequest {
     etcd::AuthUserGrantRoleRequest { user: user.into(), role: role.into() }
 }

@@ -33,8 +33,8 @@ impl Members {
         let mut clients = Vec::new();
         for id in cluster.ids() {
             let mut client = KvClient::new(connect(&cluster.client_address(id)).await);
-            client.put(put_of("first", 1)).await.unwrap();
-            client.range(range_of("first")).await.unwrap();
+            client.put(put_request("first", 1)).await.unwrap();
+            client.range(range_request("first")).await.unwrap();
             clients.push(client);
         }
         let leader = cluster.leader().await;
@@ -60,13 +60,13 @@ impl Members {
         size: usize,
     ) -> impl Future<Output = Result<(), Status>> + use<> {
         let mut client = self.client(id);
-        let mut request = Request::new(put_of(key, size));
+        let mut request = Request::new(put_request(key, size));
         request.set_timeout(5 * TIME_LIMIT);
         async move { client.put(request).await.map(drop) }
     }
 
     /// Waits until the leader has this many pending requests.
-    async fn await_waiting(&self, count: usize) {
+    async fn await_pending(&self, count: usize) {
         let waiting = async || {
             Scrape::of(&self.cluster, self.leader).await.count("raft_requests_waiting", &[])
         };
@@ -74,11 +74,11 @@ impl Members {
     }
 }
 
-fn put_of(key: &str, size: usize) -> PutRequest {
+fn put_request(key: &str, size: usize) -> PutRequest {
     PutRequest { key: key.to_owned().into(), value: vec![7; size].into(), ..PutRequest::default() }
 }
 
-fn range_of(prefix: &'static str) -> RangeRequest {
+fn range_request(prefix: &'static str) -> RangeRequest {
     let range_end = raft_kv::prefix_end(prefix.as_bytes());
     RangeRequest { key: prefix.into(), range_end, count_only: true, ..RangeRequest::default() }
 }
@@ -95,24 +95,24 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     let mut pending = JoinSet::new();
     for _ in 0..33 {
         pending.spawn(members.put(members.leader, "filler", 1 << 20));
-        members.await_waiting(pending.len()).await;
+        members.await_pending(pending.len()).await;
     }
     for id in nodes {
         for (number, size) in LARGE.into_iter().chain([10; 500]).enumerate() {
             pending.spawn(members.put(id, &format!("done/{id}/{number}"), size));
         }
     }
-    members.await_waiting(pending.len()).await;
+    members.await_pending(pending.len()).await;
 
     // Some clients cancel their calls, and others have short deadlines.
     let mut cancelled: JoinSet<_> =
         nodes.map(|id| members.put(id, "never", LARGE[1])).into_iter().collect();
-    members.await_waiting(pending.len() + cancelled.len()).await;
+    members.await_pending(pending.len() + cancelled.len()).await;
     cancelled.shutdown().await;
     let expiring =
         nodes.into_iter().flat_map(|id| LARGE.map(|size| (id, size))).map(|(id, size)| {
             let mut client = members.client(id);
-            let mut request = Request::new(put_of("never", size));
+            let mut request = Request::new(put_request("never", size));
             request.metadata_mut().insert("grpc-timeout", "300m".parse().unwrap());
             async move { client.put(request).await }
         });
@@ -121,17 +121,17 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
     // The native client retries writes itself, and must learn that an attempt had no effect.
     let command = raft_kv::Command::Put { key: "never".into(), value: vec![7; LARGE[0]].into() };
     let request = pb::ProposeRequest { data: command.encode(), session: None };
-    let answer = members.cluster.management(members.leader).await.propose(request).await;
-    assert_eq!(answer.unwrap().get_ref().refusal(), pb::Refusal::Overloaded);
+    let response = members.cluster.management(members.leader).await.propose(request).await;
+    assert_eq!(response.unwrap().get_ref().refusal(), pb::Refusal::Overloaded);
 
     assert!(pending.try_join_next().is_none());
-    members.await_waiting(pending.len()).await;
+    members.await_pending(pending.len()).await;
     members.set_disks(&members.followers, 3, false).await;
     for ended in pending.join_all().await {
         ended.unwrap();
     }
     for (prefix, count) in [("done/", 2 * 502), ("never", 0)] {
-        let found = members.client(members.leader).range(range_of(prefix)).await.unwrap();
+        let found = members.client(members.leader).range(range_request(prefix)).await.unwrap();
         assert_eq!(found.get_ref().count, count, "{prefix}");
     }
 }
@@ -139,7 +139,7 @@ async fn writes_wait_for_stalled_disks_as_long_as_their_clients() {
 /// The follower's disk hangs, so it does not acknowledge the entry, and no heartbeat advances its
 /// commit index. It must still serve the write that it confirmed to the client.
 #[tokio::test]
-async fn last_member_shows_the_write_that_it_has_answered() {
+async fn last_member_serves_the_write_that_it_acknowledged() {
     let members = Members::start().await;
     let last = members.followers[0];
     members.set_disks(&[last], 2, true).await;
@@ -147,6 +147,6 @@ async fn last_member_shows_the_write_that_it_has_answered() {
     for id in [members.leader, members.followers[1]] {
         members.cluster.signal(id, Signal::SIGSTOP);
     }
-    let read = RangeRequest { serializable: true, ..range_of("answered") };
+    let read = RangeRequest { serializable: true, ..range_request("answered") };
     assert_eq!(members.client(last).range(read).await.unwrap().get_ref().count, 1);
 }

@@ -60,9 +60,9 @@ pub(super) async fn exchange(cluster: &Cluster, request: &[u8], ending: Ending) 
     if ending == Ending::Close {
         drop(socket.shutdown().await);
     }
-    let mut answer = Vec::new();
-    drop(timeout(TIME_LIMIT, socket.read_to_end(&mut answer)).await.unwrap());
-    String::from_utf8_lossy(&answer).into_owned()
+    let mut response = Vec::new();
+    drop(timeout(TIME_LIMIT, socket.read_to_end(&mut response)).await.unwrap());
+    String::from_utf8_lossy(&response).into_owned()
 }
 
 fn mutate(random: &mut ChaCha8Rng, bytes: &mut Vec<u8>) {
@@ -72,7 +72,7 @@ fn mutate(random: &mut ChaCha8Rng, bytes: &mut Vec<u8>) {
         bytes[at..].iter().position(|&byte| byte == b':').map_or(at, |colon| at + colon + 1);
     let length = bytes[value..].iter().position(|byte| b",}".contains(byte)).unwrap_or(0);
     let depth = *[1, 31, 32, 33, 41, 43, 127, 3000].choose(random).unwrap();
-    let (place, new): (_, Vec<u8>) = match random.random_range(0..12) {
+    let (range, new): (_, Vec<u8>) = match random.random_range(0..12) {
         0 => (at..end, Vec::new()),
         1 => (at..bytes.len(), Vec::new()),
         2 => (at..bytes.len().min(at + 1), vec![random.random()]),
@@ -88,7 +88,7 @@ fn mutate(random: &mut ChaCha8Rng, bytes: &mut Vec<u8>) {
             (value..value + length, (*values.choose(random).unwrap()).into())
         }
     };
-    bytes.splice(place, new);
+    bytes.splice(range, new);
 }
 
 fn broken_head(random: &mut ChaCha8Rng, path: &str) -> Vec<u8> {
@@ -118,7 +118,7 @@ fn check(code: u16, text: &str, request: &str) -> bool {
 }
 
 #[tokio::test]
-async fn mutated_requests_get_one_error_and_the_node_serves_on() {
+async fn mutated_requests_get_one_error_and_the_node_keeps_serving() {
     let cluster = started().await;
     for seed in 0..std::env::var("RAFT_JSON_SEEDS").map_or(1, |count| count.parse().unwrap()) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
@@ -134,10 +134,10 @@ async fn mutated_requests_get_one_error_and_the_node_serves_on() {
             successes += u32::from(check(code, &text, &format!("seed {seed}, request {number}")));
             if number % 4 == 0 {
                 let request = [broken_head(&mut random, path), body].concat();
-                let answer = exchange(&cluster, &request, Ending::Close).await;
+                let response = exchange(&cluster, &request, Ending::Close).await;
                 assert!(
-                    !answer.contains(r#""code":13"#),
-                    "seed {seed}, request {number}: {answer}"
+                    !response.contains(r#""code":13"#),
+                    "seed {seed}, request {number}: {response}"
                 );
             }
         }

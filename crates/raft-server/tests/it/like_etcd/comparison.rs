@@ -35,7 +35,7 @@ const DIFFERENCES_MAX: usize = 12;
 /// `RAFT_ETCD_SEEDS=N` runs N seeds.
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
-async fn random_requests_get_the_answers_of_etcd() {
+async fn random_requests_match_etcd() {
     let Some(etcd) = installed("etcd") else { return };
     let seeds = std::env::var("RAFT_ETCD_SEEDS").map_or(2, |count| count.parse().unwrap());
     let mut errors = BTreeSet::new();
@@ -112,9 +112,9 @@ fn difference<T: Debug + PartialEq>(
     found: &T,
     expected: &T,
 ) -> Option<String> {
-    let place = format!("at revision {revision}, compacted at {compacted}");
+    let context = format!("at revision {revision}, compacted at {compacted}");
     (found != expected)
-        .then(|| format!("{place}: {request:?}\nours: {found:?}\netcd: {expected:?}\n"))
+        .then(|| format!("{context}: {request:?}\nours: {found:?}\netcd: {expected:?}\n"))
 }
 
 fn version(etcd: &Path) -> [u32; 3] {
@@ -136,8 +136,8 @@ fn anonymize(header: &mut Option<ResponseHeader>) -> i64 {
 
 /// Returns the revision and the formatted response, or the error's code and message.
 async fn send(channel: &Channel, call: &Call) -> Result<(i64, String), String> {
-    let answer = timeout(TIME_LIMIT, execute(channel, call.clone())).await.unwrap();
-    answer.map_err(|status| format!("{:?}: {}", status.code(), status.message()))
+    let result = timeout(TIME_LIMIT, execute(channel, call.clone())).await.unwrap();
+    result.map_err(|status| format!("{:?}: {}", status.code(), status.message()))
 }
 
 async fn execute(channel: &Channel, call: Call) -> Result<(i64, String), Status> {

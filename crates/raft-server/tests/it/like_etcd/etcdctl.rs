@@ -13,18 +13,18 @@ use tokio::time::timeout;
 use super::{installed, raft_server, start};
 
 struct Etcdctl {
-    program: PathBuf,
+    binary: PathBuf,
     cluster: Cluster,
 }
 
 impl Etcdctl {
     async fn start() -> Option<Self> {
-        Some(Self { program: installed("etcdctl")?, cluster: start(raft_server(), 3, &[]).await })
+        Some(Self { binary: installed("etcdctl")?, cluster: start(raft_server(), 3, &[]).await })
     }
 
     fn spawn(&self, line: &str) -> Child {
         let all: Vec<_> = self.cluster.ids().map(|id| self.cluster.client_address(id)).collect();
-        let mut command = Command::new(&self.program);
+        let mut command = Command::new(&self.binary);
         command.env_clear().args(["--dial-timeout=30s", "--command-timeout=30s", "--endpoints"]);
         command.arg(all.join(",")).args(line.split(' ')).kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap()

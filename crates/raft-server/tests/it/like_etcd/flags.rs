@@ -57,7 +57,7 @@ async fn restarted_members_keep_data_and_addresses_without_the_initial_flags() {
 }
 
 #[tokio::test]
-async fn link_with_the_name_etcd_reads_variables_and_listens_at_all_urls() {
+async fn symlink_named_etcd_reads_variables_and_listens_on_all_urls() {
     let mut cluster = Cluster::new(2);
     let link = cluster.dir.path().join("etcd");
     std::os::unix::fs::symlink(raft_server(), &link).unwrap();
@@ -113,7 +113,7 @@ async fn peers_with_automatic_certificates_form_a_cluster() {
 }
 
 #[test]
-fn refused_flag_leaves_no_directory() {
+fn rejected_flag_leaves_no_directory() {
     let cluster = Cluster::new(1);
     let output = member(raft_server(), &cluster, 1).arg("--proxy=on").output().unwrap();
     let error = String::from_utf8_lossy(&output.stderr);
@@ -125,7 +125,7 @@ fn refused_flag_leaves_no_directory() {
 /// so a restart must add it. They also reject a directory in which `member` exists, so the link
 /// must dangle.
 #[tokio::test]
-async fn etcd_cannot_start_beside_the_data() {
+async fn etcd_cannot_start_in_the_data_directory() {
     let mut cluster = start(raft_server(), 1, &[]).await;
     let link = cluster.data_dir(1).join("member");
     cluster.kill(1);

@@ -9,18 +9,18 @@ use crate::etcd_json::HttpClient;
 
 /// Removes the numbers that differ between clusters, and a field that depends on the version of
 /// etcd.
-fn comparable(mut answer: Value) -> Value {
-    if let Value::Object(fields) = &mut answer {
+fn comparable(mut response: Value) -> Value {
+    if let Value::Object(fields) = &mut response {
         fields.remove("error");
         for (name, value) in fields {
             let differs = ["cluster_id", "member_id", "raft_term"].contains(&name.as_str());
             *value = if differs { value.is_string().into() } else { comparable(value.take()) };
         }
     }
-    answer
+    response
 }
 
-async fn answers(cluster: &Cluster) -> Vec<Value> {
+async fn responses(cluster: &Cluster) -> Vec<Value> {
     let a = "YQ==";
     let b = "Yg==";
     let compare = json!({ "key": a, "target": "MOD", "result": "GREATER", "mod_revision": 0 });
@@ -50,24 +50,24 @@ async fn answers(cluster: &Cluster) -> Vec<Value> {
         ("kv/compaction", json!({ "revision": 2 })),
     ];
     let mut client = HttpClient::http1(cluster).await;
-    let mut answers = Vec::new();
+    let mut responses = Vec::new();
     for (path, body) in calls {
-        let (code, answer) = client.call(path, &body).await;
-        answers.push(json!([path, code, comparable(answer)]));
+        let (code, response) = client.call(path, &body).await;
+        responses.push(json!([path, code, comparable(response)]));
     }
     let create = json!({ "key": a, "start_revision": 3, "filters": ["NOPUT"], "prev_kv": true });
     let mut lines = client.stream("watch", &json!({ "create_request": create })).await;
     for _ in 0..2 {
-        answers.push(comparable(lines.next().await.unwrap()));
+        responses.push(comparable(lines.next().await.unwrap()));
     }
-    answers
+    responses
 }
 
 #[tokio::test]
-async fn json_requests_get_the_answers_of_etcd() {
+async fn json_responses_match_etcd() {
     let Some(etcd) = installed("etcd") else { return };
     let (ours, theirs) = tokio::join!(start(raft_server(), 1, &[]), start(&etcd, 1, &[]));
-    let (found, expected) = tokio::join!(answers(&ours), answers(&theirs));
+    let (found, expected) = tokio::join!(responses(&ours), responses(&theirs));
     for (found, expected) in found.iter().zip(&expected) {
         assert_eq!(found, expected);
     }

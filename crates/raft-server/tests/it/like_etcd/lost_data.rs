@@ -81,7 +81,7 @@ async fn start_until_found_by_peers(cluster: &mut Cluster) {
 }
 
 #[tokio::test]
-async fn member_hears_its_peers_before_it_founds_and_joins_when_it_is_added_again() {
+async fn member_hears_its_peers_before_bootstrapping_and_joins_when_added_again() {
     let mut cluster = grown().await;
     start_until_found_by_peers(&mut cluster).await;
     assert_exit(&mut cluster, 2, "member 1 (m1) has run before").await;
@@ -134,7 +134,7 @@ async fn member_with_data_stops_only_for_peers_with_a_leader() {
 }
 
 #[tokio::test]
-async fn restored_member_serves_beside_its_former_peers() {
+async fn restored_member_serves_alongside_its_former_peers() {
     let mut cluster = grown().await;
     lose_directory(&mut cluster);
     let snapshot = "/../raft-etcd/src/snapshot/etcd-3.5.30.db";

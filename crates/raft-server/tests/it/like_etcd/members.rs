@@ -28,8 +28,8 @@ async fn client(cluster: &Cluster, at: u64) -> ClusterClient<Channel> {
     ClusterClient::new(connect(&cluster.client_address(at)).await)
 }
 
-fn peer_url(cluster: &Cluster, place: u64) -> String {
-    format!("http://{}", cluster.peer_address(place))
+fn peer_url(cluster: &Cluster, slot: u64) -> String {
+    format!("http://{}", cluster.peer_address(slot))
 }
 
 async fn list(cluster: &Cluster, at: u64) -> Vec<Member> {
@@ -39,16 +39,16 @@ async fn list(cluster: &Cluster, at: u64) -> Vec<Member> {
 }
 
 /// Waits until the member at `at` lists exactly these started voters, and returns their IDs.
-pub(super) async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> Vec<u64> {
-    let voter = |&place: &u64| Member {
-        name: format!("m{place}"),
-        peer_ur_ls: vec![peer_url(cluster, place)],
-        client_ur_ls: vec![format!("http://{}", cluster.client_address(place))],
+pub(super) async fn await_voters(cluster: &Cluster, at: u64, slots: &[u64]) -> Vec<u64> {
+    let voter = |&slot: &u64| Member {
+        name: format!("m{slot}"),
+        peer_ur_ls: vec![peer_url(cluster, slot)],
+        client_ur_ls: vec![format!("http://{}", cluster.client_address(slot))],
         ..Member::default()
     };
     let are_listed = async || {
         let listed = list(cluster, at).await.into_iter().map(|entry| Member { id: 0, ..entry });
-        listed.eq(places.iter().map(voter))
+        listed.eq(slots.iter().map(voter))
     };
     until("the started voters", are_listed).await;
     list(cluster, at).await.iter().map(|member| member.id).collect()
@@ -59,20 +59,20 @@ pub(super) async fn await_voters(cluster: &Cluster, at: u64, places: &[u64]) -> 
 pub(super) async fn add(
     cluster: &Cluster,
     at: u64,
-    place: u64,
+    slot: u64,
     is_learner: bool,
 ) -> Result<(u64, Command), Status> {
-    let peer_ur_ls = vec![peer_url(cluster, place)];
+    let peer_ur_ls = vec![peer_url(cluster, slot)];
     let request = MemberAddRequest { peer_ur_ls: peer_ur_ls.clone(), is_learner };
     let added = client(cluster, at).await.member_add(request).await?.into_inner();
     let new = added.member.unwrap();
     assert_eq!(new, Member { id: new.id, peer_ur_ls, is_learner, ..Member::default() });
     let item = |entry: &Member| {
-        let name = if entry.id == new.id { format!("m{place}") } else { entry.name.clone() };
+        let name = if entry.id == new.id { format!("m{slot}") } else { entry.name.clone() };
         format!("{name}={}", entry.peer_ur_ls[0])
     };
     let all: Vec<_> = added.members.iter().map(item).collect();
-    let mut command = restarted_member(raft_server(), cluster, place);
+    let mut command = restarted_member(raft_server(), cluster, slot);
     command.args(["--initial-cluster-state=existing", "--initial-cluster", &all.join(",")]);
     Ok((new.id, command))
 }
@@ -95,12 +95,12 @@ pub(super) async fn await_removal(cluster: &Cluster, at: u64, id: u64) {
 }
 
 /// Adds and starts a member in the same order as kubeadm.
-pub(super) async fn join(cluster: &mut Cluster, at: u64, place: u64, is_learner: bool) {
-    let (id, command) = add(cluster, at, place, is_learner).await.unwrap();
+pub(super) async fn join(cluster: &mut Cluster, at: u64, slot: u64, is_learner: bool) {
+    let (id, command) = add(cluster, at, slot, is_learner).await.unwrap();
     if is_learner {
         assert_eq!(promote(cluster, at, id).await.unwrap_err().message(), NOT_IN_SYNC);
     }
-    cluster.run(place, command);
+    cluster.run(slot, command);
     let has_started = |entry: &Member| entry.id == id && !entry.name.is_empty();
     until("the name", async || list(cluster, at).await.iter().any(has_started)).await;
     if is_learner {
@@ -151,9 +151,9 @@ async fn grow_and_replace_the_first_member(with_learners: bool) {
     assert!(
         written.iter().all(|key| stored.iter().any(|pair| pair.key == key && pair.version == 1))
     );
-    for place in cluster.ids() {
-        assert_ne!(cluster.status(place).await.role(), pb::Role::Learner);
-        let file = cluster.data_dir(place).join("cluster.yaml");
+    for slot in cluster.ids() {
+        assert_ne!(cluster.status(slot).await.role(), pb::Role::Learner);
+        let file = cluster.data_dir(slot).join("cluster.yaml");
         let in_file = || ClusterSpec::load(&file).unwrap().nodes.into_iter().map(|node| node.id.0);
         until("the members in the file", async || in_file().eq(after.iter().copied())).await;
     }
@@ -194,7 +194,7 @@ async fn voters_that_never_start_leave_the_quorum_to_a_single_member() {
 }
 
 #[tokio::test]
-async fn member_without_its_disk_is_refused_and_does_not_count_for_a_removal() {
+async fn member_without_its_disk_is_rejected_and_does_not_count_for_a_removal() {
     let mut cluster = start(raft_server(), 3, &[]).await;
     let leader = cluster.leader().await;
     let lost = leader % 3 + 1;
@@ -202,11 +202,11 @@ async fn member_without_its_disk_is_refused_and_does_not_count_for_a_removal() {
     until("its name in the log", async || cluster.log(lost).contains("published")).await;
     await_voters(&cluster, other, &[1, 2, 3]).await;
     cluster.kill(lost);
-    let is_refused = async || {
+    let is_rejected = async || {
         let error = remove(&cluster, other, other).await.unwrap_err();
         error.message() == "etcdserver: unhealthy cluster"
     };
-    until("the rejection", is_refused).await;
+    until("the rejection", is_rejected).await;
 
     let moved = cluster.dir.path().join("moved");
     std::fs::rename(cluster.data_dir(lost), &moved).unwrap();
@@ -251,8 +251,8 @@ async fn names_and_urls_survive_set_config_snapshots_and_a_move() {
     let updated = client(&cluster, 1).await.member_update(update).await.unwrap().into_inner();
     assert_eq!((&*updated.members[1].name, &updated.members[1].peer_ur_ls), ("m2", &peer_ur_ls));
     let mut management = cluster.management(1).await;
-    let present = management.get_configuration(pb::GetConfigurationRequest {}).await.unwrap();
-    let mut members = present.into_inner().members;
+    let current = management.get_configuration(pb::GetConfigurationRequest {}).await.unwrap();
+    let mut members = current.into_inner().members;
     members[1].http_addr = "monitor.example:1".to_owned();
     let request = pb::SetConfigurationRequest { members, ..Default::default() };
     let changed = management.set_configuration(request).await.unwrap().into_inner();

@@ -137,13 +137,13 @@ fn save_and_lose(cluster: &mut Cluster, etcdctl: &Path) -> std::path::PathBuf {
 #[tokio::test]
 async fn members_take_over_the_directories_that_etcdutl_has_restored() {
     let Some(etcdctl) = installed("etcdctl") else { return };
-    let Some(utility) = installed("etcdutl") else { return };
+    let Some(restore_tool) = installed("etcdutl") else { return };
     let mut cluster = written().await;
     let file = save_and_lose(&mut cluster, &etcdctl);
     let url = |id| format!("http://{}", cluster.peer_address(id));
     let list = cluster.ids().map(|id| format!("m{id}={}", url(id))).collect::<Vec<_>>().join(",");
     for id in cluster.ids() {
-        let mut restore = Command::new(&utility);
+        let mut restore = Command::new(&restore_tool);
         restore.args(["snapshot", "restore", "--name", &format!("m{id}")]).arg(&file);
         restore.args(["--initial-cluster", &list, "--initial-advertise-peer-urls", &url(id)]);
         succeed(restore.arg("--data-dir").arg(cluster.data_dir(id)));
@@ -169,32 +169,37 @@ async fn members_take_over_the_directories_that_etcdutl_has_restored() {
 async fn directory_in_which_etcd_has_run_needs_restore() {
     let Some(etcd) = installed("etcd") else { return };
     let Some(etcdctl) = installed("etcdctl") else { return };
-    let Some(utility) = installed("etcdutl") else { return };
+    let Some(restore_tool) = installed("etcdutl") else { return };
     let mut cluster = written().await;
     let file = save_and_lose(&mut cluster, &etcdctl);
     let dir = cluster.data_dir(1);
-    succeed(Command::new(utility).args(["snapshot", "restore", "--data-dir"]).args([&dir, &file]));
+    succeed(
+        Command::new(restore_tool).args(["snapshot", "restore", "--data-dir"]).args([&dir, &file]),
+    );
     cluster.run(1, restarted_member(&etcd, &cluster, 1));
     put(&cluster, 1, "new").await;
     cluster.signal(1, nix::sys::signal::Signal::SIGTERM);
     cluster.ended(1).await;
-    let refused = restarted_member(raft_server(), &cluster, 1).output().unwrap();
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("member/snap/db"), "{refused:?}");
+    let rejected = restarted_member(raft_server(), &cluster, 1).output().unwrap();
+    assert!(String::from_utf8_lossy(&rejected.stderr).contains("member/snap/db"), "{rejected:?}");
     // The leftovers of a failed restore do not count as a store.
     fs::create_dir_all(dir.join("raft/recovery-unfinished")).unwrap();
     let mut restore = Command::new(raft_server());
-    let refused = restore.arg("restore").arg(&file).arg("--data-dir").arg(&dir).output().unwrap();
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("another --data-dir"), "{refused:?}");
+    let rejected = restore.arg("restore").arg(&file).arg("--data-dir").arg(&dir).output().unwrap();
+    assert!(
+        String::from_utf8_lossy(&rejected.stderr).contains("another --data-dir"),
+        "{rejected:?}"
+    );
 
     succeed(Command::new("gzip").arg(&file));
     let whole = fs::read(file.with_extension("db.gz")).unwrap();
     let cut = dir.join("cut.gz");
     fs::write(&cut, &whole[..whole.len() - 20]).unwrap();
     let mut restore = Command::new(raft_server());
-    let refused = restore.arg("restore").arg(cut).arg("--data-dir").arg(dir.join("cut")).output();
+    let rejected = restore.arg("restore").arg(cut).arg("--data-dir").arg(dir.join("cut")).output();
     assert!(
-        !refused.as_ref().unwrap().status.success() && !dir.join("cut").exists(),
-        "{refused:?}"
+        !rejected.as_ref().unwrap().status.success() && !dir.join("cut").exists(),
+        "{rejected:?}"
     );
     for (id, source, value) in [(2, dir, "new"), (3, file.with_extension("db.gz"), "old")] {
         let mut restore = Command::new(raft_server());

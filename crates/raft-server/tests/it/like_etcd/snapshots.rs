@@ -98,7 +98,7 @@ impl Hosts {
         self.cluster.run(host, shell);
     }
 
-    async fn move_from_etcd(&mut self) {
+    async fn migrate_from_etcd(&mut self) {
         let command = |words| command("Migrate from etcd", words);
         let service = "raft-server --data-dir /var/lib/raft/etcd --initial-cluster-state existing";
         assert!(UNIT.contains(&service.replace("raft-server", "raft-server $DAEMON_ARGS")));
@@ -170,13 +170,13 @@ async fn write(cluster: &Cluster, lease: i64) {
 
 #[tokio::test]
 #[ignore = "long: scripts/check runs it"]
-async fn procedure_of_the_manual_moves_keys_revisions_and_leases_there_and_back() {
+async fn documented_migration_preserves_keys_revisions_and_leases_both_ways() {
     let Some(mut hosts) = Hosts::new() else { return };
     hosts.start(1, "env -u ETCD_INITIAL_CLUSTER etcd --data-dir a.etcd");
     write(&hosts.cluster, 1).await;
     let (before, revision) = content(&hosts.cluster, 1).await;
     assert_eq!((before.keys.len(), before.leases.len()), (122, 1));
-    hosts.move_from_etcd().await;
+    hosts.migrate_from_etcd().await;
     for id in [1, 2] {
         assert!(content(&hosts.cluster, id).await == (before.clone(), revision + 1_000_000_000));
     }
@@ -237,12 +237,12 @@ async fn no_node_starts_after_a_snapshot_from_a_pipe_did_not_fit_on_the_disk() {
 }
 
 #[test]
-fn refused_snapshot_leaves_nothing_behind() {
+fn rejected_snapshot_leaves_nothing_behind() {
     let cluster = Cluster::new(1);
     let dir = cluster.dir.path();
     let mut changed = REAL.to_vec();
     changed[20_000] ^= 1;
-    let refuse = |arguments: &str, expected: &str| {
+    let assert_rejected = |arguments: &str, expected: &str| {
         let (code, output) = shell(dir, &format!("\"$0\" restore etcd.db {arguments}"));
         assert!(code == Some(2) && output.contains(expected), "{arguments}: {output}");
         let names = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().file_name());
@@ -260,18 +260,21 @@ fn refused_snapshot_leaves_nothing_behind() {
             .unwrap()
             .set_len(len)
             .unwrap();
-        refuse("--id 1", expected);
-        refuse("--data-dir new/a", expected);
+        assert_rejected("--id 1", expected);
+        assert_rejected("--data-dir new/a", expected);
     }
     std::fs::write(dir.join("etcd.db"), REAL).unwrap();
-    refuse("--quota-backend-bytes 8192", "more data than the 8192 bytes");
-    refuse("--name a --initial-cluster a=https://localhost:1,b=https://localhost:2", "member add");
+    assert_rejected("--quota-backend-bytes 8192", "more data than the 8192 bytes");
+    assert_rejected(
+        "--name a --initial-cluster a=https://localhost:1,b=https://localhost:2",
+        "member add",
+    );
     std::fs::write(dir.join("etcd.db"), "").unwrap();
-    refuse("--name a", "is not a backup");
+    assert_rejected("--name a", "is not a backup");
 }
 
 #[test]
-fn inspect_describes_a_snapshot_and_its_damage() {
+fn inspect_describes_a_snapshot_and_its_corruption() {
     let dir = tempfile::tempdir().unwrap();
     let inspect = |file: &[u8], flag: &str| {
         std::fs::write(dir.path().join("etcd.db"), file).unwrap();

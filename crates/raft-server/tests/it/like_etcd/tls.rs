@@ -24,7 +24,7 @@ use crate::tls::{channel, logged};
 const BOTH: &[ExtendedKeyUsagePurpose] = &[ServerAuth, ClientAuth];
 
 /// Creates the CA `NAME.crt` in the cluster's directory.
-fn authority(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
+fn create_ca(cluster: &Cluster, name: &str) -> Issuer<'static, KeyPair> {
     let mut params = CertificateParams::default();
     let key = KeyPair::generate().unwrap();
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
@@ -57,14 +57,14 @@ fn issue(
 /// another CA.
 fn prepared(size: usize) -> (Cluster, Issuer<'static, KeyPair>) {
     let cluster = Cluster::new(size);
-    let issuer = authority(&cluster, "ca");
+    let issuer = create_ca(&cluster, "ca");
     for id in cluster.ids() {
         issue(&cluster, &issuer, &format!("m{id}"), &[host_of(&peer_address(&cluster, id))], BOTH);
     }
     issue(&cluster, &issuer, "server", &["127.0.0.1"], &[ServerAuth]);
     issue(&cluster, &issuer, "admin", &[], &[ClientAuth]);
     issue(&cluster, &issuer, "web", &["127.0.1.9", "*.web.example"], &[ClientAuth]);
-    let other_issuer = authority(&cluster, "other");
+    let other_issuer = create_ca(&cluster, "other");
     issue(&cluster, &other_issuer, "foreign", &["127.0.1.2", "a.web.example"], BOTH);
     (cluster, issuer)
 }
@@ -131,11 +131,11 @@ async fn call<A: prost::Message + Default + 'static>(
     let path = PathAndQuery::try_from(path).unwrap();
     let sent = client.server_streaming(Request::new(message), path, ProstCodec::default()).await;
     let mut stream = sent?.into_inner();
-    let mut answers = Vec::new();
-    while let Some(answer) = stream.message().await? {
-        answers.push(answer);
+    let mut responses = Vec::new();
+    while let Some(response) = stream.message().await? {
+        responses.push(response);
     }
-    Ok(answers)
+    Ok(responses)
 }
 
 /// Why member 1 rejects a stream with this certificate from node `from`.
@@ -222,8 +222,8 @@ async fn peer_port_admits_only_the_certificate_for_the_host_of_a_member() {
     }
     let forward = async |name, method| {
         let channel = open(&cluster, &port, name).await.unwrap();
-        let answers = call::<()>(channel, &format!("/raft.v1.Forward/{method}"), ()).await;
-        answers.map(drop).map_err(|status| status.code())
+        let responses = call::<()>(channel, &format!("/raft.v1.Forward/{method}"), ()).await;
+        responses.map(drop).map_err(|status| status.code())
     };
     for method in ["Propose", "ProposeStream", "OpenSession", "ChangeMembers", "GetIdentity"] {
         for name in ["admin", "web"] {
@@ -293,7 +293,7 @@ async fn members_forward_writes_and_accept_an_unknown_leader() {
 }
 
 #[tokio::test]
-async fn renewed_certificate_is_used_and_a_damaged_file_is_not() {
+async fn renewed_certificate_is_used_and_a_corrupt_file_is_not() {
     let (mut cluster, issuer) = prepared(1);
     start(&mut cluster, 1, "").await;
     let address = cluster.client_address(1);
@@ -310,7 +310,7 @@ async fn renewed_certificate_is_used_and_a_damaged_file_is_not() {
 }
 
 #[tokio::test]
-async fn rights_belong_to_the_common_name() {
+async fn permissions_belong_to_the_common_name() {
     let (mut cluster, issuer) = prepared(1);
     for name in ["Admin", ".nodes"] {
         issue(&cluster, &issuer, name, &[], &[ClientAuth]);
@@ -334,7 +334,7 @@ async fn rights_belong_to_the_common_name() {
 }
 
 #[test]
-fn certificate_that_peers_would_refuse_stops_the_start() {
+fn certificate_that_peers_would_reject_prevents_startup() {
     let (cluster, _) = prepared(1);
     for (flags, error) in [
         ("--peer-cert-file server.pem --peer-key-file server.pem", "is missing clientAuth"),

@@ -29,7 +29,7 @@ impl Setup {
         self.cluster.run(1, self.command_in(working));
     }
 
-    fn refusal_in(&self, working: &Path) -> String {
+    fn error_in(&self, working: &Path) -> String {
         let mut command = assert_cmd::Command::from_std(self.command_in(working));
         let output = command.timeout(TIME_LIMIT).output().unwrap();
         assert_eq!(output.status.code(), Some(2), "{output:?}");
@@ -48,9 +48,9 @@ impl Setup {
         let own = self.shared.path().join(name);
         let former = second.path().join(name);
         fs::rename(&own, &former).unwrap();
-        let refusal = self.refusal_in(second.path());
+        let error = self.error_in(second.path());
         for part in [former.display().to_string(), format!(" to {}", own.display())] {
-            assert!(refusal.contains(&part), "{refusal}");
+            assert!(error.contains(&part), "{error}");
         }
         assert!(!own.exists());
 
@@ -77,12 +77,12 @@ fn with_file(cluster: &Cluster, dir: &Path) -> Command {
 }
 
 #[tokio::test]
-async fn node_with_a_cluster_file_never_starts_empty_beside_its_data() {
+async fn node_with_a_cluster_file_never_starts_empty_next_to_its_data() {
     Setup::new(with_file).check("n1").await;
 }
 
 #[tokio::test]
-async fn member_with_flags_never_starts_empty_beside_its_data() {
+async fn member_with_flags_never_starts_empty_next_to_its_data() {
     let mut setup = Setup::new(with_flags);
     setup.check("raft").await;
 
@@ -92,6 +92,6 @@ async fn member_with_flags_never_starts_empty_beside_its_data() {
     let older: Vec<_> = text.lines().filter(|line| !line.starts_with("# Relative")).collect();
     fs::write(&file, older.join("\n")).unwrap();
     fs::remove_dir_all(setup.shared.path().join("raft")).unwrap();
-    let refusal = setup.refusal_in(setup.cluster.dir.path());
-    assert!(refusal.contains("`raft` in its working directory"), "{refusal}");
+    let error = setup.error_in(setup.cluster.dir.path());
+    assert!(error.contains("`raft` in its working directory"), "{error}");
 }

@@ -17,7 +17,7 @@ async fn lines_with(cluster: &Cluster, id: u64, parts: &[&str]) -> usize {
 #[tokio::test]
 async fn every_node_logs_each_change_once() {
     let (mut cluster, root) = started(3, "").await;
-    root.call("Auth/UserGrantRole", role_of("web", MISPLACED)).await.unwrap_err();
+    root.call("Auth/UserGrantRole", role_request("web", MISPLACED)).await.unwrap_err();
     root.call("Auth/RoleAdd", format!("odd\nname:{MISPLACED}")).await.unwrap();
     root.call("Auth/UserDelete", "web".to_owned()).await.unwrap();
     root.call("Auth/AuthDisable", ()).await.unwrap();

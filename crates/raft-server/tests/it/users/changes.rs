@@ -33,7 +33,7 @@ fn restore(cluster: &mut Cluster, backup: &[u8], name: &str, more: &str) {
 
 /// The follower is paused during each change, so it has the old users when the call arrives.
 #[tokio::test]
-async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
+async fn lagging_node_uses_current_permissions() {
     let (cluster, root) = started(3, "raft: {election_timeout: 2-4s}\n").await;
     let leader = cluster.leader().await;
     let follower = leader % 3 + 1;
@@ -55,7 +55,7 @@ async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
         let user = root.log_in(name, PASSWORD).await.unwrap();
         assert_eq!(resumed(&user, &key).await, Ok(()));
         cluster.signal(follower, Signal::SIGSTOP);
-        root.call("Auth/UserRevokeRole", role_of(name, name)).await.unwrap();
+        root.call("Auth/UserRevokeRole", role_request(name, name)).await.unwrap();
         assert_eq!(resumed(&user, &key).await, Err(Code::PermissionDenied));
     }
     let anonymous = Caller { token: None, ..root.clone() };
@@ -69,7 +69,7 @@ async fn node_that_lags_neither_uses_an_old_right_nor_misses_a_new_one() {
 }
 
 #[tokio::test]
-async fn stream_ends_when_its_user_loses_the_right() {
+async fn stream_closes_when_its_user_loses_permission() {
     let (_cluster, root) = started(1, "").await;
     for (at, method) in
         ["Auth/UserRevokeRole", "Auth/RoleDelete", "Auth/UserDelete", "Auth/UserChangePassword"]
@@ -81,14 +81,16 @@ async fn stream_ends_when_its_user_loses_the_right() {
         let user = root.log_in(&name, PASSWORD).await.unwrap();
         let key = format!("{name}/key");
         let (mut watch, _created) = user.watch(&key, "").await;
-        let mut observer =
-            user.begin::<()>("/v3electionpb.Election/Observe", key.clone(), false).await.unwrap();
+        let mut observer = user
+            .start_call::<()>("/v3electionpb.Election/Observe", key.clone(), false)
+            .await
+            .unwrap();
         // Granting another permission closes nothing.
-        root.call("Auth/UserGrantRole", role_of(&name, "web")).await.unwrap();
+        root.call("Auth/UserGrantRole", role_request(&name, "web")).await.unwrap();
         root.put(&key).await.unwrap();
         assert_eq!(watch.message().await.unwrap().unwrap().events.len(), 1);
 
-        root.call(method, role_of(&name, &name)).await.unwrap();
+        root.call(method, role_request(&name, &name)).await.unwrap();
         root.put(&key).await.unwrap();
         assert_eq!(watch.message().await.unwrap_err().code(), Code::Unavailable, "{method}");
         observer.message().await.unwrap_err();
@@ -102,7 +104,8 @@ async fn stream_ends_when_its_user_loses_the_right() {
 }
 
 #[tokio::test]
-async fn token_and_rights_survive_an_election_a_received_snapshot_and_a_restart_of_all_nodes() {
+async fn token_and_permissions_survive_an_election_a_received_snapshot_and_a_restart_of_all_nodes()
+{
     let (mut cluster, root) = started(3, "raft: {snapshot: {entries: 10, trailing: 0}}\n").await;
     cluster.kill(3);
     put_with_retries(&root, "key").await.unwrap();
@@ -114,9 +117,9 @@ async fn token_and_rights_survive_an_election_a_received_snapshot_and_a_restart_
     cluster.start(3);
     let check = async |cluster: &Cluster, id| {
         let late = late.moved(cluster, id).await;
-        let answers =
+        let responses =
             [put_with_retries(&late, "late/a").await, put_with_retries(&late, "web/a").await];
-        assert_eq!(answers, [Ok(()), Err(Code::PermissionDenied)], "n{id}");
+        assert_eq!(responses, [Ok(()), Err(Code::PermissionDenied)], "n{id}");
     };
     check(&cluster, 3).await;
     assert!(cluster.status(3).await.snapshot_bytes_received > 0);
@@ -137,8 +140,8 @@ async fn restored_cluster_has_the_passwords_but_no_tokens_and_its_leases_expire(
     root.call("KV/Put", etcd::PutRequest { lease: 7, ..put("web/a") }).await.unwrap();
     let mut files = Vec::new();
     for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
-        let parts = root.begin::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
-        files.push(parts.map(|part| part.unwrap().blob.to_vec()).concat().await);
+        let chunks = root.start_call::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
+        files.push(chunks.map(|chunk| chunk.unwrap().blob.to_vec()).concat().await);
     }
     for (at, file) in files.into_iter().enumerate() {
         restore(&mut cluster, &file, &format!("new{at}"), "");
@@ -146,14 +149,14 @@ async fn restored_cluster_has_the_passwords_but_no_tokens_and_its_leases_expire(
         assert_eq!(put_with_retries(&old, "key").await, Err(Code::Unauthenticated));
         let web = old.log_in("web", PASSWORD).await.unwrap();
         let count = async || {
-            web.ask::<etcd::RangeResponse>("KV/Range", "web/a".to_owned()).await.unwrap().count
+            web.request::<etcd::RangeResponse>("KV/Range", "web/a".to_owned()).await.unwrap().count
         };
         until("the expiry", async || count().await == 0).await;
     }
 }
 
 #[tokio::test]
-async fn file_replaces_a_lost_password_of_root() {
+async fn file_replaces_a_lost_root_password() {
     let (cluster, root) = started(1, "").await;
     fs::write(cluster.dir.path().join("root.txt"), "\u{feff}new password\r\n").unwrap();
     until("the password", async || root.log_in("root", "new password").await.is_ok()).await;
@@ -182,7 +185,7 @@ async fn new_cluster_serves_no_client_before_root_has_its_password() {
 
 /// With `hasleader`, a client asks for an error if its node cannot reach a leader.
 #[tokio::test]
-async fn wait_for_the_users_ends_without_a_leader_if_the_client_asks_for_that() {
+async fn hasleader_fails_fast_instead_of_waiting_for_users() {
     let mut cluster = Cluster::with(3, AUTH);
     fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
     cluster.start(1);
@@ -193,12 +196,12 @@ async fn wait_for_the_users_ends_without_a_leader_if_the_client_asks_for_that() 
 }
 
 #[tokio::test]
-async fn restarted_node_without_a_majority_does_not_call_authentication_disabled() {
+async fn restarted_node_without_a_quorum_does_not_report_authentication_as_disabled() {
     let (mut cluster, _root) = started(3, "").await;
     (1..=3).for_each(|id| cluster.kill(id));
     cluster.start(1);
     let anonymous = Caller::at(&cluster, 1).await;
-    let status = anonymous.ask::<etcd::AuthStatusResponse>("Auth/AuthStatus", ());
+    let status = anonymous.request::<etcd::AuthStatusResponse>("Auth/AuthStatus", ());
     let mut calls = pin!(join(status, anonymous.log_in("root", ROOT_PASSWORD)));
     assert!(timeout(WAITING, &mut calls).await.is_err());
     cluster.start(2);
@@ -208,25 +211,25 @@ async fn restarted_node_without_a_majority_does_not_call_authentication_disabled
 }
 
 #[tokio::test]
-async fn follower_passes_a_change_of_the_members_on() {
+async fn follower_forwards_membership_changes() {
     let (cluster, root) = started(3, "").await;
     let root = root.moved(&cluster, cluster.leader().await % 3 + 1).await;
     let add =
         etcd::MemberAddRequest { peer_ur_ls: vec!["http://127.0.0.1:1".into()], is_learner: true };
     let id = root
-        .ask::<etcd::MemberAddResponse>("Cluster/MemberAdd", add)
+        .request::<etcd::MemberAddResponse>("Cluster/MemberAdd", add)
         .await
         .unwrap()
         .member
         .unwrap()
         .id;
-    let refusal = root.ask::<()>("Cluster/MemberPromote", id).await.unwrap_err();
+    let refusal = root.request::<()>("Cluster/MemberPromote", id).await.unwrap_err();
     assert!(refusal.message().contains("in sync with leader"), "{refusal}");
     root.call("Cluster/MemberRemove", id).await.unwrap();
 }
 
 #[tokio::test]
-async fn flood_of_logins_gets_answers_while_writes_go_on() {
+async fn login_flood_is_served_without_blocking_writes() {
     let (cluster, root) = started(1, "").await;
     let logins =
         (0..1000).map(|at| root.log_in("web", if at % 2 == 0 { PASSWORD } else { "guess" }));
@@ -243,7 +246,7 @@ async fn flood_of_logins_gets_answers_while_writes_go_on() {
 
 /// All three clusters have the same key, and the same users with the same passwords.
 #[tokio::test]
-async fn restore_ends_the_tokens_from_a_configured_key() {
+async fn restore_invalidates_tokens_from_a_configured_key() {
     let auth = AUTH.replace('}', ", jwt: {method: HS256, private_key: key.txt}}");
     let mut cluster = Cluster::with(1, &auth);
     fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
@@ -251,8 +254,9 @@ async fn restore_ends_the_tokens_from_a_configured_key() {
         .unwrap();
     cluster.start(1);
     let mut earlier = vec![set_up(&cluster).await];
-    let parts = earlier[0].begin::<etcd::SnapshotResponse>("/raft.v1.ClusterRpc/Backup", (), false);
-    let backup = parts.await.unwrap().map(|part| part.unwrap().blob.to_vec()).concat().await;
+    let chunks =
+        earlier[0].start_call::<etcd::SnapshotResponse>("/raft.v1.ClusterRpc/Backup", (), false);
+    let backup = chunks.await.unwrap().map(|chunk| chunk.unwrap().blob.to_vec()).concat().await;
     for name in ["second", "third"] {
         restore(&mut cluster, &backup, name, &auth);
         let root = Caller::at(&cluster, 1).await.log_in("root", ROOT_PASSWORD).await.unwrap();

@@ -19,7 +19,7 @@ fn cause<T: std::fmt::Debug>(result: Result<T, StoreError>) -> Option<FaultCause
 }
 
 #[tokio::test]
-async fn library_logs_in_and_names_the_cause_of_a_refusal() {
+async fn library_logs_in_and_reports_rejection_causes() {
     let (cluster, _root) = started(1, "").await;
     let web = client(&cluster, Some(Login::new("web", PASSWORD))).kv();
     web.put("web/a", "1").await.unwrap();
@@ -48,7 +48,7 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
         root.call("Auth/AuthEnable", ()).await.unwrap();
         // Some tokens are invalidated before their first use.
         for _ in 0..40 {
-            root.call("Auth/UserChangePassword", role_of("web", PASSWORD)).await.unwrap();
+            root.call("Auth/UserChangePassword", role_request("web", PASSWORD)).await.unwrap();
         }
     };
     let appends = async {
@@ -59,7 +59,7 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
     };
     tokio::join!(changes, appends);
     fs::write(&file, "new").unwrap();
-    root.call("Auth/UserChangePassword", role_of("web", "new")).await.unwrap();
+    root.call("Auth/UserChangePassword", role_request("web", "new")).await.unwrap();
     assert_eq!(web.append("web/list".into(), "x".into()).await.unwrap().value, 101);
     let mut appended = 0;
     while appended < 101 {
@@ -70,7 +70,7 @@ async fn library_logs_in_again_without_losing_a_write_or_an_event() {
 }
 
 #[tokio::test]
-async fn certificate_names_no_user_if_the_file_says_so() {
+async fn certificate_users_can_be_disabled() {
     for (access, refusal) in
         [("", Code::InvalidArgument), ("access: {admin: all}\n", Code::Unauthenticated)]
     {
@@ -90,7 +90,7 @@ async fn certificate_names_no_user_if_the_file_says_so() {
 /// Permissions in the cluster file take precedence over a user's. A token takes precedence over the
 /// certificate.
 #[tokio::test]
-async fn certificate_names_a_user_unless_the_file_lists_it() {
+async fn certificate_maps_to_a_user_unless_the_file_lists_it() {
     for access in ["", "access: {admin: all, reader: {read: ['']}}\n"] {
         let mut cluster = Cluster::with(1, AUTH);
         fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
@@ -124,7 +124,7 @@ async fn certificate_names_a_user_unless_the_file_lists_it() {
 /// `access` and the root password are added in one edit, followed by a rolling restart. Afterwards,
 /// `admin` has its permissions from the file, and `web` from its user.
 #[tokio::test]
-async fn nobody_is_locked_out_while_the_nodes_get_a_password_in_turn() {
+async fn enabling_passwords_with_a_rolling_restart_locks_nobody_out() {
     let mut cluster = Cluster::new(3);
     fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
     certs(&cluster, &["web", "stranger"]);

@@ -92,8 +92,9 @@ impl Setup {
             }
             for (certificate, client) in &clients {
                 for (name, token) in &tokens {
-                    let answers = answers(&Caller { token: token.clone(), ..client.clone() }).await;
-                    add_row(&mut table, [users, certificate, name].into_iter().chain(answers));
+                    let responses =
+                        responses(&Caller { token: token.clone(), ..client.clone() }).await;
+                    add_row(&mut table, [users, certificate, name].into_iter().chain(responses));
                 }
             }
         }
@@ -125,7 +126,7 @@ async fn tokens(root: &Caller) -> [(&'static str, Option<String>); 6] {
 }
 
 /// The responses in the order of [`COLUMNS`].
-async fn answers(caller: &Caller) -> [&'static str; 8] {
+async fn responses(caller: &Caller) -> [&'static str; 8] {
     let grant = etcd::LeaseGrantRequest { ttl: 60, id: 0 };
     let put = pb::PutRequest { key: "web/a".into(), ..Default::default() };
     [
@@ -138,7 +139,7 @@ async fn answers(caller: &Caller) -> [&'static str; 8] {
         caller.call("/raft.v1.Kv/Put", put).await,
         caller.call("Lease/LeaseLeases", ()).await,
     ]
-    .map(|answer| match answer {
+    .map(|response| match response {
         Ok(()) => "ok",
         Err(Code::PermissionDenied) => "denied",
         Err(Code::InvalidArgument) => "no-user",
@@ -152,12 +153,12 @@ async fn answers(caller: &Caller) -> [&'static str; 8] {
 async fn watch(caller: &Caller) -> Result<(), Code> {
     let create = etcd::WatchCreateRequest { key: "web/a".into(), ..Default::default() };
     let request = etcd::WatchRequest { request_union: Some(RequestUnion::CreateRequest(create)) };
-    let answer = caller.ask::<WatchResponse>("Watch/Watch", request).await;
-    if answer.map_err(|status| status.code())?.canceled { Err(Code::Cancelled) } else { Ok(()) }
+    let response = caller.request::<WatchResponse>("Watch/Watch", request).await;
+    if response.map_err(|status| status.code())?.canceled { Err(Code::Cancelled) } else { Ok(()) }
 }
 
 #[tokio::test]
-async fn each_client_gets_the_recorded_answers() {
+async fn each_client_gets_the_recorded_responses() {
     let tables = join_all(SETUPS.iter().map(Setup::table)).await;
     let mut mint = Mint::new("tests/it/users");
     let mut file = mint.new_goldenfile("decisions.txt").unwrap();

@@ -26,8 +26,8 @@ async fn with_secret() -> (Cluster, Caller) {
 
 /// A backup makes the node write a snapshot.
 async fn take_snapshot(cluster: &Cluster, admin: &Caller) {
-    let parts = admin.begin::<()>("/raft.v1.ClusterRpc/Backup", (), false).await.unwrap();
-    parts.for_each(async |part| part.unwrap()).await;
+    let chunks = admin.start_call::<()>("/raft.v1.ClusterRpc/Backup", (), false).await.unwrap();
+    chunks.for_each(async |chunk| chunk.unwrap()).await;
     until("a snapshot", async || cluster.status(1).await.snapshot_index > 0).await;
     // Once a later entry is durable, the log's record of the snapshot is durable too.
     admin.put("later").await.unwrap();

@@ -44,7 +44,7 @@ fn methods() -> Vec<String> {
 }
 
 #[tokio::test]
-async fn every_method_refuses_a_caller_without_credentials_or_is_open_on_purpose() {
+async fn every_method_rejects_a_caller_without_credentials_or_is_open_by_design() {
     let (cluster, root) = started(1, "").await;
     let anonymous = Caller::at(&cluster, 1).await;
     let forged = Caller { token: root.token.map(|token| token + "A"), ..anonymous.clone() };
@@ -52,7 +52,7 @@ async fn every_method_refuses_a_caller_without_credentials_or_is_open_on_purpose
     for caller in [anonymous, forged] {
         let mut open = BTreeSet::new();
         for path in methods().into_iter().filter(|path| path != WATCH) {
-            let status = caller.ask::<()>(&path, ()).await.err();
+            let status = caller.request::<()>(&path, ()).await.err();
             let is_login = path.ends_with("/Authenticate");
             if is_login
                 || status.is_none_or(|status| Reason::of_status(&status) != Reason::Credentials)
@@ -61,34 +61,34 @@ async fn every_method_refuses_a_caller_without_credentials_or_is_open_on_purpose
             }
         }
         assert_eq!(open, OPEN.map(str::to_owned).into());
-        let (_stream, answer) = caller.watch("a", "").await;
-        assert!(answer.canceled && answer.watch_id == -1, "{answer:?}");
+        let (_stream, response) = caller.watch("a", "").await;
+        assert!(response.canceled && response.watch_id == -1, "{response:?}");
     }
 }
 
 #[tokio::test]
-async fn every_json_route_refuses_a_caller_without_credentials_or_is_open_on_purpose() {
+async fn every_json_route_rejects_a_caller_without_credentials_or_is_open_by_design() {
     let (cluster, _root) = started(1, "").await;
     let table = include_str!("../../../../raft-etcd/src/json/paths.rs");
     let routes =
         table.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" => \""));
     let mut http = HttpClient::http1(&cluster).await;
-    let mut refused = 0;
+    let mut rejected = 0;
     for (route, path) in routes.map(|(route, path)| (route, path.trim_end_matches(['"', ',']))) {
         if !OPEN.contains(&path) && path != WATCH {
-            let (code, answer) = http.call(route, &json!({})).await;
+            let (code, response) = http.call(route, &json!({})).await;
             assert_eq!(
-                (code, &answer["message"]),
+                (code, &response["message"]),
                 (400, &json!("etcdserver: user name is empty")),
                 "{route}"
             );
-            refused += 1;
+            rejected += 1;
         }
     }
-    assert!(refused > 40);
-    let (code, answer) =
+    assert!(rejected > 40);
+    let (code, response) =
         http.call("auth/authenticate", &json!({"name": "root", "password": 4_711_815})).await;
-    assert!(code == 400 && !answer.to_string().contains("4711815"), "{answer}");
+    assert!(code == 400 && !response.to_string().contains("4711815"), "{response}");
 }
 
 #[tokio::test]
@@ -127,10 +127,10 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
             let range = pb::RangeRequest { start: key(), end: "web0".into(), ..Default::default() };
             let query =
                 pb::QueryRequest { data: Query::Get { key: key() }.encode(), consistency: 0 };
-            let read: ProposeAnswer = web.ask(pb::QUERY_STREAM, query.clone()).await.unwrap();
+            let read: ProposeAnswer = web.request(pb::QUERY_STREAM, query.clone()).await.unwrap();
             assert_eq!(read.response.success, expected.is_ok(), "{read:?}");
             assert_eq!(read.response.result.is_empty(), expected.is_err(), "{read:?}");
-            let answers = [
+            let responses = [
                 web.call("/raft.v1.Kv/Put", key()).await,
                 web.call("/raft.v1.Kv/Get", key()).await,
                 web.call("/raft.v1.Kv/Cas", key()).await,
@@ -146,14 +146,14 @@ async fn every_route_checks_the_keys_of_a_user_at_leader_and_follower() {
                 web.call("/v3electionpb.Election/Leader", key()).await,
                 web.call("/v3electionpb.Election/Observe", key()).await,
             ];
-            assert_eq!(answers, [expected; 14], "{name} at n{id}");
+            assert_eq!(responses, [expected; 14], "{name} at n{id}");
         }
         let web = web.moved(&cluster, leader).await;
         let write = Command::Put { key: key(), value: "1".into() }.encode();
         assert_eq!(web.call("/raft.v1.ManagementRpc/Propose", write.clone()).await, expected);
-        let answer: ProposeAnswer =
-            web.ask("/raft.v1.ManagementRpc/ProposeStream", write.clone()).await.unwrap();
-        assert_eq!(answer.response.success, expected.is_ok(), "{answer:?}");
+        let response: ProposeAnswer =
+            web.request("/raft.v1.ManagementRpc/ProposeStream", write.clone()).await.unwrap();
+        assert_eq!(response.response.success, expected.is_ok(), "{response:?}");
         let as_node = Auth::at_revision(1, true).command_for(&Identity::Node, write).unwrap();
         assert_eq!(
             web.call("/raft.v1.ManagementRpc/Propose", as_node).await,
@@ -173,14 +173,14 @@ async fn watcher_and_lease_show_no_key_beyond_the_grants() {
     .await
     .unwrap();
     let web = root.log_in("web", PASSWORD).await.unwrap();
-    for (key, range_end, may) in [
+    for (key, range_end, allowed) in [
         ("k", "", true),
         ("k", "\0", false),
         ("k", "l", false),
         ("", "\0", false),
         ("web/", "web0", true),
     ] {
-        assert_eq!(web.watch(key, range_end).await.1.canceled, !may, "{key} to {range_end}");
+        assert_eq!(web.watch(key, range_end).await.1.canceled, !allowed, "{key} to {range_end}");
     }
     root.call("Lease/LeaseGrant", etcd::LeaseGrantRequest { ttl: 600, id: 7 }).await.unwrap();
     let status =
@@ -204,9 +204,10 @@ async fn no_log_backup_recording_or_metric_contains_a_password_or_a_token() {
     let mut all = root.log_in("web", ROOT_PASSWORD).await.err().unwrap().to_string().into_bytes();
     for method in ["/raft.v1.ClusterRpc/Backup", "Maintenance/Snapshot"] {
         // Field 3 of both messages contains the file's bytes.
-        let mut parts = root.begin::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
-        while let Some(part) = parts.message().await.unwrap() {
-            all.extend(part.blob);
+        let mut chunks =
+            root.start_call::<etcd::SnapshotResponse>(method, (), false).await.unwrap();
+        while let Some(chunk) = chunks.message().await.unwrap() {
+            all.extend(chunk.blob);
         }
     }
     let count = |text: &str, all: &[u8]| {

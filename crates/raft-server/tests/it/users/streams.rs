@@ -17,11 +17,11 @@ fn deletion() -> pb::ProposeRequest {
 
 async fn grant(caller: &Caller) -> i64 {
     let request = etcd::LeaseGrantRequest { ttl: 600, id: 0 };
-    caller.ask::<etcd::LeaseGrantResponse>("Lease/LeaseGrant", request).await.unwrap().id
+    caller.request::<etcd::LeaseGrantResponse>("Lease/LeaseGrant", request).await.unwrap().id
 }
 
 async fn lock(caller: &Caller, lease: i64) -> Result<etcd::LockResponse, Status> {
-    caller.ask(LOCK, etcd::LockRequest { name: "web/lock".into(), lease }).await
+    caller.request(LOCK, etcd::LockRequest { name: "web/lock".into(), lease }).await
 }
 
 async fn until_waiting(root: &Caller) {
@@ -31,7 +31,7 @@ async fn until_waiting(root: &Caller) {
         ..Default::default()
     };
     let count =
-        async || root.ask::<etcd::RangeResponse>("KV/Range", keys.clone()).await.unwrap().count;
+        async || root.request::<etcd::RangeResponse>("KV/Range", keys.clone()).await.unwrap().count;
     until("a waiting call", async || count().await == 2).await;
 }
 
@@ -41,10 +41,10 @@ fn create(key: &'static str) -> etcd::WatchRequest {
 }
 
 #[tokio::test]
-async fn loss_of_an_unused_right_ends_nothing() {
+async fn revoking_an_unused_permission_closes_nothing() {
     let (_cluster, root) = started(1, "").await;
     root.add_user("old").await;
-    root.call("Auth/UserGrantRole", role_of("web", "old")).await.unwrap();
+    root.call("Auth/UserGrantRole", role_request("web", "old")).await.unwrap();
     let web = root.log_in("web", PASSWORD).await.unwrap();
 
     // The stream has used the permission, but only for a cancelled watcher.
@@ -64,7 +64,7 @@ async fn loss_of_an_unused_right_ends_nothing() {
 
     let revocation = async {
         until_waiting(&root).await;
-        root.call("Auth/UserRevokeRole", role_of("web", "old")).await.unwrap();
+        root.call("Auth/UserRevokeRole", role_request("web", "old")).await.unwrap();
         root.call("Auth/AuthDisable", ()).await.unwrap();
         web.call("/v3lockpb.Lock/Unlock", held.key).await.unwrap();
     };
@@ -77,7 +77,7 @@ async fn loss_of_an_unused_right_ends_nothing() {
 }
 
 #[tokio::test]
-async fn lock_and_renewal_end_with_the_right_that_they_use() {
+async fn lock_and_renewal_fail_when_their_permission_is_revoked() {
     let (_cluster, root) = started(1, "").await;
     let web = root.log_in("web", PASSWORD).await.unwrap();
     let renewal = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
@@ -86,7 +86,7 @@ async fn lock_and_renewal_end_with_the_right_that_they_use() {
     lock(&web, renewal.id).await.unwrap();
     let revocation = async {
         until_waiting(&root).await;
-        root.call("Auth/UserRevokeRole", role_of("web", "web")).await.unwrap();
+        root.call("Auth/UserRevokeRole", role_request("web", "web")).await.unwrap();
     };
     let (waited, ()) = tokio::join!(lock(&web, grant(&web).await), revocation);
     assert_eq!(waited.unwrap_err().code(), Code::Unavailable);
@@ -98,11 +98,11 @@ const TOKEN_TTL: Duration = Duration::from_secs(3);
 
 /// Sends only these messages for longer than a token lasts, and then writes with the token.
 async fn write_after<Q: Message + Clone + 'static>(caller: Caller, method: &str, message: Q) {
-    let began = Instant::now();
-    let (requests, mut answers) = caller.open_stream::<_, ()>(method, message.clone()).await;
+    let started_at = Instant::now();
+    let (requests, mut responses) = caller.open_stream::<_, ()>(method, message.clone()).await;
     // The expiry in a token can be up to a second later than its TTL says.
-    while began.elapsed() < TOKEN_TTL + Duration::from_millis(1500) {
-        answers.message().await.unwrap().unwrap();
+    while started_at.elapsed() < TOKEN_TTL + Duration::from_millis(1500) {
+        responses.message().await.unwrap().unwrap();
         sleep(TOKEN_TTL / 30).await;
         requests.send(message.clone()).await.unwrap();
     }
@@ -110,7 +110,7 @@ async fn write_after<Q: Message + Clone + 'static>(caller: Caller, method: &str,
 }
 
 #[tokio::test]
-async fn message_on_a_stream_prolongs_its_token() {
+async fn message_on_a_stream_extends_its_token() {
     let mut cluster =
         Cluster::with(1, &AUTH.replace('}', &format!(", token_ttl: {TOKEN_TTL:?}}}")));
     fs::write(cluster.dir.path().join("root.txt"), ROOT_PASSWORD).unwrap();
@@ -119,7 +119,7 @@ async fn message_on_a_stream_prolongs_its_token() {
     // Tokens of one user from the same second would be equal.
     let user = async |name| {
         root.add_user(name).await;
-        root.call("Auth/UserGrantRole", role_of(name, "web")).await.unwrap();
+        root.call("Auth/UserGrantRole", role_request(name, "web")).await.unwrap();
         root.log_in(name, PASSWORD).await.unwrap()
     };
     let renewal = etcd::LeaseKeepAliveRequest { id: grant(&root).await };
@@ -135,7 +135,7 @@ async fn message_on_a_stream_prolongs_its_token() {
 /// A stream opened with a token must not keep that user's restrictions once authentication is
 /// disabled.
 #[tokio::test]
-async fn end_of_authentication_lifts_the_limits_of_a_user_that_writes_on_a_stream() {
+async fn disabling_authentication_lifts_restrictions_on_write_streams() {
     let (_cluster, root) = started(1, "").await;
     let web = root.log_in("web", PASSWORD).await.unwrap();
     let own = etcd::LeaseKeepAliveRequest { id: grant(&web).await };
