@@ -24,7 +24,7 @@ use tower::ServiceExt as _;
 
 use crate::api_page::run;
 use crate::scrape::Scrape;
-use crate::{rights, tls};
+use crate::{permissions, tls};
 
 /// A single connection.
 pub(crate) enum HttpClient {
@@ -233,8 +233,8 @@ async fn silent_clients_can_use_both_versions_of_http() {
 
 #[tokio::test]
 async fn json_calls_have_the_permissions_of_the_certificate() {
-    let cluster = rights::started().await;
-    let mut web = HttpClient::Http2(tls::channel(rights::dial(&cluster, "web").await).await);
+    let cluster = permissions::started().await;
+    let mut web = HttpClient::Http2(tls::channel(permissions::dial(&cluster, "web").await).await);
     for (path, body, code) in [
         ("kv/put", key("web/a"), 200),
         ("kv/put", key("secret"), 403),
@@ -267,10 +267,10 @@ async fn json_calls_have_the_permissions_of_the_certificate() {
         }
     }
 
-    rights::edit(&cluster, |text| text.replace("web: {read: [web/], write: [web/]}, ", ""));
+    permissions::edit(&cluster, |text| text.replace("web: {read: [web/], write: [web/]}, ", ""));
     let last = timeout(TIME_LIMIT, lines.body.collect()).await.unwrap();
     assert!(last.is_err() || last.unwrap().to_bytes().starts_with(b"{\"error\":"));
-    let mut web = HttpClient::Http2(tls::channel(rights::dial(&cluster, "web").await).await);
+    let mut web = HttpClient::Http2(tls::channel(permissions::dial(&cluster, "web").await).await);
     assert_eq!(web.call("kv/range", &key("web/a")).await.0, 403);
     assert_eq!(web.text(get("/metrics")).await.0, 403);
 }

@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tonic::transport::Channel;
 use tonic::{Code, Request, Status, Streaming};
 
-use crate::rights::{dial, edit, started};
+use crate::permissions::{dial, edit, started};
 use crate::scrape::Scrape;
 use crate::tls;
 use crate::unread::peak_memory;

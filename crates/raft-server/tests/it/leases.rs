@@ -172,8 +172,9 @@ async fn observer_sees_the_next_leader_after_a_lease_is_revoked() {
 
 #[tokio::test]
 async fn restricted_client_reaches_only_its_own_keys_through_leases() {
-    let cluster = crate::rights::started().await;
-    let connect = async |who| crate::tls::channel(crate::rights::dial(&cluster, who).await).await;
+    let cluster = crate::permissions::started().await;
+    let connect =
+        async |who| crate::tls::channel(crate::permissions::dial(&cluster, who).await).await;
     let admin = connect("admin").await;
     let web = connect("web").await;
     let reader = connect("reader").await;

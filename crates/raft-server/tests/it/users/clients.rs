@@ -4,7 +4,7 @@ use raft_sdk::{Client, FaultCause, Keys, Login, Options, StoreError};
 use test_support::TIME_LIMIT;
 
 use super::*;
-use crate::rights::{dial, edit};
+use crate::permissions::{dial, edit};
 use crate::tls::{certs, channel, logged};
 
 fn client(cluster: &Cluster, login: Option<Login>) -> Client {

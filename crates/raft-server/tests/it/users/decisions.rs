@@ -9,7 +9,7 @@ use goldenfile::Mint;
 use raft_api::pb;
 
 use super::*;
-use crate::rights::{dial, edit};
+use crate::permissions::{dial, edit};
 use crate::tls::{certs, channel, logged};
 
 const ACCESS: &str =
