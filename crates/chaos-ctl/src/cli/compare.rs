@@ -92,6 +92,6 @@ mod tests {
         let table = lines.iter().skip_while(|line| !line.is_empty());
         assert!(table.clone().all(|line| width.fits(line)), "{lines:#?}");
         let median = table.clone().find(|line| line.starts_with("median outage")).unwrap();
-        assert_eq!(median, "median outage of a fault      50.0 ms  50.0 ms  no change");
+        assert_eq!(median, "median outage                 50.0 ms  50.0 ms  no change");
     }
 }

@@ -405,7 +405,7 @@ mod tests {
             ("target: 3", "target: nobody", "expected a target: leader, follower"),
             ("{leader: 60, follower: 40}", "{leader: most}", "expected a target: leader, follower"),
             ("{target: all}", "all", "expected a mapping: target, downtime"),
-            ("name: storm", "\tname: storm", "a tab: YAML is indented by spaces"),
+            ("name: storm", "\tname: storm", "a tab: YAML must be indented with spaces"),
             ("name: storm", "name:\u{a0}storm", "a no-break space"),
         ];
         for (from, to, message) in cases {
