@@ -94,8 +94,9 @@ const HEADINGS: [Heading; 4] = [
 struct Arguments {
     /// Cluster file with the nodes' addresses.
     ///
-    /// [env: `RAFT_CONFIG`] [default: ./cluster.yaml or ./configs/cluster.yaml, unless the only
-    /// cluster running in this directory has no file; otherwise 127.0.0.1:7101 to 7103]
+    /// Defaults to `RAFT_CONFIG`, then ./cluster.yaml, then ./configs/cluster.yaml. If
+    /// `chaos-ctl up` is running a generated cluster here instead of the one in those two files,
+    /// that cluster is used. If nothing is found, the client tries 127.0.0.1:7101 to 7103.
     #[arg(short = 'f', long, global = true, value_name = "FILE", help_heading = CLUSTER)]
     config: Option<PathBuf>,
 
@@ -182,14 +183,14 @@ enum Command {
     Put(put::Put),
     /// Print the value of a key, or all keys with a prefix.
     ///
-    /// Exits with 7 if the key does not exist.
+    /// Exits with status 7 if the key does not exist.
     Get(get::Get),
     /// Delete a key, or all keys with a prefix.
     #[command(alias = "delete")]
     Del(del::Del),
     /// Compare and swap: set a key only if it has the expected value.
     ///
-    /// Exits with 7 if the key has a different value.
+    /// Exits with status 7 if the key has a different value.
     Cas(cas::Cas),
     /// Print keys and their values, sorted by key.
     ///
@@ -199,7 +200,8 @@ enum Command {
     Range(range::Range),
     /// Check conditions and run several operations atomically.
     ///
-    /// Prints the keys found by `get`, like `range`. Exits with 7 if a condition does not hold.
+    /// Prints the keys found by `get`, like `range`. Exits with status 7 if a condition does not
+    /// hold.
     Txn(txn::TxnCommand),
     /// Watch a key, or all keys with a prefix, for changes.
     ///
@@ -215,18 +217,19 @@ enum Command {
     Lock(lock::LockCommand),
     /// Append a log entry, or send a command to a custom state machine.
     ///
-    /// Without --raw, the key-value store only counts the entry. With --raw, exits with 4 if the
-    /// state machine rejects the data, and with 0 for any result, even one that describes an error.
+    /// Without --raw, the key-value store counts the entry but ignores its content. With --raw,
+    /// exits with status 4 if the state machine rejects the data. Any result counts as success,
+    /// even one that describes an application error.
     Propose(propose::Propose),
     /// Query a custom state machine and print the response.
     ///
-    /// Exits with 4 if the state machine rejects the query.
+    /// Exits with status 4 if the state machine rejects the query.
     Query(propose::Query),
     /// Show the status of all nodes, and any problems.
     ///
-    /// Exits with 0 if the cluster is healthy, 8 if it is degraded, 3 if no node responds.
+    /// Exits with status 0 if the cluster is healthy, 8 if it is degraded, 3 if no node responds.
     Status(status::StatusCommand),
-    /// Show each node's health in one word.
+    /// Show a one-word health status for each node.
     ///
     /// Uses the same exit codes as `status`.
     Health(health::HealthCommand),
@@ -235,8 +238,9 @@ enum Command {
     GetLeader(get_leader::GetLeader),
     /// Compare the state hashes of all nodes at the same index.
     ///
-    /// Exits with 5 if they differ, 8 if a node does not respond, 3 if no node responds, 10 if the
-    /// nodes were never at the same index or no node listed the members.
+    /// Exits with status 5 if the hashes differ, 8 if a node does not respond, and 3 if no node
+    /// responds. Status 10 means inconclusive: the nodes were never seen at the same index, or the
+    /// membership could not be read.
     Hash(hash::HashCommand),
     /// Print the cluster members and their addresses.
     GetConfig(get_config::GetConfig),
@@ -258,7 +262,7 @@ enum Command {
     Backup(backup::Backup),
     /// Benchmark the cluster: throughput, latency and outages.
     Bench(Box<bench::BenchArguments>),
-    /// Run commands interactively, in one session and with history.
+    /// Start an interactive shell with command history.
     Shell(shell::ShellCommand),
     #[command(after_help = "Examples:
   raft-client completions bash > /etc/bash_completion.d/raft-client

@@ -33,7 +33,7 @@ impl Backoff {
         with_jitter(self.next.min(self.max) / SHORT_DIVISOR)
     }
 
-    /// The next delay, drawn between half and all of the current step.
+    /// Returns the next delay: a random duration between half the current step and the full step.
     pub(crate) fn pause(&mut self) -> Duration {
         let step = self.next.min(self.max);
         self.next = (step * 2).min(self.max);

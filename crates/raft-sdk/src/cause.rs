@@ -77,7 +77,7 @@ impl NodeFault {
     /// empty.
     pub(crate) fn of_failed_leader(leader: u64, message: &str) -> Self {
         let colon = if message.is_empty() { "" } else { ": " };
-        let detail = format!("it names n{leader}, which did not serve us{colon}{message}");
+        let detail = format!("redirected to n{leader}, which is unavailable{colon}{message}");
         Self::new(FaultKind::NotLeader, FaultCause::FailedLeader, detail)
     }
 

@@ -35,8 +35,8 @@ const CONNECTION_WINDOW: u32 = 8 << 20;
 /// Largest HTTP/2 frame, in bytes. A message that arrives in a single frame needs no reassembly.
 const FRAME_BYTES_MAX: u32 = 1 << 20;
 
-/// On an idle connection, the client notices after at most twice this time that a node is gone
-/// without closing the connection (power loss, cut cable, stopped process).
+/// Detects a dead peer on an idle connection (power failure, cut cable, stopped process) within
+/// twice this interval.
 pub(crate) const KEEPALIVE: KeepAlive =
     KeepAlive { interval: Duration::from_secs(1), patience: Duration::from_secs(1) };
 

@@ -12,7 +12,7 @@ impl Fault {
     /// Whether the node pointed to a leader that failed to serve the client.
     #[deprecated = "use `Reasons::cause` and `FaultCause::FailedLeader`"]
     pub fn names_failed_leader(&self) -> bool {
-        self.kind == FaultKind::NotLeader && self.detail.starts_with("it names")
+        self.kind == FaultKind::NotLeader && self.detail.starts_with("redirected to")
     }
 }
 

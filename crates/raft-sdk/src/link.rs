@@ -408,8 +408,8 @@ impl Link {
         self.lock(connection.slot).discard(connection.number);
     }
 
-    /// Replaces the streams after a write that began at `began` has timed out. A stream responds in
-    /// order, so later writes would wait behind that write. The writes in the old stream continue.
+    /// Replaces the streams after a write sent at `began` has timed out. A stream responds in
+    /// order, so later writes would be blocked behind it. Writes on the old stream continue.
     pub(crate) fn replace_streams(&self, began: Instant) {
         for slot in 0..self.slots.len() {
             self.lock(slot).replace_streams(began);

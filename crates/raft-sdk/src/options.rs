@@ -30,9 +30,9 @@ pub struct Options {
     pub backoff_min: Duration,
     /// The maximum backoff between attempts.
     pub backoff_max: Duration,
-    /// Whether writes of more than 4 KiB share the stream of their connection, too. Smaller writes
-    /// always do. The guarantees of a write stay the same, but a small write may then wait behind
-    /// large ones.
+    /// Whether writes over 4 KiB are also multiplexed on their connection's shared stream. Smaller
+    /// writes always are. This does not affect any guarantees, but small writes may be queued
+    /// behind large ones.
     pub pipelined: bool,
     /// Receives every attempt.
     pub observer: Option<Observer>,

@@ -89,8 +89,8 @@ impl RetryState {
         if until < self.deadline { Ok(()) } else { Err(self.end(kind)) }
     }
 
-    /// Like [`Self::pause`], after an attempt on the presumed leader. If that node was unreachable
-    /// or not the leader, the error matches what the next search would return.
+    /// Like [`Self::back_off`], after an attempt on the presumed leader. If that node was
+    /// unreachable or not the leader, fails with `NoLeader`, as leader discovery would.
     pub(crate) async fn pause_after(&mut self, addr: &str) -> Result<(), ClientError> {
         let kind = match self.reasons.by_addr.get(addr).map(|fault| fault.kind) {
             Some(

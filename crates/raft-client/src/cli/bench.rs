@@ -183,8 +183,8 @@ impl BenchArguments {
     }
 }
 
-/// The report as JSON, and the note that follows it if the run has a problem. `missed` is the
-/// remark about missed faults.
+/// Returns the report as JSON, plus a note if the run had a problem. `missed` is the note about
+/// missed faults.
 fn json_report(
     summary: &Summary,
     evaluation: &Evaluation,

@@ -220,58 +220,7 @@ impl From<ClientError> for Failure {
             return failure;
         }
         let (code, hint) = match &error {
-            ClientError::Failed(Failed { reasons, .. }) if reasons.conflict().is_some() => {
-                (ProgramExit::NotReady, SEVERAL_CLUSTERS)
-            }
-            ClientError::Failed(Failed { kind, after, reasons }) => match kind {
-                FailedKind::OutOfBounds => (ProgramExit::Usage, LIMITS),
-                FailedKind::TooLarge => (ProgramExit::Refused, LIMITS),
-                // The client has checked the limits, so the node is running a different version, or
-                // does not report its state machine.
-                FailedKind::Invalid => (ProgramExit::Refused, NOT_UNDERSTOOD),
-                _ if reached_other_service(reasons) => (
-                    ProgramExit::NotReady,
-                    "use the node's client port. In a local cluster, node 1 has peer port 7001 \
-                     and client port 7101",
-                ),
-                FailedKind::NoCluster | FailedKind::NoLeader
-                    if is_timeout_too_short(*after, reasons) =>
-                {
-                    (
-                        ProgramExit::NotReady,
-                        "the timeout was too short for a response: use a longer --timeout",
-                    )
-                }
-                FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
-                    ProgramExit::NotReady,
-                    "the nodes belong to a cluster with a different name. If it is the right \
-                     cluster, use its cluster file, or correct `cluster.name` in yours. Otherwise \
-                     correct the addresses",
-                ),
-                FailedKind::NoCluster => (
-                    ProgramExit::NotReady,
-                    "start the cluster, for example with `scripts/local-cluster.sh start` or \
-                     `chaos-ctl up`, or specify its addresses with --endpoints or --config. If \
-                     all these nodes have been replaced, pass a new one with --endpoints",
-                ),
-                FailedKind::NoLeader if reasons.have_cause(FaultCause::FailedLeader) => (
-                    ProgramExit::NotReady,
-                    "the nodes report a leader that is not responding to this client. Either it \
-                     has just failed, or it is unreachable from this machine: other nodes forward \
-                     only reads and writes. `raft-client status` shows the nodes",
-                ),
-                FailedKind::NoLeader => (
-                    ProgramExit::NotReady,
-                    "a quorum of nodes must be running, have their data, and be able to reach \
-                     each other. `raft-client status` shows what is missing",
-                ),
-                FailedKind::Unserved => (
-                    ProgramExit::TimedOut,
-                    "the request had no effect. `raft-client status` shows the nodes, and whether \
-                     a disk or the quota is full",
-                ),
-                FailedKind::Rejected => (ProgramExit::Refused, rejection_hint(reasons)),
-            },
+            ClientError::Failed(failed) => exit_code_and_hint(failed),
             ClientError::Unknown(Unknown { session_lost: true, .. }) => (
                 ProgramExit::TimedOut,
                 "read the current value before retrying, or the write may be applied twice. A \
@@ -290,6 +239,59 @@ impl From<ClientError> for Failure {
             ClientError::Unknown(Unknown { reasons, .. }) => ("unknown", true, reasons),
         };
         Self { kind, is_unknown, reasons, ..Self::new(code, message, Some(hint)) }
+    }
+}
+
+/// Returns the exit code and hint for an operation that did not take effect.
+fn exit_code_and_hint(failed: &Failed) -> (ProgramExit, &'static str) {
+    let Failed { kind, after, reasons } = failed;
+    if reasons.conflict().is_some() {
+        return (ProgramExit::NotReady, SEVERAL_CLUSTERS);
+    }
+    match kind {
+        FailedKind::OutOfBounds => (ProgramExit::Usage, LIMITS),
+        FailedKind::TooLarge => (ProgramExit::Refused, LIMITS),
+        // The client has checked the limits, so the node is running a different version, or
+        // does not report its state machine.
+        FailedKind::Invalid => (ProgramExit::Refused, NOT_UNDERSTOOD),
+        _ if reached_other_service(reasons) => (
+            ProgramExit::NotReady,
+            "use the node's client port. In a local cluster, node 1 has peer port 7001 \
+             and client port 7101",
+        ),
+        FailedKind::NoCluster | FailedKind::NoLeader if is_timeout_too_short(*after, reasons) => (
+            ProgramExit::NotReady,
+            "the timeout was too short for a response: use a longer --timeout",
+        ),
+        FailedKind::NoCluster | FailedKind::NoLeader if have_other_name(reasons) => (
+            ProgramExit::NotReady,
+            "the nodes belong to a cluster with a different name. If it is the right \
+             cluster, use its cluster file, or correct `cluster.name` in yours. Otherwise \
+             correct the addresses",
+        ),
+        FailedKind::NoCluster => (
+            ProgramExit::NotReady,
+            "start the cluster, for example with `scripts/local-cluster.sh start` or \
+             `chaos-ctl up`, or specify its addresses with --endpoints or --config. If \
+             all these nodes have been replaced, pass a new one with --endpoints",
+        ),
+        FailedKind::NoLeader if reasons.have_cause(FaultCause::FailedLeader) => (
+            ProgramExit::NotReady,
+            "the nodes report a leader that is not responding to this client. Either it \
+             has just failed, or it is unreachable from this machine: other nodes forward \
+             only reads and writes. `raft-client status` shows the nodes",
+        ),
+        FailedKind::NoLeader => (
+            ProgramExit::NotReady,
+            "a quorum of nodes must be running, have their data, and be able to reach \
+             each other. `raft-client status` shows what is missing",
+        ),
+        FailedKind::Unserved => (
+            ProgramExit::TimedOut,
+            "the request had no effect. `raft-client status` shows the nodes, and whether \
+             a disk or the quota is full",
+        ),
+        FailedKind::Rejected => (ProgramExit::Refused, rejection_hint(reasons)),
     }
 }
 
@@ -324,8 +326,8 @@ impl From<StoreError> for Failure {
     }
 }
 
-/// The failure if the client has sent nothing, because the cluster does not run the key-value
-/// store.
+/// Returns the failure for a request that was not sent because the cluster does not run the
+/// key-value store.
 fn other_state_machine(error: &ClientError) -> Option<Failure> {
     let ClientError::Failed(Failed { reasons, .. }) = error else { return None };
     let is_other = |addr| reasons.cause(addr) == Some(FaultCause::OtherStateMachine);

@@ -16,8 +16,9 @@ use super::{Context, Done, Failure};
 pub(crate) struct HealthCommand {
     /// Wait until this node can be restarted without losing quorum [default ID: `RAFT_ID`].
     ///
-    /// Exits with 0 when the other voters form a healthy quorum, or when waiting would not help.
-    /// Stop the node within 30 s: that is how long --can-stop for other nodes treats it as stopped.
+    /// Exits with status 0 once the other voters form a healthy quorum, or if waiting would not
+    /// help. Stop the node within 30 s: for that long, --can-stop checks for other nodes count it
+    /// as stopped.
     #[arg(long, value_name = "ID", value_parser = node_id)]
     #[expect(clippy::option_option, reason = "the option and its value are both optional")]
     can_stop: Option<Option<u64>>,
@@ -79,7 +80,7 @@ fn text(survey: &Survey, verdict: &ClusterVerdict) -> String {
     text.lines().map(|line| terminal.fold(line, 2) + "\n").collect()
 }
 
-/// The health of a node in a word, with the reason if it is not `ready`.
+/// A node's one-word health status, with the reason if it is not `ready`.
 struct NodeHealth {
     id: Option<u64>,
     addr: String,

@@ -38,16 +38,16 @@ Examples:
 pub(crate) struct LockCommand {
     /// The lock name. No other keys may use the prefix NAME/.
     name: OsString,
-    /// How long the lock outlasts a dead holder.
+    /// Time until the lock is released if its holder dies.
     #[arg(long, default_value = "10s", value_name = "TIME", value_parser = parse_ttl)]
     ttl: Duration,
-    /// Exit with 124 if the lock is not acquired in time.
+    /// Timeout for acquiring the lock (exit status 124).
     #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     wait: Option<HumanDuration>,
     /// Publish this value while holding the lock.
     #[arg(long)]
     value: Option<OsString>,
-    /// Only print the holder's value, or exit with 7 if none.
+    /// Print the holder's value (exit status 7 if none).
     #[arg(long, conflicts_with_all = ["ttl", "wait", "value", "command"])]
     holder: bool,
     /// The command and its arguments.

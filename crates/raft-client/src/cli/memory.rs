@@ -49,8 +49,8 @@ impl Memory {
         })
     }
 
-    /// A problem if the node at this address exceeds its quota. This can happen because only the
-    /// leader's quota limits writes.
+    /// Returns an error message if the node at this address exceeds its quota. This can happen
+    /// because only the leader's quota limits writes.
     pub(super) fn over_quota(&self, id: u64, addr: &str) -> Option<String> {
         let memory = self.0.get(addr).filter(|memory| memory.quota < memory.state)?;
         let used = used_quota(memory);

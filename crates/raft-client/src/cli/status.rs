@@ -39,10 +39,10 @@ pub(crate) struct StatusCommand {
         value_parser = parse_timeout
     )]
     watch: Option<HumanDuration>,
-    /// Instead, measure how long each stage of a write takes on all nodes.
+    /// Measure the latency of each write stage on all nodes.
     #[arg(long, conflicts_with = "watch")]
     stages: bool,
-    /// Instead, show each node's memory usage and limits.
+    /// Show each node's memory usage and limits.
     #[arg(long, conflicts_with_all = ["watch", "stages"])]
     memory: bool,
     /// Duration of the measurement [default: 5s].
@@ -127,7 +127,7 @@ fn shown(
     text.into_bytes()
 }
 
-/// The problems and other remarks, each on a line.
+/// Formats the problems and notes, one per line.
 fn remarks(survey: &Survey, verdict: &ClusterVerdict) -> String {
     let mut text = cluster_ids(survey);
     for problem in &verdict.problems {

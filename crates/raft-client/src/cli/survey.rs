@@ -46,7 +46,7 @@ pub(super) struct Survey {
     identities: Identities,
     /// The memory of the nodes that report it.
     pub(super) memory: Memory,
-    /// Remarks that do not make the cluster degraded, with a line for each.
+    /// Notes that do not affect the health status, one per line.
     pub(super) notes: Vec<String>,
     /// The removed node that reported the members, if no member responded.
     pub(super) outdated_by: Option<u64>,
@@ -220,7 +220,8 @@ pub(super) fn name(id: Option<u64>) -> String {
     id.map_or_else(|| "-".to_owned(), |id| format!("n{id}"))
 }
 
-/// The remarks about members without a row, which have not announced their client address yet.
+/// Returns a note for each member that has no row because it has not announced its client address
+/// yet.
 fn unstarted_notes(
     members: &BTreeMap<u64, pb::Member>,
     nodes: &[NodeStatus],

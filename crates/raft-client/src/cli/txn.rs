@@ -45,10 +45,10 @@ pub(crate) struct TxnCommand {
     /// A condition. If repeated, all conditions must hold.
     #[arg(long = "if", value_name = "CONDITION")]
     conditions: Vec<String>,
-    /// An operation that runs if the conditions hold. Can be repeated.
+    /// Operation to run if the conditions hold. Can be repeated.
     #[arg(long, value_name = "OPERATION")]
     then: Vec<String>,
-    /// An operation that runs otherwise. Can be repeated.
+    /// Operation to run otherwise. Can be repeated.
     #[arg(long = "else", value_name = "OPERATION")]
     otherwise: Vec<String>,
 }

@@ -209,7 +209,7 @@ async fn error_distinguishes_a_dead_leader_from_no_leader() {
     client.put("k".into(), "1".into()).await.unwrap();
     fakes.kill(1);
     let error = client.put("k".into(), "2".into()).await.unwrap_err().to_string();
-    assert!(error.contains("it names n1, which did not serve us"), "{error}");
+    assert!(error.contains("redirected to n1, which is unavailable"), "{error}");
     assert!(!error.contains("no known leader") && !error.contains("no leader is known"), "{error}");
 }
 

@@ -223,8 +223,8 @@ fn set_config_reports_a_lagging_new_member_and_the_fix() {
     });
     let (code, _, err) = run(&fakes, &["set-config", "--add", &full(&fakes, 4)]);
     assert_eq!(code, 4, "{err}");
-    assert!(err.contains("\nhint: n4 is now a learner"), "{err}");
-    assert!(err.ends_with("`raft-client set-config --remove 4` removes it\n"), "{err}");
+    assert!(err.contains("\nhint: the cluster added n4 in the non-voting learner role"), "{err}");
+    assert!(err.ends_with("undo this, run `raft-client set-config --remove 4`\n"), "{err}");
 }
 
 /// The client does not wait for an existing learner that is unresponsive.

@@ -90,8 +90,8 @@ impl Directory {
             };
             self.note_removed(&link, response.removed);
             if response.removed {
-                // The current members know more: the leader that a removed node names may have been
-                // removed too.
+                // Query its last known members as well, because the leader that a removed node
+                // reports may have been removed too.
                 let others = response.member_addrs.iter().chain([&response.leader_addr]);
                 let others = others.filter(|addr| !addr.is_empty()).map(|addr| self.link(addr));
                 for other in others.filter(|other| asked_addrs.insert(Arc::clone(other.addr()))) {
@@ -109,8 +109,8 @@ impl Directory {
             first_response.get_or_insert_with(Instant::now);
         }
 
-        // A search that the operation's deadline cuts short does not show that the other nodes are
-        // gone.
+        // If the operation's deadline cut the search short, the nodes that did not respond may
+        // still be up.
         let has_silent = !pending.is_empty() || search.reasons.have(FaultKind::TimedOut);
         if has_silent && is_cut_short && self.binding.chosen.is_known() {
             let mut candidates = std::mem::take(&mut search.candidates);

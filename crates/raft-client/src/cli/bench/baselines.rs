@@ -39,7 +39,7 @@ pub(super) struct Baselines<'a> {
     pub(super) has_details: bool,
 }
 
-/// The post-run evaluation: remarks for the report, and their verdict.
+/// The post-run evaluation: extra report lines and the resulting verdict.
 pub(super) struct Evaluation {
     pub(super) text: String,
     /// The worst result: an expectation that was not met or could not be checked, or a file that

@@ -50,8 +50,9 @@ pub(crate) struct BenchArguments {
 
     /// Number of concurrent clients [default: 10]
     ///
-    /// Each client has one request in flight. With --rate, the default is as many clients as the
-    /// rate requires: up to 1000, with at most 256 MiB of values, or up to 100 --client processes.
+    /// Each client has one request in flight. With --rate, clients are by default added as needed,
+    /// up to 1000 clients or 256 MiB of in-flight values. With --client, the limit is 100
+    /// processes.
     #[arg(short, long, value_name = "N")]
     concurrency: Option<u16>,
 
@@ -70,9 +71,10 @@ pub(crate) struct BenchArguments {
 
     /// Requests per second [default: as many as possible]
     ///
-    /// The benchmark sustains this rate however slow the cluster is (open loop), and measures
-    /// latency from when a request is due. If the clients cannot keep up, requests are dropped and
-    /// counted. Without --rate, each client waits for a response before sending its next request.
+    /// Requests are sent at this rate regardless of cluster latency (open loop), and latency is
+    /// measured from each request's scheduled send time. If the clients cannot keep up, requests
+    /// are dropped and counted. Without --rate, each client waits for a response before sending its
+    /// next request.
     #[arg(short, long, value_name = "N")]
     rate: Option<Count>,
 
@@ -84,9 +86,9 @@ pub(crate) struct BenchArguments {
 
     /// Read all writes back, and report lost writes
     ///
-    /// Also reports duplicate writes, and checks each get as it returns. The --keys are split
-    /// evenly between the clients. Without --mix, the requests are appends, which reveal the most
-    /// errors.
+    /// Also detects duplicate writes and validates the result of each get. The --keys are split
+    /// evenly between the clients. The default --mix becomes append, which detects the most
+    /// anomalies.
     #[arg(long)]
     verify: bool,
 
@@ -113,8 +115,8 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     client_log: Option<PathBuf>,
 
-    /// Number of read-only clients, out of -c (10 by default). They keep their share of --rate
-    /// while writes are stalled.
+    /// Number of clients that only read, counted towards --concurrency. They keep sending their
+    /// share of --rate while writes are stalled.
     #[arg(long, default_value_t = 0, value_name = "N", conflicts_with = "verify")]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     readers: u16,
@@ -123,8 +125,8 @@ pub(crate) struct BenchArguments {
     #[arg(long, hide = true, requires = "rate")]
     rests: bool,
 
-    /// In-flight operations per client. With more than one, writes above 4 KiB share streams, as
-    /// smaller writes always do.
+    /// In-flight operations per client. Above 1, writes over 4 KiB are also multiplexed on shared
+    /// streams. Smaller writes always are.
     #[arg(long, default_value_t = 1, value_name = "N",
         value_parser = clap::value_parser!(u16).range(1..=4096))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
@@ -141,7 +143,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LOAD, hide_short_help = true)]
     arrivals: Arrivals,
 
-    /// Stop one second after the leader or its term has changed this many times.
+    /// Stop one second after the Nth failover (a leader or term change).
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     #[arg(help_heading = LOAD, hide_short_help = true)]
     until_faults: Option<u64>,
@@ -162,7 +164,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = DATA, hide_short_help = true)]
     put: bool,
 
-    /// Same as --mix append: writes that add to a list, so that every write leaves a trace.
+    /// Same as --mix append: each write appends to a list, so every write is observable.
     #[arg(long, group = "workload")]
     #[arg(help_heading = DATA, hide_short_help = true)]
     append: bool,
@@ -214,13 +216,13 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     attempt_timeout: HumanDuration,
 
-    /// Deadline for an operation, including retries. With --rate, an operation still unsent this
-    /// long after it was due is dropped and counted.
+    /// Deadline for an operation, including retries. With --rate, an operation is dropped and
+    /// counted if it is still unsent this long after its scheduled send time.
     #[arg(long, default_value = "30s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     op_deadline: HumanDuration,
 
-    /// Abort the run if the cluster has acknowledged nothing for this long.
+    /// Abort the run if no request is acknowledged for this long.
     #[arg(long, default_value = "1m", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     give_up: HumanDuration,
@@ -230,7 +232,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = LIMITS, hide_short_help = true)]
     wait: HumanDuration,
 
-    /// Exit with 6 if the run misses this expectation, for example p95<50ms, get.p99.9<=5ms,
+    /// Exit with status 6 if the run fails this assertion, for example p95<50ms, get.p99.9<=5ms,
     /// unavail<2s, errors<0.1%, lost=0 or ops>5000. Can be repeated.
     #[arg(long = "expect", value_name = "EXPR")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
@@ -241,19 +243,19 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     save: Option<String>,
 
-    /// Compare with a saved baseline, or with the run in a directory. Exits with 6 if a metric
-    /// regresses by more than --noise.
+    /// Compare with a saved baseline, or with the run in a directory. Exits with status 6 if a
+    /// metric regresses by more than --noise.
     #[arg(long, value_name = "NAME|FILE")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     against: Option<String>,
 
-    /// Ignore a change unless the higher value exceeds the lower one by this percentage.
+    /// Noise threshold: ignore differences below this percentage of the lower value.
     #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     noise: f64,
 
-    /// Put each value to a new key, read all acknowledged keys back, and report lost writes. Unlike
-    /// --verify, this supports every system.
+    /// Write each value to a unique key, then read all acknowledged keys back and report lost
+    /// writes. Unlike --verify, this works with any system.
     #[arg(long, group = "read_back", conflicts_with_all = ["verify", "history", "readers"])]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     write_once: bool,
@@ -268,8 +270,9 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     history: Option<PathBuf>,
 
-    /// With --history: read every key once more at the end, so that the history shows the effect of
-    /// the last writes. With --write-once: query every node, and count each miss as a wrong read.
+    /// With --history: read every key after the run, so that the history captures the effect of the
+    /// last writes. With --write-once: query every node, counting each missing key as a read
+    /// anomaly.
     #[arg(long, requires = "read_back")]
     #[arg(help_heading = CHECKS, hide_short_help = true)]
     final_reads: bool,
@@ -279,8 +282,8 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = REPORT, hide_short_help = true)]
     tui: bool,
 
-    /// Minimum outage duration. An outage must also last 20 times the typical interval between
-    /// writes.
+    /// Minimum gap to report as an outage. The gap must also be at least 20 times the typical
+    /// interval between writes.
     #[arg(long, alias = "gaps-from", default_value = "100ms", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     outages_from: HumanDuration,
@@ -292,7 +295,7 @@ pub(crate) struct BenchArguments {
     #[arg(help_heading = REPORT, hide_short_help = true)]
     calibrate: Option<HumanDuration>,
 
-    /// Length of the intervals in intervals.csv.
+    /// Sampling interval for intervals.csv.
     #[arg(long, default_value = "1s", value_name = "TIME", value_parser = parse_timeout)]
     #[arg(help_heading = REPORT, hide_short_help = true)]
     interval: HumanDuration,
@@ -315,14 +318,14 @@ pub(crate) struct BenchArguments {
 pub(super) enum BenchCommand {
     /// Compare two runs, by default the last two
     ///
-    /// Exits with 6 if the second run is worse by more than --noise.
+    /// Exits with status 6 if the second run is worse by more than --noise.
     Compare {
         /// The first run: its directory, its bench.json, or the name from --save.
         #[arg(requires = "after")]
         before: Option<String>,
         /// The second run.
         after: Option<String>,
-        /// Ignore a change unless the higher value exceeds the lower one by this percentage.
+        /// Noise threshold: ignore differences below this percentage of the lower value.
         #[arg(long, default_value = "50%", value_name = "PERCENT", value_parser = percent)]
         noise: f64,
     },
@@ -357,7 +360,7 @@ fn baseline_name(text: &str) -> Result<String, String> {
 enum Freshness {
     /// Every write that was acknowledged before the read is visible.
     Linearizable,
-    /// The state of any node, which may be out of date.
+    /// Read a node's local state, which may be stale.
     Stale,
 }
 

@@ -81,9 +81,9 @@ pub(super) async fn lagging_learner_hint(
     let numbers = ids("", ",");
     (!left.is_empty()).then(|| {
         format!(
-            "{names} is now a learner, and does not vote. Start it with --join, check that it can \
-             reach the leader, and run the same command again to continue. `raft-client \
-             set-config --remove {numbers}` removes it"
+            "the cluster added {names} in the non-voting learner role. Start each new node with \
+             --join, check that it can reach the leader, and run the same command again to \
+             continue. To undo this, run `raft-client set-config --remove {numbers}`"
         )
     })
 }

@@ -43,13 +43,14 @@ pub(crate) struct ReconcileOptions {
     #[arg(long, hide_short_help = true)]
     found: bool,
 
-    /// Like --reconcile, but only while a member is missing from the file.
+    /// Like --reconcile, but only if there are members to remove.
     #[arg(long, hide_short_help = true)]
     shrink: bool,
 
     /// Like --reconcile, but keep running and watch the file.
     ///
-    /// Never changes addresses, or reverts an addition or removal that it sees another client make.
+    /// Does not update addresses. If it sees another client add or remove a member, it does not
+    /// undo that change.
     #[arg(long, conflicts_with = "wait", hide_short_help = true)]
     watch: bool,
 }

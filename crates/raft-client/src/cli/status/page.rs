@@ -17,7 +17,7 @@ pub(super) struct StatusPage<'a> {
     pub(super) nodes: Vec<NodeRow<'a>>,
     /// Which nodes have the same state.
     pub(super) states: &'a str,
-    /// Problems and other remarks, each on a line.
+    /// Problems and notes, one per line.
     pub(super) remarks: String,
 }
 

@@ -52,7 +52,8 @@ pub(super) fn pending_upgrade(survey: &Survey) -> Option<String> {
     })
 }
 
-/// A problem if clients have different permissions, and can guess each other's session IDs.
+/// Returns an error message if clients have different permissions but can guess each other's
+/// session IDs.
 pub(super) fn guessable_sessions(survey: &Survey) -> Option<String> {
     let level = level_with_access(survey).filter(|&level| level < LEVEL_OF_RANDOM_IDS)?;
     Some(unprotected(level, "guesses"))

@@ -104,7 +104,7 @@ impl Identities {
         node_certificates.chain(own).map(remark).collect()
     }
 
-    /// A problem if a client's permissions differ between nodes.
+    /// Returns an error message if a client's permissions differ between nodes.
     pub(super) fn permission_mismatch<'a>(
         &self,
         nodes: impl Iterator<Item = &'a NodeStatus>,
@@ -126,7 +126,7 @@ impl Identities {
         })
     }
 
-    /// A problem if a node failed to reload its certificates or permissions.
+    /// Returns an error message if a node failed to reload its certificates or permissions.
     pub(super) fn failed_reload(&self, node: &NodeStatus) -> Option<String> {
         let identity = self.at(&node.addr)?;
         let id = identity.node;
@@ -173,14 +173,14 @@ impl Identities {
     }
 }
 
-/// The last index of the longest log of these nodes.
+/// The highest last log index among these nodes.
 pub(super) fn last_index(nodes: &[NodeStatus], cluster: &[usize]) -> u64 {
     let reports = cluster.iter().filter_map(|&at| nodes[at].status.as_ref().ok());
     reports.map(|report| report.last_index).max().unwrap_or(0)
 }
 
-/// Drops the nodes that know that they have been removed from the cluster. Returns a remark about
-/// each. A node that was added again stays, because it is a member.
+/// Drops the nodes that report being removed, unless they have since been added again. Returns a
+/// warning for each.
 pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<String> {
     let mut remarks = Vec::new();
     nodes.retain(|node| {
@@ -198,7 +198,8 @@ pub(super) fn drop_removed(nodes: &mut Vec<NodeStatus>, members: &[u64]) -> Vec<
     remarks
 }
 
-/// Keeps a single address for each node. Returns remarks about the addresses that were removed.
+/// Keeps a single address for each node. Returns a warning for each unreachable address that was
+/// dropped.
 ///
 /// `ids` contains the expected node ID at each address. `listed` contains the addresses in the
 /// cluster's configuration.
