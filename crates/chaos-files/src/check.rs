@@ -49,6 +49,8 @@ impl CheckId {
             Self::FaultsTookEffect => "the faults took effect",
             Self::EnoughLoad => "enough load before the faults",
             Self::ShortOutages => "write outages within limits",
+            Self::Leases => "leases expire on time",
+            Self::Calm => "the baseline run passed",
             other => other.name(),
         }
     }

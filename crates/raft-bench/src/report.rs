@@ -29,7 +29,7 @@ use self::verdict::show_lost_entries;
 use crate::measure::failover::Failover;
 use crate::target::cpu::NodeCpu;
 use raft_console::numbers::{
-    as_float, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
+    as_float, counted, grouped, micros, milliseconds, rounded, seconds, span, three_digits,
 };
 
 pub use brief::brief;
@@ -180,7 +180,8 @@ fn misses(out: &mut String, summary: &Summary) -> fmt::Result {
     }
     for OpSummary { op, in_vain, ok, .. } in summary.ops.iter().filter(|op| op.in_vain > 0) {
         let what = if *op == "get" { "found no value" } else { "found another value" };
-        writeln!(out, "  {} of {} {op}s {what}", grouped(*in_vain), grouped(*ok))?;
+        let noun = if *op == "cas" { "swap" } else { *op };
+        writeln!(out, "  {} of {} {what}", grouped(*in_vain), counted(*ok, noun))?;
     }
     Ok(())
 }
@@ -315,8 +316,8 @@ fn latencies(out: &mut String, summary: &Summary) -> fmt::Result {
         latency_row(out, "round trip", &trip, 0)?;
     }
     if hidden > 0 {
-        let hidden = grouped(hidden);
-        writeln!(out, "  -  this value is among the {hidden} operations that did not succeed")?;
+        let hidden = counted(hidden, "operation");
+        writeln!(out, "  -  this value is among the {hidden} that did not succeed")?;
     }
     Ok(())
 }
@@ -456,24 +457,28 @@ fn verification(out: &mut String, summary: &Summary, verify: &Verification) -> f
     if *checked + verdict.reads == 0 {
         writeln!(out, "verify      no write was acknowledged, so there is nothing to verify")?;
     }
-    let checked = grouped(*checked);
+    let writes = counted(*checked, "acknowledged write");
     let lost = grouped(*lost);
     let twice = grouped(*applied_twice);
     if summary.ops.iter().any(|op| op.op == "append") {
-        writeln!(out, "verify {checked} acknowledged writes: {lost} lost, {twice} applied twice")?;
+        writeln!(out, "verify {writes}: {lost} lost, {twice} applied twice")?;
     } else if summary.load.writes_once() {
-        writeln!(out, "verify {checked} acknowledged writes: {lost} lost")?;
+        writeln!(out, "verify {writes}: {lost} lost")?;
     } else {
         // An overwritten value cannot be checked, and a duplicate put leaves no trace.
-        writeln!(out, "verify the last acknowledged write to each of {checked} keys: {lost} lost")?;
+        let each = if *checked == 1 { "" } else { "each of " };
+        let keys = counted(*checked, "key");
+        writeln!(out, "verify the last acknowledged write to {each}{keys}: {lost} lost")?;
     }
     if summary.warmup_writes > 0 {
-        writeln!(out, "  {} of these writes are from the warm-up", grouped(summary.warmup_writes))?;
+        let count = grouped(summary.warmup_writes);
+        let verb = if summary.warmup_writes == 1 { "is" } else { "are" };
+        writeln!(out, "  {count} of these writes {verb} from the warm-up")?;
     }
     if verdict.reads > 0 {
-        let reads = grouped(verdict.reads);
+        let reads = counted(verdict.reads, "read");
         let wrong = grouped(verdict.wrong_reads);
-        writeln!(out, "verify {reads} reads: {wrong} stale or wrong")?;
+        writeln!(out, "verify {reads}: {wrong} stale or wrong")?;
     }
     if *unknown_applied > 0 {
         writeln!(out, "  applied writes with an unknown outcome: {}", grouped(*unknown_applied))?;

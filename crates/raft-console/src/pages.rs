@@ -11,7 +11,7 @@ use crate::exit::Failure;
 /// Print the completion script for a shell
 #[derive(Debug, clap::Args)]
 pub struct Completions {
-    /// The shell
+    /// The shell to generate completions for
     #[arg(value_enum)]
     shell: Shell,
 }

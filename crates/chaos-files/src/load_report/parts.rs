@@ -33,7 +33,7 @@ pub struct Cluster {
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema), schemars(!default))]
 #[serde(default)]
 pub struct Latency {
-    /// Number of values.
+    /// Number of samples.
     pub count: u64,
     /// The median.
     pub p50: u64,
@@ -115,12 +115,12 @@ pub struct GapSummary {
     pub length: Duration,
     /// The leader before the gap, or 0 if unknown.
     pub leader_before: u64,
-    /// Term of this leader.
+    /// The term before the gap.
     pub term_before: u64,
     /// The leader that served the operation at the end of the gap, or 0 if it is unknown or the run
     /// ended first.
     pub leader_after: u64,
-    /// Term of this leader, or 0 if the run ended first.
+    /// The term after the gap, or 0 if the run ended first.
     pub term_after: u64,
 }
 

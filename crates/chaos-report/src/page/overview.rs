@@ -33,7 +33,7 @@ pub(super) fn section(out: &mut String, run: &Run) {
         let outside = text::counted(history.outside, "operation");
         note(
             out,
-            &format!("{outside} completed outside the run's time range, and are not in the chart"),
+            &format!("{outside} completed outside the run's time range (not shown in the chart)"),
         );
     }
     out.push_str("<div class=\"together\">\n");

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use chaos_files::load_report::{Verification, VerifyResult};
 use lin_check::list::{ListFindings, ListHistory, ListInput};
+use raft_console::numbers::counted;
 
 use super::Losses;
 
@@ -58,13 +59,13 @@ fn why_inconclusive(history: &ListHistory, findings: &ListFindings) -> Option<St
         Some(format!("no list could be read: {}", error.unwrap_or("the run ended first")))
     } else if findings.unconfirmed > 0 {
         Some(format!(
-            "the newest list may be lagging, and is missing {} acknowledged values",
-            findings.unconfirmed
+            "the newest list may be lagging, and is missing {}",
+            counted(findings.unconfirmed, "acknowledged value")
         ))
     } else if !findings.failed.is_empty() {
-        let count = findings.failed.len();
+        let appends = counted(findings.failed.len(), "append");
         Some(format!(
-            "{count} appends took effect although the client returned `fail`; after a timeout, it \
+            "{appends} took effect although the client returned `fail`; after a timeout, it \
              must return `unknown`"
         ))
     } else {

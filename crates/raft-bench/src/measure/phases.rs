@@ -30,9 +30,9 @@ pub(crate) enum Phase {
     /// All members are running, and have caught up since the last fault. A follower that lags
     /// without an injected fault still counts as healthy.
     Healthy,
-    /// Requests wait, and then succeed with a new leader or term.
+    /// Requests are blocked until there is a new leader or term.
     Failover,
-    /// Requests wait unusually long, and no new leader or term follows.
+    /// Requests are blocked for an unusually long time, without a leader or term change.
     Outage,
     /// A member is not running, or is paused.
     NodeDown,
@@ -77,7 +77,7 @@ pub(crate) struct PhaseSummary {
     pub(crate) errors: u64,
     /// Number of successful requests that waited until the end of a failover or an outage.
     pub(crate) delayed: u64,
-    /// Successful requests per second, without the delayed ones.
+    /// Successful requests per second, excluding delayed requests.
     pub(crate) ops_per_s: f64,
     /// Average latency of the successful requests, if there are any.
     pub(crate) mean_us: Option<u64>,

@@ -130,7 +130,7 @@ retries              61 (requests that were sent again)
             "DATA LOSS: at 3.0 s",
             "5 never sent",
             "no write was completed in the last 110 ms of the run",
-            "the write may or may not be done",
+            "the write may or may not have been applied",
             "9 644 keys: 1 lost",
             "acknowledged write 17 is lost",
             "the history is incomplete",

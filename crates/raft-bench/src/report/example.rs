@@ -197,7 +197,7 @@ pub(in super::super) fn summary() -> Summary {
         stalls: Vec::new(),
         events: vec![event],
         errors: [("connection_lost", 30), ("not_leader", 2)].into(),
-        messages: vec!["the write may or may not be done: no answer in time after 5s".into()],
+        messages: vec!["the write may or may not have been applied: timed out after 5s".into()],
         forgotten: Vec::new(),
         verify: Some(Verification::Done(one_lost_write())),
         lost_at_us: vec![2_900_000],

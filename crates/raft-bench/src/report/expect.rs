@@ -84,7 +84,7 @@ pub enum Kept {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub struct Judged {
-    /// The expectation as the user wrote it.
+    /// The expectation, as given on the command line.
     pub what: String,
     /// Whether the run meets the expectation.
     pub kept: bool,
@@ -242,8 +242,9 @@ fn latency(summary: &Summary, kind: Option<Kind>, point: Point) -> Result<u64, K
                 return Err(not_met());
             }
             if as_float(latency.count) * above < VALUES_ABOVE_MIN {
-                let count = grouped(latency.count);
-                let why = format!("{count} operations are too few for a p{percent}");
+                let count = counted(latency.count, "operation");
+                let verb = if latency.count == 1 { "is" } else { "are" };
+                let why = format!("{count} {verb} too few for a p{percent}");
                 return Err(Kept::Untold(why));
             }
             Ok(percentile(summary, kind, unsuccessful, above))

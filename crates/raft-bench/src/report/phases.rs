@@ -83,7 +83,7 @@ fn cost(out: &mut String, phases: &[PhaseSummary], failovers: usize) -> fmt::Res
     {
         writeln!(
             out,
-            "healthy and node down are not comparable: the latter writes fewer replicas"
+            "latency with a node down is not comparable, because writes go to fewer replicas"
         )?;
     }
     Ok(())

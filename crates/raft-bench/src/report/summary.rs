@@ -44,7 +44,7 @@ pub struct Load {
     /// Operation types and their weights, as on the command line. Read-only workers add a suffix
     /// such as `+3 readers`.
     pub mix: String,
-    /// Number of workers. With a rate, only as many of them are busy as the rate needs.
+    /// Number of workers. In a fixed-rate run, this is an upper limit on concurrency.
     pub concurrency: usize,
     /// Number of operations that each worker has in flight. 1 for versions without this setting.
     pub pipeline: usize,
@@ -86,7 +86,7 @@ pub struct Load {
 #[cfg_attr(test, schemars(title = "bench.json of raft-client bench, raft-bench/1"))]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts about a run")]
 pub struct Summary {
-    /// Name of this format.
+    /// The schema identifier.
     #[cfg_attr(test, schemars(extend("const" = "raft-bench/1")))]
     pub schema: &'static str,
     /// The workload.
@@ -113,9 +113,9 @@ pub struct Summary {
     pub failed: u64,
     /// Number of writes with unknown outcome.
     pub unknown: u64,
-    /// Number of due operations that no worker could send in time.
+    /// Number of scheduled operations that were dropped because no worker was free in time.
     pub dropped: u64,
-    /// Number of attempts that followed a failed attempt.
+    /// Number of retries after failed attempts.
     pub retries: u64,
     /// Number of retried writes that the cluster deduplicated.
     pub duplicates: u64,
@@ -132,7 +132,7 @@ pub struct Summary {
     #[cfg_attr(test, schemars(range(min = 0)))]
     pub ops_per_s: f64,
     /// Latencies of all successful operations, from first attempt to response. In an open loop they
-    /// are measured from the due time.
+    /// are measured from the scheduled send time.
     pub latency_us: Latency,
     /// Results by operation type.
     pub ops: Vec<OpSummary>,
@@ -154,7 +154,7 @@ pub struct Summary {
     /// the run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) busy_percent: Option<u32>,
-    /// Delays between the due time and the first attempt, in an open loop.
+    /// In an open loop, the delay from each scheduled send time to the first attempt.
     pub schedule_lag_us: Option<Latency>,
     /// Write availability, if the run had writes.
     pub writes: Option<Service>,
@@ -169,11 +169,11 @@ pub struct Summary {
     pub gap_min: Duration,
     /// Periods without a successful write, or without a successful read if the run had no writes.
     pub gaps: Vec<GapSummary>,
-    /// Number of gaps that are not in the list.
+    /// Number of gaps omitted because the list was full.
     pub gaps_left_out: u64,
     /// Periods without a successful read, if the run had reads.
     pub read_gaps: Vec<GapSummary>,
-    /// Number of read gaps that are not in the list.
+    /// Number of read gaps omitted because the list was full.
     pub read_gaps_left_out: u64,
     /// Number of leader changes, according to the responses.
     pub leader_changes: u64,
@@ -189,7 +189,7 @@ pub struct Summary {
     pub errors: BTreeMap<&'static str, u64>,
     /// Error messages of the first unsuccessful operations.
     pub messages: Vec<String>,
-    /// Signs that the cluster lost data, if any.
+    /// Evidence that the cluster may have lost data, if any.
     pub forgotten: Vec<String>,
     /// The read-back results, if the run was verified.
     pub verify: Option<Verification>,
@@ -202,7 +202,7 @@ pub struct Summary {
     pub(crate) client_exits: Option<u64>,
     /// Number of acknowledged writes in `verify` that are from the warm-up.
     pub warmup_writes: u64,
-    /// The reason why the history could not be written, if there was an error.
+    /// The error that occurred while writing the history, if any.
     pub history_error: Option<String>,
     /// The user's expectations, with their results.
     pub expectations: Vec<Judged>,
@@ -303,7 +303,8 @@ pub struct OpSummary {
     /// Closed-loop latencies, corrected for coordinated omission: an estimate for users who do not
     /// wait for each other. Includes the waiting times of operations without a response.
     pub corrected_us: Option<Latency>,
-    /// Latencies without the intervals around outages and faults, if there were any.
+    /// Steady-state latencies, which exclude the intervals around outages and faults. `None` if
+    /// there were no outages or faults.
     pub steady_us: Option<Latency>,
     /// Open-loop service times, from first attempt to response.
     pub service_us: Option<Latency>,

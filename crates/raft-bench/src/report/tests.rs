@@ -57,7 +57,7 @@ failed attempts
   30 connection lost  2 not leader
 
 first errors
-  the write may or may not be done: no answer in time after 5s
+  the write may or may not have been applied: timed out after 5s
 verify the last acknowledged write to each of 9 644 keys: 1 lost
   1 200 of these writes are from the warm-up
 verify 2 000 reads: 0 stale or wrong

@@ -96,17 +96,18 @@ fn without_effect(summary: &Summary, op: &OpSummary) -> Option<String> {
     if op.in_vain <= op.ok / 2 {
         return None;
     }
-    let most = format!("{} of {}", grouped(op.in_vain), grouped(op.ok));
+    let noun = if op.op == Kind::Get.name() { "get" } else { "swap" };
+    let most = format!("{} of {}", grouped(op.in_vain), counted(op.ok, noun));
     Some(if op.op != Kind::Get.name() {
         format!(
-            "{most} swaps found another value and wrote nothing, because a client knows only the values that it has \
+            "{most} found another value and wrote nothing, because a client knows only the values that it has \
              seen; use -c 1 and fewer --keys"
         )
     } else if summary.writes.is_some() {
-        format!("{most} gets found no key, so they read no value; use fewer --keys, or run longer")
+        format!("{most} found no key, so they read no value; use fewer --keys, or run longer")
     } else {
         format!(
-            "{most} gets found no key, so they read no value; first write the keys with \
+            "{most} found no key, so they read no value; first write the keys with \
              `bench --key-dist seq --keys {keys} -n {keys}`",
             keys = summary.load.keys
         )
