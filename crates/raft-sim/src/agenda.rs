@@ -102,7 +102,7 @@ pub struct Env {
     /// Checks the invariants of the cluster.
     pub witness: Witness,
     /// Randomness for tests that tamper with messages.
-    saboteur: Rng,
+    sabotage_rng: Rng,
     /// Whether faults are still being injected.
     pub faulty: bool,
     /// The witnesses of the other parties.
@@ -113,12 +113,12 @@ pub struct Env {
 }
 
 impl Env {
-    /// An empty agenda.
+    /// Creates an environment with an empty event queue.
     pub fn new(scenario: Scenario, witness: Witness) -> Self {
         Self {
             now_us: 0,
             network: Network::new(&scenario),
-            saboteur: Rng::stream(scenario.seed, "saboteur"),
+            sabotage_rng: Rng::stream(scenario.seed, "saboteur"),
             witness,
             faulty: true,
             others: BTreeMap::from([(Party::Copies, Witness::blind(&scenario))]),
@@ -128,16 +128,16 @@ impl Env {
         }
     }
 
-    /// Runs `happen` for a process of this party, while the party's own witness checks the
+    /// Runs `action` for a process of this party, while the party's own witness checks the
     /// invariants.
-    pub fn among<T>(&mut self, party: Party, happen: impl FnOnce(&mut Self) -> T) -> T {
-        self.exchange(party);
-        let what = happen(self);
-        self.exchange(party);
-        what
+    pub fn among<T>(&mut self, party: Party, action: impl FnOnce(&mut Self) -> T) -> T {
+        self.swap_witness(party);
+        let result = action(self);
+        self.swap_witness(party);
+        result
     }
 
-    fn exchange(&mut self, party: Party) {
+    fn swap_witness(&mut self, party: Party) {
         if let Some(other) = self.others.get_mut(&party) {
             std::mem::swap(&mut self.witness, other);
             // All witnesses write to the same trace.
@@ -161,7 +161,7 @@ impl Env {
     }
 
     /// Counts a transaction, watch or lease event.
-    pub(crate) fn note_store(&mut self, mark: StoreMark) {
+    pub(crate) fn hit_store_mark(&mut self, mark: StoreMark) {
         self.witness.sometimes.hit_store(mark);
     }
 
@@ -215,7 +215,7 @@ impl Env {
             (Some(Sabotage::ForgedEntries), Body::Append(append)) => {
                 let mut entries = append.entries.to_vec();
                 if let Some(Entry { payload, .. }) = entries.last_mut()
-                    && self.saboteur.chance(50)
+                    && self.sabotage_rng.chance(50)
                 {
                     *payload = Payload::Noop;
                     append.entries = entries.into();

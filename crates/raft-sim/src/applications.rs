@@ -46,10 +46,11 @@ use writer::Writer;
 const EXPIRY_DELAY_MS: u64 = 5_000;
 
 /// The time within which a stable cluster must expire all abandoned leases, by any clock.
-pub(crate) const EXPIRY_US: u64 = 2 * (holder::TTL_MAX * 1_000_000 + EXPIRY_DELAY_MS * 1_000);
+pub(crate) const EXPIRY_TIMEOUT_US: u64 =
+    2 * (holder::TTL_MAX * 1_000_000 + EXPIRY_DELAY_MS * 1_000);
 
 /// The delay before a node resumes unfinished watch work.
-const YIELD_US: u64 = 300;
+const YIELD_DELAY_US: u64 = 300;
 
 /// The client ID in the simulator's own records.
 const SIMULATOR: u64 = 0;
@@ -62,7 +63,7 @@ type Hosts = BTreeMap<NodeId, Host>;
 /// The applications of one cluster. A cluster bootstrapped from a survivor starts new applications
 /// on different keys, because it may have lost any of the old data.
 pub(crate) struct Applications {
-    common: Common,
+    shared: SharedState,
     callers: Vec<Caller>,
     watchers: Vec<Watcher>,
     services: BTreeMap<NodeId, Services>,
@@ -77,7 +78,7 @@ pub(crate) struct Applications {
 
 /// The applications' shared state and records.
 #[derive(Default)]
-struct Common {
+struct SharedState {
     /// The prefix of all recorded keys. They sort after all other keys.
     prefix: String,
     /// Whether applications may start new calls.
@@ -161,7 +162,12 @@ impl Applications {
             callers,
             services: BTreeMap::new(),
             revisions: Revisions::new(&prefix),
-            common: Common { prefix, is_open: true, lease: cluster << 20, ..Common::default() },
+            shared: SharedState {
+                prefix,
+                is_open: true,
+                lease: cluster << 20,
+                ..SharedState::default()
+            },
             timers: BTreeMap::new(),
             scheduled: 0,
             delay_rng: rng(),
@@ -179,7 +185,7 @@ impl Applications {
 
     /// Audits the calls to the former cluster, and starts over with the cluster bootstrapped from
     /// this node.
-    pub(crate) fn succeed(
+    pub(crate) fn restart_after_recovery(
         self,
         env: &mut Env,
         initial_member: NodeId,
@@ -199,14 +205,14 @@ impl Applications {
     }
 
     /// Executes the next event, and returns the requests to send.
-    pub(crate) fn happen(&mut self, env: &mut Env, hosts: &Hosts) -> Vec<Dispatch> {
+    pub(crate) fn step(&mut self, env: &mut Env, hosts: &Hosts) -> Vec<Dispatch> {
         match self.timers.pop_first().map(|(_, timer)| timer) {
             Some(Timer::Caller(position, step)) if self.callers[position].step() == step => {
                 self.call(env, hosts, position);
             }
             Some(Timer::Watcher(position)) => {
                 let watcher = &mut self.watchers[position];
-                let pause_us = watcher.on_timer(env, &mut self.common, hosts, &mut self.services);
+                let pause_us = watcher.on_timer(env, &mut self.shared, hosts, &mut self.services);
                 if let Some(host) = watcher.node().and_then(|id| hosts.get(&id)) {
                     self.serve(env, host);
                 }
@@ -226,7 +232,7 @@ impl Applications {
 
     fn call(&mut self, env: &mut Env, hosts: &Hosts, position: usize) {
         let caller = &mut self.callers[position];
-        let next = caller.on_timer(env, &mut self.common, hosts);
+        let next = caller.on_timer(env, &mut self.shared, hosts);
         let step = caller.step();
         if let Some(timer_us) = next.timer_us {
             self.after(env, timer_us, Timer::Caller(position, step));
@@ -242,17 +248,19 @@ impl Applications {
     }
 
     /// Passes the outcome of a request to its sender.
-    pub(crate) fn on_answer(&mut self, env: &mut Env, origin: Origin, outcome: Outcome) {
+    pub(crate) fn on_response(&mut self, env: &mut Env, origin: Origin, outcome: Outcome) {
         match (origin, outcome) {
             (Origin::Caller(position, step), outcome) if self.callers[position].step() == step => {
                 let caller = &mut self.callers[position];
-                let pause_us = caller.on_answer(env, &mut self.common, outcome);
+                let pause_us = caller.on_response(env, &mut self.shared, outcome);
                 let timer = Timer::Caller(position, caller.step());
                 self.after(env, pause_us, timer);
             }
             (Origin::Expiry, Outcome::Applied { result, .. }) => match Response::decode(&result) {
-                Some(Ok(_)) => env.note_store(StoreMark::LeaseExpired),
-                Some(Err(StoreError::LeaseRenewed)) => env.note_store(StoreMark::ExpiryRejected),
+                Some(Ok(_)) => env.hit_store_mark(StoreMark::LeaseExpired),
+                Some(Err(StoreError::LeaseRenewed)) => {
+                    env.hit_store_mark(StoreMark::ExpiryRejected);
+                }
                 _ => (),
             },
             _ => (),
@@ -261,12 +269,14 @@ impl Applications {
 
     /// Checks a node's store after a turn, and passes its changes to the node's watchers.
     pub(crate) fn on_turn(&mut self, env: &mut Env, host: &Host) -> Result<(), Violation> {
-        if let Some(violation) = self.common.violation.take() {
+        if let Some(violation) = self.shared.violation.take() {
             return Err(violation);
         }
-        let Some(services) = Services::of(&mut self.services, env, host) else { return Ok(()) };
+        let Some(services) = Services::for_host(&mut self.services, env, host) else {
+            return Ok(());
+        };
         if let Some(replica) = host.replica().filter(|replica| !replica.is_loading()) {
-            self.common.auth = match replica.machine().auth() {
+            self.shared.auth = match replica.machine().auth() {
                 Some(auth) => Arc::clone(auth),
                 None => Auth::at_revision(1, false).into(),
             };
@@ -280,16 +290,16 @@ impl Applications {
     }
 
     fn serve(&mut self, env: &Env, host: &Host) {
-        let Some(services) = Services::of(&mut self.services, env, host) else { return };
+        let Some(services) = Services::for_host(&mut self.services, env, host) else { return };
         if services.serve(host) && !services.will_resume {
             services.will_resume = true;
-            self.after(env, YIELD_US, Timer::Resume(host.id));
+            self.after(env, YIELD_DELAY_US, Timer::Resume(host.id));
         }
     }
 
     fn tick(&mut self, env: &mut Env, host: &Host) {
-        self.after(env, services::TICK_US, Timer::Tick(host.id));
-        let Some(services) = Services::of(&mut self.services, env, host) else { return };
+        self.after(env, services::TICK_INTERVAL_US, Timer::Tick(host.id));
+        let Some(services) = Services::for_host(&mut self.services, env, host) else { return };
         for expiry in services.tick(env, host) {
             let line = format_args!("{} proposes to end lease {:x}", host.id, expiry.id);
             env.witness.trace.note(env.now_us, line);
@@ -309,7 +319,7 @@ impl Applications {
 
     /// Stops the applications from starting new calls, so that they abandon their leases.
     pub(crate) fn close(&mut self) {
-        self.common.is_open = false;
+        self.shared.is_open = false;
     }
 
     /// Whether no call is pending.
@@ -318,45 +328,45 @@ impl Applications {
     }
 
     /// Describes a watcher that has not seen the latest revision.
-    pub(crate) fn late_watcher(&self) -> Option<String> {
+    pub(crate) fn lagging_watcher(&self) -> Option<String> {
         let newest = self.revisions.newest();
         self.watchers.iter().find_map(|watcher| watcher.lag(newest))
     }
 
     /// Records that the cluster has had one leader and no faults since this time.
     pub(crate) fn record_stable(&mut self, env: &mut Env, since_us: u64) {
-        self.common.record(env, SIMULATOR, NO_NODE, since_us, Action::Stable);
+        self.shared.record(env, SIMULATOR, NO_NODE, since_us, Action::Stable);
     }
 
     /// Records a read of all keys, unless another node has applied more changes.
     pub(crate) fn record_keys(&mut self, env: &mut Env, id: NodeId, store: &Store) {
-        let keys = Keys::Prefix(self.common.prefix.clone());
+        let keys = Keys::Prefix(self.shared.prefix.clone());
         let txn = Txn::of(vec![Step::Range { keys, revision: 0 }]);
         if store.revision() == self.revisions.newest()
             && let Ok(response) = store.read_txn(&messages::request(&txn), ReadBudget::UNLIMITED)
         {
             let action = Action::Txn { txn, reply: Reply::Done(messages::result(&response)) };
             let now_us = env.now_us;
-            self.common.record(env, SIMULATOR, id, now_us, action);
+            self.shared.record(env, SIMULATOR, id, now_us, action);
         }
     }
 
     /// Stops all calls and watches, and checks their records.
     pub(crate) fn audit(mut self, env: &mut Env) -> Result<(), Violation> {
         for caller in &mut self.callers {
-            caller.stop(env, &mut self.common);
+            caller.stop(env, &mut self.shared);
         }
         for watcher in &mut self.watchers {
-            watcher.stop(env, &mut self.common);
+            watcher.stop(env, &mut self.shared);
         }
         // Given every change, the checker can decide everything. Some runs give it only what
         // clients saw, as a test with real processes would.
         if self.delay_rng.chance(750) {
-            self.common.records.extend(self.revisions.into_records(env.now_us));
+            self.shared.records.extend(self.revisions.into_records(env.now_us));
         }
         let drift_percent = if env.scenario.has(Fault::Drift) { 20 } else { 0 };
         let tolerance = Tolerance { drift_percent, expiry_delay_ms: EXPIRY_DELAY_MS };
-        let audit = audit(&self.common.records, tolerance).map_err(|unfit| {
+        let audit = audit(&self.shared.records, tolerance).map_err(|unfit| {
             Violation::named("the checker accepts the records")(unfit.to_string())
         })?;
         let Some(violation) = audit.violations.first() else { return Ok(()) };
@@ -364,7 +374,7 @@ impl Applications {
     }
 }
 
-impl Common {
+impl SharedState {
     /// Records a client call that has just returned.
     fn record(&mut self, env: &mut Env, client: u64, node: NodeId, since_us: u64, action: Action) {
         let record = Record {
@@ -381,7 +391,7 @@ impl Common {
 
 /// Whether applications can connect to a machine: its process must be running in the current
 /// cluster.
-fn accepts(host: &Host) -> bool {
+fn is_reachable(host: &Host) -> bool {
     host.party == Party::Cluster && host.replica().is_some()
 }
 

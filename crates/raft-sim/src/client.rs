@@ -20,12 +20,12 @@ const ATTEMPT_TIMEOUT_US: u64 = 400_000;
 /// The timeout for an operation, including retries.
 const CALL_TIMEOUT_US: u64 = 3_000_000;
 /// The maximum interval between client restarts. Each restart abandons a session.
-const RESTART_US: u64 = 2_000_000;
+const RESTART_INTERVAL_MAX_US: u64 = 2_000_000;
 /// The maximum backoff after a rejection.
 const BACKOFF_US: u64 = 20_000;
 /// The backoff after a timeout once faults have stopped. Without it, clients and applications could
 /// overload a slow cluster indefinitely.
-pub(crate) const OVERLOAD_US: u64 = 3_000_000;
+pub(crate) const OVERLOAD_BACKOFF_US: u64 = 3_000_000;
 
 /// A request to a node.
 #[derive(Clone, Debug)]
@@ -52,9 +52,9 @@ pub struct Client {
     padding: usize,
     think_us: u64,
     /// The number of operations that the client may still start during the fault phase.
-    ops_left: u64,
+    ops_remaining: u64,
     /// Whether the client uses a session.
-    wants_session: bool,
+    uses_session: bool,
     session: Option<u64>,
     /// The sequence number of the last write in the session.
     sequence: u64,
@@ -73,8 +73,8 @@ pub struct Client {
 }
 
 enum Task {
-    Nothing,
-    Open,
+    Idle,
+    OpenSession,
     Operation(Operation),
 }
 
@@ -84,7 +84,7 @@ struct Operation {
     input: Input,
     deadline_us: u64,
     /// Whether an attempt may have taken effect.
-    may_have_effect: bool,
+    maybe_applied: bool,
     /// The number of requests sent for this operation. A rejection resets it to 0, or to 1 if an
     /// attempt may have taken effect.
     attempts: u64,
@@ -121,21 +121,21 @@ impl Client {
         let nodes = scenario.ids();
         Self {
             process: Process(number),
-            wants_session: rng.chance(700),
+            uses_session: rng.chance(700),
             target: rng.pick(&nodes),
             rng,
             nodes,
             keys: scenario.keys,
             padding: scenario.padding,
             think_us: scenario.think_us,
-            ops_left: scenario.client_ops,
+            ops_remaining: scenario.client_ops,
             session: None,
             sequence: 0,
             restarts: scenario
                 .has(Fault::MajorityLost)
                 .then(|| Rng::stream(scenario.seed, &format!("restarts of client {number}"))),
             restart_us: 0,
-            task: Task::Nothing,
+            task: Task::Idle,
             step: 0,
             writes: 0,
             seen: BTreeMap::new(),
@@ -144,95 +144,95 @@ impl Client {
 
     /// Whether the client has nothing pending.
     pub fn is_idle(&self) -> bool {
-        matches!(self.task, Task::Nothing)
+        matches!(self.task, Task::Idle)
     }
 
     /// The current operation.
     pub fn operation(&self) -> Option<OpId> {
         match &self.task {
             Task::Operation(operation) => Some(operation.op),
-            Task::Nothing | Task::Open => None,
+            Task::Idle | Task::OpenSession => None,
         }
     }
 
     /// Starts an operation, or retries the current one, when the timer fires.
-    pub fn on_timer(&mut self, around: &mut Surroundings<'_>) -> Move {
+    pub fn on_timer(&mut self, context: &mut Surroundings<'_>) -> Move {
         self.step += 1;
         match &mut self.task {
-            Task::Nothing if around.faulty && self.ops_left == 0 => self.rest(),
-            Task::Nothing if around.open => self.begin(around),
-            Task::Nothing => Move { ask: None, timer_us: None },
-            Task::Open if !around.open => self.rest(),
-            Task::Open => {
+            Task::Idle if context.faulty && self.ops_remaining == 0 => self.go_idle(),
+            Task::Idle if context.open => self.start_operation(context),
+            Task::Idle => Move { ask: None, timer_us: None },
+            Task::OpenSession if !context.open => self.go_idle(),
+            Task::OpenSession => {
                 self.target = self.rng.pick(&self.nodes);
-                self.ask()
+                self.send_request()
             }
             Task::Operation(operation) => {
                 // A node that has not responded may have executed the operation.
                 if operation.attempts > 0 {
-                    operation.may_have_effect = true;
+                    operation.maybe_applied = true;
                 }
-                let repeatable = operation.input == Input::Get || self.session.is_some();
-                if operation.deadline_us <= around.now_us
-                    || (operation.may_have_effect && !repeatable)
+                let is_retryable = operation.input == Input::Get || self.session.is_some();
+                if operation.deadline_us <= context.now_us
+                    || (operation.maybe_applied && !is_retryable)
                 {
-                    let rest = self.give_up(around);
-                    return if around.faulty { rest } else { self.wait(OVERLOAD_US) };
+                    let next = self.give_up(context);
+                    return if context.faulty { next } else { self.wait(OVERLOAD_BACKOFF_US) };
                 }
                 if operation.attempts > 0 {
-                    around.sometimes.hit(Mark::Retried);
+                    context.sometimes.hit(Mark::Retried);
                     self.target = self.rng.pick(&self.nodes);
                 }
-                self.ask()
+                self.send_request()
             }
         }
     }
 
     /// Handles the response to the last request.
-    pub fn on_answer(&mut self, around: &mut Surroundings<'_>, outcome: Outcome) -> Move {
+    pub fn on_answer(&mut self, context: &mut Surroundings<'_>, outcome: Outcome) -> Move {
         self.step += 1;
         match (&mut self.task, outcome) {
-            (Task::Open, Outcome::SessionOpened { session, .. }) => {
+            (Task::OpenSession, Outcome::SessionOpened { session, .. }) => {
                 self.session = Some(session);
                 self.sequence = 0;
-                self.rest()
+                self.go_idle()
             }
             (Task::Operation(_), Outcome::Applied { id, result, duplicate }) => {
                 if duplicate {
-                    around.sometimes.hit(Mark::DuplicateSuppressed);
+                    context.sometimes.hit(Mark::DuplicateSuppressed);
                 }
-                self.applied(around, id.index.0, &result)
+                self.on_applied(context, id.index.0, &result)
             }
             (Task::Operation(_), Outcome::Read { applied, result }) => {
-                self.read(around, applied.0, &result)
+                self.on_read(context, applied.0, &result)
             }
-            (Task::Operation(operation), Outcome::Refused(refused)) => {
-                match refused {
-                    Refused::OutcomeUnknown => operation.may_have_effect = true,
+            (Task::Operation(operation), Outcome::Refused(rejection)) => {
+                match rejection {
+                    Refused::OutcomeUnknown => operation.maybe_applied = true,
                     Refused::SessionUnknown | Refused::SessionStale => {
-                        around.sometimes.hit(Mark::SessionExpired);
+                        context.sometimes.hit(Mark::SessionExpired);
                         self.session = None;
-                        return self.give_up(around);
+                        return self.give_up(context);
                     }
                     Refused::NotLeader { leader } => self.redirect(leader),
                     Refused::Overloaded | Refused::DiskFull | Refused::Transferring { .. } => (),
-                    refused @ (Refused::Membership(_) | Refused::Transfer(_)) => {
-                        panic!("invalid response to a command: {refused:?}")
+                    rejection @ (Refused::Membership(_) | Refused::Transfer(_)) => {
+                        panic!("invalid response to a command: {rejection:?}")
                     }
                     Refused::Invalid(text) => panic!("a valid request was rejected: {text}"),
                 }
-                // This attempt received a response, which `may_have_effect` already reflects.
+                // This attempt received a response, which `maybe_applied` already reflects.
                 if let Task::Operation(operation) = &mut self.task {
-                    operation.attempts = u64::from(operation.may_have_effect);
+                    operation.attempts = u64::from(operation.maybe_applied);
                 }
                 self.wait(BACKOFF_US)
             }
-            (Task::Open, Outcome::Refused(Refused::NotLeader { leader })) => {
+            (Task::OpenSession, Outcome::Refused(Refused::NotLeader { leader })) => {
                 self.redirect(leader);
                 self.wait(BACKOFF_US)
             }
-            (Task::Open, _) => self.wait(BACKOFF_US),
-            (Task::Nothing, outcome) => panic!("unexpected response: {outcome:?}"),
+            (Task::OpenSession, _) => self.wait(BACKOFF_US),
+            (Task::Idle, outcome) => panic!("unexpected response: {outcome:?}"),
             (Task::Operation(_), outcome) => panic!("invalid response to a command: {outcome:?}"),
         }
     }
@@ -241,32 +241,32 @@ impl Client {
         self.target = leader.unwrap_or_else(|| self.rng.pick(&self.nodes));
     }
 
-    fn begin(&mut self, around: &mut Surroundings<'_>) -> Move {
+    fn start_operation(&mut self, context: &mut Surroundings<'_>) -> Move {
         if let Some(rng) = &mut self.restarts
-            && self.restart_us <= around.now_us
+            && self.restart_us <= context.now_us
         {
             self.session = None;
-            self.restart_us = around.now_us + rng.between(0, RESTART_US);
+            self.restart_us = context.now_us + rng.between(0, RESTART_INTERVAL_MAX_US);
         }
-        if self.wants_session && self.session.is_none() {
-            self.task = Task::Open;
-            return self.ask();
+        if self.uses_session && self.session.is_none() {
+            self.task = Task::OpenSession;
+            return self.send_request();
         }
-        self.ops_left = self.ops_left.saturating_sub(1);
+        self.ops_remaining = self.ops_remaining.saturating_sub(1);
         let key = format!("k{}", self.rng.between(1, self.keys));
         let input = self.draw_input(&key);
         if input != Input::Get {
             self.sequence += 1;
         }
-        let op = around.history.invoke(self.process, &*key, input.clone(), around.now_us * 1_000);
+        let op = context.history.invoke(self.process, &*key, input.clone(), context.now_us * 1_000);
         if let Some(command) = command(&key, &input) {
-            around.commands.insert(command.encode(), op);
+            context.commands.insert(command.encode(), op);
         }
-        let deadline_us = around.now_us + CALL_TIMEOUT_US;
+        let deadline_us = context.now_us + CALL_TIMEOUT_US;
         let operation =
-            Operation { op, key, input, deadline_us, may_have_effect: false, attempts: 0 };
+            Operation { op, key, input, deadline_us, maybe_applied: false, attempts: 0 };
         self.task = Task::Operation(operation);
-        self.ask()
+        self.send_request()
     }
 
     fn draw_input(&mut self, key: &str) -> Input {
@@ -286,10 +286,10 @@ impl Client {
     }
 
     /// Sends the request for the current task.
-    fn ask(&mut self) -> Move {
+    fn send_request(&mut self) -> Move {
         let ask = match &mut self.task {
-            Task::Nothing => return self.rest(),
-            Task::Open => Ask::Write(RequestKind::OpenSession),
+            Task::Idle => return self.go_idle(),
+            Task::OpenSession => Ask::Write(RequestKind::OpenSession),
             Task::Operation(operation) => {
                 operation.attempts += 1;
                 match command(&operation.key, &operation.input) {
@@ -308,64 +308,64 @@ impl Client {
         Move { ask: Some((self.target, ask)), timer_us: Some(ATTEMPT_TIMEOUT_US) }
     }
 
-    fn applied(&mut self, around: &mut Surroundings<'_>, index: u64, result: &Bytes) -> Move {
-        let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) else {
+    fn on_applied(&mut self, context: &mut Surroundings<'_>, index: u64, result: &Bytes) -> Move {
+        let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Idle) else {
             panic!("unexpected response to a write");
         };
         let output = match Reply::decode(result).expect("the store's replies are well-formed") {
             Reply::Put { replaced } => Output::Put { replaced },
             Reply::Cas { swapped: true, .. } => Output::Swapped,
             Reply::Cas { swapped: false, actual } => {
-                around.sometimes.hit(Mark::SwapRefused);
+                context.sometimes.hit(Mark::SwapRefused);
                 let actual = actual.map(|value| text(&value));
                 self.seen.insert(operation.key, actual.clone());
                 Output::DiffersFrom(actual)
             }
             reply => panic!("invalid response to {}: {reply:?}", operation.input),
         };
-        around.sometimes.hit(Mark::WriteDone);
-        around.history.ok(operation.op, output, around.now_us * 1_000);
-        around.history.place(operation.op, index);
-        self.rest()
+        context.sometimes.hit(Mark::WriteDone);
+        context.history.ok(operation.op, output, context.now_us * 1_000);
+        context.history.place(operation.op, index);
+        self.go_idle()
     }
 
-    fn read(&mut self, around: &mut Surroundings<'_>, applied: u64, result: &Bytes) -> Move {
-        let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) else {
+    fn on_read(&mut self, context: &mut Surroundings<'_>, applied: u64, result: &Bytes) -> Move {
+        let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Idle) else {
             panic!("unexpected response to a read");
         };
         let Ok(Answer::Value(value)) = Answer::decode(result) else {
             panic!("invalid response to a read: {result:?}");
         };
         let value = value.map(|value| text(&value));
-        around.sometimes.hit(Mark::ReadDone);
-        around.history.ok(operation.op, Output::Value(value.clone()), around.now_us * 1_000);
-        around.history.place(operation.op, applied);
+        context.sometimes.hit(Mark::ReadDone);
+        context.history.ok(operation.op, Output::Value(value.clone()), context.now_us * 1_000);
+        context.history.place(operation.op, applied);
         self.seen.insert(operation.key, value);
-        self.rest()
+        self.go_idle()
     }
 
     /// Abandons the operation without a response.
-    fn give_up(&mut self, around: &mut Surroundings<'_>) -> Move {
-        if let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Nothing) {
-            if operation.may_have_effect {
-                around.history.unknown(operation.op);
+    fn give_up(&mut self, context: &mut Surroundings<'_>) -> Move {
+        if let Task::Operation(operation) = std::mem::replace(&mut self.task, Task::Idle) {
+            if operation.maybe_applied {
+                context.history.unknown(operation.op);
                 if operation.input != Input::Get {
-                    around.sometimes.hit(Mark::OutcomeUnknown);
+                    context.sometimes.hit(Mark::OutcomeUnknown);
                 }
             } else {
-                around.history.fail(operation.op);
+                context.history.fail(operation.op);
             }
         }
-        self.rest()
+        self.go_idle()
     }
 
-    fn rest(&mut self) -> Move {
-        self.task = Task::Nothing;
+    fn go_idle(&mut self) -> Move {
+        self.task = Task::Idle;
         self.wait(self.think_us)
     }
 
-    fn wait(&mut self, most_us: u64) -> Move {
-        Move { ask: None, timer_us: Some(self.rng.between(1, most_us)) }
+    fn wait(&mut self, delay_max_us: u64) -> Move {
+        Move { ask: None, timer_us: Some(self.rng.between(1, delay_max_us)) }
     }
 }
 

@@ -108,7 +108,7 @@ impl SimDisk {
     /// Cuts the power. Files that are open on this disk must not be used afterwards.
     pub fn lose_power(&self, rng: &mut Rng) -> Loss {
         let mut state = self.state();
-        state.io_faults.calm();
+        state.io_faults.clear();
         state.locked.clear();
         let mut loss = Loss::default();
         for directory in state.dirs.values_mut() {
@@ -118,7 +118,7 @@ impl SimDisk {
         for directory in state.dirs.values() {
             for entry in directory.live.values() {
                 if let Entry::File(inode) = entry {
-                    file::guard(inode).lose_power(rng, &mut loss);
+                    file::lock_inode(inode).lose_power(rng, &mut loss);
                 }
             }
         }
@@ -156,7 +156,7 @@ impl State {
 
     /// Removes directories whose entries in their parents did not survive.
     fn drop_unreachable(&mut self) {
-        let known = |dirs: &BTreeMap<PathBuf, Directory>, dir: &Path| {
+        let is_linked = |dirs: &BTreeMap<PathBuf, Directory>, dir: &Path| {
             let name = dir.file_name();
             let parent = dir.parent().and_then(|parent| dirs.get(parent));
             // The root has no parent here, and always survives.
@@ -165,9 +165,9 @@ impl State {
             })
         };
         // Parents sort before their children.
-        let gone: Vec<PathBuf> =
-            self.dirs.keys().filter(|dir| !known(&self.dirs, dir)).cloned().collect();
-        for dir in gone {
+        let orphans: Vec<PathBuf> =
+            self.dirs.keys().filter(|dir| !is_linked(&self.dirs, dir)).cloned().collect();
+        for dir in orphans {
             self.dirs.retain(|path, _| !path.starts_with(&dir));
         }
     }
@@ -276,8 +276,8 @@ impl Disk for SimDisk {
         let mut state = self.state();
         state.io_faults.change()?;
         let (dir, from) = split(from)?;
-        let (same, to) = split(to)?;
-        assert_eq!(dir, same, "rename across directories");
+        let (to_dir, to) = split(to)?;
+        assert_eq!(dir, to_dir, "rename across directories");
         let directory = state.directory(dir)?;
         let entry = directory.live.get(&from).cloned().ok_or(io::ErrorKind::NotFound)?;
         directory.change(NameChange::Rename(from, to, entry));
@@ -290,7 +290,7 @@ impl Disk for SimDisk {
         let (dir, name) = split(path)?;
         let directory = state.directory(dir)?;
         let freed = match directory.live.get(&name) {
-            Some(Entry::File(inode)) => file::guard(inode).len(),
+            Some(Entry::File(inode)) => file::lock_inode(inode).len(),
             Some(Entry::Directory) => return Err(io::ErrorKind::IsADirectory.into()),
             None => return Err(io::ErrorKind::NotFound.into()),
         };
@@ -302,7 +302,7 @@ impl Disk for SimDisk {
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         let mut state = self.state();
         state.io_faults.change()?;
-        if state.io_faults.lies {
+        if state.io_faults.skips_sync {
             return Ok(());
         }
         state.directory(dir)?.sync();

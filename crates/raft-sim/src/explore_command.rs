@@ -11,7 +11,7 @@ use raft_sim::explore::{
 use crate::{VIOLATED, mutants_command};
 
 /// The interval between progress lines.
-const PROGRESS: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 const EXIT_CODES: &str = "\
 Exit codes:
@@ -64,7 +64,7 @@ pub(crate) struct Explore {
     /// Test the assumptions behind state pruning.
     #[arg(long)]
     audit: bool,
-    /// Break this rule on purpose. The command must then find a violation.
+    /// Inject a bug that breaks this rule. The model checker should then find a violation.
     #[arg(long, value_enum, value_name = "RULE")]
     sabotage: Option<BrokenRule>,
     /// Explore a copy of the sources with this mutant enabled. Mutants are listed in
@@ -85,7 +85,7 @@ impl Explore {
         if let Some(name) = &self.mutant {
             return mutants_command::run_with(name);
         }
-        let mut shown = Duration::ZERO;
+        let mut last_printed = Duration::ZERO;
         let mut out = io::stdout();
         if let Some(number) = self.way {
             for line in way(self.bounds(), number) {
@@ -97,15 +97,15 @@ impl Explore {
         if self.audit {
             return match audit(self.bounds()) {
                 Ok(tested) => writeln!(out, "{tested} assumptions tested, all hold").map(|()| 0),
-                Err(wrong) => writeln!(out, "wrong assumption: {wrong}").map(|()| VIOLATED),
+                Err(violation) => writeln!(out, "wrong assumption: {violation}").map(|()| VIOLATED),
             };
         }
         let report = explore(self.bounds(), |progress| {
-            if progress.elapsed.saturating_sub(shown) >= PROGRESS {
-                shown = progress.elapsed;
+            if progress.elapsed.saturating_sub(last_printed) >= PROGRESS_INTERVAL {
+                last_printed = progress.elapsed;
                 // If the output is closed, the exploration continues. Writing the result reports
                 // the error.
-                drop(writeln!(out, "{}", line(progress)));
+                drop(writeln!(out, "{}", format_progress(progress)));
             }
         });
         self.print(&report, &mut out)
@@ -194,7 +194,7 @@ fn arguments() -> String {
     std::env::args().skip(1).collect::<Vec<_>>().join(" ")
 }
 
-fn line(progress: Progress) -> String {
+fn format_progress(progress: Progress) -> String {
     let Progress { states, waiting, depth, elapsed } = progress;
     format!(
         "{states} states, {waiting} unexplored, depth {depth}, {} per second",

@@ -59,15 +59,15 @@ pub struct Host {
     /// Randomness for this machine's faults.
     rng: Rng,
     /// Randomness for this machine's latencies.
-    timing: Rng,
+    latency_rng: Rng,
     /// The disk's slowdown factor.
-    slowness: u64,
+    slowdown: u64,
     /// The minimum slowdown factor during the fault phase.
-    slowness_min: u64,
+    slowdown_min: u64,
     /// The time until which the disk is stalled.
     stalled_until: u64,
     /// The last known leader.
-    following: Option<NodeId>,
+    last_leader: Option<NodeId>,
     /// The last log index before the latest truncation. Cleared once the log grows past it.
     end_before_truncation: Option<Index>,
     /// The term that the node led when it was paused for longer than an election takes.
@@ -123,11 +123,11 @@ impl Host {
                 wall_ms: rng.between(0, 3_000),
             },
             rng,
-            timing: Rng::stream(scenario.seed, &format!("timing {id}")),
-            slowness: scenario.slowness_of(id),
-            slowness_min: scenario.slowness_of(id),
+            latency_rng: Rng::stream(scenario.seed, &format!("timing {id}")),
+            slowdown: scenario.disk_slowdown(id),
+            slowdown_min: scenario.disk_slowdown(id),
             stalled_until: 0,
-            following: None,
+            last_leader: None,
             end_before_truncation: None,
             paused_as_leader_in: None,
             bootstrap: if is_initial_member { bootstrap.clone() } else { Membership::default() },
@@ -238,7 +238,7 @@ impl Host {
                 env.witness
                     .trace
                     .note(env.now_us, format_args!("{} cannot start: {error}", self.id));
-                self.end_and_restart(env);
+                self.crash_and_restart(env);
                 return Ok(());
             }
             Err(error) if self.has_flipped_bit => {
@@ -250,14 +250,14 @@ impl Host {
                 return Ok(());
             }
             Err(error) => {
-                let what = format!("{} cannot start: {error}", self.id);
-                return Err(Violation::named("nodes start from intact disks")(what));
+                let description = format!("{} cannot start: {error}", self.id);
+                return Err(Violation::named("nodes start from intact disks")(description));
             }
         };
-        self.started(env, opened)
+        self.on_started(env, opened)
     }
 
-    fn started(&mut self, env: &mut Env, opened: Opened<SimStore>) -> Result<(), Violation> {
+    fn on_started(&mut self, env: &mut Env, opened: Opened<SimStore>) -> Result<(), Violation> {
         let Opened { replica, report, .. } = &opened;
         env.witness.trace.note(
             env.now_us,
@@ -285,7 +285,7 @@ impl Host {
         env.witness.on_turn(&view)?;
         self.process = Some(Process::new(opened));
         self.wake_at = None;
-        self.following = None;
+        self.last_leader = None;
         self.end_before_truncation = None;
         self.schedule_preallocation(env);
         self.schedule_wake(env, env.now_us);
@@ -293,14 +293,14 @@ impl Host {
     }
 
     /// Terminates the process, if it is running.
-    pub fn end(&mut self, env: &mut Env, how: End) {
+    pub fn end(&mut self, env: &mut Env, mode: End) {
         let ended = self.process.take();
-        let receives = |process: &Process| process.snapshots.arriving().is_some();
-        let interrupted = ended.as_ref().is_some_and(receives);
+        let is_receiving = |process: &Process| process.snapshots.arriving().is_some();
+        let interrupted = ended.as_ref().is_some_and(is_receiving);
         env.witness.sometimes.add(Mark::SnapshotBrokenOff, u64::from(interrupted));
-        let waits =
+        let has_pending_hard_state =
             |process: &Process| process.writes.iter().any(|write| write.hard_state.is_some());
-        if how == End::Power && ended.as_ref().is_some_and(waits) {
+        if mode == End::Power && ended.as_ref().is_some_and(has_pending_hard_state) {
             env.witness.sometimes.hit(Mark::PromiseLost);
         }
         drop(ended);
@@ -310,8 +310,8 @@ impl Host {
         self.stalled_until = 0;
         self.paused_as_leader_in = None;
         env.witness.pending.ended(self.id);
-        env.witness.trace.note(env.now_us, format_args!("{} stops: {how:?}", self.id));
-        match how {
+        env.witness.trace.note(env.now_us, format_args!("{} stops: {mode:?}", self.id));
+        match mode {
             End::Kill => {
                 self.notify_peers(env);
                 env.witness.sometimes.hit(Mark::Killed);
@@ -335,8 +335,8 @@ impl Host {
             return; // The original process still responds at the member's address.
         }
         for id in env.scenario.ids() {
-            let sees = self.rng.chance(env.scenario.hints_permille);
-            if id != self.id && sees && !env.network.is_cut(self.id, id) {
+            let is_notified = self.rng.chance(env.scenario.hints_permille);
+            if id != self.id && is_notified && !env.network.is_cut(self.id, id) {
                 let delay = self.rng.between(100, 15_000);
                 env.after(delay, Event::Arrive(id, Arrival::PeerDown(self.id)));
             }
@@ -344,9 +344,9 @@ impl Host {
     }
 
     /// Terminates the process after a disk failure, and schedules a restart.
-    fn end_and_restart(&mut self, env: &mut Env) {
+    fn crash_and_restart(&mut self, env: &mut Env) {
         // If the power did not fail, the process exits by itself.
-        let how = if self.disk.is_burnt() {
+        let mode = if self.disk.is_burnt() {
             self.rng.pick(&[End::Power, End::Power, End::Kill])
         } else {
             let marks = &mut env.witness.sometimes;
@@ -354,7 +354,7 @@ impl Host {
             marks.add(Mark::SyncFailed, u64::from(self.disk.sync_has_failed()));
             End::Kill
         };
-        self.end(env, how);
+        self.end(env, mode);
         let downtime = self.rng.between(1_000, 1_000_000);
         env.after(downtime, Event::Start(self.at));
     }
@@ -382,18 +382,18 @@ impl Host {
 
     /// Pauses the machine. Returns whether the node is the leader and the pause is long enough for
     /// an election.
-    pub fn pause(&mut self, env: &Env, lasts_us: u64) -> bool {
-        self.paused_until = env.now_us + lasts_us;
+    pub fn pause(&mut self, env: &Env, duration_us: u64) -> bool {
+        self.paused_until = env.now_us + duration_us;
         let node = self.replica().map(Replica::node);
         let led_term = node.filter(|node| node.role() == RoleName::Leader).map(Node::term);
         self.paused_as_leader_in =
-            if env.scenario.election_us() < lasts_us { led_term } else { None };
+            if env.scenario.election_us() < duration_us { led_term } else { None };
         self.paused_as_leader_in.is_some()
     }
 
     /// Makes the disk slower than usual by this factor.
-    pub fn slow_down(&mut self, times: u64) {
-        self.slowness = times.max(self.slowness_min);
+    pub fn slow_down(&mut self, factor: u64) {
+        self.slowdown = factor.max(self.slowdown_min);
     }
 
     /// Stalls all disk operations until this time.
@@ -407,8 +407,8 @@ impl Host {
         self.disk.limit(None);
         self.paused_until = 0;
         self.stalled_until = 0;
-        self.slowness = 1;
-        self.slowness_min = 1;
+        self.slowdown = 1;
+        self.slowdown_min = 1;
     }
 
     /// Delivers an input to the process. Without a process, the input is lost.
@@ -422,8 +422,8 @@ impl Host {
         }
         process.inbox.push_back(arrival);
         // Inputs that arrive close together are batched into one turn.
-        let moment = self.timing.within((0, 60));
-        self.schedule_wake(env, env.now_us + moment);
+        let batch_delay = self.latency_rng.within((0, 60));
+        self.schedule_wake(env, env.now_us + batch_delay);
     }
 
     fn schedule_wake(&mut self, env: &mut Env, at_us: u64) {
@@ -461,13 +461,13 @@ impl Host {
         let Turn { send, persist, answers, snapshots, events } = process.replica.take();
 
         if let Some(divergence) = process.replica.divergence() {
-            let what = format!("{}: {divergence}", self.id);
-            return Err(Violation::named("replicas hold the same state")(what));
+            let description = format!("{}: {divergence}", self.id);
+            return Err(Violation::named("replicas hold the same state")(description));
         }
         let data = process.replica.memory_use().state;
         if quota < data {
-            let what = format!("{} has {data} bytes of data, more than {quota}", self.id);
-            return Err(Violation::named("the data stays within its quota")(what));
+            let description = format!("{} has {data} bytes of data, more than {quota}", self.id);
+            return Err(Violation::named("the data stays within its quota")(description));
         }
         process.log_length.on_turn(
             &process.replica,
@@ -485,7 +485,7 @@ impl Host {
         }
 
         let deadline = process.replica.next_deadline();
-        self.note_all(env, &before, &events)?;
+        self.record_events(env, &before, &events)?;
         env.send(self.sender(), send)?;
         self.announce_commit(env)?;
         self.queue_work(env, persist, snapshots);
@@ -500,8 +500,8 @@ impl Host {
     fn send_responses(&mut self, env: &mut Env, answers: Vec<Answer>) -> Result<(), Violation> {
         for answer in names::without_intruder(answers)? {
             env.witness.on_answer(self.id, &answer)?;
-            self.note_response(env, answer.token, &answer.outcome);
-            let delay = self.timing.within(env.scenario.delay_us);
+            self.record_response(env, answer.token, &answer.outcome);
+            let delay = self.latency_rng.within(env.scenario.delay_us);
             env.after(delay, Event::Answer(self.party, answer.token, answer.outcome));
         }
         Ok(())

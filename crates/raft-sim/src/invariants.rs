@@ -183,10 +183,11 @@ impl Witness {
             .map_err(Violation::named("snapshots cover only committed entries"))?;
         milestones::count(&self.ledger, known, view, &mut self.sometimes);
         self.halves.count(&self.ledger, view, &mut self.sometimes);
-        let news = &self.ledger.all_committed()[committed..];
-        let later = news.iter().filter(|new| new.entry.id.term < new.in_term).count();
-        self.sometimes.add(Mark::CommittedLater, later as u64);
-        self.each(|invariant, ledger| invariant.on_turn(ledger, view))
+        let newly_committed = &self.ledger.all_committed()[committed..];
+        let committed_later =
+            newly_committed.iter().filter(|new| new.entry.id.term < new.in_term).count();
+        self.sometimes.add(Mark::CommittedLater, committed_later as u64);
+        self.check_all(|invariant, ledger| invariant.on_turn(ledger, view))
     }
 
     /// A node's active configuration changed in its last turn.
@@ -196,7 +197,9 @@ impl Witness {
             let Some(entry) = node.entry(index) else { continue };
             if let Payload::Config(membership) = &entry.payload {
                 self.ledger.on_membership(entry.id, membership);
-                self.each(|invariant, ledger| invariant.on_membership(ledger, view, entry.id))?;
+                self.check_all(|invariant, ledger| {
+                    invariant.on_membership(ledger, view, entry.id)
+                })?;
             }
         }
         Ok(())
@@ -212,12 +215,12 @@ impl Witness {
 
     /// A node sends a message.
     pub fn on_send(&mut self, message: &Message) -> Result<(), Violation> {
-        self.each(|invariant, _| invariant.on_send(message))
+        self.check_all(|invariant, _| invariant.on_send(message))
     }
 
     /// A node has started.
     pub fn on_start(&mut self, view: &View<'_>, report: &OpenReport) -> Result<(), Violation> {
-        self.each(|invariant, ledger| invariant.on_start(ledger, view, report))
+        self.check_all(|invariant, ledger| invariant.on_start(ledger, view, report))
     }
 
     /// A read has reached a node.
@@ -247,15 +250,16 @@ impl Witness {
         self.pending
             .answered(answer.token, id)
             .map_err(Violation::named("every request has one outcome"))?;
-        self.each(|invariant, ledger| invariant.on_answer(ledger, answer))
+        self.check_all(|invariant, ledger| invariant.on_answer(ledger, answer))
     }
 
-    fn each(
+    fn check_all(
         &mut self,
-        mut ask: impl FnMut(&mut dyn Invariant, &mut Ledger) -> Result<(), String>,
+        mut check: impl FnMut(&mut dyn Invariant, &mut Ledger) -> Result<(), String>,
     ) -> Result<(), Violation> {
         for invariant in &mut self.invariants {
-            ask(&mut **invariant, &mut self.ledger).map_err(Violation::named(invariant.name()))?;
+            check(&mut **invariant, &mut self.ledger)
+                .map_err(Violation::named(invariant.name()))?;
         }
         Ok(())
     }

@@ -18,18 +18,18 @@ pub struct SimStore {
     store: KvStore,
     /// A second store at the latest version, for the RBAC application. Created by its first
     /// command.
-    guarded: Option<KvStore>,
-    applied: VersionTrail,
+    auth_store: Option<KvStore>,
+    applied: VersionState,
     version: u32,
 }
 
 /// A point-in-time copy of a [`SimStore`].
 #[derive(Debug)]
-pub struct SimImage(VersionTrail, KvImage, Option<KvImage>);
+pub struct SimImage(VersionState, KvImage, Option<KvImage>);
 
 /// The version-dependent part of the state.
 #[derive(Clone, Copy, Debug, Default)]
-struct VersionTrail {
+struct VersionState {
     commands: u32,
     /// Whether the store follows the version. Otherwise it keeps version 1, and has no history.
     has_revisions: bool,
@@ -40,11 +40,11 @@ struct VersionTrail {
 const COMMANDS_PER_VERSION: u32 = 20;
 
 /// The first byte of a command for the second store.
-const GUARDED: u8 = 0xff;
+const AUTH_STORE_TAG: u8 = 0xff;
 
 /// Tags a command for the second store.
-pub(crate) fn for_guarded_store(command: &[u8]) -> Bytes {
-    [&[GUARDED], command].concat().into()
+pub(crate) fn for_auth_store(command: &[u8]) -> Bytes {
+    [&[AUTH_STORE_TAG], command].concat().into()
 }
 
 impl SimStore {
@@ -52,13 +52,13 @@ impl SimStore {
     pub(crate) fn empty(workload: Workload) -> fn() -> Self {
         match workload {
             Workload { has_revisions: false, .. } => Self::default,
-            Workload { begins_with_revisions: false, .. } => || Self::with_revisions(0),
+            Workload { starts_with_revisions: false, .. } => || Self::with_revisions(0),
             Workload { .. } => || Self::with_revisions(COMMANDS_PER_VERSION),
         }
     }
 
     fn with_revisions(commands: u32) -> Self {
-        Self { applied: VersionTrail { commands, has_revisions: true, hash: 0 }, ..Self::default() }
+        Self { applied: VersionState { commands, has_revisions: true, hash: 0 }, ..Self::default() }
     }
 
     pub(crate) fn store(&self) -> &Store {
@@ -67,17 +67,17 @@ impl SimStore {
 
     /// The users and roles of the second store.
     pub(crate) fn auth(&self) -> Option<&Arc<Auth>> {
-        self.guarded.as_ref().map(|guarded| guarded.store().auth())
+        self.auth_store.as_ref().map(|auth_store| auth_store.store().auth())
     }
 
     /// The store for a command, and the command without its tag.
     fn route(&mut self, command: &Bytes) -> (&mut KvStore, Bytes) {
-        if command.first() != Some(&GUARDED) {
+        if command.first() != Some(&AUTH_STORE_TAG) {
             return (&mut self.store, command.clone());
         }
-        let guarded = self.guarded.get_or_insert_default();
-        guarded.use_version(RULES_MAX);
-        (guarded, command.slice(1..))
+        let auth_store = self.auth_store.get_or_insert_default();
+        auth_store.use_version(RULES_MAX);
+        (auth_store, command.slice(1..))
     }
 }
 
@@ -89,7 +89,7 @@ impl StateMachine for SimStore {
     fn prepare(&mut self, command: &Bytes) -> u64 {
         // This method must not create the second store, because the replica may still skip the
         // command.
-        let has_store = self.guarded.is_some() || command.first() != Some(&GUARDED);
+        let has_store = self.auth_store.is_some() || command.first() != Some(&AUTH_STORE_TAG);
         if !(has_store && self.applied.commands.is_multiple_of(2)) {
             return 0;
         }
@@ -98,7 +98,7 @@ impl StateMachine for SimStore {
     }
 
     fn apply(&mut self, command: &Bytes) -> Bytes {
-        let VersionTrail { commands, hash, .. } = &mut self.applied;
+        let VersionState { commands, hash, .. } = &mut self.applied;
         *commands += 1;
         *hash =
             (*hash ^ u64::from(self.version)).wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(31);
@@ -122,11 +122,11 @@ impl StateMachine for SimStore {
     }
 
     fn changes_rights(command: &[u8]) -> bool {
-        command.strip_prefix(&[GUARDED]).is_some_and(KvStore::changes_rights)
+        command.strip_prefix(&[AUTH_STORE_TAG]).is_some_and(KvStore::changes_rights)
     }
 
     fn validate(&self, command: &[u8]) -> Result<(), Invalid> {
-        if command.first() == Some(&GUARDED) { Ok(()) } else { self.store.validate(command) }
+        if command.first() == Some(&AUTH_STORE_TAG) { Ok(()) } else { self.store.validate(command) }
     }
 
     /// Also serves read-only transactions, as a server does after a linearizable read.
@@ -139,7 +139,7 @@ impl StateMachine for SimStore {
     }
 
     fn image(&self) -> SimImage {
-        SimImage(self.applied, self.store.image(), self.guarded.as_ref().map(KvStore::image))
+        SimImage(self.applied, self.store.image(), self.auth_store.as_ref().map(KvStore::image))
     }
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
@@ -149,20 +149,22 @@ impl StateMachine for SimStore {
         for field in [&mut commands[..], &mut flags, &mut hash] {
             source.read_exact(field)?;
         }
-        let [has_revisions, has_guarded, ..] = flags.map(|flag| flag != 0);
-        let applied = VersionTrail {
+        let [has_revisions, has_auth_store, ..] = flags.map(|flag| flag != 0);
+        let applied = VersionState {
             commands: u32::from_le_bytes(commands),
             has_revisions,
             hash: u64::from_le_bytes(hash),
         };
         let store = KvStore::restore(source)?;
-        let guarded = if has_guarded { Some(KvStore::restore(source)?) } else { None };
-        Ok(Self { store, guarded, applied, version: 0 })
+        let auth_store = if has_auth_store { Some(KvStore::restore(source)?) } else { None };
+        Ok(Self { store, auth_store, applied, version: 0 })
     }
 
     fn digest(&self) -> Option<u64> {
-        let guarded = self.guarded.as_ref().and_then(KvStore::digest).unwrap_or_default();
-        Some(self.applied.hash ^ self.store.digest().unwrap_or_default() ^ guarded.rotate_left(1))
+        let auth_store = self.auth_store.as_ref().and_then(KvStore::digest).unwrap_or_default();
+        Some(
+            self.applied.hash ^ self.store.digest().unwrap_or_default() ^ auth_store.rotate_left(1),
+        )
     }
 
     fn len(&self) -> u64 {
@@ -204,11 +206,11 @@ impl StateMachine for SimStore {
 
 impl Image for SimImage {
     fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
-        let Self(VersionTrail { commands, has_revisions, hash }, store, guarded) = self;
+        let Self(VersionState { commands, has_revisions, hash }, store, auth_store) = self;
         sink.write_all(&commands.to_le_bytes())?;
-        sink.write_all(&[(*has_revisions).into(), guarded.is_some().into(), 0, 0])?;
+        sink.write_all(&[(*has_revisions).into(), auth_store.is_some().into(), 0, 0])?;
         sink.write_all(&hash.to_le_bytes())?;
         store.write_to(sink)?;
-        guarded.iter().try_for_each(|guarded| guarded.write_to(sink))
+        auth_store.iter().try_for_each(|auth_store| auth_store.write_to(sink))
     }
 }

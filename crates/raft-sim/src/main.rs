@@ -23,7 +23,7 @@ Exit codes:
   2  error
   5  a guarantee was violated";
 
-/// Simulates whole clusters under fault injection, and checks Raft's guarantees.
+/// Simulate whole clusters under fault injection and check Raft's guarantees.
 ///
 /// A seed determines the cluster and its fault schedule. Without a seed or a plan, the simulator
 /// searches many seeds, and shrinks a failing plan to the faults needed to reproduce the failure.
@@ -51,7 +51,7 @@ struct Arguments {
     /// Directory for the plans of failed runs.
     #[arg(long, value_name = "DIR", default_value = ".")]
     keep: PathBuf,
-    /// Stop a search at the first violation, and show only this violation.
+    /// Stop searching at the first violation and print only that violation.
     #[arg(long, conflicts_with_all = ["seed", "plan", "jobs", "keep"])]
     first: bool,
     /// Show only the result of a seed or plan.
@@ -70,7 +70,7 @@ enum Command {
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
-    let done = match arguments {
+    let result = match arguments {
         Arguments { command: Some(Command::Explore(command)), .. } => command.run(),
         Arguments { command: Some(Command::Mutants(command)), .. } => command.run(),
         Arguments { plan: Some(path), quiet, .. } => {
@@ -85,7 +85,7 @@ fn main() -> ExitCode {
             SeedSearch { from, count, jobs, dir: &keep }.run()
         }
     };
-    match done {
+    match result {
         Ok(code) => ExitCode::from(code),
         // The reader has closed the pipe, so there is nothing left to do.
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => ExitCode::SUCCESS,

@@ -5,7 +5,7 @@ use std::fmt;
 use raft_core::{AppendReply, Body, Entry, Message};
 
 /// The maximum number of entries listed in a line.
-const NAMED_MAX: usize = 5;
+const LISTED_ENTRIES_MAX: usize = 5;
 
 /// Displays a message as a single line.
 pub struct MessageLine<'a>(pub &'a Message);
@@ -18,10 +18,10 @@ impl fmt::Display for MessageLine<'_> {
             Body::PreVote(request) => write!(f, "PreVote last {}", request.last),
             Body::Vote(request) => write!(f, "Vote last {}", request.last),
             Body::PreVoteReply(reply) => {
-                write!(f, "PreVoteReply {} for term {}", yes(reply.granted), reply.asked)
+                write!(f, "PreVoteReply {} for term {}", yes_or_no(reply.granted), reply.asked)
             }
             Body::VoteReply(reply) => {
-                write!(f, "VoteReply {} for term {}", yes(reply.granted), reply.asked)
+                write!(f, "VoteReply {} for term {}", yes_or_no(reply.granted), reply.asked)
             }
             Body::Append(append) => {
                 write!(f, "Append {} +[{}]", append.prev, ids(&append.entries))?;
@@ -65,13 +65,13 @@ impl fmt::Display for MessageLine<'_> {
 
 fn ids(entries: &[Entry]) -> String {
     let mut ids: Vec<_> =
-        entries.iter().take(NAMED_MAX).map(|entry| entry.id.to_string()).collect();
-    if entries.len() > NAMED_MAX {
-        ids.push(format!("and {} more", entries.len() - NAMED_MAX));
+        entries.iter().take(LISTED_ENTRIES_MAX).map(|entry| entry.id.to_string()).collect();
+    if entries.len() > LISTED_ENTRIES_MAX {
+        ids.push(format!("and {} more", entries.len() - LISTED_ENTRIES_MAX));
     }
     ids.join(" ")
 }
 
-fn yes(granted: bool) -> &'static str {
+fn yes_or_no(granted: bool) -> &'static str {
     if granted { "yes" } else { "no" }
 }

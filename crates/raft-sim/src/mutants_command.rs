@@ -44,7 +44,7 @@ pub(crate) struct Mutants {
     /// Also describe each violation.
     #[arg(long, short)]
     verbose: bool,
-    /// Write the copy, print its directory, and exit.
+    /// Create the mutated source tree, print its path, and exit.
     #[arg(long)]
     copy: bool,
 }
@@ -53,7 +53,7 @@ pub(crate) struct Mutants {
 struct Kill {
     property: String,
     seed: u64,
-    what: String,
+    description: String,
 }
 
 /// How a mutant was found.
@@ -67,28 +67,29 @@ struct Discovery {
 impl Mutants {
     pub(crate) fn run(&self) -> io::Result<u8> {
         let mut out = io::stdout();
-        let bugs = bugs::all()?;
-        let copy = Copy::write(&bugs)?;
+        let mutants = bugs::all()?;
+        let copy = Copy::write(&mutants)?;
         if self.copy {
             writeln!(out, "{}", copy.root.display())?;
             return Ok(0);
         }
-        let bugs: Vec<&Mutant> = bugs.iter().filter(|mutant| self.wants(mutant)).collect();
+        let mutants: Vec<&Mutant> =
+            mutants.iter().filter(|mutant| self.is_selected(mutant)).collect();
         let finders: BTreeSet<Finder> =
-            bugs.iter().flat_map(|mutant| mutant.found_by.iter().cloned()).collect();
+            mutants.iter().flat_map(|mutant| mutant.found_by.iter().cloned()).collect();
         writeln!(io::stderr(), "building the copy in {}", copy.root.display())?;
         copy.build(&finders)?;
 
         let started = Instant::now();
         writeln!(out, "| mutant | found by | seeds |\n|---|---|---|")?;
-        let mut longest = 1;
+        let mut seeds_max = 1;
         let mut survivors = 0_u64;
-        for Mutant { name, found_by, .. } in bugs {
+        for Mutant { name, found_by, .. } in mutants {
             let mut row = None;
             for finder in found_by {
                 let found = self.find(&copy, name, finder)?;
                 if let Some(Discovery { seeds, .. }) = &found {
-                    longest = longest.max(*seeds);
+                    seeds_max = seeds_max.max(*seeds);
                 } else {
                     survivors += 1;
                     writeln!(out, "| {name} | NOT FOUND by {finder} | |")?;
@@ -101,10 +102,10 @@ impl Mutants {
         }
         writeln!(out, "\n{} s", started.elapsed().as_secs())?;
 
-        if self.fails_without_mutant(&copy, &finders, longest)? {
+        if self.fails_without_mutant(&copy, &finders, seeds_max)? {
             return Ok(VIOLATED);
         }
-        writeln!(out, "without a mutant, the same {longest} seeds pass")?;
+        writeln!(out, "without a mutant, the same {seeds_max} seeds pass")?;
         if survivors > 0 {
             writeln!(out, "surviving mutants: {survivors}")?;
         }
@@ -113,14 +114,15 @@ impl Mutants {
 
     fn find(&self, copy: &Copy, mutant: &str, finder: &Finder) -> io::Result<Option<Discovery>> {
         if *finder != Finder::Simulation {
-            let found = finds(copy, finder, Some(mutant))?;
+            let found = detects(copy, finder, Some(mutant))?;
             return Ok(found.then(|| Discovery { seeds: 0, row: format!("{finder} | – |") }));
         }
         let kill = self.simulate(copy, Some(mutant), self.seeds)?;
-        Ok(kill.map(|Kill { property, seed, what }| {
+        Ok(kill.map(|Kill { property, seed, description }| {
             let seeds = seed - self.from + 1;
-            let what = if self.verbose { format!("\nseed {seed}: {what}") } else { String::new() };
-            Discovery { seeds, row: format!("{property} | {seeds} |{what}") }
+            let description =
+                if self.verbose { format!("\nseed {seed}: {description}") } else { String::new() };
+            Discovery { seeds, row: format!("{property} | {seeds} |{description}") }
         }))
     }
 
@@ -133,12 +135,12 @@ impl Mutants {
     ) -> io::Result<bool> {
         let mut out = io::stdout();
         let kill = self.simulate(copy, None, seeds)?;
-        if let Some(Kill { property, seed, what }) = &kill {
-            writeln!(out, "without a mutant: seed {seed} violates {property}: {what}")?;
+        if let Some(Kill { property, seed, description }) = &kill {
+            writeln!(out, "without a mutant: seed {seed} violates {property}: {description}")?;
         }
         let mut failed = kill.is_some();
         for finder in finders {
-            if *finder != Finder::Simulation && finds(copy, finder, None)? {
+            if *finder != Finder::Simulation && detects(copy, finder, None)? {
                 failed = true;
                 writeln!(out, "without a mutant: {finder} fails")?;
             }
@@ -146,7 +148,7 @@ impl Mutants {
         Ok(failed)
     }
 
-    fn wants(&self, mutant: &Mutant) -> bool {
+    fn is_selected(&self, mutant: &Mutant) -> bool {
         self.only.is_empty() || self.only.iter().any(|text| mutant.name.contains(text))
     }
 
@@ -155,16 +157,16 @@ impl Mutants {
         let mut command = copy.simulator(mutant);
         command.args(["--first", "--from", &self.from.to_string(), "--count", &seeds.to_string()]);
         let (_, printed) = output(&mut command, &[0, VIOLATED])?;
-        Ok(printed.split_once('\n').and_then(|(first, what)| {
+        Ok(printed.split_once('\n').and_then(|(first, description)| {
             let (seed, property) = first.strip_prefix("seed ")?.split_once(": ")?;
-            let what = what.trim_end().to_owned();
-            Some(Kill { property: property.to_owned(), seed: seed.parse().ok()?, what })
+            let description = description.trim_end().to_owned();
+            Some(Kill { property: property.to_owned(), seed: seed.parse().ok()?, description })
         }))
     }
 }
 
 /// Whether a test fails, or an exploration finds a violation.
-fn finds(copy: &Copy, finder: &Finder, mutant: Option<&str>) -> io::Result<bool> {
+fn detects(copy: &Copy, finder: &Finder, mutant: Option<&str>) -> io::Result<bool> {
     const FAILED_TEST: u8 = 101;
     if let Some(mut test) = copy.test(finder, mutant) {
         let (code, _) = output(&mut test, &[0, FAILED_TEST])?;
@@ -203,11 +205,11 @@ pub(crate) fn first_violation(from: u64, count: u64) -> io::Result<u8> {
 
 /// Reruns this command without `--mutant`, from a copy with this mutant enabled.
 pub(crate) fn run_with(mutant: &str) -> io::Result<u8> {
-    let bugs = bugs::all()?;
-    if !bugs.iter().any(|known| known.name == mutant) {
+    let mutants = bugs::all()?;
+    if !mutants.iter().any(|known| known.name == mutant) {
         return Err(io::Error::other(format!("unknown mutant `{mutant}`")));
     }
-    let copy = Copy::write(&bugs)?;
+    let copy = Copy::write(&mutants)?;
     copy.build(&BTreeSet::new())?;
     let mut command = copy.simulator(Some(mutant));
     let mut arguments = std::env::args_os().skip(1);
@@ -232,13 +234,13 @@ mod tests {
     /// mutant in `mutants/`.
     #[test]
     fn every_mutant_matches_the_source() {
-        let bugs = bugs::all().unwrap();
-        let names: BTreeSet<&str> = bugs.iter().map(|mutant| mutant.name.as_str()).collect();
-        assert_eq!(names.len(), bugs.len(), "duplicate mutant name");
-        for mutant in &bugs {
+        let mutants = bugs::all().unwrap();
+        let names: BTreeSet<&str> = mutants.iter().map(|mutant| mutant.name.as_str()).collect();
+        assert_eq!(names.len(), mutants.len(), "duplicate mutant name");
+        for mutant in &mutants {
             assert!(!mutant.places.is_empty() && !mutant.found_by.is_empty(), "{}", mutant.name);
         }
-        if let Err(error) = copy::changed_files(&bugs) {
+        if let Err(error) = copy::changed_files(&mutants) {
             panic!("{error}");
         }
     }

@@ -12,8 +12,8 @@ use crate::sometimes::{Mark, Sometimes};
 /// A link from a sender to a recipient.
 pub type Path = (NodeId, NodeId);
 
-/// The maximum jitter on top of the latency set by [`Network::set_distance`].
-pub(crate) const NEAR_US: u64 = 400;
+/// The maximum jitter on top of the latency set by [`Network::set_latency`].
+pub(crate) const JITTER_MAX_US: u64 = 400;
 
 /// Some messages take up to this multiple of the usual maximum delay.
 const LATE_FACTOR: u64 = 4;
@@ -28,7 +28,7 @@ pub struct Network {
     clogged_until: BTreeMap<NodeId, u64>,
     delay_us: (u64, u64),
     /// The latency added to every message.
-    distance_us: u64,
+    latency_us: u64,
     loss_permille: u64,
     reorders: bool,
 }
@@ -59,7 +59,7 @@ impl Network {
             cut: BTreeMap::new(),
             clogged_until: BTreeMap::new(),
             delay_us: scenario.delay_us,
-            distance_us: 0,
+            latency_us: 0,
             loss_permille: if scenario.has(Fault::Loss) { scenario.loss_permille } else { 0 },
             reorders: scenario.has(Fault::Reorder),
         }
@@ -81,8 +81,8 @@ impl Network {
             return Vec::new();
         }
         let clogged = [from, to].iter().filter_map(|id| self.clogged_until.get(id)).max();
-        let passes_us = clogged.copied().unwrap_or_default();
-        if now_us < passes_us {
+        let released_us = clogged.copied().unwrap_or_default();
+        if now_us < released_us {
             sometimes.hit(Mark::MessageHeldUp);
         }
         let copies = if link.rng.chance(self.loss_permille) { 2 } else { 1 };
@@ -94,7 +94,7 @@ impl Network {
             let (low, high) = self.delay_us;
             // Most messages are fast, and some are very late.
             let high = if link.rng.chance(100) { high * LATE_FACTOR } else { high };
-            let mut at = now_us.max(passes_us) + self.distance_us + link.rng.between(low, high);
+            let mut at = now_us.max(released_us) + self.latency_us + link.rng.between(low, high);
             if self.reorders {
                 if at < link.last_us {
                     sometimes.hit(Mark::MessageReordered);
@@ -142,10 +142,10 @@ impl Network {
         *until = until_us.max(*until);
     }
 
-    /// Sets the latency of every message, with up to [`NEAR_US`] of jitter.
-    pub(crate) fn set_distance(&mut self, distance_us: u64) {
-        self.distance_us = distance_us;
-        self.delay_us = (1, NEAR_US / LATE_FACTOR);
+    /// Sets the latency of every message, with up to [`JITTER_MAX_US`] of jitter.
+    pub(crate) fn set_latency(&mut self, latency_us: u64) {
+        self.latency_us = latency_us;
+        self.delay_us = (1, JITTER_MAX_US / LATE_FACTOR);
     }
 
     /// Clears all faults: messages are no longer lost, delayed or reordered.

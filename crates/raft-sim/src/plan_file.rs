@@ -8,9 +8,9 @@ use raft_sim::Plan;
 
 /// Reads a plan. Errors include the file name.
 pub(crate) fn read(path: &Path) -> io::Result<Plan> {
-    let named = |fault: String| io::Error::other(format!("{}: {fault}", path.display()));
-    let text = fs::read_to_string(path).map_err(|error| named(error.to_string()))?;
-    text.parse().map_err(named)
+    let with_path = |reason: String| io::Error::other(format!("{}: {reason}", path.display()));
+    let text = fs::read_to_string(path).map_err(|error| with_path(error.to_string()))?;
+    text.parse().map_err(with_path)
 }
 
 /// Writes the text of a plan.

@@ -42,13 +42,13 @@ pub struct Report {
 pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
     let seed = plan.scenario.seed;
     let mut world = World::new(plan, Trace::new(out));
-    let ran = catch_unwind(AssertUnwindSafe(|| {
+    let outcome = catch_unwind(AssertUnwindSafe(|| {
         world.run()?;
-        judge_history(&mut world)?;
+        check_history(&mut world)?;
         world.serve_under_conditions()?;
         world.wipe_initial_members()
     }));
-    let violation = match ran {
+    let violation = match outcome {
         Ok(result) => result.err(),
         Err(panic) => Some(Violation::from_panic(&*panic)),
     };
@@ -64,7 +64,7 @@ pub fn run(plan: Plan, out: Option<Box<dyn io::Write>>) -> Report {
 }
 
 /// Checks that the client history is linearizable.
-fn judge_history(world: &mut World) -> Result<(), Violation> {
+fn check_history(world: &mut World) -> Result<(), Violation> {
     world.history = world.history_with_unknowns();
     add_final_reads(world);
     place_unknown_writes(world);
@@ -106,8 +106,8 @@ fn add_final_reads(world: &mut World) {
         for number in 1..=world.env.scenario.keys {
             let key = format!("k{number}");
             let query = Query::Get { key: key.clone().into() }.encode();
-            let answer = replica.machine().query(&query).expect("the query is valid");
-            let Ok(Answer::Value(value)) = Answer::decode(&answer) else {
+            let response = replica.machine().query(&query).expect("the query is valid");
+            let Ok(Answer::Value(value)) = Answer::decode(&response) else {
                 panic!("the store did not return a value");
             };
             let now_ns = world.env.now_us * 1_000;
@@ -141,7 +141,7 @@ fn place_unknown_writes(world: &mut World) {
         if operation.outcome == Outcome::Unknown && in_log.insert(op) {
             world.env.witness.sometimes.hit(Mark::UnknownTookEffect);
             let index = committed.entry.id.index.0;
-            if written(&operation.input).is_some_and(|value| seen.contains(value)) {
+            if written_value(&operation.input).is_some_and(|value| seen.contains(value)) {
                 world.history.place(op, index);
             } else {
                 unseen.push((index, op));
@@ -191,7 +191,7 @@ fn place_unseen_creators(history: &mut History, unseen: &[(u64, OpId)]) {
 }
 
 /// The value that a write stores. Each write has a unique value.
-fn written(input: &Input) -> Option<&String> {
+fn written_value(input: &Input) -> Option<&String> {
     match input {
         Input::Put { value } => Some(value),
         Input::Cas { value, .. } => value.as_ref(),

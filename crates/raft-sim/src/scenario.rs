@@ -18,7 +18,7 @@ use conditions::Conditions;
 pub(crate) use workload::Workload;
 
 /// The time within which all members must converge once faults and client operations have stopped.
-pub(crate) const CONVERGENCE_US: u64 = 30_000_000;
+pub(crate) const CONVERGENCE_TIMEOUT_US: u64 = 30_000_000;
 
 /// The maximum number of machines in a cluster.
 const MACHINES_MAX: u64 = 7;
@@ -175,7 +175,7 @@ pub struct Scenario {
     pub slow_machine: u64,
     /// Whether the run ends with a majority of the initial members starting on empty disks
     /// alongside a survivor.
-    pub(crate) has_empty_founders: bool,
+    pub(crate) wipes_initial_members: bool,
     /// The WAN and disk latency under which the cluster must stay available at the end.
     pub(crate) conditions: Conditions,
     /// The maximum client think time between operations.
@@ -213,7 +213,7 @@ impl Scenario {
             // Each fault class is enabled only in some seeds, and some seeds have hardly any
             // faults.
             faults: draw_faults(seed, rng),
-            has_empty_founders: Rng::stream(seed, "has empty founders").chance(300),
+            wipes_initial_members: Rng::stream(seed, "has empty founders").chance(300),
             fault_gap_us: rng.pick(&[150_000, 400_000, 900_000, 4_000_000]),
             nodes,
             learners: if rng.chance(300) { rng.between(0, nodes / 2) } else { 0 },
@@ -239,7 +239,7 @@ impl Scenario {
         scenario.draw_limits(rng);
         scenario.draw_quota();
         scenario.draw_slow_machine();
-        scenario.draw_level();
+        scenario.draw_format_version();
         scenario.draw_conditions();
         if !scenario.can_serve_many_clients() {
             scenario.clients.retain(|&number| number <= 4);
@@ -249,7 +249,7 @@ impl Scenario {
         if !scenario.enlarge_chunks() {
             scenario.draw_workload();
         }
-        scenario.settle();
+        scenario.update_derived();
         scenario
     }
 
@@ -262,13 +262,15 @@ impl Scenario {
         let size = (self.keys + 3 * self.clients.len() as u64) * self.padding as u64;
         // The average time per chunk: two messages, two disk operations with their notifications,
         // and retransmissions.
-        let repetitions_us = self.loss_permille * 200;
+        let retransmissions_us = self.loss_permille * 200;
         let (_, delay_max_us) = self.delay_us;
         let (write_min_us, write_max_us) = self.write_us;
         let (_, notice_max_us) = self.notice_us;
-        let round_us = delay_max_us + write_min_us + write_max_us + notice_max_us + repetitions_us;
+        let round_us =
+            delay_max_us + write_min_us + write_max_us + notice_max_us + retransmissions_us;
 
-        let needed = usize::try_from(size * round_us / (CONVERGENCE_US / 2)).unwrap_or(usize::MAX);
+        let needed =
+            usize::try_from(size * round_us / (CONVERGENCE_TIMEOUT_US / 2)).unwrap_or(usize::MAX);
         let chunk = &mut self.template.core.snapshot_chunk_bytes;
         let is_too_small = *chunk < needed;
         if is_too_small {
@@ -299,10 +301,10 @@ impl Scenario {
 
     /// A machine's constant disk slowdown factor during the fault phase. A slow disk's fsyncs take
     /// up to a third of an election timeout.
-    pub(crate) fn slowness_of(&self, id: NodeId) -> u64 {
+    pub(crate) fn disk_slowdown(&self, id: NodeId) -> u64 {
         let (_, write_max_us) = self.write_us;
-        let times = self.election_us() / 3 / write_max_us.max(1);
-        if id.0 == self.slow_machine { times.max(1) } else { 1 }
+        let factor = self.election_us() / 3 / write_max_us.max(1);
+        if id.0 == self.slow_machine { factor.max(1) } else { 1 }
     }
 
     /// The number of entries after which a node takes a snapshot.
@@ -312,7 +314,7 @@ impl Scenario {
 
     /// Picks the format version of the binary that bootstraps the cluster. Half of the clusters
     /// start at the latest version.
-    fn draw_level(&mut self) {
+    fn draw_format_version(&mut self) {
         let mut rng = Rng::stream(self.seed, "level");
         if rng.chance(500) {
             self.level = rng.pick(&(1..LEVEL_MAX).collect::<Vec<_>>());
@@ -372,7 +374,7 @@ impl Scenario {
             padding: 0,
             quota: u64::MAX,
             slow_machine: 0,
-            has_empty_founders: false,
+            wipes_initial_members: false,
             conditions: Conditions::default(),
             think_us: 20_000,
             delay_us: (100, 300),
@@ -385,12 +387,12 @@ impl Scenario {
             workload: Workload::default(),
             template: options(),
         };
-        plain.settle();
+        plain.update_derived();
         plain
     }
 
     /// Updates the values that are derived from the settings.
-    fn settle(&mut self) {
+    fn update_derived(&mut self) {
         let seed = self.seed;
         self.template.cluster = ClusterId(Rng::stream(seed, "cluster").draw());
         self.template.core.cluster = self.template.cluster;
@@ -455,8 +457,8 @@ fn draw_faults(seed: u64, rng: &mut Rng) -> BTreeSet<Fault> {
     let (singular, usual): (Vec<Fault>, Vec<Fault>) =
         Fault::ALL.iter().copied().partition(|fault| fault.is_singular());
     let mut faults: BTreeSet<Fault> = usual.into_iter().filter(|_| rng.chance(permille)).collect();
-    let mut apart = Rng::stream(seed, "singular faults");
-    faults.extend(singular.into_iter().filter(|_| apart.chance(300)));
+    let mut singular_rng = Rng::stream(seed, "singular faults");
+    faults.extend(singular.into_iter().filter(|_| singular_rng.chance(300)));
     faults
 }
 

@@ -20,10 +20,10 @@ const WIDTH: usize = 180;
 const SHRUNK_FAILURES_MAX: u64 = 3;
 
 /// The interval between progress lines.
-const PROGRESS: Duration = Duration::from_secs(5);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The capacity of the report channel. Workers block when it is full.
-const WAITING_REPORTS_MAX: usize = 64;
+const QUEUED_REPORTS_MAX: usize = 64;
 
 /// The seed range and thread count for a search.
 pub(crate) struct SeedSearch<'a> {
@@ -47,7 +47,7 @@ impl SeedSearch<'_> {
     pub(crate) fn run(&self) -> io::Result<u8> {
         trial::report_on_panic(self.dir.to_owned());
         let next = AtomicU64::new(0);
-        let (sender, receiver) = sync_channel(WAITING_REPORTS_MAX);
+        let (sender, receiver) = sync_channel(QUEUED_REPORTS_MAX);
         let totals = std::thread::scope(|scope| {
             for _ in 0..self.jobs {
                 let sender = sender.clone();
@@ -57,7 +57,7 @@ impl SeedSearch<'_> {
             drop(sender);
             self.collect(&receiver)
         })?;
-        self.conclude(&totals)
+        self.print_summary(&totals)
     }
 
     /// The worker loop: runs seeds until none are left, or the collector has stopped.
@@ -68,7 +68,7 @@ impl SeedSearch<'_> {
                 return;
             }
             let Some(seed) = self.from.checked_add(position) else { return };
-            trial::begin(seed);
+            trial::set_seed(seed);
             if reports.send(run(Plan::draw(seed), None)).is_err() {
                 return;
             }
@@ -77,8 +77,8 @@ impl SeedSearch<'_> {
 
     fn collect(&self, reports: &Receiver<Report>) -> io::Result<Totals> {
         let mut out = io::stdout();
-        let started = Instant::now();
-        let mut shown = started;
+        let started_at = Instant::now();
+        let mut printed_at = started_at;
         let mut totals = Totals::default();
         for report in reports {
             totals.done += 1;
@@ -87,21 +87,26 @@ impl SeedSearch<'_> {
             totals.events += report.events;
             if let Some(violation) = &report.violation {
                 totals.failed += 1;
-                explain(&mut out, &report)?;
+                print_failure(&mut out, &report)?;
                 if totals.failed <= SHRUNK_FAILURES_MAX {
-                    trial::reduce(report.seed, &violation.to_string(), self.dir)?;
+                    trial::shrink_and_save(report.seed, &violation.to_string(), self.dir)?;
                 }
             }
-            if shown.elapsed() >= PROGRESS || totals.done == self.count {
-                shown = Instant::now();
-                self.progress(&mut out, &totals, started)?;
+            if printed_at.elapsed() >= PROGRESS_INTERVAL || totals.done == self.count {
+                printed_at = Instant::now();
+                self.print_progress(&mut out, &totals, started_at)?;
             }
         }
         Ok(totals)
     }
 
-    fn progress(&self, out: &mut impl Write, totals: &Totals, started: Instant) -> io::Result<()> {
-        let elapsed_us = u64::try_from(started.elapsed().as_micros()).unwrap_or(u64::MAX).max(1);
+    fn print_progress(
+        &self,
+        out: &mut impl Write,
+        totals: &Totals,
+        started_at: Instant,
+    ) -> io::Result<()> {
+        let elapsed_us = u64::try_from(started_at.elapsed().as_micros()).unwrap_or(u64::MAX).max(1);
         let Totals { done, failed, events, simulated_us, .. } = totals;
         writeln!(
             out,
@@ -114,7 +119,7 @@ impl SeedSearch<'_> {
         )
     }
 
-    fn conclude(&self, totals: &Totals) -> io::Result<u8> {
+    fn print_summary(&self, totals: &Totals) -> io::Result<u8> {
         let mut out = io::stdout();
         writeln!(out, "\n{}", totals.sometimes)?;
         if totals.failed != 0 {
@@ -129,7 +134,7 @@ impl SeedSearch<'_> {
     }
 }
 
-fn explain(out: &mut impl Write, report: &Report) -> io::Result<()> {
+fn print_failure(out: &mut impl Write, report: &Report) -> io::Result<()> {
     let Some(violation) = &report.violation else { return Ok(()) };
     writeln!(out, "\nseed {} violates {violation}", report.seed)?;
     for line in report.recent.iter().rev().take(20).rev() {

@@ -13,10 +13,10 @@ use crate::word::{Span, Word as _};
 pub fn kind_of(violation: &str) -> &str {
     const ASSERTION: &str = "no assertion fails: ";
     match violation.strip_prefix(ASSERTION) {
-        Some(what) => {
-            let words =
-                what.find(|character: char| character.is_ascii_digit() || character == '\n');
-            &violation[..ASSERTION.len() + words.unwrap_or(what.len())]
+        Some(description) => {
+            let prefix_len =
+                description.find(|character: char| character.is_ascii_digit() || character == '\n');
+            &violation[..ASSERTION.len() + prefix_len.unwrap_or(description.len())]
         }
         None => violation.split(": ").next().unwrap_or_default(),
     }
@@ -29,9 +29,9 @@ pub fn shrink(plan: Plan, trials: u64, fails: impl FnMut(&Plan) -> bool) -> Plan
     loop {
         let before = shrinker.best.to_string();
         shrinker.drop_acts();
-        shrinker.heal_at_once();
-        shrinker.end_earlier();
-        shrinker.drop_members_of_sets();
+        shrinker.simplify_recovery();
+        shrinker.shorten_fault_phase();
+        shrinker.drop_faults_and_clients();
         shrinker.use_fewer_machines();
         shrinker.reset_settings();
         shrinker.shorten_spans();
@@ -96,7 +96,7 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
         }
     }
 
-    fn heal_at_once(&mut self) {
+    fn simplify_recovery(&mut self) {
         if self.best.recovery != Recovery::All {
             let plan = Plan { recovery: Recovery::All, ..self.best.clone() };
             self.attempt(plan);
@@ -104,27 +104,27 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
     }
 
     /// Shortens the fault phase, but not past the last action.
-    fn end_earlier(&mut self) {
+    fn shorten_fault_phase(&mut self) {
         for eighths in [0, 2, 4, 6, 7] {
-            let least = self.best.acts.last().map_or(0, |planned| planned.at.0 + 1);
-            let now = self.best.scenario.faults_us;
-            let earlier = least + now.saturating_sub(least) / 8 * eighths;
-            if earlier < now && self.attempt_setting("faults_us", &earlier.to_string()) {
+            let minimum = self.best.acts.last().map_or(0, |planned| planned.at.0 + 1);
+            let current = self.best.scenario.faults_us;
+            let earlier = minimum + current.saturating_sub(minimum) / 8 * eighths;
+            if earlier < current && self.attempt_setting("faults_us", &earlier.to_string()) {
                 return;
             }
         }
     }
 
-    fn drop_members_of_sets(&mut self) {
+    fn drop_faults_and_clients(&mut self) {
         for fault in self.best.scenario.faults.clone() {
-            let mut less = self.best.scenario.faults.clone();
-            less.remove(&fault);
-            self.attempt_setting("faults", &less.show());
+            let mut subset = self.best.scenario.faults.clone();
+            subset.remove(&fault);
+            self.attempt_setting("faults", &subset.show());
         }
         for client in self.best.scenario.clients.clone() {
-            let mut less: BTreeSet<u64> = self.best.scenario.clients.clone();
-            less.remove(&client);
-            self.attempt_setting("clients", &less.show());
+            let mut subset: BTreeSet<u64> = self.best.scenario.clients.clone();
+            subset.remove(&client);
+            self.attempt_setting("clients", &subset.show());
         }
         for ops in [0, 1, 2, 4, 8, 16, 32, 64] {
             if ops < self.best.scenario.client_ops
@@ -139,9 +139,10 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
         for name in ["spares", "learners", "nodes"] {
             for count in 0..7_u64 {
                 let settings = self.best.scenario.settings();
-                let now = settings.iter().find(|(known, _)| *known == name);
-                let now: u64 = now.and_then(|(_, value)| value.parse().ok()).unwrap_or_default();
-                if now <= count || self.attempt_setting(name, &count.to_string()) {
+                let current = settings.iter().find(|(known, _)| *known == name);
+                let current: u64 =
+                    current.and_then(|(_, value)| value.parse().ok()).unwrap_or_default();
+                if current <= count || self.attempt_setting(name, &count.to_string()) {
                     break;
                 }
             }
@@ -151,8 +152,8 @@ impl<F: FnMut(&Plan) -> bool> Shrinker<F> {
     /// Resets all other settings to their baseline values.
     fn reset_settings(&mut self) {
         let plain = Scenario::plain().settings();
-        for ((name, value), (_, now)) in plain.iter().zip(self.best.scenario.settings()) {
-            if !SIZES.contains(name) && *value != now {
+        for ((name, value), (_, current)) in plain.iter().zip(self.best.scenario.settings()) {
+            if !SIZES.contains(name) && *value != current {
                 self.attempt_setting(name, value);
             }
         }

@@ -25,13 +25,13 @@ impl Trace {
     }
 
     /// Adds a line for an event at `now_us`.
-    pub fn note(&mut self, now_us: u64, what: fmt::Arguments<'_>) {
+    pub fn note(&mut self, now_us: u64, description: fmt::Arguments<'_>) {
         let mut line = match self.recent.len() {
             RECENT_LINES_MAX => self.recent.pop_front().unwrap_or_default(),
             _ => String::new(),
         };
         line.clear();
-        write!(line, "{:>4}.{:06} {what}", now_us / 1_000_000, now_us % 1_000_000)
+        write!(line, "{:>4}.{:06} {description}", now_us / 1_000_000, now_us % 1_000_000)
             .expect("writing to a string cannot fail");
         self.hash = fnv(self.hash, line.as_bytes());
         self.events += 1;

@@ -41,12 +41,12 @@ fn violation(plan: &Plan) -> io::Result<Option<String>> {
 
 /// Shrinks the plan of a seed that violates this property, saves it in `dir`, and prints the
 /// command to reproduce it.
-pub(crate) fn reduce(seed: u64, violated: &str, dir: &Path) -> io::Result<()> {
+pub(crate) fn shrink_and_save(seed: u64, violation_text: &str, dir: &Path) -> io::Result<()> {
     let mut out = io::stdout();
-    let kind = kind_of(violated);
+    let kind = kind_of(violation_text);
     let plan = Plan::draw(seed);
     let acts = plan.acts.len();
-    let mut latest = violated.to_owned();
+    let mut latest = violation_text.to_owned();
     let plan = shrink(plan, TRIALS, |plan| match violation(plan) {
         Ok(Some(text)) if kind_of(&text) == kind => {
             latest = text;
@@ -72,7 +72,7 @@ pub(crate) fn reduce(seed: u64, violated: &str, dir: &Path) -> io::Result<()> {
 }
 
 /// Records the seed that this thread is running.
-pub(crate) fn begin(seed: u64) {
+pub(crate) fn set_seed(seed: u64) {
     SEED.set(Some(seed));
 }
 
@@ -84,14 +84,14 @@ pub(crate) fn report_on_panic(dir: PathBuf) {
             return;
         }
         let text = panic.payload_as_str().unwrap_or("a panic without a message");
-        let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        let location = panic.location().map(ToString::to_string).unwrap_or_default();
         let mut out = io::stdout().lock();
         drop(writeln!(out, "\n{VERDICT}no assertion fails: {text}"));
-        drop(writeln!(out, "at {place}"));
+        drop(writeln!(out, "at {location}"));
         drop(out);
         if let Some(seed) = SEED.get() {
             drop(writeln!(io::stdout(), "seed {seed}"));
-            drop(reduce(seed, &format!("no assertion fails: {text}"), &dir));
+            drop(shrink_and_save(seed, &format!("no assertion fails: {text}"), &dir));
         }
         #[expect(clippy::exit, reason = "the process would abort with a different status")]
         std::process::exit(i32::from(VIOLATED));

@@ -50,17 +50,17 @@ impl Word for Span {
     }
 
     fn read(word: &str) -> Result<Self, String> {
-        let fault = || format!("invalid time `{word}`: expected seconds, such as 1.250000");
+        let invalid = || format!("invalid time `{word}`: expected seconds, such as 1.250000");
         let (seconds, rest) = word.split_once('.').unwrap_or((word, "0"));
         let digits =
             |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
         if !digits(seconds) || !digits(rest) || rest.len() > 6 {
-            return Err(fault());
+            return Err(invalid());
         }
         let micros: u64 = format!("{rest:0<6}").parse().expect("six digits always parse");
         let seconds: Option<u64> = seconds.parse().ok();
         let whole = seconds.and_then(|seconds| seconds.checked_mul(1_000_000)?.checked_add(micros));
-        whole.filter(|&total_us| total_us < TIME_MAX_US).map(Self).ok_or_else(fault)
+        whole.filter(|&total_us| total_us < TIME_MAX_US).map(Self).ok_or_else(invalid)
     }
 }
 
@@ -107,12 +107,13 @@ impl Word for (u64, u64) {
     }
 
     fn read(word: &str) -> Result<Self, String> {
-        let ends = word.split_once("..").and_then(|(low, high)| {
+        let bounds = word.split_once("..").and_then(|(low, high)| {
             let low: u64 = low.parse().ok()?;
             let high: u64 = high.parse().ok()?;
             (low <= high).then_some((low, high))
         });
-        ends.ok_or_else(|| format!("invalid range `{word}`: expected two numbers, such as 50..300"))
+        bounds
+            .ok_or_else(|| format!("invalid range `{word}`: expected two numbers, such as 50..300"))
     }
 }
 

@@ -71,7 +71,7 @@ pub struct World {
     /// Randomness for request latency and loss, for each client and for the operator (`None`).
     request_rngs: BTreeMap<Option<usize>, Rng>,
     /// The number of network-wide heals.
-    healings: u64,
+    heal_count: u64,
     /// The number of events so far.
     event_count: u64,
     /// Whether clients may start new operations.
@@ -127,7 +127,7 @@ impl World {
             acts,
             recovery,
             request_rngs,
-            healings: 0,
+            heal_count: 0,
             event_count: 0,
             open: true,
         }
@@ -140,18 +140,18 @@ impl World {
         self.recover()
     }
 
-    /// Executes events until the deadline, or until `wanted` is true. Returns whether `wanted`
+    /// Executes events until the deadline, or until `is_done` is true. Returns whether `is_done`
     /// became true.
     fn run_until(
         &mut self,
         deadline_us: u64,
-        wanted: impl Fn(&Self) -> bool,
+        is_done: impl Fn(&Self) -> bool,
     ) -> Result<bool, Violation> {
-        while !wanted(self) {
+        while !is_done(self) {
             let due_us = self.applications.as_ref().and_then(Applications::due_us);
             let due_us = due_us.filter(|&due_us| due_us <= deadline_us);
             if let Some(event) = self.env.next(due_us.unwrap_or(deadline_us)) {
-                self.happen(event)?;
+                self.handle_event(event)?;
             } else {
                 self.env.now_us = self.env.now_us.max(due_us.unwrap_or(deadline_us));
                 if due_us.is_none() {
@@ -161,14 +161,14 @@ impl World {
             }
             self.event_count += 1;
             if self.event_count > EVENTS_MAX {
-                let what = format!("the run did not terminate within {EVENTS_MAX} events");
-                return Err(Violation::named("every run ends")(what));
+                let description = format!("the run did not terminate within {EVENTS_MAX} events");
+                return Err(Violation::named("every run ends")(description));
             }
         }
         Ok(true)
     }
 
-    fn happen(&mut self, event: Event) -> Result<(), Violation> {
+    fn handle_event(&mut self, event: Event) -> Result<(), Violation> {
         match event {
             Event::Arrive(to, arrival) => {
                 self.arrive(to, arrival);
@@ -190,21 +190,21 @@ impl World {
                 self.on_process(id, life, |host, env| host.look_for_space(env, since))
             }
             Event::Deliver(to, by, message) => {
-                if self.listens(to, by, &message) {
+                if self.accepts_from(to, by, &message) {
                     self.arrive(to, Arrival::Message(message));
                 }
                 Ok(())
             }
             Event::Start(at) => self.try_on_host(at, Host::start),
             Event::EndCopy(at) => {
-                self.end_copy(at);
+                self.remove_copy(at);
                 Ok(())
             }
             Event::Answer(party, token, outcome) => self.route_response(party, token, outcome),
             Event::Client(client, step) => {
                 if self.clients[client].step == step {
-                    let (clients, mut around) = self.surroundings();
-                    let next = clients[client].on_timer(&mut around);
+                    let (clients, mut context) = self.client_context();
+                    let next = clients[client].on_timer(&mut context);
                     self.execute(client, next);
                 }
                 Ok(())
@@ -217,8 +217,8 @@ impl World {
                 Some(planned) if self.env.faulty => self.act(planned.act.clone()),
                 _ => Ok(()),
             },
-            Event::Mend(healings, links) => {
-                if healings == self.healings {
+            Event::Mend(heal_count, links) => {
+                if heal_count == self.heal_count {
                     self.env.network.mend(&links);
                     self.env
                         .witness
@@ -256,7 +256,7 @@ impl World {
             Some(Requester::Application(origin)) => {
                 self.check_reply(token, &outcome)?;
                 if let Some(applications) = &mut self.applications {
-                    applications.on_answer(&mut self.env, origin, outcome);
+                    applications.on_response(&mut self.env, origin, outcome);
                 }
                 Ok(())
             }
@@ -273,11 +273,11 @@ impl World {
     /// Delivers an input to a node.
     fn arrive(&mut self, to: NodeId, arrival: Arrival) {
         if let Arrival::Message(message) = &arrival {
-            let shown = MessageLine(message);
-            self.env.witness.trace.note(self.env.now_us, format_args!("{shown}"));
+            let line = MessageLine(message);
+            self.env.witness.trace.note(self.env.now_us, format_args!("{line}"));
         }
         if let Arrival::Ask(token, ask) = &arrival {
-            self.operator.arrived(*token);
+            self.operator.record_arrival(*token);
             // A request that the operator sent to a former cluster no longer matters.
             let is_from_operator = matches!(ask, Ask::Change(..) | Ask::Transfer(_) | Ask::Upgrade);
             if is_from_operator && !self.tokens.contains_key(token) {
@@ -292,37 +292,37 @@ impl World {
         });
     }
 
-    /// Runs `happen` for a machine, while the witness of the machine's party checks the invariants.
+    /// Runs `action` for a machine, while the witness of the machine's party checks the invariants.
     fn on_host<T>(
         &mut self,
         at: NodeId,
-        happen: impl FnOnce(&mut Host, &mut Env) -> T,
+        action: impl FnOnce(&mut Host, &mut Env) -> T,
     ) -> Option<T> {
         let host = self.hosts.get_mut(&at)?;
-        Some(self.env.among(host.party, |env| happen(host, env)))
+        Some(self.env.among(host.party, |env| action(host, env)))
     }
 
-    /// Runs `happen` for a process, unless it has exited.
+    /// Runs `action` for a process, unless it has exited.
     fn on_process(
         &mut self,
         id: NodeId,
         life: u64,
-        happen: impl FnOnce(&mut Host, &mut Env) -> Result<(), Violation>,
+        action: impl FnOnce(&mut Host, &mut Env) -> Result<(), Violation>,
     ) -> Result<(), Violation> {
         self.try_on_host(
             id,
-            |host, env| if host.life() == life { happen(host, env) } else { Ok(()) },
+            |host, env| if host.life() == life { action(host, env) } else { Ok(()) },
         )
     }
 
-    /// Runs `happen` for a machine. If the machine runs on a copied disk, its violations do not
+    /// Runs `action` for a machine. If the machine runs on a copied disk, its violations do not
     /// count.
     fn try_on_host(
         &mut self,
         at: NodeId,
-        happen: impl FnOnce(&mut Host, &mut Env) -> Result<(), Violation>,
+        action: impl FnOnce(&mut Host, &mut Env) -> Result<(), Violation>,
     ) -> Result<(), Violation> {
-        self.on_host(at, |host, env| match happen(host, env) {
+        self.on_host(at, |host, env| match action(host, env) {
             Err(_) if host.party == Party::Copies => Ok(()),
             result => result,
         })
@@ -349,15 +349,15 @@ impl World {
             let now_us = self.env.now_us;
             let trace = &mut self.env.witness.trace;
             trace.note(now_us, format_args!("client {client} receives {outcome:?}"));
-            let (clients, mut around) = self.surroundings();
-            let next = clients[client].on_answer(&mut around, outcome);
+            let (clients, mut context) = self.client_context();
+            let next = clients[client].on_answer(&mut context, outcome);
             self.execute(client, next);
         }
         Ok(())
     }
 
-    fn surroundings(&mut self) -> (&mut Vec<Client>, Surroundings<'_>) {
-        let around = Surroundings {
+    fn client_context(&mut self) -> (&mut Vec<Client>, Surroundings<'_>) {
+        let context = Surroundings {
             now_us: self.env.now_us,
             history: &mut self.history,
             sometimes: &mut self.env.witness.sometimes,
@@ -365,7 +365,7 @@ impl World {
             open: self.open,
             faulty: self.env.faulty,
         };
-        (&mut self.clients, around)
+        (&mut self.clients, context)
     }
 
     fn execute(&mut self, client: usize, next: Move) {
@@ -378,11 +378,11 @@ impl World {
             .witness
             .trace
             .note(self.env.now_us, format_args!("client {client} sends to {to}: {ask:?}"));
-        self.ask(Requester::Client(client, step), to, ask);
+        self.send_request(Requester::Client(client, step), to, ask);
     }
 
     /// Sends a request to a node.
-    fn ask(&mut self, requester: Requester, to: NodeId, ask: Ask) {
+    fn send_request(&mut self, requester: Requester, to: NodeId, ask: Ask) {
         let token = self.next_token();
         self.tokens.insert(token, requester);
         self.record_request(token, &ask);

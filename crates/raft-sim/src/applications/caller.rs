@@ -9,9 +9,9 @@ use raft_kv::messages::{LeaseGrantRequest, LeaseKeepAliveRequest, PutResponse, T
 use raft_kv::request::{Request, Response, Revoke, StoreError};
 use raft_replica::{Outcome, Refused, RequestKind};
 
-use super::{Common, Hosts, NO_NODE, accepts, messages};
+use super::{Hosts, NO_NODE, SharedState, is_reachable, messages};
 use crate::agenda::Env;
-use crate::client::{Ask, Move, OVERLOAD_US};
+use crate::client::{Ask, Move, OVERLOAD_BACKOFF_US};
 use crate::rng::Rng;
 
 /// The timeout for a single attempt.
@@ -21,7 +21,7 @@ const CALL_TIMEOUT_US: u64 = 1_000_000;
 /// The maximum backoff after a rejection.
 const BACKOFF_US: u64 = 40_000;
 /// The minimum delay after a failed call.
-const FAILURE_US: u64 = 100_000;
+const FAILURE_BACKOFF_US: u64 = 100_000;
 
 /// The operation that a call requests. The checker audits only recorded calls.
 pub(super) enum Intent {
@@ -48,19 +48,19 @@ pub(super) type CallOutcome = Reply<Result<Response, StoreError>>;
 /// The behaviour of an application.
 pub(super) trait Role {
     /// Chooses the next call.
-    fn next(&mut self, env: &Env, common: &mut Common) -> Intent;
+    fn next(&mut self, env: &Env, shared: &mut SharedState) -> Intent;
 
     /// Handles the outcome of that call, and returns the pause before the next call.
     fn on_complete(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         call: &Intent,
-        ending: &CallOutcome,
+        call_outcome: &CallOutcome,
     ) -> u64;
 
     /// Records unfinished work that spans several calls.
-    fn stop(&mut self, _env: &mut Env, _common: &mut Common) {}
+    fn stop(&mut self, _env: &mut Env, _common: &mut SharedState) {}
 }
 
 pub(super) struct Caller {
@@ -98,14 +98,19 @@ impl Caller {
     }
 
     /// Starts, retries or abandons a call.
-    pub(super) fn on_timer(&mut self, env: &mut Env, common: &mut Common, hosts: &Hosts) -> Move {
+    pub(super) fn on_timer(
+        &mut self,
+        env: &mut Env,
+        shared: &mut SharedState,
+        hosts: &Hosts,
+    ) -> Move {
         self.step += 1;
         let call = match &mut self.call {
-            None if !common.is_open => return Move { ask: None, timer_us: None },
+            None if !shared.is_open => return Move { ask: None, timer_us: None },
             None => {
-                let intent = self.role.next(env, common);
+                let intent = self.role.next(env, shared);
                 self.call.insert(Call {
-                    ask: intent.ask(),
+                    ask: intent.to_request(),
                     intent,
                     since_us: env.now_us,
                     node: NO_NODE,
@@ -113,18 +118,21 @@ impl Caller {
                 })
             }
             Some(call) if call.is_sent || call.since_us + CALL_TIMEOUT_US < env.now_us => {
-                let ending = if call.is_sent { Reply::Unknown } else { Reply::Failed };
+                let call_outcome = if call.is_sent { Reply::Unknown } else { Reply::Failed };
                 self.leader = None;
-                return Move { ask: None, timer_us: Some(self.end(env, common, &ending)) };
+                return Move {
+                    ask: None,
+                    timer_us: Some(self.finish_call(env, shared, &call_outcome)),
+                };
             }
             Some(call) => call,
         };
-        let asks_any_node = matches!(call.ask, Ask::Read(_)) && self.rng.chance(300);
+        let uses_any_node = matches!(call.ask, Ask::Read(_)) && self.rng.chance(300);
         call.node = match self.leader {
-            Some(leader) if !asks_any_node => leader,
+            Some(leader) if !uses_any_node => leader,
             _ => self.rng.pick(&env.scenario.ids()),
         };
-        call.is_sent = hosts.get(&call.node).is_some_and(accepts);
+        call.is_sent = hosts.get(&call.node).is_some_and(is_reachable);
         if !call.is_sent {
             self.leader = None;
             return Move { ask: None, timer_us: Some(self.rng.between(1, BACKOFF_US)) };
@@ -134,16 +142,16 @@ impl Caller {
 
     /// Handles the response to the last request, and returns the delay before the caller acts
     /// again.
-    pub(super) fn on_answer(
+    pub(super) fn on_response(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         outcome: Outcome,
     ) -> u64 {
         self.step += 1;
         let call = self.call.as_mut().expect("a step ends with its call");
         call.is_sent = false;
-        let ending = match outcome {
+        let call_outcome = match outcome {
             Outcome::Applied { result, .. } | Outcome::Read { result, .. } => {
                 let response = match AuthChange::decode_result(&result) {
                     Some(Ok(_)) => Ok(Response::Put(PutResponse::default())),
@@ -166,47 +174,52 @@ impl Caller {
             }
             outcome => panic!("invalid response to an application: {outcome:?}"),
         };
-        if matches!(call.ask, Ask::Write(_)) && ending != Reply::Failed {
+        if matches!(call.ask, Ask::Write(_)) && call_outcome != Reply::Failed {
             self.leader = Some(call.node);
         }
-        self.end(env, common, &ending)
+        self.finish_call(env, shared, &call_outcome)
     }
 
     /// Abandons the current call.
-    pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
-        self.end(env, common, &Reply::Unknown);
-        self.role.stop(env, common);
+    pub(super) fn stop(&mut self, env: &mut Env, shared: &mut SharedState) {
+        self.finish_call(env, shared, &Reply::Unknown);
+        self.role.stop(env, shared);
     }
 
-    fn end(&mut self, env: &mut Env, common: &mut Common, ending: &CallOutcome) -> u64 {
+    fn finish_call(
+        &mut self,
+        env: &mut Env,
+        shared: &mut SharedState,
+        call_outcome: &CallOutcome,
+    ) -> u64 {
         let Some(Call { intent, since_us, node, .. }) = self.call.take() else { return 0 };
-        let header = match ending {
+        let header = match call_outcome {
             Reply::Done(Ok(Response::Txn(response))) => response.header,
             Reply::Done(Ok(Response::Compact(response))) => response.header,
             _ => None,
         };
-        common.revision = common.revision.max(header.unwrap_or_default().revision);
-        if let Some(action) = intent.action(ending) {
-            common.record(env, self.number, node, since_us, action);
+        shared.revision = shared.revision.max(header.unwrap_or_default().revision);
+        if let Some(action) = intent.action(call_outcome) {
+            shared.record(env, self.number, node, since_us, action);
         }
-        let pause_us = self.role.on_complete(env, common, &intent, ending);
+        let pause_us = self.role.on_complete(env, shared, &intent, call_outcome);
         let has_failed =
-            matches!(ending, Reply::Failed | Reply::Done(Err(StoreError::NotUpgraded)));
-        match ending {
-            Reply::Unknown if !env.faulty => OVERLOAD_US,
-            _ if has_failed => pause_us.max(FAILURE_US),
+            matches!(call_outcome, Reply::Failed | Reply::Done(Err(StoreError::NotUpgraded)));
+        match call_outcome {
+            Reply::Unknown if !env.faulty => OVERLOAD_BACKOFF_US,
+            _ if has_failed => pause_us.max(FAILURE_BACKOFF_US),
             _ => pause_us,
         }
     }
 }
 
 impl Intent {
-    fn ask(&self) -> Ask {
+    fn to_request(&self) -> Ask {
         let is_read = |step: &Step| matches!(step, Step::Range { .. });
         let request = match self {
             Self::Read(txn) => return Ask::Read(Request::Txn(txn.clone()).encode()),
             Self::Txn(txn) if txn.success.iter().chain(&txn.failure).all(is_read) => {
-                return Self::Read(messages::request(txn)).ask();
+                return Self::Read(messages::request(txn)).to_request();
             }
             Self::Txn(txn) => Request::Txn(messages::request(txn)),
             &Self::Grant(id, ttl) => {
@@ -226,25 +239,25 @@ impl Intent {
     }
 
     /// The record of the call, if it has one.
-    fn action(&self, ending: &CallOutcome) -> Option<Action> {
+    fn action(&self, call_outcome: &CallOutcome) -> Option<Action> {
         let ttl_ms = |ttl: i64| ttl.cast_unsigned() * 1_000;
         Some(match *self {
             Self::Txn(ref txn) => {
-                let reply = reply(ending, |returned| match returned {
+                let reply = reply(call_outcome, |returned| match returned {
                     Ok(Response::Txn(response)) => Some(messages::result(response)),
                     _ => None,
                 });
                 Action::Txn { txn: txn.clone(), reply }
             }
             Self::Grant(lease, _) => {
-                let reply = reply(ending, |returned| match returned {
+                let reply = reply(call_outcome, |returned| match returned {
                     Ok(Response::Grant(response)) => Some(ttl_ms(response.ttl)),
                     _ => None,
                 });
                 Action::Grant { lease, reply }
             }
             Self::Renew(lease) => {
-                let reply = reply(ending, |returned| match returned {
+                let reply = reply(call_outcome, |returned| match returned {
                     Ok(Response::Renew(response)) => Some(Some(ttl_ms(response.ttl))),
                     Err(StoreError::LeaseNotFound) => Some(None),
                     _ => None,
@@ -252,7 +265,7 @@ impl Intent {
                 Action::Renew { lease, reply }
             }
             Self::Revoke(lease) => {
-                let reply = reply(ending, |returned| match returned {
+                let reply = reply(call_outcome, |returned| match returned {
                     Ok(_) | Err(StoreError::LeaseNotFound) => Some(returned.is_ok()),
                     Err(_) => None,
                 });
@@ -266,10 +279,10 @@ impl Intent {
 /// Converts an outcome for a record. `convert` returns `None` for an error that counts as a
 /// failure.
 fn reply<T>(
-    ending: &CallOutcome,
+    call_outcome: &CallOutcome,
     convert: impl FnOnce(&Result<Response, StoreError>) -> Option<T>,
 ) -> Reply<T> {
-    match ending {
+    match call_outcome {
         Reply::Done(returned) => convert(returned).map_or(Reply::Failed, Reply::Done),
         Reply::Failed => Reply::Failed,
         Reply::Unknown => Reply::Unknown,

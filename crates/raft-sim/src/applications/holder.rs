@@ -10,7 +10,7 @@ use raft_kv::messages::TxnResponse;
 use raft_kv::request::{Request, Response, StoreError};
 
 use super::caller::{CallOutcome, Intent, Role};
-use super::{Common, NO_NODE};
+use super::{NO_NODE, SharedState};
 use crate::agenda::Env;
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
@@ -19,7 +19,7 @@ use crate::sometimes::StoreMark;
 pub(super) const TTL_MAX: u64 = 2;
 
 /// The lock acquisition timeout.
-const WAIT_US: u64 = 3_000_000;
+const LOCK_TIMEOUT_US: u64 = 3_000_000;
 
 /// The maximum think time between calls.
 const THINK_US: u64 = 150_000;
@@ -33,7 +33,7 @@ pub(super) struct Holder {
     /// The time of the next renewal.
     renew_us: u64,
     /// When the pending lock attempt started.
-    contends_since_us: Option<u64>,
+    lock_started_us: Option<u64>,
     has_lock: bool,
 }
 
@@ -50,8 +50,8 @@ enum Phase {
     Revoke,
 }
 
-fn lock_name(common: &Common) -> String {
-    format!("{}lock", common.prefix)
+fn lock_name(shared: &SharedState) -> String {
+    format!("{}lock", shared.prefix)
 }
 
 impl Holder {
@@ -63,13 +63,13 @@ impl Holder {
             lease: 0,
             ttl: 0,
             renew_us: 0,
-            contends_since_us: None,
+            lock_started_us: None,
             has_lock: false,
         }
     }
 
-    fn key(&self, common: &Common) -> String {
-        format!("{}held/{:x}", common.prefix, self.lease)
+    fn key(&self, shared: &SharedState) -> String {
+        format!("{}held/{:x}", shared.prefix, self.lease)
     }
 
     /// Schedules the next renewal. Some renewals race with lease expiry.
@@ -83,21 +83,21 @@ impl Holder {
     }
 
     /// Records the outcome of the pending lock attempt, if any.
-    fn end_contention(&mut self, env: &mut Env, common: &mut Common, reply: Reply<i64>) {
-        let Some(since_us) = self.contends_since_us.take() else { return };
+    fn finish_lock_attempt(&mut self, env: &mut Env, shared: &mut SharedState, reply: Reply<i64>) {
+        let Some(since_us) = self.lock_started_us.take() else { return };
         self.has_lock = matches!(reply, Reply::Done(_));
-        let action = Action::Lock { name: lock_name(common), lease: self.lease, reply };
-        common.record(env, self.number, NO_NODE, since_us, action);
+        let action = Action::Lock { name: lock_name(shared), lease: self.lease, reply };
+        shared.record(env, self.number, NO_NODE, since_us, action);
     }
 
-    fn acquire(&mut self, env: &mut Env, common: &mut Common, claim: &Claim) -> Phase {
-        self.end_contention(env, common, Reply::Done(claim.revision));
+    fn acquire(&mut self, env: &mut Env, shared: &mut SharedState, claim: &Claim) -> Phase {
+        self.finish_lock_attempt(env, shared, Reply::Done(claim.revision));
         self.hold(env)
     }
 
     /// Revokes the lease, or abandons it, so that it expires.
-    fn leave(&mut self, env: &mut Env, common: &mut Common) -> Phase {
-        self.end_contention(env, common, Reply::Unknown);
+    fn give_up_lease(&mut self, env: &mut Env, shared: &mut SharedState) -> Phase {
+        self.finish_lock_attempt(env, shared, Reply::Unknown);
         if self.rng.chance(600) {
             return if self.has_lock && self.rng.chance(700) {
                 Phase::Release
@@ -106,49 +106,54 @@ impl Holder {
             };
         }
         if self.has_lock {
-            common.abandoned.insert(lock_key(&lock_name(common), self.lease).into());
+            shared.abandoned.insert(lock_key(&lock_name(shared), self.lease).into());
         }
         Phase::Grant
     }
 
-    fn on_enqueued(&mut self, env: &mut Env, common: &mut Common, response: &TxnResponse) -> Phase {
-        let found = Claim::from_response(lock_name(common).as_bytes(), self.lease, response);
-        let (claim, holds) = found.expect("the response matches the request");
-        if holds { self.acquire(env, common, &claim) } else { Phase::Wait(claim, None) }
+    fn on_enqueued(
+        &mut self,
+        env: &mut Env,
+        shared: &mut SharedState,
+        response: &TxnResponse,
+    ) -> Phase {
+        let found = Claim::from_response(lock_name(shared).as_bytes(), self.lease, response);
+        let (claim, is_holder) = found.expect("the response matches the request");
+        if is_holder { self.acquire(env, shared, &claim) } else { Phase::Wait(claim, None) }
     }
 
     fn on_checked(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         claim: Claim,
         predecessor: Option<Bytes>,
         response: Option<&TxnResponse>,
     ) -> Phase {
         let keeps_waiting =
-            self.contends_since_us.is_some_and(|since_us| env.now_us < since_us + WAIT_US);
+            self.lock_started_us.is_some_and(|since_us| env.now_us < since_us + LOCK_TIMEOUT_US);
         match response.and_then(LockState::from_response) {
             Some(LockState::Holds) => {
-                env.note_store(StoreMark::LockPassed);
-                if predecessor.is_some_and(|key| common.abandoned.contains(&key)) {
-                    env.note_store(StoreMark::LockPassedAfterExpiry);
+                env.hit_store_mark(StoreMark::LockPassed);
+                if predecessor.is_some_and(|key| shared.abandoned.contains(&key)) {
+                    env.hit_store_mark(StoreMark::LockPassedAfterExpiry);
                 }
-                self.acquire(env, common, &claim)
+                self.acquire(env, shared, &claim)
             }
             Some(LockState::Behind { key, .. }) if keeps_waiting => Phase::Wait(claim, Some(key)),
             None if keeps_waiting => Phase::Wait(claim, predecessor),
-            _ => self.leave(env, common),
+            _ => self.give_up_lease(env, shared),
         }
     }
 
-    fn on_renewal(&mut self, env: &mut Env, common: &mut Common, ending: &CallOutcome) {
-        match ending {
+    fn on_renewal(&mut self, env: &mut Env, shared: &mut SharedState, call_outcome: &CallOutcome) {
+        match call_outcome {
             Reply::Done(Ok(_)) => {
-                env.note_store(StoreMark::LeaseRenewed);
+                env.hit_store_mark(StoreMark::LeaseRenewed);
                 self.schedule_renewal(env);
             }
             Reply::Done(Err(StoreError::LeaseNotFound)) => {
-                self.end_contention(env, common, Reply::Unknown);
+                self.finish_lock_attempt(env, shared, Reply::Unknown);
                 self.phase = Phase::Grant;
             }
             _ => self.renew_us = env.now_us + THINK_US,
@@ -156,62 +161,62 @@ impl Holder {
     }
 
     /// Advances the phase once its call has completed.
-    fn advance(&mut self, env: &mut Env, common: &mut Common, ending: &CallOutcome) {
-        let response = match ending {
+    fn advance(&mut self, env: &mut Env, shared: &mut SharedState, call_outcome: &CallOutcome) {
+        let response = match call_outcome {
             Reply::Done(Ok(Response::Txn(response))) => Some(response),
             _ => None,
         };
         self.phase = match (std::mem::replace(&mut self.phase, Phase::Grant), response) {
-            (Phase::Grant, _) if matches!(ending, Reply::Done(Ok(_))) => {
+            (Phase::Grant, _) if matches!(call_outcome, Reply::Done(Ok(_))) => {
                 self.schedule_renewal(env);
                 Phase::Attach
             }
             (Phase::Grant | Phase::Revoke, _) => Phase::Grant,
             (Phase::Attach, _) if self.rng.chance(700) => Phase::Enqueue,
             (Phase::Attach, _) => self.hold(env),
-            (Phase::Enqueue, Some(response)) => self.on_enqueued(env, common, response),
+            (Phase::Enqueue, Some(response)) => self.on_enqueued(env, shared, response),
             (Phase::Enqueue, None) => {
-                if *ending != Reply::Unknown {
-                    self.end_contention(env, common, Reply::Failed);
+                if *call_outcome != Reply::Unknown {
+                    self.finish_lock_attempt(env, shared, Reply::Failed);
                 }
-                self.leave(env, common)
+                self.give_up_lease(env, shared)
             }
             (Phase::Wait(claim, predecessor), _) => {
-                self.on_checked(env, common, claim, predecessor, response)
+                self.on_checked(env, shared, claim, predecessor, response)
             }
             (Phase::Hold(until_us), _) if env.now_us < until_us => Phase::Hold(until_us),
-            (Phase::Hold(_), _) => self.leave(env, common),
+            (Phase::Hold(_), _) => self.give_up_lease(env, shared),
             (Phase::Release, _) => Phase::Revoke,
         };
     }
 }
 
 impl Role for Holder {
-    fn next(&mut self, env: &Env, common: &mut Common) -> Intent {
-        let name = lock_name(common);
+    fn next(&mut self, env: &Env, shared: &mut SharedState) -> Intent {
+        let name = lock_name(shared);
         let lease = self.lease;
         let step = match &self.phase {
             Phase::Grant => {
-                common.lease += 1;
-                self.lease = common.lease;
+                shared.lease += 1;
+                self.lease = shared.lease;
                 self.has_lock = false;
                 self.ttl = self.rng.pick(&[1, 1, 1, TTL_MAX]);
                 return Intent::Grant(self.lease, self.ttl);
             }
             _ if self.renew_us <= env.now_us => return Intent::Renew(lease),
             Phase::Enqueue => {
-                self.contends_since_us = Some(env.now_us);
+                self.lock_started_us = Some(env.now_us);
                 return Intent::Write(Request::Txn(locks::enqueue(name.as_bytes(), lease, None)));
             }
             Phase::Wait(claim, _) => return Intent::Read(claim.check(name.as_bytes())),
             Phase::Revoke => return Intent::Revoke(lease),
             Phase::Attach => {
-                Step::Put { key: self.key(common), value: self.number.to_string(), lease }
+                Step::Put { key: self.key(shared), value: self.number.to_string(), lease }
             }
             Phase::Hold(_) if self.has_lock => {
                 Step::Range { keys: Keys::Prefix(format!("{name}/")), revision: 0 }
             }
-            Phase::Hold(_) => Step::Range { keys: Keys::One(self.key(common)), revision: 0 },
+            Phase::Hold(_) => Step::Range { keys: Keys::One(self.key(shared)), revision: 0 },
             Phase::Release => Step::Delete(Keys::One(lock_key(&name, lease))),
         };
         Intent::Txn(Txn::of(vec![step]))
@@ -220,18 +225,18 @@ impl Role for Holder {
     fn on_complete(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         call: &Intent,
-        ending: &CallOutcome,
+        call_outcome: &CallOutcome,
     ) -> u64 {
         match call {
-            Intent::Renew(_) => self.on_renewal(env, common, ending),
-            _ => self.advance(env, common, ending),
+            Intent::Renew(_) => self.on_renewal(env, shared, call_outcome),
+            _ => self.advance(env, shared, call_outcome),
         }
         self.rng.between(1, THINK_US)
     }
 
-    fn stop(&mut self, env: &mut Env, common: &mut Common) {
-        self.end_contention(env, common, Reply::Unknown);
+    fn stop(&mut self, env: &mut Env, shared: &mut SharedState) {
+        self.finish_lock_attempt(env, shared, Reply::Unknown);
     }
 }

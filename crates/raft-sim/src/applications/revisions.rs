@@ -76,8 +76,10 @@ impl Revisions {
         store: &Store,
     ) -> Result<(), Violation> {
         let revision = if store.rules() > 1 { store.revision() } else { 0 };
-        let now = CheckedStore { origin: (life, loads), revision, oldest: store.oldest_revision() };
-        let before = self.checked.insert(id, now).filter(|before| before.origin == now.origin);
+        let current =
+            CheckedStore { origin: (life, loads), revision, oldest: store.oldest_revision() };
+        let before =
+            self.checked.insert(id, current).filter(|before| before.origin == current.origin);
         let former = self.initial_member.take_if(|(initial_member, _)| *initial_member == id);
         if revision == 0 {
             return Ok(());
@@ -85,34 +87,36 @@ impl Revisions {
 
         if let Some((_, former)) = former {
             if revision <= former {
-                let what =
+                let description =
                     format!("{id} bootstrapped a cluster at revision {revision}, after {former}");
-                return Err(Violation::named("revisions never go back")(what));
+                return Err(Violation::named("revisions never go back")(description));
             }
-            env.note_store(StoreMark::RevisionsSkipped);
+            env.hit_store_mark(StoreMark::RevisionsSkipped);
         }
         // Upgrading a non-empty store leaves it compacted at revision 2.
         let is_first_upgraded_store = self.newest == 0;
         if is_first_upgraded_store && store.compacted() == 2 {
-            env.note_store(StoreMark::UpgradedWithKeys);
+            env.hit_store_mark(StoreMark::UpgradedWithKeys);
         }
-        let lacks_history = now.oldest > store.compacted().max(1);
-        if lacks_history {
+        let has_partial_history = current.oldest > store.compacted().max(1);
+        if has_partial_history {
             match before {
-                Some(before) if before.oldest < now.oldest => {
-                    env.note_store(StoreMark::HistoryDropped);
+                Some(before) if before.oldest < current.oldest => {
+                    env.hit_store_mark(StoreMark::HistoryDropped);
                 }
                 Some(_) => (),
-                None => env.note_store(StoreMark::HistoryCut),
+                None => env.hit_store_mark(StoreMark::HistoryCut),
             }
         }
 
-        let from = before.map_or(1, |before| before.revision + 1).max(now.oldest);
+        let from = before.map_or(1, |before| before.revision + 1).max(current.oldest);
         if revision < from {
             return Ok(());
         }
-        self.compare(env.now_us, store, from).map_err(|what| {
-            Violation::named("a revision has the same changes on all nodes")(format!("{id} {what}"))
+        self.compare(env.now_us, store, from).map_err(|description| {
+            Violation::named("a revision has the same changes on all nodes")(format!(
+                "{id} {description}"
+            ))
         })
     }
 
@@ -120,17 +124,17 @@ impl Revisions {
         let changes = store.changes(from).map_err(|error| format!("has no history: {error}"))?;
         let mut changes = changes.peekable();
         for revision in from..=store.revision() {
-            let own: Vec<_> =
+            let matching: Vec<_> =
                 std::iter::from_fn(|| changes.next_if(|change| change.revision == revision))
                     .collect();
-            let hash = own.iter().fold(FNV_START, add);
+            let hash = matching.iter().fold(FNV_START, hash_change);
             if *self.hashes.entry(revision).or_insert(hash) != hash {
                 let keys: Vec<_> =
-                    own.iter().map(|change| String::from_utf8_lossy(change.key)).collect();
+                    matching.iter().map(|change| String::from_utf8_lossy(change.key)).collect();
                 return Err(format!("diverges at revision {revision}, where it changes {keys:?}"));
             }
             if self.newest < revision {
-                self.extend(now_us, revision, &own);
+                self.extend(now_us, revision, &matching);
             }
         }
         match changes.next() {
@@ -151,8 +155,9 @@ impl Revisions {
             self.watches.push((now_us, watch));
         }
         self.newest = revision;
-        let own = changes.iter().filter(|change| change.key.starts_with(self.prefix.as_bytes()));
-        let events: Vec<_> = own.map(|change| messages::event(&change.event(true))).collect();
+        let matching =
+            changes.iter().filter(|change| change.key.starts_with(self.prefix.as_bytes()));
+        let events: Vec<_> = matching.map(|change| messages::event(&change.event(true))).collect();
         let Some((_, watch)) = self.watches.last_mut() else { return };
         watch.responses.pop_if(|(_, notice)| matches!(notice, Notice::Progress(_)));
         if !events.is_empty() {
@@ -174,7 +179,7 @@ impl Revisions {
 }
 
 /// Adds a change to a hash.
-fn add(hash: u64, change: &Change<'_>) -> u64 {
+fn hash_change(hash: u64, change: &Change<'_>) -> u64 {
     [change.old, change.new].iter().fold(fnv(hash, change.key), |hash, version| {
         let Some(version) = version else { return fnv(hash, &[0]) };
         let KeyInfo { create_revision, mod_revision, version: count, lease } = version.info;

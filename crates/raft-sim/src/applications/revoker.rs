@@ -12,11 +12,11 @@ use raft_kv::messages::permission::Type;
 use raft_kv::messages::{DeleteRangeRequest, Permission, PutRequest};
 use raft_kv::request::Request;
 
-use super::Common;
+use super::SharedState;
 use super::caller::{CallOutcome, Intent, Role};
 use crate::agenda::Env;
 use crate::invariants::Violation;
-use crate::machine::for_guarded_store;
+use crate::machine::for_auth_store;
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
 
@@ -68,10 +68,10 @@ impl Revoker {
         }
     }
 
-    fn begin_round(&mut self, common: &Common) {
+    fn start_round(&mut self, shared: &SharedState) {
         use ChangeKind::{AddRole, AddUser, GrantPermission, GrantRole, SetUpRoot};
         self.rounds += 1;
-        self.name = format!("{}{}", common.prefix, self.rounds).into();
+        self.name = format!("{}{}", shared.prefix, self.rounds).into();
         self.identity = None;
         if !self.is_enabled {
             self.steps = vec![Step::AnonymousWrite, Step::Change(SetUpRoot)];
@@ -105,11 +105,11 @@ impl Revoker {
 }
 
 impl Role for Revoker {
-    fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
+    fn next(&mut self, _: &Env, shared: &mut SharedState) -> Intent {
         if self.steps.is_empty() {
-            self.begin_round(common);
+            self.start_round(shared);
         }
-        let auth = Arc::clone(&common.auth);
+        let auth = Arc::clone(&shared.auth);
         if self.identity.is_none() {
             self.identity = auth.identify(&self.name, auth.revision());
         }
@@ -136,19 +136,19 @@ impl Role for Revoker {
             }
             Step::AnonymousWrite => self.write(&Identity::Anonymous, &auth),
         };
-        Intent::Command(for_guarded_store(&command))
+        Intent::Command(for_auth_store(&command))
     }
 
     fn on_complete(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         _: &Intent,
-        ending: &CallOutcome,
+        call_outcome: &CallOutcome,
     ) -> u64 {
         let step = self.steps.pop().expect("a call has a step");
         let name = &self.name;
-        let (rule, what) = match (step, ending) {
+        let (rule, description) = match (step, call_outcome) {
             (Step::Change(_), Reply::Done(Ok(_))) => {
                 self.is_enabled = true;
                 return self.rng.between(1, 30_000);
@@ -166,12 +166,12 @@ impl Role for Revoker {
                 ("an acknowledged right holds at all nodes", format!("{name} got: {error}"))
             }
             (Step::Write(false), Reply::Done(Err(_))) => {
-                env.note_store(StoreMark::WriteDenied);
+                env.hit_store_mark(StoreMark::WriteDenied);
                 return self.rng.between(1, 300_000);
             }
             _ => return self.rng.between(1, 30_000),
         };
-        common.violation.get_or_insert(Violation::named(rule)(what));
+        shared.violation.get_or_insert(Violation::named(rule)(description));
         1
     }
 }

@@ -8,20 +8,20 @@ use raft_kv::lease_clock::{EXPIRIES_MAX, LeaseClock};
 use raft_kv::request::Revoke;
 use raft_kv::watchers::{WatchLimits, Watchers};
 
-use super::accepts;
+use super::is_reachable;
 use crate::agenda::{Env, Life};
 use crate::host::Host;
 use crate::rng::Rng;
 
 /// The tick interval, as in the server.
-pub(super) const TICK_US: u64 = 100_000;
+pub(super) const TICK_INTERVAL_US: u64 = 100_000;
 
 /// The services of one process.
 pub(super) struct Services {
     life: Life,
     pub(super) watchers: Watchers,
     /// The watchers' work budget before the store can change again.
-    work: usize,
+    work_budget: usize,
     /// Whether a continuation of this work is scheduled.
     pub(super) will_resume: bool,
     leases: LeaseClock,
@@ -32,12 +32,12 @@ pub(super) struct Services {
 impl Services {
     /// The services of a machine's process, if it is running. They are recreated for each new
     /// process.
-    pub(super) fn of<'a>(
+    pub(super) fn for_host<'a>(
         all: &'a mut BTreeMap<NodeId, Self>,
         env: &Env,
         host: &Host,
     ) -> Option<&'a mut Self> {
-        if !accepts(host) || host.is_paused(env) {
+        if !is_reachable(host) || host.is_paused(env) {
             return None;
         }
         if all.get(&host.id).is_none_or(|services| services.life != host.life()) {
@@ -60,7 +60,7 @@ impl Services {
         Self {
             life,
             watchers: Watchers::new(limits),
-            work: rng.pick(&[2, 10, 1_000]),
+            work_budget: rng.pick(&[2, 10, 1_000]),
             will_resume: false,
             leases: LeaseClock::default(),
             is_loading: false,
@@ -80,7 +80,7 @@ impl Services {
 
     /// Advances the watchers. Returns whether work remains.
     pub(super) fn serve(&mut self, host: &Host) -> bool {
-        host.store().is_some_and(|store| self.watchers.advance(store, self.work))
+        host.store().is_some_and(|store| self.watchers.advance(store, self.work_budget))
     }
 
     /// Passes the machine's time to the watchers and the leases. Returns the expiries to propose.

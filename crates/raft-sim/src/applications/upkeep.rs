@@ -5,7 +5,7 @@ use lin_check::store::Reply;
 use raft_kv::messages::{CompactionRequest, PutRequest, TxnRequest};
 use raft_kv::request::{Request, Response};
 
-use super::Common;
+use super::SharedState;
 use super::caller::{CallOutcome, Intent, Role};
 use crate::agenda::Env;
 use crate::rng::Rng;
@@ -19,7 +19,7 @@ pub(super) struct Compactor {
     rng: Rng,
     think_us: u64,
     /// The number of revisions to retain.
-    kept: i64,
+    retained_revisions: i64,
 }
 
 /// Grows the history with small commands, by repeatedly putting a large key with `ignore_value`.
@@ -31,32 +31,32 @@ pub(super) struct Filler {
 impl Compactor {
     pub(super) fn new(mut rng: Rng, is_history_long: bool) -> Self {
         let think_us = if is_history_long { 1_500_000 } else { 150_000 };
-        let kept = if is_history_long { 600 } else { rng.pick(&[0, 10, 60]) };
-        Self { rng, think_us, kept }
+        let retained_revisions = if is_history_long { 600 } else { rng.pick(&[0, 10, 60]) };
+        Self { rng, think_us, retained_revisions }
     }
 }
 
 impl Role for Compactor {
-    fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
-        let revision = common.revision - self.kept;
-        if revision <= common.compacted {
+    fn next(&mut self, _: &Env, shared: &mut SharedState) -> Intent {
+        let revision = shared.revision - self.retained_revisions;
+        if revision <= shared.compacted {
             return Intent::Read(TxnRequest::default()); // The response carries the revision.
         }
-        common.compacted = revision;
+        shared.compacted = revision;
         Intent::Write(Request::Compact(CompactionRequest { revision, physical: false }))
     }
 
     fn on_complete(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         _: &Intent,
-        ending: &CallOutcome,
+        call_outcome: &CallOutcome,
     ) -> u64 {
-        if let Reply::Done(Ok(Response::Compact(_))) = ending {
-            let line = format_args!("application: revision {} is compacted", common.compacted);
+        if let Reply::Done(Ok(Response::Compact(_))) = call_outcome {
+            let line = format_args!("application: revision {} is compacted", shared.compacted);
             env.witness.trace.note(env.now_us, line);
-            env.note_store(StoreMark::Compacted);
+            env.hit_store_mark(StoreMark::Compacted);
         }
         self.rng.between(1, self.think_us)
     }
@@ -69,7 +69,7 @@ impl Filler {
 }
 
 impl Role for Filler {
-    fn next(&mut self, _: &Env, _: &mut Common) -> Intent {
+    fn next(&mut self, _: &Env, _: &mut SharedState) -> Intent {
         let value = vec![b'.'; if self.has_key { 0 } else { VALUE_BYTES }].into();
         Intent::Write(Request::Put(PutRequest {
             key: Bytes::from_static(b"filler"),
@@ -82,11 +82,11 @@ impl Role for Filler {
     fn on_complete(
         &mut self,
         _: &mut Env,
-        _: &mut Common,
+        _: &mut SharedState,
         _: &Intent,
-        ending: &CallOutcome,
+        call_outcome: &CallOutcome,
     ) -> u64 {
-        self.has_key |= matches!(ending, Reply::Done(Ok(_)));
+        self.has_key |= matches!(call_outcome, Reply::Done(Ok(_)));
         self.rng.between(1, 40_000)
     }
 }

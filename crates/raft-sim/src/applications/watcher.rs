@@ -10,7 +10,7 @@ use raft_kv::messages::{WatchCreateRequest, WatchProgressRequest, WatchRequest, 
 use raft_kv::watchers::StreamId;
 
 use super::services::Services;
-use super::{Common, Hosts, NO_NODE, accepts, messages, writer};
+use super::{Hosts, NO_NODE, SharedState, is_reachable, messages, writer};
 use crate::agenda::{Env, Life};
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
@@ -82,7 +82,7 @@ impl Watcher {
 
     /// Describes a watch that has not seen this revision.
     pub(super) fn lag(&self, revision: i64) -> Option<String> {
-        let late = self
+        let lagging = self
             .subscriptions
             .iter()
             .find(|subscription| revision > 0 && subscription.next <= revision)?;
@@ -90,7 +90,7 @@ impl Watcher {
         let node = self.node();
         Some(format!(
             "watcher {number} at {node:?} is waiting for revision {} of {revision}",
-            late.next
+            lagging.next
         ))
     }
 
@@ -98,40 +98,45 @@ impl Watcher {
     pub(super) fn on_timer(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         hosts: &Hosts,
-        all: &mut BTreeMap<NodeId, Services>,
+        node_services: &mut BTreeMap<NodeId, Services>,
     ) -> u64 {
-        let think_us = if common.is_open { self.think_us } else { 20_000 };
+        let think_us = if shared.is_open { self.think_us } else { 20_000 };
         let pause_us = self.rng.between(1, think_us);
         let Some(connection) = self.connection else {
-            self.connect(env, hosts, all);
+            self.connect(env, hosts, node_services);
             return pause_us;
         };
         let host = &hosts[&connection.node];
-        if !accepts(host) || host.life() != connection.life {
-            self.stop(env, common);
+        if !is_reachable(host) || host.life() != connection.life {
+            self.stop(env, shared);
             return pause_us;
         }
-        let Some(services) = Services::of(all, env, host) else { return pause_us };
+        let Some(services) = Services::for_host(node_services, env, host) else { return pause_us };
         // At the end of a run, a watcher stays on one member, so that a stalled stream is detected.
-        let stays = if common.is_open {
+        let stays_connected = if shared.is_open {
             env.now_us < connection.until_us
         } else {
             env.witness.ledger.membership().contains(connection.node)
         };
-        if stays && services.watchers.is_open(connection.stream) {
-            self.read(env, common, services, connection.stream);
+        if stays_connected && services.watchers.is_open(connection.stream) {
+            self.read(env, shared, services, connection.stream);
         } else {
             services.watchers.close(connection.stream);
-            self.stop(env, common);
+            self.stop(env, shared);
         }
         pause_us
     }
 
-    fn connect(&mut self, env: &Env, hosts: &Hosts, all: &mut BTreeMap<NodeId, Services>) {
+    fn connect(
+        &mut self,
+        env: &Env,
+        hosts: &Hosts,
+        node_services: &mut BTreeMap<NodeId, Services>,
+    ) {
         let host = &hosts[&self.rng.pick(&env.scenario.ids())];
-        let Some(services) = Services::of(all, env, host) else { return };
+        let Some(services) = Services::for_host(node_services, env, host) else { return };
         // A server does not open streams before the upgrade.
         let is_upgraded = host.store().is_some_and(|store| store.rules() > 1);
         if !is_upgraded {
@@ -175,30 +180,36 @@ impl Watcher {
         }
     }
 
-    fn read(&mut self, env: &mut Env, common: &mut Common, services: &mut Services, id: StreamId) {
+    fn read(
+        &mut self,
+        env: &mut Env,
+        shared: &mut SharedState,
+        services: &mut Services,
+        id: StreamId,
+    ) {
         let node = self.node().unwrap_or(NO_NODE);
         for _ in 0..self.rng.pick(&[2, 100]) {
             let Some(response) = services.watchers.receive(id) else { break };
             for subscription in &mut self.subscriptions {
                 if subscription.on_response(env, &response, services.loads()) {
-                    subscription.end(env, common, self.number, node);
+                    subscription.finish_watch(env, shared, self.number, node);
                     // Resume from either the oldest or the current revision.
                     subscription.next = self.rng.pick(&[0, response.compact_revision]);
                 }
             }
         }
         self.create(env, services, id);
-        if self.rng.chance(if common.is_open { 100 } else { 300 }) {
+        if self.rng.chance(if shared.is_open { 100 } else { 300 }) {
             let progress = RequestUnion::ProgressRequest(WatchProgressRequest {});
             services.watchers.request(id, WatchRequest { request_union: Some(progress) });
         }
     }
 
     /// Drops the stream, and records its watches.
-    pub(super) fn stop(&mut self, env: &mut Env, common: &mut Common) {
+    pub(super) fn stop(&mut self, env: &mut Env, shared: &mut SharedState) {
         let Some(connection) = self.connection.take() else { return };
         for subscription in &mut self.subscriptions {
-            subscription.end(env, common, self.number, connection.node);
+            subscription.finish_watch(env, shared, self.number, connection.node);
         }
     }
 }
@@ -206,9 +217,9 @@ impl Watcher {
 impl Subscription {
     /// Handles a watch response. Returns whether the node has cancelled this watch.
     fn on_response(&mut self, env: &mut Env, response: &WatchResponse, loads: u64) -> bool {
-        let is_meant =
+        let is_recipient =
             |watch: &&mut OpenWatch| [watch.id, WHOLE_STREAM].contains(&response.watch_id);
-        let Some(watch) = self.watch.as_mut().filter(is_meant) else { return false };
+        let Some(watch) = self.watch.as_mut().filter(is_recipient) else { return false };
         let revision = response.header.unwrap_or_default().revision;
         if response.created {
             assert!(!response.canceled, "a valid watch was rejected: {}", response.cancel_reason);
@@ -230,15 +241,15 @@ impl Subscription {
         };
         watch.fragments.extend(response.events.iter().map(messages::event));
         if response.fragment {
-            env.note_store(StoreMark::WatchFragmented);
+            env.hit_store_mark(StoreMark::WatchFragmented);
             return false;
         }
 
         let notice = if response.canceled {
-            env.note_store(StoreMark::WatchCompacted);
+            env.hit_store_mark(StoreMark::WatchCompacted);
             Notice::Compacted(response.compact_revision)
         } else if response.events.is_empty() {
-            env.note_store(StoreMark::WatchProgress);
+            env.hit_store_mark(StoreMark::WatchProgress);
             self.next = self.next.max(revision + 1);
             Notice::Progress(revision)
         } else {
@@ -247,13 +258,13 @@ impl Subscription {
             let last = events[events.len() - 1].kv.mod_revision;
             self.next = last + 1;
             if first < last {
-                env.note_store(StoreMark::WatchCaughtUp);
+                env.hit_store_mark(StoreMark::WatchCaughtUp);
             }
             if watch.is_resumed {
-                env.note_store(StoreMark::WatchResumed);
+                env.hit_store_mark(StoreMark::WatchResumed);
             }
             if watch.loads < loads {
-                env.note_store(StoreMark::WatchAcrossSnapshot);
+                env.hit_store_mark(StoreMark::WatchAcrossSnapshot);
             }
             watch.is_resumed = false;
             watch.loads = loads;
@@ -263,9 +274,9 @@ impl Subscription {
         response.canceled
     }
 
-    fn end(&mut self, env: &mut Env, common: &mut Common, client: u64, node: NodeId) {
+    fn finish_watch(&mut self, env: &mut Env, shared: &mut SharedState, client: u64, node: NodeId) {
         if let Some(OpenWatch { since_us, record: Some(record), .. }) = self.watch.take() {
-            common.record(env, client, node, since_us, Action::Watch(record));
+            shared.record(env, client, node, since_us, Action::Watch(record));
         }
     }
 }

@@ -10,7 +10,7 @@ use raft_kv::messages::{DeleteRangeRequest, PutRequest, RequestOp, TxnRequest};
 use raft_kv::request::{Request, Response, StoreError};
 
 use super::caller::{CallOutcome, Intent, Role};
-use super::{Common, messages};
+use super::{SharedState, messages};
 use crate::agenda::Env;
 use crate::rng::Rng;
 use crate::sometimes::StoreMark;
@@ -44,51 +44,51 @@ impl Writer {
     }
 
     /// Generates writes to distinct keys, interleaved with reads.
-    fn draw_writes(&mut self, common: &Common) -> Vec<Step> {
+    fn draw_writes(&mut self, shared: &SharedState) -> Vec<Step> {
         if self.rng.chance(50) {
-            return vec![Step::Delete(all_keys(&common.prefix)), self.draw_read(common)];
+            return vec![Step::Delete(all_keys(&shared.prefix)), self.draw_read(shared)];
         }
         let mut steps = Vec::new();
         let first = self.rng.between(1, KEYS);
         for number in first..first + self.rng.between(1, 3) {
-            let key = key(&common.prefix, number);
+            let key = key(&shared.prefix, number);
             self.writes += 1;
             let value = format!("{}-{}", self.number, self.writes);
             // The latest lease belongs to a holder, and may no longer exist.
-            let lease = if self.rng.chance(80) { common.lease } else { 0 };
+            let lease = if self.rng.chance(80) { shared.lease } else { 0 };
             steps.push(if self.rng.chance(200) {
                 Step::Delete(Keys::One(key))
             } else {
                 Step::Put { key, value, lease }
             });
             if self.rng.chance(250) {
-                steps.push(self.draw_read(common));
+                steps.push(self.draw_read(shared));
             }
         }
         steps
     }
 
-    fn draw_read(&mut self, common: &Common) -> Step {
+    fn draw_read(&mut self, shared: &SharedState) -> Step {
         let keys = if self.rng.chance(500) {
-            all_keys(&common.prefix)
+            all_keys(&shared.prefix)
         } else {
-            Keys::One(key(&common.prefix, self.rng.draw()))
+            Keys::One(key(&shared.prefix, self.rng.draw()))
         };
         // The oldest revisions fall outside the window that all nodes share.
         let distance = self.rng.pick(&[3, 30, 500]);
-        let old = common.revision - self.rng.between(0, distance).cast_signed();
+        let old = shared.revision - self.rng.between(0, distance).cast_signed();
         Step::Range { keys, revision: if self.rng.chance(500) { old.max(0) } else { 0 } }
     }
 
-    fn draw_compare(&mut self, common: &Common) -> Vec<(String, i64)> {
+    fn draw_compare(&mut self, shared: &SharedState) -> Vec<(String, i64)> {
         let first = self.rng.between(1, KEYS);
         let keys =
-            (first..first + self.rng.between(0, 2)).map(|number| key(&common.prefix, number));
+            (first..first + self.rng.between(0, 2)).map(|number| key(&shared.prefix, number));
         keys.map(|key| (key.clone(), self.seen.get(&key).copied().unwrap_or_default())).collect()
     }
 
     /// Remembers the revisions in a transaction response.
-    fn learn(&mut self, txn: &Txn, result: &lin_check::store::TxnResult) {
+    fn record_revisions(&mut self, txn: &Txn, result: &lin_check::store::TxnResult) {
         for (step, found) in txn.branch(result.succeeded).iter().zip(&result.found) {
             match step {
                 Step::Put { key, .. } => self.seen.extend([(key.clone(), result.revision)]),
@@ -103,15 +103,15 @@ impl Writer {
 }
 
 impl Role for Writer {
-    fn next(&mut self, _: &Env, common: &mut Common) -> Intent {
+    fn next(&mut self, _: &Env, shared: &mut SharedState) -> Intent {
         if self.rng.chance(40) {
-            return Intent::Write(failing(&key(&common.prefix, self.rng.draw())));
+            return Intent::Write(failing_txn(&key(&shared.prefix, self.rng.draw())));
         }
-        let compare = self.draw_compare(common);
+        let compare = self.draw_compare(shared);
         let (success, failure) = match self.rng.between(0, 9) {
-            0..=2 => (vec![self.draw_read(common), self.draw_read(common)], Vec::new()),
-            3..=4 => (self.draw_writes(common), self.draw_writes(common)),
-            _ => (self.draw_writes(common), vec![self.draw_read(common)]),
+            0..=2 => (vec![self.draw_read(shared), self.draw_read(shared)], Vec::new()),
+            3..=4 => (self.draw_writes(shared), self.draw_writes(shared)),
+            _ => (self.draw_writes(shared), vec![self.draw_read(shared)]),
         };
         let failure = if compare.is_empty() { Vec::new() } else { failure };
         Intent::Txn(Txn { compare, success, failure })
@@ -120,19 +120,19 @@ impl Role for Writer {
     fn on_complete(
         &mut self,
         env: &mut Env,
-        common: &mut Common,
+        shared: &mut SharedState,
         call: &Intent,
-        ending: &CallOutcome,
+        call_outcome: &CallOutcome,
     ) -> u64 {
-        match (call, ending) {
+        match (call, call_outcome) {
             (Intent::Txn(txn), Reply::Done(Ok(Response::Txn(response)))) => {
                 if !response.succeeded {
-                    env.note_store(StoreMark::ComparisonFalse);
+                    env.hit_store_mark(StoreMark::ComparisonFalse);
                 }
                 if old_revisions(txn.branch(response.succeeded)).next().is_some() {
-                    env.note_store(StoreMark::ReadOld);
+                    env.hit_store_mark(StoreMark::ReadOld);
                 }
-                self.learn(txn, &messages::result(response));
+                self.record_revisions(txn, &messages::result(response));
             }
             (Intent::Txn(txn), Reply::Done(Err(StoreError::Compacted))) => {
                 let writes = txn.success.iter().any(|step| !matches!(step, Step::Range { .. }));
@@ -140,14 +140,14 @@ impl Role for Writer {
                 // The upgrade and a new cluster also compact, but before the first compaction by a
                 // client.
                 if writes
-                    && common.compacted > 0
-                    && revisions.all(|revision| common.compacted <= revision)
+                    && shared.compacted > 0
+                    && revisions.all(|revision| shared.compacted <= revision)
                 {
-                    env.note_store(StoreMark::BeyondWindow);
+                    env.hit_store_mark(StoreMark::BeyondWindow);
                 }
             }
             (Intent::Write(_), Reply::Done(Err(StoreError::KeyNotFound))) => {
-                env.note_store(StoreMark::TxnRolledBack);
+                env.hit_store_mark(StoreMark::TxnRolledBack);
             }
             _ => (),
         }
@@ -164,7 +164,7 @@ fn old_revisions(steps: &[Step]) -> impl Iterator<Item = i64> {
 
 /// A transaction that never takes effect. If the key exists, it deletes all keys from there on, and
 /// then fails on an `ignore_value` put of the deleted key.
-fn failing(key: &str) -> Request {
+fn failing_txn(key: &str) -> Request {
     let compare = vec![messages::compare(key, CompareResult::Greater, 0)];
     let key = Bytes::from(key.to_owned());
     let delete = DeleteRangeRequest {

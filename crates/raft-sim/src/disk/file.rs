@@ -34,13 +34,13 @@ pub(super) struct OpenFile {
     pub(super) inode: Inode,
 }
 
-pub(super) fn guard(inode: &Inode) -> MutexGuard<'_, File> {
+pub(super) fn lock_inode(inode: &Inode) -> MutexGuard<'_, File> {
     inode.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns a fully durable copy of a file.
 pub(super) fn copy(inode: &Inode) -> Inode {
-    let live = guard(inode).live.clone();
+    let live = lock_inode(inode).live.clone();
     Arc::new(Mutex::new(File { durable: live.clone(), live, ..File::default() }))
 }
 
@@ -68,10 +68,10 @@ impl File {
     }
 
     /// Handles a failed fsync by marking the unsynced data clean. The data either stays readable
-    /// until the power fails (`stays`), or is lost immediately.
-    fn fail(&mut self, stays: bool) {
+    /// until the power fails (`stays_readable`), or is lost immediately.
+    fn fail(&mut self, stays_readable: bool) {
         self.unsynced.clear();
-        if !stays {
+        if !stays_readable {
             self.live.clone_from(&self.durable);
         }
     }
@@ -82,7 +82,7 @@ impl File {
 
     /// The first offset at or after `from` where a bit may flip: a non-zero byte outside the last
     /// write. A bit flip in the last write is indistinguishable from a torn write.
-    pub(super) fn rots_at(&self, from: usize) -> Option<usize> {
+    pub(super) fn next_corruptible_offset(&self, from: usize) -> Option<usize> {
         let is_nonzero = |&at: &usize| self.durable.get(at).is_some_and(|&byte| byte != 0);
         (from..self.durable.len()).filter(|at| !self.last.contains(at)).find(is_nonzero)
     }
@@ -96,7 +96,7 @@ impl File {
     }
 
     /// Restores a byte whose bits were flipped, unless a later write has changed it.
-    pub(super) fn mend(&mut self, at: usize, before: u8, bits: u8) {
+    pub(super) fn undo_flip(&mut self, at: usize, before: u8, bits: u8) {
         for image in [&mut self.durable, &mut self.live] {
             if let Some(byte) = image.get_mut(at)
                 && *byte == before ^ bits
@@ -161,7 +161,7 @@ fn position(offset: u64) -> io::Result<usize> {
 impl DiskFile for OpenFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         self.disk.state().io_faults.read()?;
-        let file = guard(&self.inode);
+        let file = lock_inode(&self.inode);
         let found = file.live.get(position(offset)?..).unwrap_or_default();
         let count = found.len().min(buffer.len());
         buffer[..count].copy_from_slice(&found[..count]);
@@ -172,7 +172,7 @@ impl DiskFile for OpenFile {
         let offset = position(offset)?;
         let mut disk = self.disk.state();
         disk.io_faults.change()?;
-        let mut file = guard(&self.inode);
+        let mut file = lock_inode(&self.inode);
         disk.io_faults.grow((offset + data.len()).saturating_sub(file.live.len()))?;
         file.change(Change::Write(offset, data.to_vec()));
         Ok(())
@@ -181,25 +181,25 @@ impl DiskFile for OpenFile {
     fn sync_data(&mut self) -> io::Result<()> {
         let mut disk = self.disk.state();
         disk.io_faults.change()?;
-        if let Some(stays) = disk.io_faults.sync() {
-            guard(&self.inode).fail(stays);
+        if let Some(stays_readable) = disk.io_faults.sync() {
+            lock_inode(&self.inode).fail(stays_readable);
             return Err(io_faults::eio());
         }
-        if !disk.io_faults.lies {
-            guard(&self.inode).sync();
+        if !disk.io_faults.skips_sync {
+            lock_inode(&self.inode).sync();
         }
         Ok(())
     }
 
     fn len(&self) -> io::Result<u64> {
-        Ok(guard(&self.inode).live.len() as u64)
+        Ok(lock_inode(&self.inode).live.len() as u64)
     }
 
     fn set_len(&mut self, len: u64) -> io::Result<()> {
         let len = position(len)?;
         let mut disk = self.disk.state();
         disk.io_faults.change()?;
-        let mut file = guard(&self.inode);
+        let mut file = lock_inode(&self.inode);
         disk.io_faults.grow(len.saturating_sub(file.live.len()))?;
         file.change(Change::SetLen(len));
         Ok(())

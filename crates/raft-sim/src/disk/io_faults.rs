@@ -9,7 +9,7 @@ use crate::rng::Rng;
 #[derive(Default)]
 pub(super) struct IoFaults {
     /// The number of changes left before the power starts to fail, and all later changes with it.
-    fuse: Option<u64>,
+    changes_until_power_loss: Option<u64>,
     /// Set if the next file fsync will fail. The value is whether the unwritten data stays
     /// readable.
     sync: Option<bool>,
@@ -24,7 +24,7 @@ pub(super) struct IoFaults {
     /// Whether an operation has failed because the disk was full.
     ran_full: bool,
     /// Whether fsync reports success without doing anything.
-    pub(super) lies: bool,
+    pub(super) skips_sync: bool,
 }
 
 /// The type of a failed operation.
@@ -46,37 +46,41 @@ pub struct Flip {
 
 impl IoFaults {
     /// Cancels all pending faults, except the space limit.
-    pub(super) fn calm(&mut self) {
-        *self = Self { lies: self.lies, free_bytes: self.free_bytes, ..Self::default() };
+    pub(super) fn clear(&mut self) {
+        *self =
+            Self { skips_sync: self.skips_sync, free_bytes: self.free_bytes, ..Self::default() };
     }
 
     /// Counts a change, and fails it if it is due to fail.
     pub(super) fn change(&mut self) -> io::Result<()> {
-        match &mut self.fuse {
+        match &mut self.changes_until_power_loss {
             Some(0) => {
                 self.first_failure.get_or_insert(IoFault::Other);
                 return Err(io::Error::other("the power is failing"));
             }
-            Some(left) => *left -= 1,
+            Some(remaining) => *remaining -= 1,
             None => (),
         }
-        Self::count(&mut self.change, &mut self.first_failure)
+        Self::count_down(&mut self.change, &mut self.first_failure)
     }
 
     /// Counts a read, and fails it if it is due to fail.
     pub(super) fn read(&mut self) -> io::Result<()> {
-        Self::count(&mut self.read, &mut self.first_failure)
+        Self::count_down(&mut self.read, &mut self.first_failure)
     }
 
-    fn count(left: &mut Option<u64>, first_failure: &mut Option<IoFault>) -> io::Result<()> {
-        match left {
+    fn count_down(
+        remaining: &mut Option<u64>,
+        first_failure: &mut Option<IoFault>,
+    ) -> io::Result<()> {
+        match remaining {
             Some(0) => {
-                *left = None;
+                *remaining = None;
                 first_failure.get_or_insert(IoFault::Other);
                 Err(eio())
             }
-            Some(left) => {
-                *left -= 1;
+            Some(remaining) => {
+                *remaining -= 1;
                 Ok(())
             }
             None => Ok(()),
@@ -123,21 +127,21 @@ pub(super) fn eio() -> io::Error {
 impl SimDisk {
     /// Makes all later fsyncs report success without doing anything.
     pub fn lie(&self) {
-        self.state().io_faults.lies = true;
+        self.state().io_faults.skips_sync = true;
     }
 
     /// Allows this many more changes and fsyncs, and fails all later ones.
     pub fn light_fuse(&self, changes: u64) {
-        self.state().io_faults.fuse = Some(changes);
+        self.state().io_faults.changes_until_power_loss = Some(changes);
     }
 
     /// Makes the next file fsync fail.
     ///
     /// The disk then marks the unwritten data clean, as operating systems do, so no later fsync
-    /// makes it durable. If `stays` is set, the data is readable until the power fails. Later
-    /// fsyncs of other writes succeed.
-    pub fn fail_next_sync(&self, stays: bool) {
-        self.state().io_faults.sync = Some(stays);
+    /// makes it durable. If `stays_readable` is set, the data is readable until the power fails.
+    /// Later fsyncs of other writes succeed.
+    pub fn fail_next_sync(&self, stays_readable: bool) {
+        self.state().io_faults.sync = Some(stays_readable);
     }
 
     /// Makes one file or directory change fail after this many successful changes.
@@ -157,7 +161,7 @@ impl SimDisk {
 
     /// Whether the changes allowed by [`Self::light_fuse`] are used up.
     pub fn is_burnt(&self) -> bool {
-        self.state().io_faults.fuse == Some(0)
+        self.state().io_faults.changes_until_power_loss == Some(0)
     }
 
     /// Whether the first failure since the last [`Self::calm`] was a file fsync.
@@ -178,7 +182,7 @@ impl SimDisk {
 
     /// Cancels all pending faults, except the space limit.
     pub fn calm(&self) {
-        self.state().io_faults.calm();
+        self.state().io_faults.clear();
     }
 
     /// Flips a bit of data that has been durable for a while. No process may have a file open.
@@ -196,9 +200,9 @@ impl SimDisk {
             return None;
         }
         let inode = inodes.swap_remove(rng.below(inodes.len()));
-        let mut file = file::guard(&inode);
+        let mut file = file::lock_inode(&inode);
         let from = rng.below(file.len().max(1));
-        let at = file.rots_at(from)?;
+        let at = file.next_corruptible_offset(from)?;
         let bits = 1 << rng.below(8);
         let before = file.flip(at, bits)?;
         drop(file);
@@ -207,6 +211,6 @@ impl SimDisk {
 
     /// Undoes a flip, unless a later write has replaced the byte.
     pub fn mend(&self, flip: &Flip) {
-        file::guard(&flip.inode).mend(flip.at, flip.before, flip.bits);
+        file::lock_inode(&flip.inode).undo_flip(flip.at, flip.before, flip.bits);
     }
 }

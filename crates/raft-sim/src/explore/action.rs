@@ -9,9 +9,9 @@ pub(super) struct Action {
     /// The node's zero-based index.
     pub(super) at: u8,
     /// The message or request number; otherwise 0.
-    pub(super) about: u32,
+    pub(super) operand: u32,
     /// Whether the node's disk loses all writes from this step until the crash.
-    pub(super) loses: bool,
+    pub(super) loses_writes: bool,
 }
 
 /// The variants of [`NodeEvent`].
@@ -21,7 +21,7 @@ pub(super) enum ActionKind {
     Timeout,
     Lapse,
     Hint,
-    Beat,
+    Heartbeat,
     Sync,
     Persisted,
     Crash,
@@ -34,7 +34,7 @@ const KINDS: [ActionKind; 10] = [
     ActionKind::Timeout,
     ActionKind::Lapse,
     ActionKind::Hint,
-    ActionKind::Beat,
+    ActionKind::Heartbeat,
     ActionKind::Sync,
     ActionKind::Persisted,
     ActionKind::Crash,
@@ -42,13 +42,13 @@ const KINDS: [ActionKind; 10] = [
     ActionKind::Read,
 ];
 
-const AT_BITS: u32 = 3;
-const ABOUT_BITS: u32 = 24;
+const NODE_BITS: u32 = 3;
+const OPERAND_BITS: u32 = 24;
 
 impl Action {
     /// Creates a step for the node at this index.
-    pub(super) fn new(kind: ActionKind, at: u8, about: u32) -> Self {
-        Self { kind, at, about, loses: false }
+    pub(super) fn new(kind: ActionKind, at: u8, operand: u32) -> Self {
+        Self { kind, at, operand, loses_writes: false }
     }
 
     /// Encodes the action as a number.
@@ -56,31 +56,32 @@ impl Action {
         let kind =
             KINDS.iter().position(|&kind| kind == self.kind).expect("every variant is listed");
         let kind = u32::try_from(kind).expect("there are few variants");
-        assert!(self.about >> ABOUT_BITS == 0, "more than 2^{ABOUT_BITS} distinct messages");
-        kind << (AT_BITS + ABOUT_BITS + 1)
-            | u32::from(self.loses) << (AT_BITS + ABOUT_BITS)
-            | u32::from(self.at) << ABOUT_BITS
-            | self.about
+        assert!(self.operand >> OPERAND_BITS == 0, "more than 2^{OPERAND_BITS} distinct messages");
+        kind << (NODE_BITS + OPERAND_BITS + 1)
+            | u32::from(self.loses_writes) << (NODE_BITS + OPERAND_BITS)
+            | u32::from(self.at) << OPERAND_BITS
+            | self.operand
     }
 
     /// Decodes an action.
     pub(super) fn from_code(code: u32) -> Self {
         let part = |shift: u32, bits: u32| code >> shift & ((1 << bits) - 1);
-        let kind = usize::try_from(code >> (AT_BITS + ABOUT_BITS + 1)).expect("the bit field fits");
-        let at = u8::try_from(part(ABOUT_BITS, AT_BITS)).expect("the bit field fits");
-        let loses = part(AT_BITS + ABOUT_BITS, 1) == 1;
-        Self { kind: KINDS[kind], at, about: part(0, ABOUT_BITS), loses }
+        let kind =
+            usize::try_from(code >> (NODE_BITS + OPERAND_BITS + 1)).expect("the bit field fits");
+        let at = u8::try_from(part(OPERAND_BITS, NODE_BITS)).expect("the bit field fits");
+        let loses_writes = part(NODE_BITS + OPERAND_BITS, 1) == 1;
+        Self { kind: KINDS[kind], at, operand: part(0, OPERAND_BITS), loses_writes }
     }
 
     /// The event that the node sees. `message` finds a message by its number.
     pub(super) fn node_event(self, message: impl FnOnce(u32) -> raft_core::Message) -> NodeEvent {
-        let number = || u8::try_from(self.about).expect("the request number fits in u8");
+        let number = || u8::try_from(self.operand).expect("the request number fits in u8");
         match self.kind {
-            ActionKind::Deliver => NodeEvent::Deliver(Box::new(message(self.about))),
+            ActionKind::Deliver => NodeEvent::Deliver(Box::new(message(self.operand))),
             ActionKind::Timeout => NodeEvent::Timeout,
             ActionKind::Lapse => NodeEvent::Lapse,
             ActionKind::Hint => NodeEvent::Hint,
-            ActionKind::Beat => NodeEvent::Beat,
+            ActionKind::Heartbeat => NodeEvent::Heartbeat,
             ActionKind::Sync => NodeEvent::Sync,
             ActionKind::Persisted => NodeEvent::Persisted,
             ActionKind::Crash => NodeEvent::Crash,
@@ -97,9 +98,9 @@ mod tests {
     #[test]
     fn codes_round_trip() {
         for kind in KINDS {
-            for (at, about) in [(0, 0), (4, 1), (7, (1 << ABOUT_BITS) - 1)] {
-                for loses in [false, true] {
-                    let action = Action { kind, at, about, loses };
+            for (at, operand) in [(0, 0), (4, 1), (7, (1 << OPERAND_BITS) - 1)] {
+                for loses_writes in [false, true] {
+                    let action = Action { kind, at, operand, loses_writes };
                     assert_eq!(Action::from_code(action.code()), action);
                 }
             }

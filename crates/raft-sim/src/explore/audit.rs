@@ -7,7 +7,7 @@ use raft_core::{Body, RoleName};
 
 use super::Violation;
 use super::action::{Action, ActionKind};
-use super::bits::Bits;
+use super::bits::BitSet;
 use super::dead_messages::Campaigns;
 use super::search::Search;
 use super::tables::{Number, Tables};
@@ -16,16 +16,16 @@ use super::tables::{Number, Tables};
 pub(super) fn audit(search: &mut Search) -> Result<u64, Violation> {
     let tables = &mut search.tables;
     let machines = 0..Number::try_from(tables.machine_count()).expect("the state count fits");
-    let mut tried = 0;
+    let mut tested = 0;
     let mut responses = BTreeMap::new();
     for machine in machines {
-        tried += audit_dead(tables, machine, &mut responses)?;
-        tried += audit_doomed(tables, machine)?;
+        tested += audit_dead(tables, machine, &mut responses)?;
+        tested += audit_doomed(tables, machine)?;
     }
     for (before, action, outcome) in tables.tested_events() {
-        tried += audit_step(tables, before, action, outcome)?;
+        tested += audit_step(tables, before, action, outcome)?;
     }
-    Ok(tried)
+    Ok(tested)
 }
 
 /// Tests that a dead message changes nothing, and that its response is the same in all states.
@@ -34,50 +34,50 @@ fn audit_dead(
     machine: Number,
     responses: &mut BTreeMap<Number, Vec<Number>>,
 ) -> Result<u64, Violation> {
-    let mut claims = tables.dead_after_response(machine, Campaigns::Exhausted);
-    claims.extend(&tables.dead_after_response(machine, Campaigns::Remaining));
-    let mut tried = 0;
-    for message in claims.iter() {
+    let mut assumed_dead = tables.dead_after_response(machine, Campaigns::Exhausted);
+    assumed_dead.extend(&tables.dead_after_response(machine, Campaigns::Remaining));
+    let mut tested = 0;
+    for message in assumed_dead.iter() {
         let (after, sent) = deliver(tables, machine, message)?;
         let can_respond = !tables.view(machine).is_doomed;
         if after != machine {
-            return Err(wrong(tables, "a dead message changes a node", machine, message));
+            return Err(violation(tables, "a dead message changes a node", machine, message));
         }
         if can_respond && *responses.entry(message).or_insert_with(|| sent.clone()) != sent {
-            return Err(wrong(tables, "a dead message has a new answer", machine, message));
+            return Err(violation(tables, "a dead message has a new answer", machine, message));
         }
-        tried += 1;
+        tested += 1;
     }
-    Ok(tried)
+    Ok(tested)
 }
 
 /// Tests that a doomed node sends nothing, unless it leads, starts an election, or responds to a
 /// PreVote.
 fn audit_doomed(tables: &mut Tables, machine: Number) -> Result<u64, Violation> {
-    let is_mute = |tables: &Tables, machine| {
+    let cannot_send = |tables: &Tables, machine| {
         let view = tables.view(machine);
         view.is_doomed && matches!(view.role, RoleName::Follower | RoleName::Candidate)
     };
-    if !is_mute(tables, machine) {
+    if !cannot_send(tables, machine) {
         return Ok(0);
     }
-    let mut tried = 0;
+    let mut tested = 0;
     for message in messages_to(tables, machine).iter() {
         if matches!(tables.message(message).value.body, Body::PreVote(_)) {
             continue;
         }
         let (after, sent) = deliver(tables, machine, message)?;
-        if !sent.is_empty() || !is_mute(tables, after) {
-            return Err(wrong(
+        if !sent.is_empty() || !cannot_send(tables, after) {
+            return Err(violation(
                 tables,
                 "a node whose disk keeps nothing sends a message",
                 machine,
                 message,
             ));
         }
-        tried += 1;
+        tested += 1;
     }
-    Ok(tried)
+    Ok(tested)
 }
 
 /// Tests that a dead message stays dead after every event.
@@ -90,18 +90,23 @@ fn audit_step(
     let outcome = tables.outcome(outcome);
     let after = outcome.machine;
     let sent = outcome.sent.clone();
-    let mut tried = 0;
+    let mut tested = 0;
     for campaigns in [Campaigns::Remaining, Campaigns::Exhausted] {
         if campaigns == Campaigns::Exhausted && action.kind == ActionKind::Timeout {
             continue;
         }
-        let claims = tables.dead_after_response(before, campaigns);
-        let still = tables.dead_after_response(after, campaigns);
-        for message in claims.iter() {
-            if !still.has(message) {
-                return Err(wrong(tables, "a dead message has an effect later", after, message));
+        let assumed_dead = tables.dead_after_response(before, campaigns);
+        let still_dead = tables.dead_after_response(after, campaigns);
+        for message in assumed_dead.iter() {
+            if !still_dead.has(message) {
+                return Err(violation(
+                    tables,
+                    "a dead message has an effect later",
+                    after,
+                    message,
+                ));
             }
-            tried += 1;
+            tested += 1;
         }
     }
     // Tests the same for the messages that are dead only until their recipient crashes.
@@ -113,7 +118,7 @@ fn audit_step(
                 .iter()
                 .any(|response| !known.contains(response) && !sent.contains(response))
             {
-                return Err(wrong(
+                return Err(violation(
                     tables,
                     "a message that is dead until a crash has a new answer",
                     after,
@@ -121,20 +126,20 @@ fn audit_step(
                 ));
             }
             if !tables.dead_until_crash(after).has(message) {
-                return Err(wrong(
+                return Err(violation(
                     tables,
                     "a message that is dead until a crash has an effect later",
                     after,
                     message,
                 ));
             }
-            tried += 1;
+            tested += 1;
         }
     }
-    Ok(tried)
+    Ok(tested)
 }
 
-fn messages_to(tables: &Tables, machine: Number) -> Bits {
+fn messages_to(tables: &Tables, machine: Number) -> BitSet {
     let node_index = super::dead_messages::node_index(tables.view(machine).id);
     tables.to(node_index).clone()
 }
@@ -151,7 +156,12 @@ fn deliver(
     Ok((outcome.machine, outcome.sent.clone()))
 }
 
-fn wrong(tables: &Tables, property: &'static str, machine: Number, message: Number) -> Violation {
+fn violation(
+    tables: &Tables,
+    property: &'static str,
+    machine: Number,
+    message: Number,
+) -> Violation {
     let node = &tables.machine(machine).value.machine.node;
     let message = &tables.message(message).value;
     Violation { property, what: format!("{message:?} at {node:?}") }

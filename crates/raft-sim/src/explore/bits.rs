@@ -7,7 +7,7 @@ use super::tables::{BuildMixHasher, Number};
 
 /// A bitset. Equal sets have equal words, because the last word is never zero.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Bits(Vec<u64>);
+pub(super) struct BitSet(Vec<u64>);
 
 /// Interned sets. The empty set has number 0.
 pub(super) struct Sets {
@@ -15,7 +15,7 @@ pub(super) struct Sets {
     numbers: HashMap<u64, Number, BuildMixHasher>,
 }
 
-impl Bits {
+impl BitSet {
     /// Whether the set contains this number.
     pub(super) fn has(&self, number: Number) -> bool {
         has(&self.0, number)
@@ -23,7 +23,7 @@ impl Bits {
 
     /// Adds a number.
     pub(super) fn add(&mut self, number: Number) {
-        let (word, bit) = place(number);
+        let (word, bit) = word_and_mask(number);
         if self.0.len() <= word {
             self.0.resize(word + 1, 0);
         }
@@ -47,13 +47,13 @@ impl Bits {
     }
 
     /// Adds the intersection of two sets.
-    pub(super) fn extend_common(&mut self, here: &Self, there: &Self) {
-        let words = here.0.len().min(there.0.len());
+    pub(super) fn extend_intersection(&mut self, first: &Self, second: &Self) {
+        let words = first.0.len().min(second.0.len());
         if self.0.len() < words {
             self.0.resize(words, 0);
         }
-        for ((own, here), there) in self.0.iter_mut().zip(&here.0).zip(&there.0) {
-            *own |= here & there;
+        for ((own, first), second) in self.0.iter_mut().zip(&first.0).zip(&second.0) {
+            *own |= first & second;
         }
         self.trim();
     }
@@ -91,12 +91,12 @@ impl Sets {
     /// A table that contains only the empty set.
     pub(super) fn new() -> Self {
         let mut sets = Self { all: Vec::new(), numbers: HashMap::default() };
-        sets.add(&Bits::default());
+        sets.add(&BitSet::default());
         sets
     }
 
     /// Interns a set, and returns its number.
-    pub(super) fn add(&mut self, set: &Bits) -> Number {
+    pub(super) fn add(&mut self, set: &BitSet) -> Number {
         let hash = set.0.iter().fold(7, |hash, &word| mix(hash, word));
         let next = Number::try_from(self.all.len()).expect("memory runs out before numbers do");
         let number = *self.numbers.entry(hash).or_insert(next);
@@ -135,7 +135,7 @@ impl Sets {
 }
 
 fn has(words: &[u64], number: Number) -> bool {
-    let (word, bit) = place(number);
+    let (word, bit) = word_and_mask(number);
     words.get(word).is_some_and(|word| word & bit != 0)
 }
 
@@ -150,7 +150,7 @@ fn iter(words: &[u64]) -> impl Iterator<Item = Number> {
     })
 }
 
-fn place(number: Number) -> (usize, u64) {
+fn word_and_mask(number: Number) -> (usize, u64) {
     (usize::try_from(number / 64).expect("the word index fits"), 1 << (number % 64))
 }
 
@@ -162,8 +162,8 @@ fn number(word: usize, bit: u32) -> Number {
 mod tests {
     use super::*;
 
-    fn bits(numbers: &[Number]) -> Bits {
-        let mut bits = Bits::default();
+    fn bits(numbers: &[Number]) -> BitSet {
+        let mut bits = BitSet::default();
         for &number in numbers {
             bits.add(number);
         }
@@ -179,11 +179,11 @@ mod tests {
         set.remove_all(&bits(&[200, 500]));
         assert_eq!(set, bits(&[3, 4, 70]));
         let mut common = bits(&[1]);
-        common.extend_common(&set, &bits(&[4, 3, 1_000]));
+        common.extend_intersection(&set, &bits(&[4, 3, 1_000]));
         assert_eq!(common, bits(&[1, 3, 4]));
         set.remove_all(&bits(&[70]));
         assert_eq!((set.pop(), set.pop(), set.pop()), (Some(3), Some(4), None));
-        assert_eq!(set, Bits::default());
+        assert_eq!(set, BitSet::default());
     }
 
     #[test]

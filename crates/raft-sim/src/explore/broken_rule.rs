@@ -22,9 +22,9 @@ pub enum BrokenRule {
 }
 
 impl BrokenRule {
-    /// The messages to send in place of a node's message. `claims` is the commit index that the
-    /// node assumes.
-    pub(super) fn forge(self, mut message: Message, claims: Index) -> Vec<Message> {
+    /// The messages to send in place of a node's message. `assumed_commit` is the commit index that
+    /// the node assumes.
+    pub(super) fn forge(self, mut message: Message, assumed_commit: Index) -> Vec<Message> {
         let mut copy = None;
         match (self, &mut message.body) {
             (Self::ForgedVotes, Body::VoteReply(reply) | Body::PreVoteReply(reply)) => {
@@ -39,7 +39,9 @@ impl BrokenRule {
                     ..message.clone()
                 });
             }
-            (Self::OldCommits, Body::Append(append)) => append.commit = append.commit.max(claims),
+            (Self::OldCommits, Body::Append(append)) => {
+                append.commit = append.commit.max(assumed_commit);
+            }
             _ => (),
         }
         [Some(message), copy].into_iter().flatten().collect()
@@ -64,9 +66,9 @@ impl BrokenRule {
         if self != Self::OldCommits || node.role() != RoleName::Leader {
             return Index(0);
         }
-        let mut held: Vec<_> = node.peers().iter().map(|peer| peer.matched).collect();
-        held.push(node.durable_index());
-        held.sort_unstable_by(|left, right| right.cmp(left));
-        held.get(held.len() / 2).copied().unwrap_or_default()
+        let mut match_indexes: Vec<_> = node.peers().iter().map(|peer| peer.matched).collect();
+        match_indexes.push(node.durable_index());
+        match_indexes.sort_unstable_by(|left, right| right.cmp(left));
+        match_indexes.get(match_indexes.len() / 2).copied().unwrap_or_default()
     }
 }

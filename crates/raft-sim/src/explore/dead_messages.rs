@@ -55,19 +55,19 @@ pub(super) fn is_dead_after_response(
     // In the last term, a rejection is final, and resending it yields the same message.
     let is_last_term = durable.0 == terms;
     let is_past = message.term <= durable;
-    let is_of_own_term = message.term == view.term;
+    let is_current_term = message.term == view.term;
     match &message.body {
         Body::PreVoteReply(reply) => {
-            let is_over = reply.asked.max(message.term) <= durable;
+            let is_stale = reply.asked.max(message.term) <= durable;
             // A node that is not a pre-candidate now will never become a pre-candidate.
             let is_idle = campaigns == Campaigns::Exhausted && view.role != RoleName::PreCandidate;
-            is_over || (is_idle && is_past)
+            is_stale || (is_idle && is_past)
         }
-        Body::VoteReply(_) => is_past && !(is_of_own_term && view.role == RoleName::Candidate),
+        Body::VoteReply(_) => is_past && !(is_current_term && view.role == RoleName::Candidate),
         Body::AppendReply(_) | Body::HeartbeatReply(_) => {
             let may_lead = matches!(view.role, RoleName::Candidate | RoleName::Leader);
-            let awaits_replies = is_of_own_term && may_lead;
-            is_past && (!awaits_replies || is_settled(message, view))
+            let awaits_replies = is_current_term && may_lead;
+            is_past && (!awaits_replies || is_stale_rejection(message, view))
         }
         Body::PreVote(_) => is_last_term && is_past,
         Body::Vote(_) => {
@@ -107,7 +107,7 @@ pub(super) fn is_dead_until_crash(
 
 /// Whether a rejection is stale, because the follower's match index has since reached the rejected
 /// index.
-fn is_settled(message: &Message, view: &NodeView) -> bool {
+fn is_stale_rejection(message: &Message, view: &NodeView) -> bool {
     let Body::AppendReply(AppendReply::Conflict { rejected, .. }) = &message.body else {
         return false;
     };

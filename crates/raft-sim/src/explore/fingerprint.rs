@@ -45,7 +45,7 @@ const MEANINGS: [(&[u8], Meaning); 6] = [
     (b"next_seq", Meaning::Sequence),
     (b"durable_seq", Meaning::Sequence),
     (b"pending", Meaning::Runs),
-    (b"then_send", Meaning::Bag),
+    (b"then_send", Meaning::Unordered),
 ];
 
 /// The lane of the identity permutation.
@@ -63,7 +63,7 @@ pub(super) struct Times {
 /// Computes fingerprints.
 pub(super) struct Fingerprints {
     /// Each lane's permutation of the IDs, starting at ID 1. The first lane is the identity.
-    renamings: Vec<Vec<u64>>,
+    permutations: Vec<Vec<u64>>,
     /// The election timeout in microseconds.
     timeout_us: u64,
     text: String,
@@ -72,20 +72,20 @@ pub(super) struct Fingerprints {
 impl Fingerprints {
     /// Creates a lane for each permutation of this many nodes.
     pub(super) fn new(nodes: u64, timeout_us: u64) -> Self {
-        let mut renamings = vec![Vec::new()];
+        let mut permutations = vec![Vec::new()];
         for _ in 0..nodes {
             let extend = |order: Vec<u64>| {
                 let free = (1..=nodes).filter(|id| !order.contains(id)).collect::<Vec<_>>();
                 free.into_iter().map(move |id| [order.clone(), vec![id]].concat())
             };
-            renamings = renamings.into_iter().flat_map(extend).collect();
+            permutations = permutations.into_iter().flat_map(extend).collect();
         }
-        Self { renamings, timeout_us, text: String::new() }
+        Self { permutations, timeout_us, text: String::new() }
     }
 
     /// The number of lanes.
     pub(super) fn lanes(&self) -> usize {
-        self.renamings.len()
+        self.permutations.len()
     }
 
     /// The fingerprint of a node's state, in each lane. `writes` holds the sequence numbers of its
@@ -99,7 +99,7 @@ impl Fingerprints {
         let lane = |names: &Vec<u64>| {
             Reader { text, at: 0, names, times, timeout_us, durable, writes }.value(Meaning::Plain)
         };
-        self.renamings.iter().map(lane).collect()
+        self.permutations.iter().map(lane).collect()
     }
 }
 
@@ -133,7 +133,7 @@ enum Meaning {
     /// Writes. Consecutive duplicates count as one.
     Runs,
     /// An unordered list.
-    Bag,
+    Unordered,
 }
 
 /// Parses `Debug` output once, for one lane.
@@ -152,7 +152,7 @@ impl<'a> Reader<'a> {
         self.text.get(self.at).copied().unwrap_or(0)
     }
 
-    fn while_in(&mut self, class: impl Fn(u8) -> bool) -> &'a [u8] {
+    fn take_while(&mut self, class: impl Fn(u8) -> bool) -> &'a [u8] {
         let from = self.at;
         while class(self.peek()) {
             self.at += 1;
@@ -160,37 +160,37 @@ impl<'a> Reader<'a> {
         &self.text[from..self.at]
     }
 
-    fn space(&mut self) {
-        self.while_in(|byte| byte == b' ');
+    fn skip_spaces(&mut self) {
+        self.take_while(|byte| byte == b' ');
     }
 
     fn value(&mut self, meaning: Meaning) -> u64 {
-        self.space();
+        self.skip_spaces();
         match self.peek() {
             b'0'..=b'9' => self.number(meaning),
             b'"' => self.string(),
             b'{' | b'[' | b'(' => self.group(b"", meaning),
             _ => {
-                let name = self.while_in(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+                let name = self.take_while(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
                 assert!(!name.is_empty(), "no value at {}", self.rest());
                 if name == b"b" && self.peek() == b'"' {
                     return self.string();
                 }
-                self.space();
+                self.skip_spaces();
                 match self.peek() {
                     b'{' | b'(' => self.group(name, meaning),
-                    _ => word(name),
+                    _ => hash_bytes(name),
                 }
             }
         }
     }
 
     fn number(&mut self, meaning: Meaning) -> u64 {
-        let digits = self.while_in(|byte| byte.is_ascii_alphanumeric() || byte == b'.');
+        let digits = self.take_while(|byte| byte.is_ascii_alphanumeric() || byte == b'.');
         let text = std::str::from_utf8(digits).unwrap_or_default();
-        let Ok(number) = text.parse::<u64>() else { return word(digits) };
+        let Ok(number) = text.parse::<u64>() else { return hash_bytes(digits) };
         let seen = match meaning {
-            Meaning::Plain | Meaning::Runs | Meaning::Bag => number,
+            Meaning::Plain | Meaning::Runs | Meaning::Unordered => number,
             Meaning::Node => {
                 let position = number.checked_sub(1).and_then(|at| usize::try_from(at).ok());
                 *position.and_then(|at| self.names.get(at)).unwrap_or(&number)
@@ -220,17 +220,17 @@ impl<'a> Reader<'a> {
             assert!(self.at < self.text.len(), "unterminated string");
         }
         self.at += 1;
-        word(&self.text[from..self.at])
+        hash_bytes(&self.text[from..self.at])
     }
 
     /// Hashes a bracketed group, which is preceded by `name`.
     fn group(&mut self, name: &[u8], outer: Meaning) -> u64 {
-        let is_ordered = self.peek() != b'{' && outer != Meaning::Bag;
+        let is_ordered = self.peek() != b'{' && outer != Meaning::Unordered;
         self.at += 1;
-        let mut all = word(name);
+        let mut all = hash_bytes(name);
         let mut last = None;
         for position in 0_u64.. {
-            self.while_in(|byte| byte == b' ' || byte == b',');
+            self.take_while(|byte| byte == b' ' || byte == b',');
             if matches!(self.peek(), b'}' | b']' | b')') {
                 self.at += 1;
                 break;
@@ -288,7 +288,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn word(bytes: &[u8]) -> u64 {
+fn hash_bytes(bytes: &[u8]) -> u64 {
     mix(3, fnv(FNV_START, bytes))
 }
 

@@ -74,7 +74,7 @@ pub(super) enum NodeEvent {
     /// A follower is notified, rightly or wrongly, that its leader is down.
     Hint,
     /// A leader's next heartbeat is due.
-    Beat,
+    Heartbeat,
     /// The oldest write becomes durable, which releases the messages waiting for it.
     Sync,
     /// The node is notified of its oldest unreported durable write.
@@ -99,7 +99,7 @@ pub(super) struct SentMessage {
 
 /// The effects of an event.
 #[derive(Debug, Default)]
-pub(super) struct Consequences {
+pub(super) struct StepEffects {
     /// The messages sent.
     pub(super) sent: Vec<SentMessage>,
     /// Whether the node started a write with data, rather than just a barrier for messages.
@@ -116,8 +116,8 @@ impl Machine {
     /// A node that knows the incarnations of the other nodes, and nothing else.
     pub(super) fn new(id: NodeId, bounds: &Bounds) -> Self {
         let others = bounds.ids().filter(|&other| other != id);
-        let seat = |node| MemberId { node, since: LogId::ZERO };
-        let peers = others.map(|other| (seat(other), INCARNATION)).collect();
+        let member_id = |node| MemberId { node, since: LogId::ZERO };
+        let peers = others.map(|other| (member_id(other), INCARNATION)).collect();
         let disk = Disk { hard: HardState { peers, ..HardState::default() }, ..Disk::default() };
         let now = Instant(0);
         let node = start(config(id, 0, bounds), bounds, now, &disk);
@@ -134,28 +134,28 @@ impl Machine {
         Times { now: self.now, deadline: self.node.next_deadline() }
     }
 
-    /// Processes an event. If `loses` is set, a later crash loses all writes from now on.
-    pub(super) fn happen(
+    /// Processes an event. If `loses_writes` is set, a later crash loses all writes from now on.
+    pub(super) fn handle_event(
         &mut self,
         node_event: NodeEvent,
-        loses: bool,
+        loses_writes: bool,
         bounds: &Bounds,
-    ) -> Consequences {
-        self.disk.doomed |= loses;
+    ) -> StepEffects {
+        self.disk.doomed |= loses_writes;
         if matches!(
             node_event,
             NodeEvent::Timeout | NodeEvent::Lapse | NodeEvent::Hint | NodeEvent::Crash
         ) {
             self.hears = None;
         }
-        let mut done = Consequences::default();
+        let mut output = StepEffects::default();
         match node_event {
             NodeEvent::Deliver(message) => {
                 let from = message.from;
                 let term = message.term;
                 let is_from_leader = matches!(message.body, Body::Append(_) | Body::Heartbeat(_));
                 let before = self.node.term();
-                self.step(Input::Message(*message), bounds, &mut done);
+                self.step(Input::Message(*message), bounds, &mut output);
                 if is_from_leader && self.node.term() == term {
                     self.hears = Some(from);
                 } else if self.node.term() != before {
@@ -163,19 +163,19 @@ impl Machine {
                 }
             }
             NodeEvent::Timeout if !self.is_leader() => {
-                self.wait(self.node.next_deadline(), bounds, &mut done);
+                self.advance_to(self.node.next_deadline(), bounds, &mut output);
             }
             NodeEvent::Timeout | NodeEvent::Lapse => {
-                self.wait(Instant(self.now.0 + TIMEOUT_US), bounds, &mut done);
+                self.advance_to(Instant(self.now.0 + TIMEOUT_US), bounds, &mut output);
             }
-            NodeEvent::Beat => self.wait(self.node.next_deadline(), bounds, &mut done),
+            NodeEvent::Heartbeat => self.advance_to(self.node.next_deadline(), bounds, &mut output),
             NodeEvent::Hint => {
                 if let Some(peer) = self.node.leader() {
-                    self.step(Input::PeerDown { peer }, bounds, &mut done);
+                    self.step(Input::PeerDown { peer }, bounds, &mut output);
                 }
             }
-            NodeEvent::Sync => self.sync(&mut done),
-            NodeEvent::Persisted => self.notify_persisted(bounds, &mut done),
+            NodeEvent::Sync => self.sync(&mut output),
+            NodeEvent::Persisted => self.notify_persisted(bounds, &mut output),
             NodeEvent::Crash => {
                 self.disk.writing.clear();
                 self.disk.synced.clear();
@@ -191,23 +191,23 @@ impl Machine {
             NodeEvent::Propose(number) => {
                 let data = Bytes::copy_from_slice(&[number]);
                 let proposal = Proposal { token: token(number), data };
-                self.step(Input::Propose(vec![proposal]), bounds, &mut done);
+                self.step(Input::Propose(vec![proposal]), bounds, &mut output);
             }
-            NodeEvent::Read(number) => self.step(Input::Read(token(number)), bounds, &mut done),
+            NodeEvent::Read(number) => self.step(Input::Read(token(number)), bounds, &mut output),
         }
-        done
+        output
     }
 
     fn is_leader(&self) -> bool {
         self.node.role() == RoleName::Leader
     }
 
-    fn wait(&mut self, deadline: Instant, bounds: &Bounds, done: &mut Consequences) {
+    fn advance_to(&mut self, deadline: Instant, bounds: &Bounds, output: &mut StepEffects) {
         self.now = self.now.max(deadline);
-        self.step(Input::Tick, bounds, done);
+        self.step(Input::Tick, bounds, output);
     }
 
-    fn step(&mut self, input: Input, bounds: &Bounds, done: &mut Consequences) {
+    fn step(&mut self, input: Input, bounds: &Bounds, output: &mut StepEffects) {
         if let Some(before) = bounds.broken_rule.and_then(|rule| rule.before(&self.node, &input)) {
             self.node.step(self.now, before);
         }
@@ -220,66 +220,66 @@ impl Machine {
         if let Some(broken_rule) = bounds.broken_rule {
             self.claims = self.claims.max(broken_rule.committed(&self.node));
         }
-        self.send(effects.send, done);
+        self.send(effects.send, output);
         if let Some(persist) = effects.persist {
-            self.write(persist, bounds, done);
+            self.write(persist, bounds, output);
         }
         assert!(effects.snapshots.is_empty(), "the explorer does not model snapshots");
         let entries = |apply| match apply {
             Apply::Entries(committed) => committed.entries.to_vec(),
             Apply::Install(meta) => panic!("the explorer does not model snapshots: {meta:?}"),
         };
-        done.applied.extend(effects.apply.into_iter().flat_map(entries));
-        done.reads.extend(effects.reads.into_iter().map(|ready| (ready.token, ready.index)));
-        done.refused.extend(effects.refused.into_iter().map(|(token, _)| token));
+        output.applied.extend(effects.apply.into_iter().flat_map(entries));
+        output.reads.extend(effects.reads.into_iter().map(|ready| (ready.token, ready.index)));
+        output.refused.extend(effects.refused.into_iter().map(|(token, _)| token));
         if self.is_notified_eagerly(bounds) && !self.disk.synced.is_empty() {
-            self.notify_persisted(bounds, done);
+            self.notify_persisted(bounds, output);
         }
     }
 
-    fn send(&self, messages: Vec<Message>, done: &mut Consequences) {
+    fn send(&self, messages: Vec<Message>, output: &mut StepEffects) {
         let Disk { hard: HardState { term, vote, .. }, ref entries, .. } = self.disk;
         let held = Index(u64::try_from(entries.len()).unwrap_or(u64::MAX));
         let sent = messages.into_iter().map(|message| SentMessage { message, term, vote, held });
-        done.sent.extend(sent);
+        output.sent.extend(sent);
     }
 
     /// Starts a write. In a reduced exploration, it becomes durable immediately or never.
-    fn write(&mut self, persist: Persist, bounds: &Bounds, done: &mut Consequences) {
+    fn write(&mut self, persist: Persist, bounds: &Bounds, output: &mut StepEffects) {
         let merged = self.disk.merge(&persist);
         if merged.is_none() && !is_only_messages(&persist) {
-            done.wrote = true;
+            output.wrote = true;
         }
         match merged {
-            _ if self.disk.doomed => self.lose(persist, bounds, done),
-            Some(messages) => self.send(messages, done),
+            _ if self.disk.doomed => self.drop_write(persist, bounds, output),
+            Some(messages) => self.send(messages, output),
             None => {
                 self.disk.writing.push_back(persist);
                 if bounds.reduction != Reduction::Nothing {
-                    self.sync(done);
+                    self.sync(output);
                 }
             }
         }
     }
 
     /// Handles a write that never becomes durable.
-    fn lose(&mut self, persist: Persist, bounds: &Bounds, done: &mut Consequences) {
+    fn drop_write(&mut self, persist: Persist, bounds: &Bounds, output: &mut StepEffects) {
         match bounds.broken_rule {
-            Some(BrokenRule::EarlyPromises) => self.send(persist.then_send, done),
+            Some(BrokenRule::EarlyPromises) => self.send(persist.then_send, output),
             Some(BrokenRule::LyingDisks) => self.disk.synced.push_back(Synced { seq: persist.seq }),
             _ => (),
         }
     }
 
-    fn sync(&mut self, done: &mut Consequences) {
+    fn sync(&mut self, output: &mut StepEffects) {
         if let Some(messages) = self.disk.sync() {
-            self.send(messages, done);
+            self.send(messages, output);
         }
     }
 
-    fn notify_persisted(&mut self, bounds: &Bounds, done: &mut Consequences) {
+    fn notify_persisted(&mut self, bounds: &Bounds, output: &mut StepEffects) {
         if let Some(Synced { seq }) = self.disk.synced.pop_front() {
-            self.step(Input::Persisted { seq }, bounds, done);
+            self.step(Input::Persisted { seq }, bounds, output);
         }
     }
 
@@ -312,8 +312,8 @@ impl Disk {
         if let Some(last) = self.writing.back_mut() {
             last.seq = persist.seq;
             let is_new = |message: &&Message| !last.then_send.contains(message);
-            let fresh: Vec<_> = persist.then_send.iter().filter(is_new).cloned().collect();
-            last.then_send.extend(fresh);
+            let new_messages: Vec<_> = persist.then_send.iter().filter(is_new).cloned().collect();
+            last.then_send.extend(new_messages);
             return Some(Vec::new());
         }
         let last = self.synced.back_mut()?;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use raft_core::{AppendReply, Body, Entry, Index, LogId, NodeId, RoleName, Term, Token};
 
 use super::fingerprint::mix;
-use super::machine::{Consequences, Machine, NodeEvent, SentMessage};
+use super::machine::{Machine, NodeEvent, SentMessage, StepEffects};
 use super::tables::StepOutcome;
 use crate::invariants::{Violation, checksum};
 
@@ -56,7 +56,7 @@ impl CommittedEntry {
 }
 
 impl NodeView {
-    pub(super) fn of(machine: &Machine) -> Self {
+    pub(super) fn new(machine: &Machine) -> Self {
         let node = &machine.node;
         let mark = |entry: &Entry| (entry.id.term, checksum(&entry.payload));
         let held = (1..=node.last().index.0).map_while(|index| node.entry(Index(index)));
@@ -88,7 +88,7 @@ impl NodeView {
         mix(mix(log, self.term.0), self.commit.0)
     }
 
-    fn leads(&self) -> bool {
+    fn is_leader(&self) -> bool {
         self.role == RoleName::Leader
     }
 }
@@ -97,7 +97,7 @@ impl NodeView {
 pub(super) fn check_single_node(
     before: &Machine,
     after: &Machine,
-    done: &Consequences,
+    output: &StepEffects,
 ) -> Result<(), Violation> {
     let old = &before.disk.hard;
     let hard = &after.disk.hard;
@@ -105,11 +105,11 @@ pub(super) fn check_single_node(
     let has_changed_vote =
         hard.term == old.term && old.vote.is_some_and(|vote| hard.vote != Some(vote));
     if hard.term < old.term || has_changed_vote {
-        let what = format!("{id} replaced {old:?} with {hard:?}");
-        return Err(violation("one vote per term", what));
+        let description = format!("{id} replaced {old:?} with {hard:?}");
+        return Err(violation("one vote per term", description));
     }
 
-    for sent in &done.sent {
+    for sent in &output.sent {
         let SentMessage { message, term, vote, held } = sent;
         let is_durable = match &message.body {
             // No promise depends on these requests.
@@ -128,46 +128,49 @@ pub(super) fn check_single_node(
             _ => message.term <= *term,
         };
         if !is_durable {
-            let what = format!(
+            let description = format!(
                 "{id} sends {message:?}, but its disk has only term {term}, a vote for {vote:?} and \
                  entries up to {held}"
             );
-            return Err(violation("messages depend only on durable data", what));
+            return Err(violation("messages depend only on durable data", description));
         }
     }
 
     let node = &after.node;
     if node.role() == RoleName::Leader && (hard.term, hard.vote) != (node.term(), Some(id)) {
-        let what = format!("{id} leads term {}, but its disk has {hard:?}", node.term());
-        return Err(violation("a leader's own vote is durable", what));
+        let description = format!("{id} leads term {}, but its disk has {hard:?}", node.term());
+        return Err(violation("a leader's own vote is durable", description));
     }
-    check_counting(before, after)?;
+    check_commit_term(before, after)?;
 
     let mut next = before.node.commit_index();
-    for entry in &done.applied {
+    for entry in &output.applied {
         next = next.next();
         if entry.id.index != next {
-            let what = format!("{id} applies {} instead of {next}", entry.id);
-            return Err(violation("entries are applied in order", what));
+            let description = format!("{id} applies {} instead of {next}", entry.id);
+            return Err(violation("entries are applied in order", description));
         }
     }
     Ok(())
 }
 
 /// A leader commits by counting replicas only for entries of its own term (§5.4.2).
-fn check_counting(before: &Machine, after: &Machine) -> Result<(), Violation> {
+fn check_commit_term(before: &Machine, after: &Machine) -> Result<(), Violation> {
     let committed = |machine: &Machine| machine.node.commit_index().max(machine.claims);
     let known = committed(before);
     let now = committed(after);
     let node = &after.node;
     let counted = node.id_at(now).map(|id| id.term);
     if node.role() == RoleName::Leader && known < now && counted != Some(node.term()) {
-        let what = format!(
+        let description = format!(
             "{} leads term {} and commits {now}, an entry of term {counted:?}",
             node.id(),
             node.term()
         );
-        return Err(violation("leaders commit only entries of their own term by counting", what));
+        return Err(violation(
+            "leaders commit only entries of their own term by counting",
+            description,
+        ));
     }
     Ok(())
 }
@@ -178,13 +181,13 @@ pub(super) fn check_failover(
     before: &Machine,
     after: &Machine,
     node_event: &NodeEvent,
-    done: &Consequences,
+    output: &StepEffects,
 ) -> Result<(), Violation> {
     let id = after.id();
     let old = before.node.term();
     let new = after.node.term();
-    let what = match (node_event, before.hears) {
-        (NodeEvent::Hint, _) if new != old || !done.sent.is_empty() => {
+    let description = match (node_event, before.hears) {
+        (NodeEvent::Hint, _) if new != old || !output.sent.is_empty() => {
             format!("{id} moves from term {old} to {new} only because its leader is down")
         }
         (NodeEvent::Deliver(message), Some(leader)) if message.from != leader => {
@@ -193,7 +196,8 @@ pub(super) fn check_failover(
                 _ => false,
             };
             let is_vote_request = matches!(message.body, Body::PreVote(_) | Body::Vote(_));
-            let helps_candidate = is_vote_request && (new != old || done.sent.iter().any(granted));
+            let helps_candidate =
+                is_vote_request && (new != old || output.sent.iter().any(granted));
             if !helps_candidate {
                 return Ok(());
             }
@@ -201,12 +205,12 @@ pub(super) fn check_failover(
         }
         _ => return Ok(()),
     };
-    Err(violation("followers protect a leader that they hear", what))
+    Err(violation("followers protect a leader that they hear", description))
 }
 
 impl History {
     /// Records the start of a read.
-    pub(super) fn begin_read(&mut self, number: u32) {
+    pub(super) fn start_read(&mut self, number: u32) {
         self.reads.insert(Token(u64::from(number)), self.commit());
     }
 
@@ -215,23 +219,23 @@ impl History {
     }
 
     /// Records an event's effects in the history.
-    pub(super) fn learn(
+    pub(super) fn record_outcome(
         &mut self,
         view: &NodeView,
         outcome: &StepOutcome,
     ) -> Result<(), Violation> {
-        if view.leads() {
+        if view.is_leader() {
             self.leaders.entry(view.term).or_insert(view.id);
         }
         for &(token, index) in &outcome.reads {
-            if let Some(began) = self.reads.remove(&token)
-                && index < began
+            if let Some(commit_at_start) = self.reads.remove(&token)
+                && index < commit_at_start
             {
-                let what = format!(
-                    "{} serves a read at {index}, but {began} was committed before it",
+                let description = format!(
+                    "{} serves a read at {index}, but {commit_at_start} was committed before it",
                     view.id
                 );
-                return Err(violation("reads see all earlier commits", what));
+                return Err(violation("reads see all earlier commits", description));
             }
         }
         for token in &outcome.refused {
@@ -250,7 +254,7 @@ impl History {
     /// Checks the cluster-wide invariants.
     pub(super) fn check(&self, all: &[&NodeView]) -> Result<(), Violation> {
         for (at, view) in all.iter().enumerate() {
-            if view.leads() {
+            if view.is_leader() {
                 self.check_leader(view)?;
             }
             self.check_commit(view)?;
@@ -263,8 +267,9 @@ impl History {
             let disks = all.iter().filter(|view| view.durable.get(at) == entry).count();
             if 2 * disks <= all.len() {
                 let id = committed.id(at);
-                let what = format!("{id} is committed, but only on {disks} of {} disks", all.len());
-                return Err(violation("committed entries are durable on a majority", what));
+                let description =
+                    format!("{id} is committed, but only on {disks} of {} disks", all.len());
+                return Err(violation("committed entries are durable on a majority", description));
             }
         }
         Ok(())
@@ -276,8 +281,8 @@ impl History {
             if view.log.get(at) != Some(&(committed.term, committed.check)) {
                 let id = committed.id(at);
                 let log = &view.log;
-                let what = format!("{} has {log:?}, but {id} is committed", view.id);
-                return Err(violation("state-machine safety", what));
+                let description = format!("{} has {log:?}, but {id} is committed", view.id);
+                return Err(violation("state-machine safety", description));
             }
         }
         Ok(())
@@ -289,20 +294,20 @@ impl History {
         if let Some(&leader) = self.leaders.get(&term)
             && leader != id
         {
-            let what = format!("{leader} and {id} both lead term {term}");
-            return Err(violation("election safety", what));
+            let description = format!("{leader} and {id} both lead term {term}");
+            return Err(violation("election safety", description));
         }
         let mut earlier = (0..).zip(&self.committed).filter(|(_, entry)| entry.in_term < term);
         match earlier.find(|(at, entry)| view.log.get(*at) != Some(&(entry.term, entry.check))) {
             None => Ok(()),
             Some((at, entry)) => {
-                let what = format!(
+                let description = format!(
                     "{id} leads term {term} without {}@{}, committed in term {}",
                     at + 1,
                     entry.term,
                     entry.in_term
                 );
-                Err(violation("leader completeness", what))
+                Err(violation("leader completeness", description))
             }
         }
     }
@@ -312,19 +317,19 @@ impl History {
 /// term.
 fn check_match(one: &NodeView, other: &NodeView) -> Result<(), Violation> {
     let both = one.log.iter().zip(&other.log);
-    let agree = both.clone().rposition(|((term, _), (other_term, _))| term == other_term);
-    let same = agree.map_or(0, |at| at + 1);
-    if both.take(same).all(|(left, right)| left == right) {
+    let last_match = both.clone().rposition(|((term, _), (other_term, _))| term == other_term);
+    let common_len = last_match.map_or(0, |at| at + 1);
+    if both.take(common_len).all(|(left, right)| left == right) {
         return Ok(());
     }
-    let what = format!("{} has {:?}, {} has {:?}", one.id, one.log, other.id, other.log);
-    Err(violation("log matching", what))
+    let description = format!("{} has {:?}, {} has {:?}", one.id, one.log, other.id, other.log);
+    Err(violation("log matching", description))
 }
 
 fn position(index: Index) -> usize {
     usize::try_from(index.0).unwrap_or(usize::MAX)
 }
 
-fn violation(property: &'static str, what: String) -> Violation {
-    Violation { property, what }
+fn violation(property: &'static str, description: String) -> Violation {
+    Violation { property, what: description }
 }

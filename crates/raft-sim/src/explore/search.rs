@@ -2,7 +2,7 @@
 //! counterexample.
 //!
 //! [`Search::expand`] tries every action enabled in a state. [`Search::successor`] computes the
-//! next state, including the events that the reductions run eagerly. [`Search::keep`] checks the
+//! next state, including the events that the reductions run eagerly. [`Search::visit`] checks the
 //! invariants on that state and adds it to the frontier, unless a visited state dominates it.
 //! [`super`] explains why the reductions are sound.
 
@@ -13,13 +13,13 @@ use std::sync::atomic::Ordering;
 use raft_core::RoleName;
 
 use super::action::{Action, ActionKind};
-use super::bits::{Bits, Sets};
+use super::bits::{BitSet, Sets};
 use super::dead_messages::{self, Campaigns};
 use super::fingerprint::mix;
 use super::machine::Machine;
 use super::rules::{History, NodeView};
 use super::tables::{BuildMixHasher, Number, Tables};
-use super::visited::{Allowed, VisitedStates};
+use super::visited::{StepBudget, VisitedStates};
 use super::{Bounds, Reduction, Violation};
 
 /// The maximum number of nodes in an explored cluster.
@@ -32,14 +32,14 @@ pub(super) struct ClusterState {
     pub(super) machines: [Number; NODES_MAX],
     /// The history that the invariants need.
     history: Number,
-    left: StepsLeft,
+    remaining: RemainingSteps,
     /// The set of in-flight messages.
     pub(super) network: Number,
 }
 
 /// The remaining step budget.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct StepsLeft {
+struct RemainingSteps {
     timeouts: u8,
     hints: u8,
     entries: u8,
@@ -82,7 +82,7 @@ pub(super) struct FrontierState {
 #[derive(Clone, Copy, Debug)]
 struct Identity {
     key: u64,
-    allowed: Allowed,
+    allowed: StepBudget,
     network: Number,
 }
 
@@ -97,7 +97,7 @@ pub(super) struct Search {
     /// The next history for each history and outcome.
     next_histories: HashMap<u64, Number, BuildMixHasher>,
     /// Scratch space for set operations.
-    scratch: (Bits, Bits),
+    scratch: (BitSet, BitSet),
     views: HashSet<u64, BuildMixHasher>,
     /// The keys that [`VisitedStates`] would have without reductions.
     scenes: HashSet<u64, BuildMixHasher>,
@@ -121,7 +121,7 @@ impl Search {
             visited: VisitedStates::default(),
             renamed: HashMap::default(),
             next_histories: HashMap::default(),
-            scratch: <(Bits, Bits)>::default(),
+            scratch: <(BitSet, BitSet)>::default(),
             views: HashSet::default(),
             scenes: HashSet::default(),
             edges: Vec::new(),
@@ -131,7 +131,7 @@ impl Search {
         };
         let first = search.first();
         search
-            .keep(first, Edge { from: 0, action_code: 0 }, None)
+            .visit(first, Edge { from: 0, action_code: 0 }, None)
             .expect("the initial state is valid");
         search
     }
@@ -146,7 +146,7 @@ impl Search {
         ClusterState {
             machines,
             history: self.tables.add_history(History::default()),
-            left: StepsLeft { timeouts, hints, entries, crashes, heartbeats, reads },
+            remaining: RemainingSteps { timeouts, hints, entries, crashes, heartbeats, reads },
             network: 0,
         }
     }
@@ -167,24 +167,26 @@ impl Search {
     }
 
     /// Explores all successors of a state.
-    pub(super) fn expand(&mut self, waiting: &FrontierState) -> Result<(), (Action, Violation)> {
-        let FrontierState { number, state, identity, .. } = waiting;
+    pub(super) fn expand(&mut self, current: &FrontierState) -> Result<(), (Action, Violation)> {
+        let FrontierState { number, state, identity, .. } = current;
         let Identity { key, allowed, network } = *identity;
         if !self.visited.holds(key, allowed, network) {
             return Ok(());
         }
         super::LOOKING_AT.store(*number, Ordering::Relaxed);
-        let mut done = Vec::new();
+        let mut executed = Vec::new();
         for action in self.actions(state) {
             let before = state.machines[usize::from(action.at)];
-            let outcome = self.tables.evaluate(before, action).map_err(|found| (action, found))?;
-            self.step(waiting, action, outcome, &mut done)?;
-            let may_lose = state.left.crashes > 0 && self.bounds.reduction != Reduction::Nothing;
+            let outcome =
+                self.tables.evaluate(before, action).map_err(|violation| (action, violation))?;
+            self.step(current, action, outcome, &mut executed)?;
+            let may_lose =
+                state.remaining.crashes > 0 && self.bounds.reduction != Reduction::Nothing;
             if may_lose && self.tables.outcome(outcome).wrote && !self.view(before).is_doomed {
-                let action = Action { loses: true, ..action };
+                let action = Action { loses_writes: true, ..action };
                 let outcome = self.tables.evaluate(before, action);
-                let outcome = outcome.map_err(|found| (action, found))?;
-                self.step(waiting, action, outcome, &mut done)?;
+                let outcome = outcome.map_err(|violation| (action, violation))?;
+                self.step(current, action, outcome, &mut executed)?;
             }
         }
         Ok(())
@@ -192,27 +194,27 @@ impl Search {
 
     fn step(
         &mut self,
-        waiting: &FrontierState,
+        current: &FrontierState,
         action: Action,
         outcome: Number,
-        done: &mut Vec<Action>,
+        executed: &mut Vec<Action>,
     ) -> Result<(), (Action, Violation)> {
-        let FrontierState { number, state, last, .. } = waiting;
+        let FrontierState { number, state, last, .. } = current;
         let rank = self.tables.outcome(outcome).rank;
-        if !self.changes(state, action, outcome)
+        if !self.has_effect(state, action, outcome)
             || !self.is_canonical_order(last.as_ref(), action, rank)
         {
             return Ok(());
         }
         self.steps += 1;
-        done.clear();
-        let next = self.successor(state, action, done);
+        executed.clear();
+        let next = self.successor(state, action, executed);
         // The path records this action, even if an eager follow-up caused the violation.
-        let (next, touched) = next.map_err(|(_, found)| (action, found))?;
+        let (next, touched) = next.map_err(|(_, violation)| (action, violation))?;
         let last =
             LastStep { kind: action.kind, at: action.at, rank, touched, network: state.network };
         let edge = Edge { from: *number, action_code: action.code() };
-        self.keep(next, edge, Some(last)).map_err(|found| (action, found))
+        self.visit(next, edge, Some(last)).map_err(|violation| (action, violation))
     }
 
     /// Whether the search must follow this action. Independent actions on different nodes commute,
@@ -229,7 +231,7 @@ impl Search {
         }
         let Some(last) = last else { return true };
         let could_be_earlier =
-            action.kind != ActionKind::Deliver || self.sets.has(last.network, action.about);
+            action.kind != ActionKind::Deliver || self.sets.has(last.network, action.operand);
         // Reads are compared with the commit index at their start, and commands are numbered, so
         // their order matters.
         let has_read = action.kind == ActionKind::Read || last.kind == ActionKind::Read;
@@ -239,7 +241,7 @@ impl Search {
         are_dependent || last.rank <= rank
     }
 
-    fn keep(
+    fn visit(
         &mut self,
         state: ClusterState,
         edge: Edge,
@@ -274,28 +276,36 @@ impl Search {
         let mut actions = Vec::new();
         for (at, &machine) in (0..).zip(&state.machines[..self.nodes()]) {
             let view = self.view(machine);
-            let mut may = |allowed: bool, kind, about| {
+            let mut push_if = |allowed: bool, kind, operand| {
                 if allowed {
-                    actions.push(Action::new(kind, at, about));
+                    actions.push(Action::new(kind, at, operand));
                 }
             };
-            let leads = view.role == RoleName::Leader;
-            let follows = view.role == RoleName::Follower;
+            let is_leader = view.role == RoleName::Leader;
+            let is_follower = view.role == RoleName::Follower;
             let campaigns = view.term.0 < self.bounds.terms;
-            may(state.left.timeouts > 0 && (leads || campaigns), ActionKind::Timeout, 0);
-            may(self.bounds.lapses && follows, ActionKind::Lapse, 0);
-            may(state.left.hints > 0 && follows && campaigns, ActionKind::Hint, 0);
-            may(leads && state.left.heartbeats > 0, ActionKind::Beat, 0);
-            may(view.is_writing, ActionKind::Sync, 0);
-            may(view.is_synced, ActionKind::Persisted, 0);
-            may(state.left.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
-            let entries = u32::from(state.left.entries);
-            let reads = u32::from(state.left.reads);
-            may(leads && entries > 0, ActionKind::Propose, entries);
+            push_if(
+                state.remaining.timeouts > 0 && (is_leader || campaigns),
+                ActionKind::Timeout,
+                0,
+            );
+            push_if(self.bounds.lapses && is_follower, ActionKind::Lapse, 0);
+            push_if(state.remaining.hints > 0 && is_follower && campaigns, ActionKind::Hint, 0);
+            push_if(is_leader && state.remaining.heartbeats > 0, ActionKind::Heartbeat, 0);
+            push_if(view.is_writing, ActionKind::Sync, 0);
+            push_if(view.is_synced, ActionKind::Persisted, 0);
+            push_if(state.remaining.crashes > 0 || view.is_doomed, ActionKind::Crash, 0);
+            let entries = u32::from(state.remaining.entries);
+            let reads = u32::from(state.remaining.reads);
+            push_if(is_leader && entries > 0, ActionKind::Propose, entries);
             // Read numbers and proposal numbers do not overlap.
-            may(leads && reads > 0, ActionKind::Read, u32::from(self.bounds.entries) + reads);
+            push_if(
+                is_leader && reads > 0,
+                ActionKind::Read,
+                u32::from(self.bounds.entries) + reads,
+            );
         }
-        let mut network = Bits::default();
+        let mut network = BitSet::default();
         network.assign_words(self.sets.words(state.network));
         if self.is_reduced() {
             for &machine in &state.machines[..self.nodes()] {
@@ -306,9 +316,9 @@ impl Search {
         actions
     }
 
-    fn delivery(&self, about: Number) -> Action {
-        let at = dead_messages::node_index(self.tables.message(about).value.to);
-        Action::new(ActionKind::Deliver, u8::try_from(at).expect("there are few nodes"), about)
+    fn delivery(&self, operand: Number) -> Action {
+        let at = dead_messages::node_index(self.tables.message(operand).value.to);
+        Action::new(ActionKind::Deliver, u8::try_from(at).expect("there are few nodes"), operand)
     }
 
     fn nodes(&self) -> usize {
@@ -324,38 +334,38 @@ impl Search {
     }
 
     /// Whether an action changes anything.
-    fn changes(&self, state: &ClusterState, action: Action, outcome: Number) -> bool {
+    fn has_effect(&self, state: &ClusterState, action: Action, outcome: Number) -> bool {
         let outcome = self.tables.outcome(outcome);
         let is_new = |&message: &Number| !self.sets.has(state.network, message);
         outcome.machine != state.machines[usize::from(action.at)] || outcome.sent.iter().any(is_new)
     }
 
     /// Returns the state after an action and its eager follow-up events, and the nodes on which
-    /// those ran. Appends all events to `done`, in order.
+    /// those ran. Appends all events to `executed`, in order.
     pub(super) fn successor(
         &mut self,
         state: &ClusterState,
         action: Action,
-        done: &mut Vec<Action>,
+        executed: &mut Vec<Action>,
     ) -> Result<(ClusterState, u8), (Action, Violation)> {
         let mut next = *state;
         let (mut network, mut fresh) = mem::take(&mut self.scratch);
         network.assign_words(self.sets.words(state.network));
         let mut touched = 0;
-        let mut following = Some(action);
-        while let Some(action) = following {
+        let mut next_action = Some(action);
+        while let Some(action) = next_action {
             fresh.assign_words(&[]);
-            self.act(&mut next, action, &mut network, &mut fresh)
+            self.apply_action(&mut next, action, &mut network, &mut fresh)
                 .map_err(|violation| (action, violation))?;
-            done.push(action);
-            following = self.immediate_crash(&next);
+            executed.push(action);
+            next_action = self.immediate_crash(&next);
             // A doomed node still responds to PreVote requests before it crashes.
-            if self.is_reduced() || following.is_some() {
-                touched |= self.deliver_eagerly(&next, &mut fresh, &mut network, done)?;
+            if self.is_reduced() || next_action.is_some() {
+                touched |= self.deliver_eagerly(&next, &mut fresh, &mut network, executed)?;
             }
-            if let Some(crash) = following {
+            if let Some(crash) = next_action {
                 touched |= 1 << crash.at;
-                self.check(&next).map_err(|found| (action, found))?;
+                self.check(&next).map_err(|violation| (action, violation))?;
             }
         }
         if self.is_reduced() {
@@ -373,9 +383,9 @@ impl Search {
     fn deliver_eagerly(
         &mut self,
         state: &ClusterState,
-        fresh: &mut Bits,
-        network: &mut Bits,
-        done: &mut Vec<Action>,
+        fresh: &mut BitSet,
+        network: &mut BitSet,
+        executed: &mut Vec<Action>,
     ) -> Result<u8, (Action, Violation)> {
         let mut touched = 0;
         for &machine in &state.machines[..self.nodes()] {
@@ -384,13 +394,14 @@ impl Search {
         while let Some(message) = fresh.pop() {
             let action = self.delivery(message);
             let machine = state.machines[usize::from(action.at)];
-            let outcome = self.tables.evaluate(machine, action).map_err(|found| (action, found))?;
+            let outcome =
+                self.tables.evaluate(machine, action).map_err(|violation| (action, violation))?;
             let outcome = self.tables.outcome(outcome);
             let is_new = |sent: &Number| !network.has(*sent);
             if outcome.machine != machine || !outcome.sent.iter().any(is_new) {
                 continue;
             }
-            done.push(action);
+            executed.push(action);
             touched |= 1 << action.at;
             for &sent in &outcome.sent {
                 if !network.has(sent) {
@@ -408,7 +419,7 @@ impl Search {
     /// else that a doomed node does is lost without a trace. It still responds to PreVote requests,
     /// but exactly as it would with an intact disk.
     fn immediate_crash(&self, state: &ClusterState) -> Option<Action> {
-        if state.left.timeouts > 0 || self.bounds.heartbeats > 0 || self.bounds.reads > 0 {
+        if state.remaining.timeouts > 0 || self.bounds.heartbeats > 0 || self.bounds.reads > 0 {
             return None;
         }
         if self.bounds.broken_rule.is_some() {
@@ -422,11 +433,11 @@ impl Search {
         Some(Action::new(ActionKind::Crash, u8::try_from(at).expect("there are few nodes"), 0))
     }
 
-    fn drop_dead(&mut self, state: &ClusterState, network: &mut Bits) {
-        let campaigns = Campaigns::with(state.left.timeouts);
+    fn drop_dead(&mut self, state: &ClusterState, network: &mut BitSet) {
+        let campaigns = Campaigns::with(state.remaining.timeouts);
         for (at, &machine) in state.machines[..self.nodes()].iter().enumerate() {
             network.remove_all(self.tables.dead(machine, campaigns));
-            if state.left.crashes == 0 {
+            if state.remaining.crashes == 0 {
                 network.remove_all(self.tables.dead_until_crash(machine));
             }
             let view = self.tables.view(machine);
@@ -442,12 +453,12 @@ impl Search {
 
     /// Executes an action. Adds to `fresh` the messages that may now get a new response: those just
     /// sent and, if the node has changed, all those in flight to it.
-    fn act(
+    fn apply_action(
         &mut self,
         state: &mut ClusterState,
         action: Action,
-        network: &mut Bits,
-        fresh: &mut Bits,
+        network: &mut BitSet,
+        fresh: &mut BitSet,
     ) -> Result<(), Violation> {
         let at = usize::from(action.at);
         let before = state.machines[at];
@@ -461,30 +472,30 @@ impl Search {
         }
         if outcome.machine != before {
             state.machines[at] = outcome.machine;
-            fresh.extend_common(network, self.tables.to(at));
+            fresh.extend_intersection(network, self.tables.to(at));
         }
 
         let is_doomed = self.view(before).is_doomed;
-        let left = &mut state.left;
+        let remaining = &mut state.remaining;
         match action.kind {
-            ActionKind::Timeout => left.timeouts -= 1,
-            ActionKind::Hint => left.hints -= 1,
-            ActionKind::Beat => left.heartbeats -= 1,
+            ActionKind::Timeout => remaining.timeouts -= 1,
+            ActionKind::Hint => remaining.hints -= 1,
+            ActionKind::Heartbeat => remaining.heartbeats -= 1,
             ActionKind::Crash if is_doomed => (),
-            ActionKind::Crash => left.crashes -= 1,
-            ActionKind::Propose => left.entries -= 1,
-            ActionKind::Read => left.reads -= 1,
+            ActionKind::Crash => remaining.crashes -= 1,
+            ActionKind::Propose => remaining.entries -= 1,
+            ActionKind::Read => remaining.reads -= 1,
             ActionKind::Deliver | ActionKind::Lapse | ActionKind::Sync | ActionKind::Persisted => {}
         }
-        if action.loses {
-            left.crashes -= 1;
+        if action.loses_writes {
+            remaining.crashes -= 1;
         }
-        state.history = self.remember(state.history, action, number)?;
+        state.history = self.next_history(state.history, action, number)?;
         Ok(())
     }
 
     /// The history after an action.
-    fn remember(
+    fn next_history(
         &mut self,
         history: Number,
         action: Action,
@@ -501,9 +512,9 @@ impl Search {
         let view = self.view(outcome.machine);
         let mut after = self.tables.history(history).value.clone();
         if is_read {
-            after.begin_read(action.about);
+            after.start_read(action.operand);
         }
-        after.learn(view, outcome)?;
+        after.record_outcome(view, outcome)?;
         let after = self.tables.add_history(after);
         if !is_read {
             self.next_histories.insert(key, after);
@@ -522,11 +533,12 @@ impl Search {
     }
 
     fn identity(&mut self, state: &ClusterState) -> Identity {
-        let StepsLeft { timeouts, hints, entries, crashes, heartbeats, reads } = state.left;
+        let RemainingSteps { timeouts, hints, entries, crashes, heartbeats, reads } =
+            state.remaining;
         let allowed = [timeouts, hints, crashes, heartbeats];
-        let left = u64::from_le_bytes([entries, reads, 0, 0, 0, 0, 0, 0]);
+        let remaining = u64::from_le_bytes([entries, reads, 0, 0, 0, 0, 0, 0]);
         let key_in = |lane: usize| {
-            let history = mix(left, self.tables.history(state.history).lanes[lane]);
+            let history = mix(remaining, self.tables.history(state.history).lanes[lane]);
             let nodes = state.machines[..self.nodes()].iter();
             let nodes = nodes.map(|&number| mix(5, self.tables.machine(number).lanes[lane]));
             (nodes.fold(history, u64::wrapping_add), lane)
@@ -548,7 +560,7 @@ impl Search {
         if let Some(&renamed) = self.renamed.get(&key) {
             return renamed;
         }
-        let mut names = Bits::default();
+        let mut names = BitSet::default();
         for message in self.sets.iter(set) {
             names.add(self.tables.name(message, lane));
         }

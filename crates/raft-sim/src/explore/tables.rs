@@ -10,7 +10,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use raft_core::{Body, Index, Message, Token};
 
 use super::action::{Action, ActionKind};
-use super::bits::Bits;
+use super::bits::BitSet;
 use super::dead_messages::{self, Campaigns};
 use super::fingerprint::{Fingerprints, IDENTITY_LANE, Times, mix};
 use super::machine::{Machine, TIMEOUT_US};
@@ -31,14 +31,14 @@ pub(super) struct MachineInfo {
     pub(super) machine: Machine,
     pub(super) view: NodeView,
     /// The tested messages that do not change the node.
-    without_change: Bits,
+    without_change: BitSet,
     /// The tested messages that change the node, or get no response.
-    silent: Bits,
+    silent: BitSet,
     /// The dead messages, and the number of messages examined so far.
-    dead: [Bits; Campaigns::COUNT],
+    dead: [BitSet; Campaigns::COUNT],
     scanned: [Number; Campaigns::COUNT],
     /// The tested messages that are dead unless the node crashes.
-    dead_until_crash: Bits,
+    dead_until_crash: BitSet,
 }
 
 /// The outcome of an event at a node.
@@ -67,17 +67,17 @@ struct Table<T> {
 /// All tables of an exploration.
 pub(super) struct Tables {
     bounds: Bounds,
-    prints: Fingerprints,
+    fingerprints: Fingerprints,
     machines: Table<MachineInfo>,
     messages: Table<Message>,
     /// The messages to each node, by node index.
-    to: Vec<Bits>,
+    to: Vec<BitSet>,
     /// Each node's PreVote requests, by node index.
-    pre_votes: Vec<Bits>,
+    pre_votes: Vec<BitSet>,
     /// The name of each message in each lane. Messages that differ only in node IDs share their
     /// names.
     names: Vec<Box<[Number]>>,
-    names_by_print: HashMap<u64, Number, BuildMixHasher>,
+    names_by_fingerprint: HashMap<u64, Number, BuildMixHasher>,
     histories: Table<History>,
     outcomes: Vec<StepOutcome>,
     /// The outcome number for each node state and message, or 0 if untested. Outcomes are numbered
@@ -89,17 +89,17 @@ pub(super) struct Tables {
 impl Tables {
     /// Empty tables.
     pub(super) fn new(bounds: Bounds) -> Self {
-        let prints = Fingerprints::new(bounds.nodes, TIMEOUT_US);
-        let none: Vec<Bits> = bounds.ids().map(|_| Bits::default()).collect();
+        let fingerprints = Fingerprints::new(bounds.nodes, TIMEOUT_US);
+        let none: Vec<BitSet> = bounds.ids().map(|_| BitSet::default()).collect();
         Self {
             bounds,
-            prints,
+            fingerprints,
             machines: Table::default(),
             messages: Table::default(),
             to: none.clone(),
             pre_votes: none,
             names: Vec::new(),
-            names_by_print: HashMap::default(),
+            names_by_fingerprint: HashMap::default(),
             histories: Table::default(),
             outcomes: Vec::new(),
             message_outcomes: Vec::new(),
@@ -123,7 +123,7 @@ impl Tables {
 
     /// The number of node ID permutations.
     pub(super) fn lanes(&self) -> usize {
-        self.prints.lanes()
+        self.fingerprints.lanes()
     }
 
     pub(super) fn machine(&self, number: Number) -> &TableItem<MachineInfo> {
@@ -143,22 +143,22 @@ impl Tables {
     }
 
     /// The messages to the node at this index.
-    pub(super) fn to(&self, at: usize) -> &Bits {
+    pub(super) fn to(&self, at: usize) -> &BitSet {
         &self.to[at]
     }
 
     /// The PreVote requests from the node at this index.
-    pub(super) fn pre_votes(&self, at: usize) -> &Bits {
+    pub(super) fn pre_votes(&self, at: usize) -> &BitSet {
         &self.pre_votes[at]
     }
 
     /// Interns a node state, and returns its number.
     pub(super) fn add_machine(&mut self, machine: Machine) -> Number {
-        let lanes = self.prints.take(&machine, machine.times(), &machine.disk.writes());
+        let lanes = self.fingerprints.take(&machine, machine.times(), &machine.disk.writes());
         match self.machines.numbers.get(&lanes[IDENTITY_LANE]) {
             Some(&number) => number,
             None => {
-                let view = NodeView::of(&machine);
+                let view = NodeView::new(&machine);
                 self.machines.add(MachineInfo::new(machine, view), lanes)
             }
         }
@@ -166,7 +166,7 @@ impl Tables {
 
     /// Interns a history, and returns its number.
     pub(super) fn add_history(&mut self, history: History) -> Number {
-        let lanes = self.prints.take(&history, Times::default(), &[]);
+        let lanes = self.fingerprints.take(&history, Times::default(), &[]);
         self.histories.add(history, lanes)
     }
 
@@ -176,10 +176,11 @@ impl Tables {
     }
 
     fn add_message(&mut self, message: Message) -> Number {
-        let lanes = self.prints.take(&message, Times::default(), &[]);
-        let mut name = |print: &u64| {
-            let next = Number::try_from(self.names_by_print.len()).expect("the message count fits");
-            *self.names_by_print.entry(*print).or_insert(next)
+        let lanes = self.fingerprints.take(&message, Times::default(), &[]);
+        let mut name = |fingerprint: &u64| {
+            let next =
+                Number::try_from(self.names_by_fingerprint.len()).expect("the message count fits");
+            *self.names_by_fingerprint.entry(*fingerprint).or_insert(next)
         };
         let names = lanes.iter().map(&mut name).collect();
         let from = dead_messages::node_index(message.from);
@@ -197,7 +198,7 @@ impl Tables {
     }
 
     /// The messages that are dead once their recipient is in this state.
-    pub(super) fn dead(&mut self, machine: Number, campaigns: Campaigns) -> &Bits {
+    pub(super) fn dead(&mut self, machine: Number, campaigns: Campaigns) -> &BitSet {
         let info = &mut self.machines.values[position(machine)].value;
         let known = Number::try_from(self.messages.values.len()).expect("the message count fits");
         let at = usize::from(campaigns == Campaigns::Exhausted);
@@ -216,17 +217,17 @@ impl Tables {
     }
 
     /// The tested messages that are dead unless this node crashes.
-    pub(super) fn dead_until_crash(&self, machine: Number) -> &Bits {
+    pub(super) fn dead_until_crash(&self, machine: Number) -> &BitSet {
         &self.machines.get(machine).value.dead_until_crash
     }
 
     /// The tested messages that do not change a node in this state.
-    pub(super) fn without_change(&self, machine: Number) -> &Bits {
+    pub(super) fn without_change(&self, machine: Number) -> &BitSet {
         &self.machines.get(machine).value.without_change
     }
 
     /// The tested messages that change a node in this state, or get no response.
-    pub(super) fn silent(&self, machine: Number) -> &Bits {
+    pub(super) fn silent(&self, machine: Number) -> &BitSet {
         &self.machines.get(machine).value.silent
     }
 
@@ -246,12 +247,12 @@ impl Tables {
                 self.message_outcomes.resize(at + 1, Vec::new());
             }
             let row = &mut self.message_outcomes[at];
-            let message = position(action.about);
+            let message = position(action.operand);
             if row.len() <= message {
                 row.resize(message + 1, 0);
             }
             row[message] = number;
-            self.note(before, action.about);
+            self.classify_message(before, action.operand);
         } else {
             self.other_outcomes.insert(key(before, action), number);
         }
@@ -259,21 +260,21 @@ impl Tables {
     }
 
     /// Classifies a message by its outcome, which has just been recorded.
-    fn note(&mut self, before: Number, about: Number) {
+    fn classify_message(&mut self, before: Number, operand: Number) {
         let Some(outcome) = self.outcomes.last() else { return };
         let info = &mut self.machines.values[position(before)].value;
         if outcome.machine != before || outcome.sent.is_empty() {
-            info.silent.add(about);
+            info.silent.add(operand);
         }
         if outcome.machine != before {
             return;
         }
-        info.without_change.add(about);
-        let message = &self.messages.get(about).value;
+        info.without_change.add(operand);
+        let message = &self.messages.get(operand).value;
         for &reply in &outcome.sent {
             let reply = &self.messages.get(reply).value;
             if dead_messages::is_dead_until_crash(message, reply, &info.view, self.bounds.terms) {
-                info.dead_until_crash.add(about);
+                info.dead_until_crash.add(operand);
             }
         }
     }
@@ -286,7 +287,7 @@ impl Tables {
     fn find(&self, before: Number, action: Action) -> Option<Number> {
         if is_plain_delivery(action) {
             let row = self.message_outcomes.get(position(before))?;
-            row.get(position(action.about)).copied().filter(|&number| number != 0)
+            row.get(position(action.operand)).copied().filter(|&number| number != 0)
         } else {
             self.other_outcomes.get(&key(before, action)).copied()
         }
@@ -297,12 +298,12 @@ impl Tables {
         let old = &self.machines.get(before).value.machine;
         let mut machine = old.clone();
         let bounds = &self.bounds;
-        let ran = catch_unwind(AssertUnwindSafe(|| {
-            machine.happen(node_event.clone(), action.loses, bounds)
+        let result = catch_unwind(AssertUnwindSafe(|| {
+            machine.handle_event(node_event.clone(), action.loses_writes, bounds)
         }));
-        let done = ran.map_err(|panic| Violation::from_panic(&*panic))?;
-        rules::check_single_node(old, &machine, &done)?;
-        rules::check_failover(old, &machine, &node_event, &done)?;
+        let output = result.map_err(|panic| Violation::from_panic(&*panic))?;
+        rules::check_single_node(old, &machine, &output)?;
+        rules::check_failover(old, &machine, &node_event, &output)?;
 
         let claims = machine.claims;
         let forge = |message| match self.bounds.broken_rule {
@@ -312,26 +313,26 @@ impl Tables {
         // A node may campaign for a later term without a timeout. Such a request is dropped if the
         // term is out of bounds.
         let terms = self.bounds.terms;
-        let sent = done.sent.into_iter().map(|sent| sent.message);
+        let sent = output.sent.into_iter().map(|sent| sent.message);
         let sent: Vec<_> = sent.filter(|message| message.term.0 <= terms).flat_map(forge).collect();
         Ok(StepOutcome {
             rank: self.rank(before, action),
             machine: self.add_machine(machine),
             sent: sent.into_iter().map(|message| self.add_message(message)).collect(),
-            wrote: done.wrote,
-            reads: done.reads,
-            refused: done.refused,
+            wrote: output.wrote,
+            reads: output.reads,
+            refused: output.refused,
         })
     }
 
     fn rank(&self, before: Number, action: Action) -> u32 {
         let sum = |lanes: &[u64]| lanes.iter().fold(0_u64, |sum, &lane| sum.wrapping_add(lane));
-        let about = match action.kind {
-            ActionKind::Deliver => sum(&self.message(action.about).lanes),
-            _ => action.about.into(),
+        let operand = match action.kind {
+            ActionKind::Deliver => sum(&self.message(action.operand).lanes),
+            _ => action.operand.into(),
         };
-        let kind = Action { at: 0, about: 0, ..action }.code();
-        let rank = mix(mix(about, kind.into()), sum(&self.machine(before).lanes));
+        let kind = Action { at: 0, operand: 0, ..action }.code();
+        let rank = mix(mix(operand, kind.into()), sum(&self.machine(before).lanes));
         u32::try_from(rank >> 32).expect("the value has 32 bits")
     }
 }
@@ -339,9 +340,9 @@ impl Tables {
 /// Functions for the audit.
 impl Tables {
     /// The messages that are dead for a node in this state, provided that it has responded to them.
-    pub(super) fn dead_after_response(&self, machine: Number, campaigns: Campaigns) -> Bits {
+    pub(super) fn dead_after_response(&self, machine: Number, campaigns: Campaigns) -> BitSet {
         let view = self.view(machine);
-        let mut dead = Bits::default();
+        let mut dead = BitSet::default();
         for message in self.to[dead_messages::node_index(view.id)].iter() {
             if dead_messages::is_dead_after_response(
                 &self.message(message).value,
@@ -360,9 +361,9 @@ impl Tables {
         let deliveries = self.message_outcomes.iter().enumerate().flat_map(|(before, row)| {
             let before = Number::try_from(before).expect("a table index fits");
             let outcomes = row.iter().enumerate().filter(|(_, outcome)| **outcome != 0);
-            outcomes.map(move |(about, &outcome)| {
-                let about = Number::try_from(about).expect("a table index fits");
-                (before, Action::new(ActionKind::Deliver, 0, about), outcome)
+            outcomes.map(move |(operand, &outcome)| {
+                let operand = Number::try_from(operand).expect("a table index fits");
+                (before, Action::new(ActionKind::Deliver, 0, operand), outcome)
             })
         });
         let mut others: Vec<_> =
@@ -378,7 +379,7 @@ impl Tables {
 }
 
 fn is_plain_delivery(action: Action) -> bool {
-    action.kind == ActionKind::Deliver && !action.loses
+    action.kind == ActionKind::Deliver && !action.loses_writes
 }
 
 fn position(number: Number) -> usize {
@@ -394,11 +395,11 @@ impl MachineInfo {
         Self {
             machine,
             view,
-            without_change: Bits::default(),
-            silent: Bits::default(),
+            without_change: BitSet::default(),
+            silent: BitSet::default(),
             dead: Default::default(),
             scanned: Default::default(),
-            dead_until_crash: Bits::default(),
+            dead_until_crash: BitSet::default(),
         }
     }
 }

@@ -44,23 +44,24 @@ pub(super) fn describe(search: &mut Search, path: &[Action]) -> Vec<String> {
         }
     }
     let steps = relevant_events(search, events).into_iter().enumerate();
-    steps.map(|(at, event)| format!("{:>3}  {}", at + 1, step(search, event))).collect()
+    steps.map(|(at, event)| format!("{:>3}  {}", at + 1, describe_step(search, event))).collect()
 }
 
 /// Removes events that changed no node and whose replies had no effect. The explorer delivers many
 /// messages eagerly, and most of them are irrelevant.
 fn relevant_events(search: &Search, events: Vec<PathEvent>) -> Vec<PathEvent> {
-    let mut wanted = BTreeSet::new();
+    let mut needed_messages = BTreeSet::new();
     let mut steps = Vec::new();
     for event in events.into_iter().rev() {
         let PathEvent { action, before, outcome } = event;
-        let matters = outcome.is_none_or(|number| {
+        let is_relevant = outcome.is_none_or(|number| {
             let outcome = search.tables.outcome(number);
-            outcome.machine != before || outcome.sent.iter().any(|sent| wanted.contains(sent))
+            outcome.machine != before
+                || outcome.sent.iter().any(|sent| needed_messages.contains(sent))
         });
-        if matters {
+        if is_relevant {
             if action.kind == ActionKind::Deliver {
-                wanted.insert(action.about);
+                needed_messages.insert(action.operand);
             }
             steps.push(event);
         }
@@ -69,9 +70,9 @@ fn relevant_events(search: &Search, events: Vec<PathEvent>) -> Vec<PathEvent> {
     steps
 }
 
-fn step(search: &Search, event: PathEvent) -> String {
+fn describe_step(search: &Search, event: PathEvent) -> String {
     let PathEvent { action, before, outcome } = event;
-    let mut line = what(search, action);
+    let mut line = describe_action(search, action);
     let Some(outcome) = outcome.map(|number| search.tables.outcome(number)) else { return line };
     let node = |number| &search.tables.machine(number).value.machine.node;
     let old = status(node(before));
@@ -86,11 +87,11 @@ fn step(search: &Search, event: PathEvent) -> String {
     line
 }
 
-fn what(search: &Search, action: Action) -> String {
+fn describe_action(search: &Search, action: Action) -> String {
     let id = u64::from(action.at) + 1;
-    let what = match action.kind {
+    let description = match action.kind {
         ActionKind::Deliver => {
-            let message = &search.tables.message(action.about).value;
+            let message = &search.tables.message(action.operand).value;
             format!("n{id} receives {}", MessageLine(message))
         }
         ActionKind::Timeout => format!("n{id} times out"),
@@ -98,15 +99,15 @@ fn what(search: &Search, action: Action) -> String {
         ActionKind::Lapse => format!(
             "n{id} has not heard from its leader for an election timeout, but does not campaign"
         ),
-        ActionKind::Beat => format!("n{id}'s heartbeat is due"),
+        ActionKind::Heartbeat => format!("n{id}'s heartbeat is due"),
         ActionKind::Sync => format!("n{id}'s oldest write becomes durable"),
         ActionKind::Persisted => format!("n{id} learns that its write is durable"),
         ActionKind::Crash => format!("n{id} crashes and restarts"),
-        ActionKind::Propose => format!("a client proposes {} at n{id}", action.about),
-        ActionKind::Read => format!("a client starts read {} at n{id}", action.about),
+        ActionKind::Propose => format!("a client proposes {} at n{id}", action.operand),
+        ActionKind::Read => format!("a client starts read {} at n{id}", action.operand),
     };
-    let fate = if action.loses { "; its disk loses all writes from now on" } else { "" };
-    what + fate
+    let suffix = if action.loses_writes { "; its disk loses all writes from now on" } else { "" };
+    description + suffix
 }
 
 fn status(node: &Node) -> String {

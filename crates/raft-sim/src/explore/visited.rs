@@ -12,7 +12,7 @@ use super::bits::Sets;
 use super::tables::{BuildMixHasher, Number};
 
 /// The remaining budget for each type of step.
-pub(super) type Allowed = [u8; 4];
+pub(super) type StepBudget = [u8; 4];
 
 /// For each key, the entries that no other entry of this key dominates.
 #[derive(Default)]
@@ -25,7 +25,7 @@ pub(super) struct VisitedStates {
 }
 
 struct VisitedState {
-    allowed: Allowed,
+    budget: StepBudget,
     set: Number,
     /// The position of the next entry with this key, or [`NONE`].
     next: u32,
@@ -35,18 +35,18 @@ const NONE: u32 = u32::MAX;
 
 impl VisitedStates {
     /// Adds an entry, unless another dominates it. Returns whether it was added.
-    pub(super) fn add(&mut self, sets: &Sets, key: u64, allowed: Allowed, set: Number) -> bool {
+    pub(super) fn add(&mut self, sets: &Sets, key: u64, budget: StepBudget, set: Number) -> bool {
         let first = self.first.get(&key).copied().unwrap_or(NONE);
         let mut at = first;
         while at != NONE {
-            let held = &self.entries[position(at)];
-            if covers(held.allowed, allowed) && sets.contains(held.set, set) {
+            let existing = &self.entries[position(at)];
+            if covers(existing.budget, budget) && sets.contains(existing.set, set) {
                 return false;
             }
-            at = held.next;
+            at = existing.next;
         }
-        let rest = self.remove_covered(sets, first, allowed, set);
-        let entry = VisitedState { allowed, set, next: rest };
+        let rest = self.remove_covered(sets, first, budget, set);
+        let entry = VisitedState { budget, set, next: rest };
         let at = match self.free.pop() {
             Some(at) => {
                 self.entries[position(at)] = entry;
@@ -61,21 +61,21 @@ impl VisitedStates {
         true
     }
 
-    /// Removes the entries dominated by `by_allowed` and `by_set` from the list starting at
+    /// Removes the entries dominated by `by_budget` and `by_set` from the list starting at
     /// `first`, and returns the new head.
     fn remove_covered(
         &mut self,
         sets: &Sets,
         first: u32,
-        by_allowed: Allowed,
+        by_budget: StepBudget,
         by_set: Number,
     ) -> u32 {
         let mut kept = NONE;
         let mut last = NONE;
         let mut at = first;
         while at != NONE {
-            let VisitedState { allowed, set, next } = self.entries[position(at)];
-            if covers(by_allowed, allowed) && sets.contains(by_set, set) {
+            let VisitedState { budget, set, next } = self.entries[position(at)];
+            if covers(by_budget, budget) && sets.contains(by_set, set) {
                 self.free.push(at);
             } else {
                 match last {
@@ -98,20 +98,20 @@ impl VisitedStates {
     }
 
     /// Whether exactly this entry is still in the table, and no other entry has replaced it.
-    pub(super) fn holds(&self, key: u64, allowed: Allowed, set: Number) -> bool {
+    pub(super) fn holds(&self, key: u64, budget: StepBudget, set: Number) -> bool {
         let mut at = self.first.get(&key).copied().unwrap_or(NONE);
         while at != NONE {
-            let held = &self.entries[position(at)];
-            if held.allowed == allowed && held.set == set {
+            let existing = &self.entries[position(at)];
+            if existing.budget == budget && existing.set == set {
                 return true;
             }
-            at = held.next;
+            at = existing.next;
         }
         false
     }
 }
 
-fn covers(own: Allowed, other: Allowed) -> bool {
+fn covers(own: StepBudget, other: StepBudget) -> bool {
     own.iter().zip(other).all(|(&own, other)| other <= own)
 }
 
@@ -121,14 +121,14 @@ fn position(at: u32) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::super::bits::Bits;
+    use super::super::bits::BitSet;
     use super::*;
 
     #[test]
     fn covered_states_are_removed() {
         let mut sets = Sets::new();
         let mut set = |numbers: &[u32]| {
-            let mut bits = Bits::default();
+            let mut bits = BitSet::default();
             for &number in numbers {
                 bits.add(number);
             }

@@ -24,7 +24,7 @@ impl Host {
     pub fn copy(&self, scenario: &Scenario, at: NodeId) -> Self {
         let mut copy = Self::new(scenario, self.id);
         copy.rng = Rng::stream(scenario.seed, &format!("host {at}"));
-        copy.timing = Rng::stream(scenario.seed, &format!("timing {at}"));
+        copy.latency_rng = Rng::stream(scenario.seed, &format!("timing {at}"));
         copy.disk = self.disk.copy();
         copy.bootstrap.clone_from(&self.bootstrap);
         copy.at = at;
@@ -50,9 +50,9 @@ impl Host {
             self.end(env, End::Kill);
         }
         self.heal();
-        let impossible = |error: &dyn std::fmt::Display| {
-            let what = format!("{} cannot be recovered: {error}", self.id);
-            Violation::named("a survivor's disk can start a new cluster")(what)
+        let recovery_error = |error: &dyn std::fmt::Display| {
+            let description = format!("{} cannot be recovered: {error}", self.id);
+            Violation::named("a survivor's disk can start a new cluster")(description)
         };
         let dir = Path::new(ROOT).join(format!("{}", self.id));
         let dir = dir.as_path();
@@ -61,8 +61,8 @@ impl Host {
             return Ok(None); // The node's process never created its directory.
         }
 
-        let into = SimDisk::new(Path::new(ROOT));
-        let new: Arc<dyn Disk> = Arc::new(into.clone());
+        let new_disk = SimDisk::new(Path::new(ROOT));
+        let new: Arc<dyn Disk> = Arc::new(new_disk.clone());
         let settings = NewCluster {
             cluster,
             name: "founded anew".to_owned(),
@@ -74,16 +74,16 @@ impl Host {
         let bootstrapped = match force_new_cluster((&old, dir), (&new, dir), settings, empty) {
             Ok(bootstrapped) => bootstrapped,
             Err(ForceNewClusterError::Nothing { .. }) => return Ok(None),
-            Err(error) => return Err(impossible(&error)),
+            Err(error) => return Err(recovery_error(&error)),
         };
 
-        let read = |disk| inspect(disk, dir).map_err(|error: StorageError| impossible(&error));
+        let read = |disk| inspect(disk, dir).map_err(|error: StorageError| recovery_error(&error));
         let before = read(&old)?;
         let after = read(&new)?;
         let entries = whole_log(&env.witness.ledger, &before.log);
         let last = entries.last().map(|entry| entry.id);
         if last != Some(bootstrapped.last) {
-            return Err(impossible(&format!(
+            return Err(recovery_error(&format!(
                 "the new cluster starts at {:?}, not {last:?}",
                 bootstrapped.last
             )));
@@ -96,7 +96,7 @@ impl Host {
             snapshot: after.log.snapshot.map(|meta| meta.last),
             ..DiskModel::default()
         };
-        self.disk = into;
+        self.disk = new_disk;
         self.cluster = cluster;
         self.party = Party::Cluster;
         self.bootstrap = Membership::default();

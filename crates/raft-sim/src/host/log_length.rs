@@ -16,13 +16,13 @@ enum Step {
     #[default]
     NotDue,
     /// A snapshot is overdue, but the node may first apply its log up to this index.
-    Applies(Index),
+    Applying(Index),
     /// The node may still wait until its log is durable up to this index.
-    Syncs(Index),
+    Syncing(Index),
     /// The node is writing the snapshot.
-    Writes,
+    Writing,
     /// The disk was full, and the node is backing off.
-    Pauses,
+    BackingOff,
 }
 
 /// Tracks a process's snapshots.
@@ -34,39 +34,39 @@ impl LogLength {
         if done.built().is_some() {
             self.0 = Step::NotDue;
         } else if done.full().is_some() {
-            self.0 = Step::Pauses;
+            self.0 = Step::BackingOff;
         }
     }
 
-    /// Checks a replica after a turn with these jobs. It should take a snapshot after `distance`
+    /// Checks a replica after a turn with these jobs. It should take a snapshot after `interval`
     /// entries.
     pub(super) fn on_turn(
         &mut self,
         replica: &Replica<SimStore>,
         jobs: &[SnapshotJob<SimStore>],
-        distance: u64,
+        interval: u64,
     ) -> Result<(), Violation> {
         let node = replica.node();
         let applied = replica.applied();
         let last = node.snapshot().map_or(Index(0), |meta| meta.last.index);
-        let is_overdue = distance <= applied.0.saturating_sub(last.0)
+        let is_overdue = interval <= applied.0.saturating_sub(last.0)
             && !node.sends_snapshot()
             && !node.membership_at(applied).is_empty();
         self.0 = match self.0 {
-            _ if jobs.iter().any(SnapshotJob::is_build) => Step::Writes,
-            Step::Writes | Step::Pauses => self.0,
+            _ if jobs.iter().any(SnapshotJob::is_build) => Step::Writing,
+            Step::Writing | Step::BackingOff => self.0,
             _ if !is_overdue => Step::NotDue,
-            Step::NotDue => Step::Applies(node.commit_index()),
-            Step::Applies(index) if index <= applied => Step::Syncs(applied),
-            Step::Syncs(index) if index <= node.durable_index() => {
-                let what = format!(
+            Step::NotDue => Step::Applying(node.commit_index()),
+            Step::Applying(index) if index <= applied => Step::Syncing(applied),
+            Step::Syncing(index) if index <= node.durable_index() => {
+                let description = format!(
                     "{} has applied {applied} and synced {index}, but has not started a snapshot \
                      since {last}",
                     node.id()
                 );
-                return Err(Violation::named("the log stays bounded")(what));
+                return Err(Violation::named("the log stays bounded")(description));
             }
-            Step::Applies(_) | Step::Syncs(_) => self.0,
+            Step::Applying(_) | Step::Syncing(_) => self.0,
         };
         Ok(())
     }

@@ -7,7 +7,7 @@ use raft_replica::{Answer, Outcome, Owner, Request, RequestKind, SessionHeader};
 use crate::invariants::Violation;
 
 /// The first format version in which sessions have owners.
-const SESSION_OWNER_LEVEL: u32 = 4;
+const SESSION_OWNER_FORMAT_VERSION: u32 = 4;
 
 const CLIENTS: Owner = Owner::named(Bytes::from_static(b"clients"));
 const INTRUDER: Owner = Owner::named(Bytes::from_static(b"intruder"));
@@ -17,11 +17,11 @@ const FORGED: u64 = 1 << 62;
 
 /// Attaches a name to two thirds of the requests, as in a cluster with optional TLS. Right after
 /// some of these writes, the intruder uses the session's next sequence number.
-pub(super) fn with_names(requests: Vec<Request>, level: u32) -> Vec<(Owner, Request)> {
+pub(super) fn with_names(requests: Vec<Request>, format_version: u32) -> Vec<(Owner, Request)> {
     let mut named = Vec::new();
     for request in requests {
         let number = request.token.0;
-        let is_attacked = level >= SESSION_OWNER_LEVEL && number % 12 == 1;
+        let is_attacked = format_version >= SESSION_OWNER_FORMAT_VERSION && number % 12 == 1;
         let forged = if is_attacked { forge(&request) } else { None };
         let owner = if number.is_multiple_of(3) { Owner::ANONYMOUS } else { CLIENTS };
         named.push((owner, request));
@@ -39,13 +39,13 @@ fn forge(Request { token, kind }: &Request) -> Option<Request> {
 }
 
 /// Removes the responses to the intruder, and checks that none of its writes was applied.
-pub(super) fn without_intruder(answers: Vec<Answer>) -> Result<Vec<Answer>, Violation> {
+pub(super) fn without_intruder(responses: Vec<Answer>) -> Result<Vec<Answer>, Violation> {
     let (forged, others): (Vec<_>, _) =
-        answers.into_iter().partition(|answer| answer.token.0 & FORGED != 0);
+        responses.into_iter().partition(|response| response.token.0 & FORGED != 0);
     for Answer { outcome, .. } in forged {
         if let Outcome::Applied { id, duplicate: false, .. } = outcome {
-            let what = format!("entry {id} applied a write in another client's session");
-            return Err(Violation::named("a session belongs to its client")(what));
+            let description = format!("entry {id} applied a write in another client's session");
+            return Err(Violation::named("a session belongs to its client")(description));
         }
     }
     Ok(others)

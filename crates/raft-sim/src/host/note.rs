@@ -11,7 +11,7 @@ use crate::sometimes::Mark;
 
 impl Host {
     /// Handles the events of a turn, in order.
-    pub(super) fn note_all(
+    pub(super) fn record_events(
         &mut self,
         env: &mut Env,
         before: &LogBeforeTurn,
@@ -38,7 +38,7 @@ impl Host {
                 self.end_before_truncation =
                     self.end_before_truncation.max(Some(before.last.index));
             }
-            self.note(env, event)?;
+            self.record_event(env, event)?;
         }
         let last = self.replica().map(|replica| replica.node().last().index);
         if self.end_before_truncation.take_if(|cut| last.is_some_and(|last| *cut < last)).is_some()
@@ -48,7 +48,7 @@ impl Host {
         Ok(())
     }
 
-    fn note(&mut self, env: &mut Env, event: &Event) -> Result<(), Violation> {
+    fn record_event(&mut self, env: &mut Env, event: &Event) -> Result<(), Violation> {
         if let Event::Became { role: RoleName::Candidate, term } = event {
             env.witness.on_campaign(self.id, *term);
         }
@@ -58,7 +58,7 @@ impl Host {
         match event {
             Event::Became { role: RoleName::Leader, .. } => marks.hit(Mark::Elected),
             Event::LeaderChanged { leader: Some(leader), .. } => {
-                let before = self.following.replace(*leader);
+                let before = self.last_leader.replace(*leader);
                 if before.is_some_and(|before| before != *leader) {
                     marks.hit(Mark::LeaderChanged);
                 }
@@ -116,8 +116,8 @@ impl Host {
             }
             Event::Dropped { .. } | Event::Stranger { .. } if !is_blind => {
                 // No node is Byzantine, so these messages should never be dropped.
-                let what = format!("{}: {event:?}", self.id);
-                return Err(Violation::named("nodes accept each other's messages")(what));
+                let description = format!("{}: {event:?}", self.id);
+                return Err(Violation::named("nodes accept each other's messages")(description));
             }
             // All other events are only traced.
             _ => (),
@@ -127,20 +127,21 @@ impl Host {
     }
 
     /// Counts the marks hit by a client response.
-    pub(super) fn note_response(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
+    pub(super) fn record_response(&mut self, env: &mut Env, token: Token, outcome: &Outcome) {
         let Some(process) = &mut self.process else { return };
-        let led = process.reads.remove(&token);
+        let read_term = process.reads.remove(&token);
         let node = process.replica.node();
         match outcome {
             Outcome::Refused(refused) => {
-                let leads = node.role() == RoleName::Leader && led == Some(node.term());
+                let is_still_leader =
+                    node.role() == RoleName::Leader && read_term == Some(node.term());
                 let marks = &mut env.witness.sometimes;
-                marks.add(Mark::ReadAborted, u64::from(led.is_some() && !leads));
+                marks.add(Mark::ReadAborted, u64::from(read_term.is_some() && !is_still_leader));
                 let mark =
                     if env.scenario.has_quota() { Mark::OverQuota } else { Mark::RefusedWhenFull };
                 marks.add(mark, u64::from(*refused == Refused::DiskFull));
             }
-            Outcome::Read { .. } => self.note_read(env),
+            Outcome::Read { .. } => self.record_read(env),
             Outcome::Applied { id, duplicate: true, .. } => {
                 let covered = node.snapshot().is_some_and(|meta| id.index <= meta.last.index);
                 let marks = &mut env.witness.sometimes;
@@ -151,10 +152,10 @@ impl Host {
         }
     }
 
-    fn note_read(&self, env: &mut Env) {
+    fn record_read(&self, env: &mut Env) {
         let Some(node) = self.replica().map(Replica::node) else { return };
-        let votes = |id: NodeId| node.membership().is_voter(id);
-        match (node.role(), votes(self.id)) {
+        let is_voter = |id: NodeId| node.membership().is_voter(id);
+        match (node.role(), is_voter(self.id)) {
             (RoleName::Leader, _) => (),
             (_, true) => env.witness.sometimes.hit(Mark::ReadByFollower),
             (_, false) => env.witness.sometimes.hit(Mark::ReadByLearner),

@@ -38,7 +38,7 @@ impl Host {
         let Some(process) = &mut self.process else { return Ok(()) };
         let is_due =
             env.scenario.workload.has_revisions && process.replica.has_unannounced_commit();
-        if is_due && self.timing.chance(100) {
+        if is_due && self.latency_rng.chance(100) {
             env.send(sender, process.replica.announce_commit(|_| true))?;
         }
         Ok(())

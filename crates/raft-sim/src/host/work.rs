@@ -12,7 +12,7 @@ use crate::scenario::Fault;
 use crate::sometimes::Mark;
 
 /// How often the writer probes a full disk for space.
-const SPACE_PROBE_US: u64 = 250_000;
+const SPACE_PROBE_INTERVAL_US: u64 = 250_000;
 
 /// The free space available to the WAL.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -36,11 +36,11 @@ impl Host {
     ) {
         let Some(process) = &mut self.process else { return };
         // A writer blocked on space retries when there is more to write.
-        let more = persist.is_some();
+        let has_more = persist.is_some();
         process.writes.extend(persist);
-        if more && !process.writing {
+        if has_more && !process.writing {
             process.writing = true;
-            let delay = self.timing.within(env.scenario.write_us) * self.slowness;
+            let delay = self.latency_rng.within(env.scenario.write_us) * self.slowdown;
             env.after(delay, Event::Write(self.at, self.life));
         }
         let idle = process.snapshot_jobs.is_empty();
@@ -51,7 +51,7 @@ impl Host {
     }
 
     fn schedule_snapshot(&mut self, env: &mut Env) {
-        let delay = self.timing.within(env.scenario.write_us) * self.slowness;
+        let delay = self.latency_rng.within(env.scenario.write_us) * self.slowdown;
         env.after(delay, Event::Snapshot(self.at, self.life));
     }
 
@@ -80,7 +80,7 @@ impl Host {
         let rolls = process.wal.stats().rolls;
         let Durable { seq, then_send } = match process.wal.run(jobs) {
             Ok(durable) => durable,
-            Err(error) => return self.failed(env, &error.into()),
+            Err(error) => return self.on_disk_error(env, &error.into()),
         };
         env.witness.ledger.disk(self.id).finish();
 
@@ -89,7 +89,7 @@ impl Host {
         env.witness
             .trace
             .note(env.now_us, format_args!("{} has synced its writes up to {seq}", self.id));
-        let delay = self.timing.within(env.scenario.notice_us);
+        let delay = self.latency_rng.within(env.scenario.notice_us);
         env.after(delay, Event::Complete(self.at, self.life, Arrival::Persisted(seq)));
         self.on_writer_idle(env);
         env.send(self.sender(), then_send)
@@ -98,7 +98,7 @@ impl Host {
     /// Handles a full disk. The WAL is still consistent, and the writer retries.
     fn wait_for_space(&mut self, env: &mut Env, error: DiskError) -> Result<(), Violation> {
         if !error.is_full() {
-            return self.failed(env, &error.into());
+            return self.on_disk_error(env, &error.into());
         }
         env.witness.trace.note(env.now_us, format_args!("{} waits: {error}", self.id));
         env.witness.sometimes.hit(Mark::DiskFull);
@@ -121,7 +121,10 @@ impl Host {
     fn schedule_space_probe(&mut self, env: &mut Env) {
         let Some(process) = &mut self.process else { return };
         process.idle_periods += 1;
-        env.after(SPACE_PROBE_US, Event::LookForSpace(self.at, self.life, process.idle_periods));
+        env.after(
+            SPACE_PROBE_INTERVAL_US,
+            Event::LookForSpace(self.at, self.life, process.idle_periods),
+        );
     }
 
     /// Probes for space after the writer has been idle on a full disk for a while. `since`
@@ -151,7 +154,7 @@ impl Host {
         if process.space != space {
             process.space = space;
             env.witness.trace.note(env.now_us, format_args!("{} disk space: {space:?}", self.id));
-            let delay = self.timing.within(env.scenario.notice_us);
+            let delay = self.latency_rng.within(env.scenario.notice_us);
             env.after(delay, Event::Complete(self.at, self.life, Arrival::Space));
         }
     }
@@ -162,7 +165,7 @@ impl Host {
         if process.preparation.is_none() {
             process.preparation = process.wal.prepare();
             if process.preparation.is_some() {
-                let delay = self.timing.within(env.scenario.write_us) * self.slowness;
+                let delay = self.latency_rng.within(env.scenario.write_us) * self.slowdown;
                 env.after(delay, Event::Prepare(self.at, self.life));
             }
         }
@@ -186,22 +189,22 @@ impl Host {
         let resumed = process.snapshots.resumed_bytes();
         let done = match process.snapshots.run(job) {
             Ok(done) => done,
-            Err(error) => return self.failed(env, &error),
+            Err(error) => return self.on_disk_error(env, &error),
         };
         if resumed < process.snapshots.resumed_bytes() {
             env.witness.sometimes.hit(Mark::SnapshotResumed);
         }
-        let more = !process.snapshot_jobs.is_empty();
-        let mut delay = self.timing.within(env.scenario.notice_us);
+        let has_more = !process.snapshot_jobs.is_empty();
+        let mut delay = self.latency_rng.within(env.scenario.notice_us);
         if done.full().is_some() {
             env.witness.sometimes.hit(Mark::NoSpaceForSnapshot);
             // A peer retries as soon as it learns that the disk is full, so the next job must back
             // off.
-            process.snapshot_backoff_until = env.now_us + SPACE_PROBE_US;
-            delay += SPACE_PROBE_US;
+            process.snapshot_backoff_until = env.now_us + SPACE_PROBE_INTERVAL_US;
+            delay += SPACE_PROBE_INTERVAL_US;
         }
         env.after(delay, Event::Complete(self.at, self.life, Arrival::Snapshot(done)));
-        if more {
+        if has_more {
             self.schedule_snapshot(env);
         }
         Ok(())
@@ -218,7 +221,7 @@ impl Host {
         let Some(job) = process.preparation.take() else { return Ok(()) };
         match job.run() {
             Ok(prepared) => process.wal.prepared(prepared),
-            Err(error) => return self.failed(env, &error.into()),
+            Err(error) => return self.on_disk_error(env, &error.into()),
         }
         if !process.writing && process.writes.is_empty() {
             self.on_writer_idle(env);
@@ -227,20 +230,20 @@ impl Host {
     }
 
     /// Terminates the process after a disk error, as a server would.
-    fn failed(&mut self, env: &mut Env, error: &StorageError) -> Result<(), Violation> {
+    fn on_disk_error(&mut self, env: &mut Env, error: &StorageError) -> Result<(), Violation> {
         env.witness.trace.note(env.now_us, format_args!("{}: {error}", self.id));
         if let StorageError::Disk(error) = error
             && error.is_full()
         {
-            let what = format!("{} stopped: {error}", self.id);
-            return Err(Violation::named("a full disk stops no node")(what));
+            let description = format!("{} stopped: {error}", self.id);
+            return Err(Violation::named("a full disk stops no node")(description));
         }
         if !self.disk.has_failed() {
-            let what = format!("{} stopped: {error}", self.id);
-            return Err(Violation::named("nodes with intact disks keep running")(what));
+            let description = format!("{} stopped: {error}", self.id);
+            return Err(Violation::named("nodes with intact disks keep running")(description));
         }
         env.witness.sometimes.hit(Mark::CrashedInWrite);
-        self.end_and_restart(env);
+        self.crash_and_restart(env);
         Ok(())
     }
 }

@@ -34,7 +34,7 @@ impl Invariant for CommitOnQuorum {
             // Within one turn, a leader may commit under its old membership and then append the
             // next, so either may justify the commit.
             let is_on_quorum = |membership: &Membership| {
-                has_quorum(membership, |id| ledger.attests(membership, id, entry))
+                has_quorum(membership, |id| ledger.has_persisted(membership, id, entry))
             };
             let is_durable =
                 before.is_some_and(|(_, before)| is_on_quorum(before)) || is_on_quorum(active);

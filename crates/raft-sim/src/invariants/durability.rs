@@ -34,10 +34,10 @@ impl Invariant for Durability {
             return Err(format!("{} restarted with a different incarnation", view.id));
         }
         let disk = ledger.disk(view.id);
-        let perhaps = disk.perhaps.take();
-        match (differs(disk, view.node()), perhaps) {
+        let if_completed = disk.perhaps.take();
+        match (describe_difference(disk, view.node()), if_completed) {
             (None, _) => Ok(()),
-            (Some(_), Some(after)) if differs(&after, view.node()).is_none() => {
+            (Some(_), Some(after)) if describe_difference(&after, view.node()).is_none() => {
                 *disk = *after;
                 Ok(())
             }
@@ -47,7 +47,7 @@ impl Invariant for Durability {
 }
 
 /// Describes how a restarted node differs from its expected disk contents, if at all.
-fn differs(disk: &DiskModel, node: &Node) -> Option<String> {
+fn describe_difference(disk: &DiskModel, node: &Node) -> Option<String> {
     if (node.term(), node.vote()) != (disk.term, disk.vote) {
         let term = node.term();
         let vote = node.vote();

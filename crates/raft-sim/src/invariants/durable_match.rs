@@ -11,7 +11,7 @@ use super::{Invariant, Ledger, Life, View};
 #[derive(Default)]
 pub(super) struct DurableMatch {
     /// For each leader, its process, its term and its match index for each peer.
-    led: BTreeMap<NodeId, Leadership>,
+    leaders: BTreeMap<NodeId, Leadership>,
 }
 
 #[derive(Default)]
@@ -30,10 +30,10 @@ impl Invariant for DurableMatch {
         let id = view.id;
         let node = view.node();
         if node.role() != RoleName::Leader {
-            self.led.remove(&id);
+            self.leaders.remove(&id);
             return Ok(());
         }
-        let leadership = self.led.entry(id).or_default();
+        let leadership = self.leaders.entry(id).or_default();
         if (leadership.life, leadership.term) != (view.life, node.term()) {
             *leadership =
                 Leadership { life: view.life, term: node.term(), matched: BTreeMap::new() };
@@ -41,9 +41,9 @@ impl Invariant for DurableMatch {
         let members = node.membership();
         let mut matched = BTreeMap::new();
         for peer in node.peers() {
-            let place = (peer.id, members.member_id(peer.id));
-            let before = leadership.matched.get(&place).copied().unwrap_or_default();
-            matched.insert(place, peer.matched);
+            let key = (peer.id, members.member_id(peer.id));
+            let before = leadership.matched.get(&key).copied().unwrap_or_default();
+            matched.insert(key, peer.matched);
             if peer.matched < before {
                 return Err(format!(
                     "leader {id} lowers its match index for {} from {before} to {}",
@@ -56,9 +56,9 @@ impl Invariant for DurableMatch {
             let Some(entry) = node.id_at(peer.matched) else { continue };
             // A peer that has moved to a later term may have truncated entries that it held in this
             // term.
-            let held = ledger.attests(members, peer.id, entry)
+            let is_durable = ledger.has_persisted(members, peer.id, entry)
                 || ledger.disks.get(&peer.id).is_some_and(|disk| node.term() < disk.term);
-            if !held {
+            if !is_durable {
                 return Err(format!(
                     "leader {id} counts {entry} as durable on {}, whose disk does not have it",
                     peer.id

@@ -31,8 +31,8 @@ impl Invariant for ElectedByMajority {
         let members = node.membership();
         // A non-voter may lead if it has entries that the voters are missing. Its own vote then
         // does not count.
-        let nobody = BTreeSet::new();
-        let votes = self.votes.get(&leadership).unwrap_or(&nobody);
+        let no_votes = BTreeSet::new();
+        let votes = self.votes.get(&leadership).unwrap_or(&no_votes);
         if has_quorum(members, |id| id == view.id || votes.contains(&id)) {
             Ok(())
         } else {

@@ -13,7 +13,12 @@ pub(super) struct ElectionSafety {
 }
 
 impl ElectionSafety {
-    fn leads(&mut self, id: NodeId, incarnation: Incarnation, term: Term) -> Result<(), String> {
+    fn record_leader(
+        &mut self,
+        id: NodeId,
+        incarnation: Incarnation,
+        term: Term,
+    ) -> Result<(), String> {
         let (first, first_incarnation) = *self.leaders.entry(term).or_insert((id, incarnation));
         if first == id && first_incarnation == incarnation {
             return Ok(());
@@ -29,7 +34,9 @@ impl Invariant for ElectionSafety {
 
     fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
         match view.node().role() {
-            RoleName::Leader => self.leads(view.id, view.node().incarnation(), view.node().term()),
+            RoleName::Leader => {
+                self.record_leader(view.id, view.node().incarnation(), view.node().term())
+            }
             RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Ok(()),
         }
     }
@@ -37,7 +44,7 @@ impl Invariant for ElectionSafety {
     fn on_send(&mut self, message: &Message) -> Result<(), String> {
         match message.body {
             Body::Append(_) | Body::Heartbeat(_) | Body::SnapshotChunk(_) => {
-                self.leads(message.from, message.incarnation, message.term)
+                self.record_leader(message.from, message.incarnation, message.term)
             }
             _ => Ok(()),
         }

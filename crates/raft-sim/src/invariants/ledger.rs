@@ -38,7 +38,7 @@ pub struct Ledger {
     /// these members again.
     pub lost: BTreeMap<NodeId, (MemberId, DiskModel)>,
     /// The nodes whose disk was replaced since they were last members.
-    renewed: BTreeSet<NodeId>,
+    with_new_disk: BTreeSet<NodeId>,
     /// The nodes whose disk was ever replaced.
     wiped: BTreeSet<NodeId>,
 }
@@ -82,7 +82,7 @@ impl Ledger {
             appended: BTreeMap::new(),
             disks: ids.iter().map(|&id| (id, DiskModel::default())).collect(),
             lost: BTreeMap::new(),
-            renewed: BTreeSet::new(),
+            with_new_disk: BTreeSet::new(),
             wiped: BTreeSet::new(),
         }
     }
@@ -118,11 +118,13 @@ impl Ledger {
 
     /// Whether this member's disk is gone.
     pub fn is_lost(&self, membership: &Membership, id: NodeId) -> bool {
-        self.lost.get(&id).is_some_and(|(seat, _)| membership.member_id(id) == Some(*seat))
+        self.lost
+            .get(&id)
+            .is_some_and(|(member_id, _)| membership.member_id(id) == Some(*member_id))
     }
 
     /// Whether this member's disk holds an entry, or held it when the disk was lost.
-    pub(super) fn attests(&self, membership: &Membership, id: NodeId, entry: LogId) -> bool {
+    pub(super) fn has_persisted(&self, membership: &Membership, id: NodeId, entry: LogId) -> bool {
         match self.lost.get(&id) {
             Some((_, lost_disk)) if self.is_lost(membership, id) => lost_disk.holds(entry),
             _ => self.disks.get(&id).is_some_and(|disk| disk.holds(entry)),
@@ -130,8 +132,8 @@ impl Ledger {
     }
 
     /// Whether the node's disk was replaced since the node was last a member.
-    pub(super) fn is_renewed(&self, id: NodeId) -> bool {
-        self.renewed.contains(&id)
+    pub(super) fn has_new_disk(&self, id: NodeId) -> bool {
+        self.with_new_disk.contains(&id)
     }
 
     /// Whether a node's disk was ever replaced.
@@ -142,11 +144,11 @@ impl Ledger {
     /// Records that the disk of a current or former member was wiped.
     pub fn wipe(&mut self, id: NodeId) {
         let disk = std::mem::take(self.disk(id));
-        self.renewed.insert(id);
+        self.with_new_disk.insert(id);
         self.wiped.insert(id);
         match self.membership().member_id(id) {
-            Some(seat) if !self.is_lost(self.membership(), id) => {
-                self.lost.insert(id, (seat, disk));
+            Some(member_id) if !self.is_lost(self.membership(), id) => {
+                self.lost.insert(id, (member_id, disk));
             }
             Some(_) => (),
             None => drop(self.lost.remove(&id)),
@@ -214,9 +216,9 @@ impl Ledger {
     }
 
     fn on_committed(&mut self, id: LogId, membership: &Membership) {
-        for gone in self.membership().members().difference(&membership.members()) {
-            if !self.lost.contains_key(gone) {
-                self.renewed.remove(gone);
+        for removed in self.membership().members().difference(&membership.members()) {
+            if !self.lost.contains_key(removed) {
+                self.with_new_disk.remove(removed);
             }
         }
         self.memberships.push((id, membership.clone()));

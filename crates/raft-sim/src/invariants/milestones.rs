@@ -7,25 +7,25 @@ use raft_core::{LogId, NodeId, RoleName};
 use super::{Ledger, View, has_quorum};
 use crate::sometimes::{Mark, Sometimes};
 
-/// Counts the marks for the memberships committed after the first `known`. `view` is the node that
-/// committed them.
-pub(super) fn count(ledger: &Ledger, known: usize, view: &View<'_>, marks: &mut Sometimes) {
+/// Counts the marks for the memberships committed after the first `seen_count`. `view` is the node
+/// that committed them.
+pub(super) fn count(ledger: &Ledger, seen_count: usize, view: &View<'_>, marks: &mut Sometimes) {
     let node = view.node();
     let next = ledger.commit().next();
     if node.role() == RoleName::Leader
         && node.commit_index() == ledger.commit()
         && let Some(id) = node.id_at(next).filter(|id| id.term < node.term())
-        && has_quorum(node.membership(), |voter| ledger.attests(node.membership(), voter, id))
+        && has_quorum(node.membership(), |voter| ledger.has_persisted(node.membership(), voter, id))
     {
         marks.hit(Mark::HeldNotCommitted);
     }
     let memberships = ledger.memberships();
-    for position in known..memberships.len() {
+    for position in seen_count..memberships.len() {
         let (before_id, before) = &memberships[position - 1];
         let (id, after) = &memberships[position];
         for id in after.members().difference(&before.members()) {
             if memberships[..position].iter().any(|(_, earlier)| earlier.contains(*id)) {
-                let renewed = ledger.is_renewed(*id);
+                let renewed = ledger.has_new_disk(*id);
                 marks.hit(if renewed { Mark::ReAddedWiped } else { Mark::ReAddedKept });
             }
         }
@@ -80,7 +80,8 @@ impl Halves {
             && ledger.commit() < as_of.index
         {
             let has_majority = |half: &BTreeSet<NodeId>| {
-                let held = half.iter().filter(|&&id| ledger.attests(members, id, as_of)).count();
+                let held =
+                    half.iter().filter(|&&id| ledger.has_persisted(members, id, as_of)).count();
                 half.len() < 2 * held
             };
             if has_majority(&members.voters) != has_majority(&members.outgoing) {

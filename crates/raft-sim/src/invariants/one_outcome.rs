@@ -19,9 +19,9 @@ impl Pending {
     /// Records that a process has responded to a request.
     pub fn answered(&mut self, token: Token, id: NodeId) -> Result<(), String> {
         match self.0.remove(&token) {
-            Some((asked, _)) if asked == id => Ok(()),
-            Some((asked, _)) => {
-                Err(format!("{id} responds to {token:?}, but {asked} received this request"))
+            Some((recipient, _)) if recipient == id => Ok(()),
+            Some((recipient, _)) => {
+                Err(format!("{id} responds to {token:?}, but {recipient} received this request"))
             }
             None => Err(format!("{id} responds to {token:?} twice")),
         }
@@ -29,7 +29,7 @@ impl Pending {
 
     /// Records that a process has exited. Its pending requests never complete.
     pub fn ended(&mut self, id: NodeId) {
-        self.0.retain(|_, (asked, _)| *asked != id);
+        self.0.retain(|_, (recipient, _)| *recipient != id);
     }
 
     /// Whether this request is pending.

@@ -20,25 +20,25 @@ impl Invariant for OneStep {
         let node = view.node();
         let before = node.membership_at(id.index.prev());
         let after = node.membership_at(id.index);
-        let fault = |what: &str| {
+        let fail = |description: &str| {
             let describe = format!("{} appends {id}: {before} becomes {after}", view.id);
-            Err(format!("{describe}: {what}"))
+            Err(format!("{describe}: {description}"))
         };
         // A new member receives earlier memberships in a snapshot, or not at all.
         if before.is_empty() {
             return Ok(());
         }
-        if !is_step(before, after) {
-            return fault("without a joint configuration");
+        if !is_valid_transition(before, after) {
+            return fail("without a joint configuration");
         }
         for member in after.members() {
-            let Some(seat) = after.member_id(member) else { continue };
+            let Some(member_id) = after.member_id(member) else { continue };
             let is_correct = match before.member_id(member) {
-                Some(earlier) => earlier == seat,
-                None => seat.since == id,
+                Some(earlier) => earlier == member_id,
+                None => member_id.since == id,
             };
             if !is_correct {
-                return fault("a member has the wrong membership entry");
+                return fail("a member has the wrong membership entry");
             }
         }
         if node.role() != RoleName::Leader || node.term() != id.term {
@@ -46,20 +46,20 @@ impl Invariant for OneStep {
         }
         let earlier = last_membership(view, id.index.prev());
         if earlier.is_some_and(|earlier| node.commit_index() < earlier) {
-            return fault("the previous change is not committed");
+            return fail("the previous change is not committed");
         }
         let has_committed_in_term =
             node.id_at(node.commit_index()).is_some_and(|commit| commit.term == id.term);
         if has_committed_in_term {
             Ok(())
         } else {
-            fault("the leader has not committed an entry in its term")
+            fail("the leader has not committed an entry in its term")
         }
     }
 }
 
 /// Whether `after` may follow `before`.
-fn is_step(before: &Membership, after: &Membership) -> bool {
+fn is_valid_transition(before: &Membership, after: &Membership) -> bool {
     if before.is_joint() {
         // This step only leaves the joint configuration.
         return !after.is_joint()
@@ -74,9 +74,9 @@ fn is_step(before: &Membership, after: &Membership) -> bool {
 /// The index of the last configuration entry at or before `index` that the node's log still holds.
 fn last_membership(view: &View<'_>, index: Index) -> Option<Index> {
     let node = view.node();
-    let held = |&index: &u64| {
+    let is_config = |&index: &u64| {
         let entry = node.entry(Index(index));
         entry.is_some_and(|entry| matches!(entry.payload, Payload::Config(_)))
     };
-    (node.first_index().0..=index.0).rev().find(held).map(Index)
+    (node.first_index().0..=index.0).rev().find(is_config).map(Index)
 }

@@ -17,7 +17,7 @@ pub(super) struct OneVote {
 }
 
 impl OneVote {
-    fn votes(&mut self, voter: Voter, term: Term, candidate: NodeId) -> Result<(), String> {
+    fn record_vote(&mut self, voter: Voter, term: Term, candidate: NodeId) -> Result<(), String> {
         let first = *self.votes.entry((voter, term)).or_insert(candidate);
         if first == candidate {
             Ok(())
@@ -37,7 +37,7 @@ impl Invariant for OneVote {
         match view.node().role() {
             RoleName::Leader => {
                 let voter = (view.id, view.node().incarnation());
-                self.votes(voter, view.node().term(), view.id)
+                self.record_vote(voter, view.node().term(), view.id)
             }
             RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Ok(()),
         }
@@ -46,7 +46,7 @@ impl Invariant for OneVote {
     fn on_send(&mut self, message: &Message) -> Result<(), String> {
         match &message.body {
             Body::VoteReply(reply) if reply.granted => {
-                self.votes((message.from, message.incarnation), reply.asked, message.to)
+                self.record_vote((message.from, message.incarnation), reply.asked, message.to)
             }
             _ => Ok(()),
         }

@@ -10,7 +10,7 @@ use super::{Invariant, Ledger, Life, View};
 #[derive(Default)]
 pub(super) struct OwnTerm {
     /// The process, term and commit index of each node that was leader after its last turn.
-    led: BTreeMap<NodeId, (Life, Term, Index)>,
+    leaders: BTreeMap<NodeId, (Life, Term, Index)>,
 }
 
 impl Invariant for OwnTerm {
@@ -21,12 +21,12 @@ impl Invariant for OwnTerm {
     fn on_turn(&mut self, _: &Ledger, view: &View<'_>) -> Result<(), String> {
         let node = view.node();
         if node.role() != RoleName::Leader {
-            self.led.remove(&view.id);
+            self.leaders.remove(&view.id);
             return Ok(());
         }
         let term = node.term();
         let commit = node.commit_index();
-        let before = self.led.insert(view.id, (view.life, term, commit));
+        let before = self.leaders.insert(view.id, (view.life, term, commit));
         // In the turn in which it became leader, a node may have learned of commits earlier, as a
         // follower.
         let known = match before {

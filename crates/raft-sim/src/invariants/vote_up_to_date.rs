@@ -14,7 +14,7 @@ pub(super) struct VoteUpToDate {
     /// The votes that have been examined, by term and voter.
     examined: BTreeSet<(Term, NodeId)>,
     /// The last entry of each process' log after its last turn.
-    ends: BTreeMap<NodeId, (Life, LogId)>,
+    last_entries: BTreeMap<NodeId, (Life, LogId)>,
 }
 
 impl Invariant for VoteUpToDate {
@@ -27,7 +27,7 @@ impl Invariant for VoteUpToDate {
         let end = (view.life, node.last());
         // A node that received the RequestVote late may have received entries from the new leader
         // in the same turn.
-        let grew = self.ends.insert(view.id, end) != Some(end);
+        let grew = self.last_entries.insert(view.id, end) != Some(end);
         let Some(candidate) = node.vote().filter(|&vote| vote != view.id) else { return Ok(()) };
         if !self.examined.insert((node.term(), view.id)) {
             return Ok(());

@@ -12,25 +12,25 @@ use super::bugs::SourceChange;
 /// yields the enabled mutant's number.
 pub(super) fn with_choices(
     text: &str,
-    bugs: &[(usize, &SourceChange)],
+    mutants: &[(usize, &SourceChange)],
     switch: &str,
 ) -> Result<String, String> {
     let bodies = bodies(text);
     // The edits to each body, by mutant.
     let mut changed: BTreeMap<usize, BTreeMap<usize, Vec<Edit<'_>>>> = BTreeMap::new();
-    for &(number, edit) in bugs {
+    for &(number, edit) in mutants {
         let range = locate(text, &edit.find)?;
-        let is_around = |body: &Range<usize>| body.start < range.start && range.end < body.end;
-        let body = bodies.iter().position(is_around);
+        let encloses = |body: &Range<usize>| body.start < range.start && range.end < body.end;
+        let body = bodies.iter().position(encloses);
         let body = body.ok_or_else(|| format!("this text is not in a function:\n{}", edit.find))?;
         changed.entry(body).or_default().entry(number).or_default().push((range, &edit.replace));
     }
     let mut result = text.to_owned();
-    for (body, bugs) in changed.into_iter().rev() {
+    for (body, mutants) in changed.into_iter().rev() {
         let body = bodies.get(body).cloned().expect("the body was found above");
         let original = &text[body.clone()];
         let mut arms = Vec::new();
-        for (number, changes) in bugs {
+        for (number, changes) in mutants {
             let mutated = change(original, body.start, changes)?;
             arms.push(format!("{number} => {mutated}\n"));
         }
@@ -61,8 +61,8 @@ fn change(text: &str, start: usize, mut changes: Vec<Edit<'_>>) -> Result<String
     Ok(result)
 }
 
-/// Finds the only occurrence of `wanted`. Whitespace is ignored, so formatting does not matter.
-fn locate(text: &str, wanted: &str) -> Result<Range<usize>, String> {
+/// Finds the only occurrence of `needle`. Whitespace is ignored, so formatting does not matter.
+fn locate(text: &str, needle: &str) -> Result<Range<usize>, String> {
     // The text without whitespace, and the original offset of each byte.
     let mut dense = String::new();
     let mut positions = Vec::new();
@@ -70,50 +70,52 @@ fn locate(text: &str, wanted: &str) -> Result<Range<usize>, String> {
         dense.push(character);
         positions.extend(at..at + character.len_utf8());
     }
-    let wanted_dense: String = wanted.split_whitespace().collect();
-    let mut found = dense.match_indices(&wanted_dense).map(|(at, _)| at);
+    let needle_dense: String = needle.split_whitespace().collect();
+    let mut found = dense.match_indices(&needle_dense).map(|(at, _)| at);
     match (found.next(), found.next()) {
         (Some(at), None) => {
-            let found = positions.get(at..at + wanted_dense.len()).and_then(<[usize]>::split_first);
+            let found = positions.get(at..at + needle_dense.len()).and_then(<[usize]>::split_first);
             let (first, rest) = found.ok_or("the text to find is empty")?;
             Ok(*first..rest.last().unwrap_or(first) + 1)
         }
-        (None, _) => Err(format!("the file does not contain this text:\n{wanted}")),
-        _ => Err(format!("the file contains this text more than once:\n{wanted}")),
+        (None, _) => Err(format!("the file does not contain this text:\n{needle}")),
+        _ => Err(format!("the file contains this text more than once:\n{needle}")),
     }
 }
 
 /// The bodies of all multi-line functions, except nested ones. Assumes rustfmt formatting: the
 /// closing brace is indented like the `fn` line.
 fn bodies(text: &str) -> Vec<Range<usize>> {
-    enum Inside {
+    enum ParserState {
         Nothing,
         Signature { indent: usize },
         Body { indent: usize, start: usize },
     }
     let mut bodies = Vec::new();
-    let mut inside = Inside::Nothing;
+    let mut state = ParserState::Nothing;
     let mut end = 0;
     for line in text.split_inclusive('\n') {
         end += line.len();
         let code = line.trim();
         let indented = line.len() - line.trim_start().len();
-        if let Inside::Nothing = inside
+        if let ParserState::Nothing = state
             && is_function(code)
         {
-            inside = Inside::Signature { indent: indented };
+            state = ParserState::Signature { indent: indented };
         }
-        match inside {
-            Inside::Signature { indent } if indented == indent && code.ends_with('{') => {
+        match state {
+            ParserState::Signature { indent } if indented == indent && code.ends_with('{') => {
                 let start = end - line.len() + line.trim_end().len() - 1;
-                inside = Inside::Body { indent, start };
+                state = ParserState::Body { indent, start };
             }
-            Inside::Signature { indent } if indented == indent && code.ends_with(['}', ';']) => {
-                inside = Inside::Nothing;
+            ParserState::Signature { indent }
+                if indented == indent && code.ends_with(['}', ';']) =>
+            {
+                state = ParserState::Nothing;
             }
-            Inside::Body { indent, start } if indented == indent && code == "}" => {
+            ParserState::Body { indent, start } if indented == indent && code == "}" => {
                 bodies.push(start..end - line.len() + line.trim_end().len());
-                inside = Inside::Nothing;
+                state = ParserState::Nothing;
             }
             _ => (),
         }

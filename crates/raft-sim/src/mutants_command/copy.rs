@@ -23,14 +23,14 @@ pub(crate) struct Copy {
 
 impl Copy {
     /// Writes the copy, or brings it up to date.
-    pub(super) fn write(bugs: &[Mutant]) -> io::Result<Self> {
+    pub(super) fn write(mutants: &[Mutant]) -> io::Result<Self> {
         let source = source()?;
         let target = std::env::var_os("CARGO_TARGET_DIR");
         let target = std::path::absolute(target.map_or(source.join("target"), PathBuf::from))?;
         let root = target.join("mutants-source");
         // With a shared target directory, cargo would mistake the copy's crates for the originals.
         let copy = Self { target: root.join("target"), root };
-        let changed = changed_files(bugs)?;
+        let changed = changed_files(mutants)?;
         let mut names = BTreeSet::new();
         collect(&source, Path::new(""), &mut names)?;
         for name in &names {
@@ -42,9 +42,9 @@ impl Copy {
             copy.put(name, text.as_bytes())?;
         }
         names.extend(changed.into_keys());
-        let mut there = BTreeSet::new();
-        collect(&copy.root, Path::new(""), &mut there)?;
-        for name in there.difference(&names) {
+        let mut existing = BTreeSet::new();
+        collect(&copy.root, Path::new(""), &mut existing)?;
+        for name in existing.difference(&names) {
             fs::remove_file(copy.root.join(name))?;
         }
         Ok(copy)
@@ -125,36 +125,40 @@ fn source() -> io::Result<PathBuf> {
 
 /// Reads a file in the source tree. Errors include the file name.
 pub(super) fn source_text(name: &Path) -> io::Result<String> {
-    let named = |error| io::Error::other(format!("{}: {error}", name.display()));
-    fs::read_to_string(source()?.join(name)).map_err(named)
+    let with_path = |error| io::Error::other(format!("{}: {error}", name.display()));
+    fs::read_to_string(source()?.join(name)).map_err(with_path)
 }
 
 /// The files that differ in the copy, with their content.
-pub(super) fn changed_files(bugs: &[Mutant]) -> io::Result<BTreeMap<PathBuf, String>> {
-    let named = |file: &str, what: String| io::Error::other(format!("{file}: {what}"));
+pub(super) fn changed_files(mutants: &[Mutant]) -> io::Result<BTreeMap<PathBuf, String>> {
+    let with_path =
+        |file: &str, description: String| io::Error::other(format!("{file}: {description}"));
     let mut files = BTreeMap::new();
     for edit in additions()? {
         let path = PathBuf::from(&edit.file);
         let text = files.remove(&path).map_or_else(|| source_text(&path), Ok)?;
-        files.insert(path, replace(&text, &edit).map_err(|what| named(&edit.file, what))?);
+        files.insert(
+            path,
+            replace(&text, &edit).map_err(|description| with_path(&edit.file, description))?,
+        );
     }
 
-    let mut places: BTreeMap<&str, Vec<_>> = BTreeMap::new();
-    for (number, mutant) in bugs.iter().enumerate() {
+    let mut edits: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+    for (number, mutant) in mutants.iter().enumerate() {
         for edit in &mutant.places {
-            places.entry(&edit.file).or_default().push((number, edit));
+            edits.entry(&edit.file).or_default().push((number, edit));
         }
     }
-    for (file, places) in places {
+    for (file, edits) in edits {
         let path = PathBuf::from(file);
         let text = files.remove(&path).map_or_else(|| source_text(&path), Ok)?;
         let has_switch = SWITCHES.iter().any(|dir| file.starts_with(dir));
         let at = if has_switch { "crate" } else { "raft_core" };
-        let text = with_choices(&text, &places, &format!("{at}::deliberate_bug::number()"));
-        files.insert(path, text.map_err(|what| named(file, what))?);
+        let text = with_choices(&text, &edits, &format!("{at}::deliberate_bug::number()"));
+        files.insert(path, text.map_err(|description| with_path(file, description))?);
     }
 
-    let list: Vec<&str> = bugs.iter().map(|mutant| mutant.name.as_str()).collect();
+    let list: Vec<&str> = mutants.iter().map(|mutant| mutant.name.as_str()).collect();
     let switch = source_text(Path::new("crates/raft-sim/mutants/deliberate_bug.rs"))?
         .replace("= &[];", &format!("= &{list:?};"));
     files.extend(SWITCHES.map(|dir| (Path::new(dir).join("deliberate_bug.rs"), switch.clone())));

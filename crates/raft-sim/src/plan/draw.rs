@@ -81,25 +81,25 @@ fn draw_faults(scenario: &Scenario, rng: &mut Rng, acts: &mut Vec<Planned>) {
         }
         let act = draw_fault(rng, scenario, &ids, fault);
         // A new disk may be too small for a while.
-        let small = match act {
+        let disk_full = match act {
             Some(Act::DiskLost { who, .. }) if scenario.has(Fault::Full) && rng.chance(400) => {
                 Some(Act::Full { who, room: 0, lasts: Span(rng.between(500_000, 3_000_000)) })
             }
             _ => None,
         };
-        acts.extend(act.into_iter().chain(small).map(|act| Planned { at: Span(at_us), act }));
+        acts.extend(act.into_iter().chain(disk_full).map(|act| Planned { at: Span(at_us), act }));
     });
 }
 
 fn draw_fault(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) -> Option<Act> {
-    let someone = |rng: &mut Rng| Who::Node(rng.pick(ids));
-    let who = if rng.chance(400) { Who::Leader } else { someone(rng) };
+    let random_node = |rng: &mut Rng| Who::Node(rng.pick(ids));
+    let who = if rng.chance(400) { Who::Leader } else { random_node(rng) };
     let span = |rng: &mut Rng, low, high| Span(rng.between(low, high));
-    let while_down = |rng: &mut Rng| span(rng, 1_000, 1_500_000);
-    let while_cut = |rng: &mut Rng| span(rng, 50_000, 2_000_000);
+    let downtime = |rng: &mut Rng| span(rng, 1_000, 1_500_000);
+    let cut_duration = |rng: &mut Rng| span(rng, 50_000, 2_000_000);
     Some(match fault {
-        Fault::Power => Act::Power { who, down: while_down(rng) },
-        Fault::Kill => Act::Kill { who, down: while_down(rng) },
+        Fault::Power => Act::Power { who, down: downtime(rng) },
+        Fault::Kill => Act::Kill { who, down: downtime(rng) },
         Fault::AllDown => Act::AllDown { salt: Salt(rng.draw()) },
         Fault::Fuse => Act::Fuse { who, changes: rng.between(0, 12) },
         Fault::SyncError => Act::SyncError { who, stays: rng.chance(500) },
@@ -110,17 +110,17 @@ fn draw_fault(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) 
             Act::Full { who, room, lasts: span(rng, 100_000, 3_000_000) }
         }
         Fault::Rot => Act::Rot { who, salt: Salt(rng.draw()) },
-        Fault::DiskLost => Act::DiskLost { who, down: while_down(rng) },
+        Fault::DiskLost => Act::DiskLost { who, down: downtime(rng) },
         Fault::Pause => Act::Pause { who, lasts: span(rng, 10_000, 1_500_000) },
         Fault::Partition => {
             let side = ids.iter().copied().filter(|_| rng.chance(500)).collect();
-            Act::Partition { side, lasts: while_cut(rng) }
+            Act::Partition { side, lasts: cut_duration(rng) }
         }
-        Fault::Cut if rng.chance(500) => Act::CutOff { who, lasts: while_cut(rng) },
+        Fault::Cut if rng.chance(500) => Act::CutOff { who, lasts: cut_duration(rng) },
         Fault::Cut => {
-            let other = someone(rng);
+            let other = random_node(rng);
             let (from, to) = if rng.chance(500) { (who, other) } else { (other, who) };
-            Act::Cut { from, to, lasts: while_cut(rng) }
+            Act::Cut { from, to, lasts: cut_duration(rng) }
         }
         Fault::Clog => Act::Clog { who, lasts: span(rng, 10_000, 1_500_000) },
         Fault::SlowDisk => {
@@ -128,7 +128,7 @@ fn draw_fault(rng: &mut Rng, scenario: &Scenario, ids: &[NodeId], fault: Fault) 
             Act::Slow { who, times, lasts: span(rng, 100_000, 1_000_000) }
         }
         Fault::Stall => Act::Stall { who, lasts: span(rng, 10_000, scenario.election_us() * 4) },
-        Fault::FalseHint => Act::FalseHint { told: someone(rng), of: who },
+        Fault::FalseHint => Act::FalseHint { told: random_node(rng), of: who },
         Fault::Swizzle
         | Fault::Loss
         | Fault::Reorder
@@ -164,10 +164,10 @@ fn draw_singular_faults(scenario: &Scenario, acts: &mut Vec<Planned>) {
 
 /// Swizzle-clogging: clogs some nodes one by one, and unclogs them in random order.
 fn swizzle(rng: &mut Rng, ids: &[NodeId], at_us: u64, acts: &mut Vec<Planned>) {
-    let some: BTreeSet<NodeId> = ids.iter().copied().filter(|_| rng.chance(600)).collect();
+    let clogged: BTreeSet<NodeId> = ids.iter().copied().filter(|_| rng.chance(600)).collect();
     let mut at_us = at_us;
     let from_us = at_us + 1_000_000;
-    for id in some {
+    for id in clogged {
         let until_us = from_us + rng.between(0, 1_500_000);
         let lasts = Span(until_us.saturating_sub(at_us).max(1_000));
         acts.push(Planned { at: Span(at_us), act: Act::Clog { who: Who::Node(id), lasts } });
@@ -189,12 +189,12 @@ fn draw_upgrades(scenario: &Scenario, acts: &mut Vec<Planned>) {
 
 fn draw_operator_commands(scenario: &Scenario, acts: &mut Vec<Planned>) {
     let mut rng = Rng::stream(scenario.seed, "operator");
-    let habits = scenario.habits;
-    at_random_times(&mut rng, scenario, habits.gap_us, |rng, at_us| {
+    let operator = scenario.habits;
+    at_random_times(&mut rng, scenario, operator.gap_us, |rng, at_us| {
         let salt = Salt(rng.draw());
         let act = if rng.chance(300) {
-            habits.transfers.then_some(Act::Lead { salt })
-        } else if !habits.changes {
+            operator.transfers.then_some(Act::Lead { salt })
+        } else if !operator.changes {
             None
         } else if rng.chance(250) {
             Some(Act::PutAway { salt })

@@ -44,10 +44,10 @@ impl FromStr for Plan {
         let mut acts = Vec::new();
         let mut recovery = None;
         for (number, line) in lines {
-            let on_line = |fault| format!("line {number}: {fault}");
+            let on_line = |reason| format!("line {number}: {reason}");
             let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
             match name {
-                "at" => acts.push(planned(rest).map_err(on_line)?),
+                "at" => acts.push(parse_planned(rest).map_err(on_line)?),
                 "recover" if recovery.is_some() => {
                     return Err(on_line("duplicate `recover`".to_owned()));
                 }
@@ -64,7 +64,7 @@ impl FromStr for Plan {
     }
 }
 
-fn planned(text: &str) -> Result<Planned, String> {
+fn parse_planned(text: &str) -> Result<Planned, String> {
     let (at, act) = text.split_once(' ').ok_or("expected a time and an action")?;
     Ok(Planned { at: Span::read(at)?, act: act.parse()? })
 }

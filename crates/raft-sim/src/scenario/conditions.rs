@@ -3,7 +3,7 @@
 use raft_core::Config;
 
 use super::Scenario;
-use crate::network::NEAR_US;
+use crate::network::JITTER_MAX_US;
 use crate::rng::Rng;
 
 /// The write latency of a fast disk, and the delay before the replica is notified.
@@ -23,13 +23,13 @@ pub(crate) struct Conditions {
 
 impl Conditions {
     /// Whether any condition is enabled.
-    pub(crate) fn exist(self) -> bool {
+    pub(crate) fn is_enabled(self) -> bool {
         self != Self::default()
     }
 
     /// The longest round trip between two nodes.
     pub(crate) fn round_trip_us(self) -> u64 {
-        2 * (self.distance_us + NEAR_US)
+        2 * (self.distance_us + JITTER_MAX_US)
     }
 
     /// The maximum time until a write to an idle disk is reported as complete.
@@ -43,11 +43,11 @@ impl Scenario {
     /// much longer than an election timeout.
     pub(super) fn draw_conditions(&mut self) {
         let mut rng = Rng::stream(self.seed, "conditions");
-        if self.has_empty_founders || !rng.chance(400) {
+        if self.wipes_initial_members || !rng.chance(400) {
             return;
         }
         let election_us = self.election_us();
-        let farthest_us = election_us / 6 - NEAR_US;
+        let farthest_us = election_us / 6 - JITTER_MAX_US;
         let distance_us = rng.pick(&[farthest_us, farthest_us, farthest_us / 3]);
         let slowness_us = rng.between(election_us / 4, 4 * election_us);
         self.conditions = rng.pick(&[
@@ -60,7 +60,7 @@ impl Scenario {
 
     /// Changes the settings so that only the conditions delay a request. Nodes that start from now
     /// on have the default limits of a server, and send snapshots in chunks of this size.
-    pub(crate) fn begin_conditions(&mut self, snapshot_chunk_bytes: usize) {
+    pub(crate) fn apply_conditions(&mut self, snapshot_chunk_bytes: usize) {
         let slowness_us = self.conditions.slowness_us;
         self.write_us = (slowness_us / 10 * 9, slowness_us + FAST_US);
         self.notice_us = (1, FAST_US);

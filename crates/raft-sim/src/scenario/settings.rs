@@ -66,7 +66,7 @@ impl Scenario {
             ("keys", &mut self.keys),
             ("padding", &mut self.padding),
             ("quota", &mut self.quota),
-            ("empty_founders", &mut self.has_empty_founders),
+            ("empty_founders", &mut self.wipes_initial_members),
             ("lasting_distance_us", &mut self.conditions.distance_us),
             ("lasting_slowness_us", &mut self.conditions.slowness_us),
             ("slow_machine", &mut self.slow_machine),
@@ -79,7 +79,7 @@ impl Scenario {
             ("level", &mut self.level),
             ("names", &mut self.has_names),
             ("revisions", &mut self.workload.has_revisions),
-            ("revisions_at_once", &mut self.workload.begins_with_revisions),
+            ("revisions_at_once", &mut self.workload.starts_with_revisions),
             ("long_history", &mut self.workload.has_long_history),
             ("writers", &mut self.workload.writers),
             ("watchers", &mut self.workload.watchers),
@@ -124,10 +124,10 @@ impl Scenario {
             if !seen.insert(name) {
                 return Err(format!("line {line}: duplicate setting {name}"));
             }
-            scenario.set(name, value).map_err(|fault| format!("line {line}: {name}: {fault}"))?;
+            scenario.set(name, value).map_err(|reason| format!("line {line}: {name}: {reason}"))?;
         }
         scenario.check()?;
-        scenario.settle();
+        scenario.update_derived();
         Ok(scenario)
     }
 
@@ -137,7 +137,7 @@ impl Scenario {
         let mut scenario = self.clone();
         scenario.set(name, value).ok()?;
         scenario.check().ok()?;
-        scenario.settle();
+        scenario.update_derived();
         Some(scenario)
     }
 
@@ -158,7 +158,7 @@ impl Scenario {
         if self.clients.is_empty() || self.keys == 0 || self.think_us == 0 {
             return Err("clients, keys and think_us must not be 0".to_owned());
         }
-        if self.has_empty_founders && self.conditions.exist() {
+        if self.wipes_initial_members && self.conditions.is_enabled() {
             return Err("empty_founders cannot be combined with lasting conditions".to_owned());
         }
         let Workload { writers, watchers, holders, .. } = self.workload;

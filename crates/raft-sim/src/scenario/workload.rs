@@ -17,7 +17,7 @@ pub(crate) struct Workload {
     /// effect.
     pub(crate) has_revisions: bool,
     /// Whether the first leader's binary supports this version, so that no upgrade is needed.
-    pub(crate) begins_with_revisions: bool,
+    pub(crate) starts_with_revisions: bool,
     /// Whether the history grows beyond the window that all nodes share.
     pub(crate) has_long_history: bool,
     /// The number of applications that run transactions.
@@ -40,7 +40,7 @@ impl Scenario {
         }
         self.workload = Workload {
             has_revisions: true,
-            begins_with_revisions: rng.chance(400),
+            starts_with_revisions: rng.chance(400),
             has_long_history: rng.chance(200),
             writers: rng.between(1, 3),
             watchers: rng.between(1, 3),

@@ -18,19 +18,19 @@ use crate::sometimes::Mark;
 use crate::word::Span;
 
 /// The maximum time until a node starts with its empty disk.
-const START_MAX_US: u64 = 1_000_000;
+const START_DELAY_MAX_US: u64 = 1_000_000;
 
 /// The maximum time for which the survivor is unreachable. An empty node waits 5 s for a silent
 /// member, but by its own clock, which may be fast.
-const SILENCE_MAX_US: u64 = 3_500_000;
+const UNREACHABLE_MAX_US: u64 = 3_500_000;
 
 /// How long the simulator observes the empty nodes. This exceeds their wait for a silent member.
-const WATCH_US: u64 = 9_000_000;
+const OBSERVATION_PERIOD_US: u64 = 9_000_000;
 
 impl World {
     /// Replaces the disks of a majority of the initial members, if the scenario has this fault.
     pub(crate) fn wipe_initial_members(&mut self) -> Result<(), Violation> {
-        if !self.env.scenario.has_empty_founders {
+        if !self.env.scenario.wipes_initial_members {
             return Ok(());
         }
         let mut rng = Rng::stream(self.env.scenario.seed, "empty founders");
@@ -42,41 +42,42 @@ impl World {
         );
         for id in self.env.scenario.ids() {
             // A former member may never have known the lost disks, and would accept the new ones.
-            let runs = self.env.witness.ledger.membership().contains(id) && rng.chance(300);
+            let keeps_running =
+                self.env.witness.ledger.membership().contains(id) && rng.chance(300);
             if lost.contains(&id) {
                 self.on_host(id, Host::wipe_founder);
-                self.env.after(rng.between(1_000, START_MAX_US), Event::Start(id));
-            } else if id != survivor && !runs {
+                self.env.after(rng.between(1_000, START_DELAY_MAX_US), Event::Start(id));
+            } else if id != survivor && !keeps_running {
                 self.on_host(id, |host, env| host.end(env, End::Kill));
             }
         }
         self.delay_survivor(survivor, &lost, &mut rng)?;
 
         let leader = |world: &Self| {
-            let leads = |id: &&NodeId| {
+            let is_leader = |id: &&NodeId| {
                 let replica = world.hosts.get(*id).and_then(Host::replica);
                 replica.is_some_and(|replica| replica.node().role() == RoleName::Leader)
             };
-            lost.iter().find(leads).copied()
+            lost.iter().find(is_leader).copied()
         };
-        self.run_until(self.env.now_us + WATCH_US, |world| leader(world).is_some())?;
+        self.run_until(self.env.now_us + OBSERVATION_PERIOD_US, |world| leader(world).is_some())?;
         let Some(id) = leader(self) else { return Ok(()) };
-        let what = format!("{id} leads with an empty disk, while {survivor} has the data");
-        Err(Violation::named("empty nodes form no second cluster")(what))
+        let description = format!("{id} leads with an empty disk, while {survivor} has the data");
+        Err(Violation::named("empty nodes form no second cluster")(description))
     }
 
     /// Chooses a member that keeps its disk, and a majority of the initial members without it.
     fn draw_wiped_members(&self, rng: &mut Rng) -> Option<(NodeId, BTreeSet<NodeId>)> {
         let initial_members = self.env.scenario.bootstrap();
         let members = self.env.witness.ledger.membership();
-        let staying: Vec<NodeId> =
+        let remaining: Vec<NodeId> =
             initial_members.members().intersection(&members.members()).copied().collect();
         // A sole initial voter becomes leader without consulting anyone: a real cluster file has no
         // learners.
-        if staying.is_empty() || initial_members.voters.len() < 2 {
+        if remaining.is_empty() || initial_members.voters.len() < 2 {
             return None;
         }
-        let survivor = rng.pick(&staying);
+        let survivor = rng.pick(&remaining);
         let mut lost = initial_members.voters.clone();
         lost.remove(&survivor);
         for id in lost.clone() {
@@ -87,9 +88,9 @@ impl World {
             }
         }
         let is_known = |&id: &NodeId| !members.contains(id) || self.is_disk_known(id);
-        let is_fit =
+        let is_eligible =
             has_quorum(initial_members, |id| lost.contains(&id)) && lost.iter().all(is_known);
-        is_fit.then_some((survivor, lost))
+        is_eligible.then_some((survivor, lost))
     }
 
     /// Delays the survivor's responses in one of several ways.
@@ -104,14 +105,15 @@ impl World {
             self.on_host(survivor, |host, env| host.end(env, End::Kill));
             self.try_on_host(survivor, Host::start)?;
         }
-        let silence_us = rng.between(0, SILENCE_MAX_US);
+        let unreachable_us = rng.between(0, UNREACHABLE_MAX_US);
         // A survivor that accepts connections may stay silent indefinitely.
-        let unresponsive_us = if self.knows_connections() { WATCH_US } else { silence_us };
+        let unresponsive_us =
+            if self.reports_reachability() { OBSERVATION_PERIOD_US } else { unreachable_us };
         let now_us = self.env.now_us;
         match rng.between(0, 4) {
-            0 => self.env.network.clog(survivor, now_us + silence_us),
+            0 => self.env.network.clog(survivor, now_us + unreachable_us),
             1 => drop(self.on_host(survivor, |host, env| host.pause(env, unresponsive_us))),
-            2 => self.cut_off(&BTreeSet::from([survivor]), Span(silence_us)),
+            2 => self.cut_off(&BTreeSet::from([survivor]), Span(unreachable_us)),
             3 => self.cut(lost.iter().map(|&id| (survivor, id)).collect(), Span(unresponsive_us)),
             _ => drop(self.on_host(survivor, |host, _| host.stall(now_us + unresponsive_us))),
         }
@@ -121,7 +123,7 @@ impl World {
     /// Tells a node with an empty log which of its peers accept or refuse connections.
     pub(super) fn report_reachability(&mut self, at: NodeId) {
         let replica = self.hosts.get(&at).and_then(Host::replica);
-        if !replica.is_some_and(Replica::is_founding) || !self.knows_connections() {
+        if !replica.is_some_and(Replica::is_founding) || !self.reports_reachability() {
             return;
         }
         let reachability_of = |(&id, peer): (&NodeId, &Host)| {
@@ -139,7 +141,7 @@ impl World {
     }
 
     /// Whether drivers report connection state to their replicas in this scenario.
-    fn knows_connections(&self) -> bool {
+    fn reports_reachability(&self) -> bool {
         self.env.scenario.hints_permille > 0
     }
 }

@@ -35,19 +35,19 @@ impl World {
                 self.reseed_operator(salt);
                 self.power_off_non_member();
             }
-            Act::AllDown { salt: Salt(salt) } => self.end_all(&mut Rng::stream(salt, "end")),
+            Act::AllDown { salt: Salt(salt) } => self.crash_all(&mut Rng::stream(salt, "end")),
             Act::Partition { side, lasts } => self.cut_off(&side, lasts),
             Act::Cut { from, to, lasts } => {
-                if let Some(from) = self.find(from)
-                    && let Some(to) = self.find(to)
+                if let Some(from) = self.resolve_target(from)
+                    && let Some(to) = self.resolve_target(to)
                 {
                     self.env.witness.sometimes.hit(Mark::CutOneWay);
                     self.cut(vec![(from, to)], lasts);
                 }
             }
             Act::FalseHint { told, of } => {
-                if let Some(told) = self.find(told)
-                    && let Some(of) = self.find(of)
+                if let Some(told) = self.resolve_target(told)
+                    && let Some(of) = self.resolve_target(of)
                     && told != of
                 {
                     self.env.witness.sometimes.hit(Mark::FalseHint);
@@ -70,7 +70,7 @@ impl World {
             | Act::Copy { who, .. }
             | Act::FoundAnew { who, .. }
             | Act::Stall { who, .. } => {
-                if let Some(id) = self.find(who) {
+                if let Some(id) = self.resolve_target(who) {
                     return self.act_on_node(id, &act);
                 }
             }
@@ -83,8 +83,8 @@ impl World {
         let now_us = self.env.now_us;
         let Some(host) = self.hosts.get_mut(&id) else { return Ok(()) };
         match *act {
-            Act::Power { down, .. } => self.end(id, End::Power, down),
-            Act::Kill { down, .. } => self.end(id, End::Kill, down),
+            Act::Power { down, .. } => self.crash(id, End::Power, down),
+            Act::Kill { down, .. } => self.crash(id, End::Kill, down),
             Act::Fuse { changes, .. } => host.disk().light_fuse(changes),
             Act::SyncError { stays, .. } => host.disk().fail_next_sync(stays),
             Act::WriteError { after, .. } => host.disk().fail_change(after),
@@ -108,7 +108,7 @@ impl World {
             }
             Act::Stall { lasts, .. } => host.stall(now_us + lasts.0),
             Act::Copy { down, lasts, .. } => self.copy_disk(id, down, lasts),
-            Act::FoundAnew { salt, .. } => return self.found_anew(id, salt),
+            Act::FoundAnew { salt, .. } => return self.force_new_cluster(id, salt),
             Act::AllDown { .. }
             | Act::Partition { .. }
             | Act::Cut { .. }
@@ -122,7 +122,7 @@ impl World {
     }
 
     /// The target of an action, if that machine is powered on.
-    fn find(&self, who: Who) -> Option<NodeId> {
+    fn resolve_target(&self, who: Who) -> Option<NodeId> {
         let id = match who {
             Who::Leader => self.leader()?,
             Who::Node(id) => id,
@@ -130,11 +130,11 @@ impl World {
         self.hosts.get(&id).filter(|host| host.is_on()).map(|host| host.id)
     }
 
-    fn end_all(&mut self, rng: &mut Rng) {
+    fn crash_all(&mut self, rng: &mut Rng) {
         self.env.witness.sometimes.hit(Mark::AllDown);
         for id in self.running() {
-            let how = rng.pick(&[End::Power, End::Kill]);
-            self.end(id, how, Span(rng.between(1_000, 1_500_000)));
+            let mode = rng.pick(&[End::Power, End::Kill]);
+            self.crash(id, mode, Span(rng.between(1_000, 1_500_000)));
         }
     }
 
@@ -179,20 +179,20 @@ impl World {
         let Some(host) = self.hosts.get(&id) else { return false };
         let Some(incarnation) = host.incarnation() else { return false };
         let membership = ledger.membership();
-        let Some(seat) = membership.member_id(id) else { return false };
-        let met = |other: NodeId| {
+        let Some(member_id) = membership.member_id(id) else { return false };
+        let knows_incarnation = |other: NodeId| {
             other == id
-                || ledger.disks.get(&other).and_then(|disk| disk.peers.get(&seat))
+                || ledger.disks.get(&other).and_then(|disk| disk.peers.get(&member_id))
                     == Some(&incarnation)
         };
         let members: BTreeSet<NodeId> = ledger.possible().flat_map(Membership::members).collect();
-        !ledger.is_lost(membership, id) && members.into_iter().all(met)
+        !ledger.is_lost(membership, id) && members.into_iter().all(knows_incarnation)
     }
 
-    pub(super) fn end(&mut self, id: NodeId, how: End, down: Span) {
+    pub(super) fn crash(&mut self, id: NodeId, mode: End, down: Span) {
         self.on_host(id, |host, env| {
             if host.replica().is_some() {
-                host.end(env, how);
+                host.end(env, mode);
                 env.after(down.0, Event::Start(id));
             }
         });
@@ -207,17 +207,17 @@ impl World {
 
     pub(super) fn cut(&mut self, links: Vec<Path>, lasts: Span) {
         self.env.network.cut(&links);
-        self.env.after(lasts.0, Event::Mend(self.healings, links));
+        self.env.after(lasts.0, Event::Mend(self.heal_count, links));
     }
 
     /// The node that claims leadership in the highest term.
     pub(super) fn leader(&self) -> Option<NodeId> {
-        let led = |host: &Host| {
+        let leadership = |host: &Host| {
             let node = host.replica()?.node();
             (node.role() == RoleName::Leader).then(|| (node.term(), host.id))
         };
         let in_cluster = self.hosts.values().filter(|host| host.party == Party::Cluster);
-        in_cluster.filter_map(led).max().map(|(_, id)| id)
+        in_cluster.filter_map(leadership).max().map(|(_, id)| id)
     }
 
     /// The machines that are powered on.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use lin_check::{History, OpId, Outcome as Ending};
+use lin_check::{History, OpId, Outcome as OpOutcome};
 use raft_core::{ClusterId, Entry, Incarnation, Membership, NodeId, Payload, Token};
 use raft_replica::{Outcome, RequestKind};
 
@@ -17,13 +17,13 @@ use crate::sometimes::Mark;
 use crate::word::{Salt, Span};
 
 /// The address of a copied disk is this number plus the node ID.
-const COPIES: u64 = 100;
+const COPY_ADDRESS_BASE: u64 = 100;
 
 impl World {
     /// Runs a second process on a copy of a node's disk for a while. The original process stops for
-    /// `down`, or keeps running if that is 0.
-    pub(super) fn copy_disk(&mut self, id: NodeId, down: Span, lasts: Span) {
-        let at = NodeId(COPIES + id.0);
+    /// `downtime`, or keeps running if that is 0.
+    pub(super) fn copy_disk(&mut self, id: NodeId, downtime: Span, duration: Span) {
+        let at = NodeId(COPY_ADDRESS_BASE + id.0);
         let Some(host) = self.hosts.get(&id) else { return };
         if host.party != Party::Cluster || self.hosts.contains_key(&at) {
             return;
@@ -32,14 +32,14 @@ impl World {
         self.env.witness.sometimes.hit(Mark::Copied);
         self.hosts.insert(at, copy);
         self.env.after(1_000, Event::Start(at));
-        self.env.after(lasts.0, Event::EndCopy(at));
-        if down != Span(0) {
-            self.end(id, End::Kill, down);
+        self.env.after(duration.0, Event::EndCopy(at));
+        if downtime != Span(0) {
+            self.crash(id, End::Kill, downtime);
         }
     }
 
     /// Kills the process on a copied disk, and deletes the copy.
-    pub(super) fn end_copy(&mut self, at: NodeId) {
+    pub(super) fn remove_copy(&mut self, at: NodeId) {
         self.on_host(at, |host, env| {
             if host.replica().is_some() {
                 host.end(env, End::Kill);
@@ -49,16 +49,21 @@ impl World {
     }
 
     /// Deletes all copies.
-    pub(super) fn end_copies(&mut self) {
-        let copies = self.hosts.range(NodeId(COPIES)..).map(|(at, _)| *at).collect::<Vec<_>>();
+    pub(super) fn remove_copies(&mut self) {
+        let copies =
+            self.hosts.range(NodeId(COPY_ADDRESS_BASE)..).map(|(at, _)| *at).collect::<Vec<_>>();
         for at in copies {
-            self.end_copy(at);
+            self.remove_copy(at);
         }
     }
 
     /// Destroys enough disks to lose the quorum, and bootstraps a new cluster from this node's
     /// disk. The old cluster's other survivors may keep running, and the clients continue.
-    pub(super) fn found_anew(&mut self, id: NodeId, Salt(salt): Salt) -> Result<(), Violation> {
+    pub(super) fn force_new_cluster(
+        &mut self,
+        id: NodeId,
+        Salt(salt): Salt,
+    ) -> Result<(), Violation> {
         let ledger = &self.env.witness.ledger;
         let is_member =
             ledger.membership().contains(id) && !ledger.is_lost(ledger.membership(), id);
@@ -67,7 +72,7 @@ impl World {
         }
 
         let mut rng = Rng::stream(salt, "found anew");
-        let left = self.draw_survivors(id, &mut rng);
+        let survivors = self.draw_survivors(id, &mut rng);
         let cluster = ClusterId(rng.draw());
         let incarnation = Incarnation(rng.draw());
         let bootstrapped =
@@ -77,15 +82,15 @@ impl World {
             return Ok(());
         };
 
-        self.end_copies();
+        self.remove_copies();
         self.env.witness.sometimes.hit(Mark::FoundedAnew);
         self.env.witness.trace.note(
             self.env.now_us,
-            format_args!("{id} founds a new cluster; {left:?} remain in the old cluster"),
+            format_args!("{id} founds a new cluster; {survivors:?} remain in the old cluster"),
         );
         self.env.scenario.found_anew(cluster, members);
         for (&other, host) in self.hosts.iter_mut().filter(|(other, _)| **other != id) {
-            if left.contains(&other) {
+            if survivors.contains(&other) {
                 host.is_left_behind();
             } else {
                 host.wipe(&mut self.env);
@@ -94,13 +99,14 @@ impl World {
         }
 
         let ledger = &self.env.witness.ledger;
-        let same = |entry: &&Entry| {
+        let is_committed = |entry: &&Entry| {
             ledger.committed(entry.id.index).is_some_and(|known| known.entry.id == entry.id)
         };
-        let last_surviving_index = recovered_state.entries.iter().take_while(same).count() as u64;
+        let last_surviving_index =
+            recovered_state.entries.iter().take_while(is_committed).count() as u64;
         self.mark_in_doubt_after(last_surviving_index);
         self.env.succeed(Witness::heir(&self.env.scenario, recovered_state));
-        self.forget_changes();
+        self.clear_pending_changes();
         // Requests to the old cluster no longer get a response.
         self.tokens.clear();
         self.env.after(1_000, Event::Start(id));
@@ -110,25 +116,27 @@ impl World {
     /// Chooses the old cluster's nodes that keep their disks. They cannot form a quorum, whatever
     /// the outcome of pending changes.
     fn draw_survivors(&mut self, initial_member: NodeId, rng: &mut Rng) -> BTreeSet<NodeId> {
-        let mut left = BTreeSet::new();
+        let mut survivors = BTreeSet::new();
         for id in self.env.scenario.ids() {
-            let more: BTreeSet<NodeId> = left.iter().copied().chain([id]).collect();
+            let candidates: BTreeSet<NodeId> = survivors.iter().copied().chain([id]).collect();
             let ledger = &self.env.witness.ledger;
-            let decides = |membership: &Membership| has_quorum(membership, |id| more.contains(&id));
-            let harmless = !ledger.possible().chain(self.requested_memberships()).any(decides);
+            let forms_quorum =
+                |membership: &Membership| has_quorum(membership, |id| candidates.contains(&id));
+            let is_minority =
+                !ledger.possible().chain(self.requested_memberships()).any(forms_quorum);
             let is_on = self.hosts.get(&id).is_some_and(Host::is_on);
-            if id != initial_member && is_on && harmless && rng.chance(700) {
-                left = more;
+            if id != initial_member && is_on && is_minority && rng.chance(700) {
+                survivors = candidates;
             }
         }
-        left
+        survivors
     }
 
     /// Marks the old cluster's responses after this index as in doubt, because their data may be
     /// lost.
     fn mark_in_doubt_after(&mut self, index: u64) {
         for (position, operation) in self.history.operations().iter().enumerate() {
-            let is_acknowledged = matches!(operation.outcome, Ending::Ok(_));
+            let is_acknowledged = matches!(operation.outcome, OpOutcome::Ok(_));
             if is_acknowledged && operation.index.is_none_or(|placed| index < placed) {
                 self.in_doubt.insert(OpId(position));
             }
@@ -143,7 +151,7 @@ impl World {
         for (position, operation) in self.history.operations().iter().enumerate() {
             let mut operation = operation.clone();
             if self.in_doubt.contains(&OpId(position)) {
-                operation.outcome = Ending::Unknown;
+                operation.outcome = OpOutcome::Unknown;
                 operation.returned_ns = None;
                 operation.index = None;
             }
@@ -156,15 +164,15 @@ impl World {
     pub(super) fn check_reply(&mut self, token: Token, outcome: &Outcome) -> Result<(), Violation> {
         let Some(command) = self.pending_commands.remove(&token) else { return Ok(()) };
         let Outcome::Applied { id, duplicate, .. } = outcome else { return Ok(()) };
-        let there = self.env.witness.ledger.committed(id.index);
+        let committed = self.env.witness.ledger.committed(id.index);
         let holds = |entry: &Entry| matches!(&entry.payload, Payload::Data(data) if data.ends_with(&command));
-        if there.is_some_and(|known| known.entry.id == *id && holds(&known.entry)) {
+        if committed.is_some_and(|known| known.entry.id == *id && holds(&known.entry)) {
             return Ok(());
         }
         let write = if *duplicate { "an earlier attempt of the write" } else { "the write" };
-        let what =
+        let description =
             format!("{write} was acknowledged at {id}, but the log has a different entry there");
-        Err(Violation::named("acknowledged writes are in the log")(what))
+        Err(Violation::named("acknowledged writes are in the log")(description))
     }
 
     /// Remembers the command of a request.

@@ -63,7 +63,7 @@ const CATCH_UP: Bound = Bound { round_trips: 20, syncs: 12, heartbeats: 4, ..IMM
 struct Probe {
     token: Token,
     at: NodeId,
-    what: &'static str,
+    kind: &'static str,
     sent_us: u64,
     bound: Bound,
 }
@@ -71,14 +71,14 @@ struct Probe {
 impl World {
     /// Runs the cluster under the conditions of the scenario, if it has any.
     pub(crate) fn serve_under_conditions(&mut self) -> Result<(), Violation> {
-        if !self.env.scenario.conditions.exist() {
+        if !self.env.scenario.conditions.is_enabled() {
             return Ok(());
         }
         // A delayed operator request would change the membership during the checks.
         self.run_until(self.env.now_us + self.duration_us(ELECTION), |world| {
-            !world.has_open_change()
+            !world.has_pending_change()
         })?;
-        let chunk_bytes = self.begin_conditions()?;
+        let chunk_bytes = self.apply_conditions()?;
         let mut members = self.env.witness.ledger.membership().members();
         let leader = self.check_election(&members)?;
         self.check_first_attempts(leader, &members)?;
@@ -101,17 +101,18 @@ impl World {
 
     /// Restarts all nodes under the conditions, even those of a former cluster, because every node
     /// is checked against the new settings. Returns the snapshot chunk size.
-    fn begin_conditions(&mut self) -> Result<u64, Violation> {
+    fn apply_conditions(&mut self) -> Result<u64, Violation> {
         let conditions = self.env.scenario.conditions;
         self.env.witness.trace.note(self.env.now_us, format_args!("{conditions:?} begin"));
         let replicas = self.hosts.values().filter_map(Host::replica);
         let size = replicas.map(expected_snapshot_bytes).max().unwrap_or_default();
         let size = size + WRITES * VALUE_BYTES;
         let chunk_bytes = size / if conditions.slowness_us == 0 { CHUNKS } else { SLOW_CHUNKS };
-        self.env.scenario.begin_conditions(usize::try_from(chunk_bytes).unwrap_or(usize::MAX));
-        self.env.network.set_distance(conditions.distance_us);
-        let runs = |host: &&Host| host.replica().is_some();
-        let running: Vec<NodeId> = self.hosts.values().filter(runs).map(|host| host.at).collect();
+        self.env.scenario.apply_conditions(usize::try_from(chunk_bytes).unwrap_or(usize::MAX));
+        self.env.network.set_latency(conditions.distance_us);
+        let is_running = |host: &&Host| host.replica().is_some();
+        let running: Vec<NodeId> =
+            self.hosts.values().filter(is_running).map(|host| host.at).collect();
         for id in running {
             self.on_host(id, |host, env| host.end(env, End::Kill));
             self.try_on_host(id, Host::start)?;
@@ -137,7 +138,7 @@ impl World {
                 return Ok(leader);
             }
             if since_us + self.duration_us(ELECTION) < self.env.now_us {
-                return Err(self.too_slow("the leader keeps changing", ELECTION));
+                return Err(self.timeout_violation("the leader keeps changing", ELECTION));
             }
         }
     }
@@ -159,7 +160,7 @@ impl World {
             }
             self.run_until(self.env.now_us + self.env.scenario.heartbeat_us(), |_| false)?;
         }
-        Err(self.too_slow(&format!("{at} did not serve a read"), bound))
+        Err(self.timeout_violation(&format!("{at} did not serve a read"), bound))
     }
 
     /// Sends writes to the leader and reads to all members, and checks that each succeeds in time.
@@ -168,34 +169,36 @@ impl World {
         leader: NodeId,
         members: &BTreeSet<NodeId>,
     ) -> Result<(), Violation> {
-        let apart_us = self.env.scenario.conditions.round_trip_us() / WRITES;
+        let interval_us = self.env.scenario.conditions.round_trip_us() / WRITES;
         let mut probes = Vec::new();
         for number in 0..WRITES {
-            let delay_us = number * apart_us;
+            let delay_us = number * interval_us;
             let sent_us = self.env.now_us + delay_us;
             let token = self.probe(leader, write(number), delay_us);
-            probes.push(Probe { token, at: leader, what: "write", sent_us, bound: WRITE });
+            probes.push(Probe { token, at: leader, kind: "write", sent_us, bound: WRITE });
             if !number.is_multiple_of(WRITES_PER_READ) {
                 continue;
             }
             for &at in members {
                 let token = self.probe(at, read(), delay_us);
                 let bound = if at == leader { READ_AT_LEADER } else { READ_AT_FOLLOWER };
-                probes.push(Probe { token, at, what: "read", sent_us, bound });
+                probes.push(Probe { token, at, kind: "read", sent_us, bound });
             }
         }
 
-        for Probe { token, at, what, sent_us, bound } in probes {
+        for Probe { token, at, kind, sent_us, bound } in probes {
             let deadline_us = sent_us + self.duration_us(bound);
             self.run_until(deadline_us, |world| world.probe_responses.contains_key(&token))?;
             match self.probe_responses.remove(&token).filter(|(at_us, _)| *at_us <= deadline_us) {
                 Some((_, Outcome::Applied { .. } | Outcome::Read { .. })) => (),
                 Some((_, outcome)) => {
-                    let what = format!("{at} responded to a {what} with {outcome:?}");
-                    return Err(self.too_slow(&what, bound));
+                    let description = format!("{at} responded to a {kind} with {outcome:?}");
+                    return Err(self.timeout_violation(&description, bound));
                 }
                 None => {
-                    return Err(self.too_slow(&format!("{at} did not respond to a {what}"), bound));
+                    return Err(
+                        self.timeout_violation(&format!("{at} did not respond to a {kind}"), bound)
+                    );
                 }
             }
         }
@@ -223,10 +226,13 @@ impl World {
             + scenario.heartbeat_us() / 10
     }
 
-    fn too_slow(&self, what: &str, bound: Bound) -> Violation {
+    fn timeout_violation(&self, description: &str, bound: Bound) -> Violation {
         let conditions = self.env.scenario.conditions;
-        let what = format!("{what} within {bound:?}, under {conditions:?}; {}", self.show());
-        Violation::named("nodes serve despite distance and slow disks")(what)
+        let description = format!(
+            "{description} within {bound:?}, under {conditions:?}; {}",
+            self.describe_nodes()
+        );
+        Violation::named("nodes serve despite distance and slow disks")(description)
     }
 }
 

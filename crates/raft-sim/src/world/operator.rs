@@ -23,13 +23,13 @@ use crate::word::{Salt, Span};
 
 /// The quiet period before a machine with a new, empty disk is added. Without it, a delayed message
 /// from the old incarnation could be mistaken for the first from the new one.
-const SILENCE_US: (u64, u64) = (150_000, 300_000);
+const QUIET_PERIOD_US: (u64, u64) = (150_000, 300_000);
 
 /// The operator.
 pub(super) struct Operator {
     rng: Rng,
     /// The pending membership change requests.
-    open_changes: BTreeMap<Token, ChangeRequest>,
+    pending_changes: BTreeMap<Token, ChangeRequest>,
 }
 
 struct ChangeRequest {
@@ -37,18 +37,18 @@ struct ChangeRequest {
     /// Whether the request is still in flight to its node.
     is_in_flight: bool,
     /// The number of committed memberships at the time of the request.
-    known: usize,
+    committed_count: usize,
 }
 
 impl Operator {
     /// The operator for this seed.
     pub(super) fn new(seed: u64) -> Self {
-        Self { rng: Rng::stream(seed, "operator"), open_changes: BTreeMap::new() }
+        Self { rng: Rng::stream(seed, "operator"), pending_changes: BTreeMap::new() }
     }
 
     /// Records that a request has arrived.
-    pub(super) fn arrived(&mut self, token: Token) {
-        if let Some(change) = self.open_changes.get_mut(&token) {
+    pub(super) fn record_arrival(&mut self, token: Token) {
+        if let Some(change) = self.pending_changes.get_mut(&token) {
             change.is_in_flight = false;
         }
     }
@@ -62,44 +62,44 @@ impl World {
 
     /// Removes members whose disks are lost, unless the operator is making other changes.
     pub(super) fn on_operator_timer(&mut self) {
-        let habits = self.env.scenario.habits;
-        self.env.after(habits.gap_us, Event::Operator);
-        if !self.env.faulty || !habits.changes {
+        let config = self.env.scenario.habits;
+        self.env.after(config.gap_us, Event::Operator);
+        if !self.env.faulty || !config.changes {
             self.remove_lost_members();
         }
     }
 
     /// Whether a quorum remains without these nodes, whatever the outcome of pending changes.
-    pub(super) fn has_quorum_without(&mut self, these: &BTreeSet<NodeId>) -> bool {
+    pub(super) fn has_quorum_without(&mut self, excluded: &BTreeSet<NodeId>) -> bool {
         self.drop_completed_changes();
         let ledger = &self.env.witness.ledger;
         ledger.possible().chain(self.requested_memberships()).all(|membership| {
-            has_quorum(membership, |id| !these.contains(&id) && !self.is_lost(id))
+            has_quorum(membership, |id| !excluded.contains(&id) && !self.is_lost(id))
         })
     }
 
     /// Whether a request is in flight or awaiting its outcome.
-    pub(super) fn has_open_change(&self) -> bool {
+    pub(super) fn has_pending_change(&self) -> bool {
         let pending = &self.env.witness.pending;
         self.operator
-            .open_changes
+            .pending_changes
             .iter()
             .any(|(&token, change)| change.is_in_flight || pending.contains(token))
     }
 
     /// The requested memberships that may still become active.
     pub(super) fn requested_memberships(&self) -> impl Iterator<Item = &Membership> {
-        self.operator.open_changes.values().map(|change| &change.target)
+        self.operator.pending_changes.values().map(|change| &change.target)
     }
 
     /// Drops all requests, because they do not carry over to a new cluster.
-    pub(super) fn forget_changes(&mut self) {
-        self.operator.open_changes.clear();
+    pub(super) fn clear_pending_changes(&mut self) {
+        self.operator.pending_changes.clear();
     }
 
     /// Whether a node's disk can be wiped safely: it is not a member, and no request would make it
     /// one.
-    fn is_free(&mut self, id: NodeId) -> bool {
+    fn can_wipe(&mut self, id: NodeId) -> bool {
         self.drop_completed_changes();
         let mut possible = self.env.witness.ledger.possible().chain(self.requested_memberships());
         !possible.any(|membership| membership.contains(id))
@@ -114,7 +114,7 @@ impl World {
     fn drop_completed_changes(&mut self) {
         let pending = &self.env.witness.pending;
         self.operator
-            .open_changes
+            .pending_changes
             .retain(|&token, change| change.is_in_flight || pending.contains(token));
     }
 
@@ -124,7 +124,7 @@ impl World {
         let to = rng.chance(600).then(|| rng.pick(&ids));
         let leader = self.leader();
         let leader = leader.unwrap_or_else(|| self.operator.rng.pick(&ids));
-        self.ask(Requester::Operator, leader, Ask::Transfer(to));
+        self.send_request(Requester::Operator, leader, Ask::Transfer(to));
     }
 
     /// Requests a format and state machine version upgrade from the leader. Every simulated binary
@@ -133,7 +133,7 @@ impl World {
         let ids = self.env.scenario.ids();
         let leader = self.leader();
         let leader = leader.unwrap_or_else(|| self.operator.rng.pick(&ids));
-        self.ask(Requester::Upgrader, leader, Ask::Upgrade);
+        self.send_request(Requester::Upgrader, leader, Ask::Upgrade);
     }
 
     /// Records whether an upgrade request raised a version.
@@ -144,21 +144,21 @@ impl World {
 
     pub(super) fn request_random_change(&mut self, kind: ChangeKind) {
         const FORCE_PERMILLE: u64 = 150;
-        let base = self.base();
+        let base = self.current_membership();
         let Some(target) = self.draw_target(&base, kind) else { return };
         self.request_change(&base, target, FORCE_PERMILLE);
         // Sometimes isolate the leader, so that the other nodes may never receive its new entry.
         if self.env.scenario.has(Fault::Cut) && self.operator.rng.chance(100) {
             let side = self.leader().into_iter().collect();
-            let lasts = Span(self.operator.rng.between(50_000, 2_000_000));
-            self.cut_off(&side, lasts);
+            let duration = Span(self.operator.rng.between(50_000, 2_000_000));
+            self.cut_off(&side, duration);
         }
     }
 
     /// Requests the removal of members whose disks are lost. They never return under their current
     /// membership entry.
     fn remove_lost_members(&mut self) {
-        let base = self.base();
+        let base = self.current_membership();
         let mut target = base.clone();
         target.outgoing.clear();
         target.voters.retain(|&id| !self.is_lost(id));
@@ -169,11 +169,11 @@ impl World {
     }
 
     /// The leader's membership, or the last committed membership if there is no leader.
-    fn base(&self) -> Membership {
+    fn current_membership(&self) -> Membership {
         let leader = self.leader().and_then(|id| self.hosts.get(&id));
-        let shown =
+        let leader_membership =
             leader.and_then(|host| host.replica()).map(|replica| replica.node().membership());
-        shown.unwrap_or_else(|| self.env.witness.ledger.membership()).clone()
+        leader_membership.unwrap_or_else(|| self.env.witness.ledger.membership()).clone()
     }
 
     fn draw_target(&mut self, base: &Membership, kind: ChangeKind) -> Option<Membership> {
@@ -228,22 +228,22 @@ impl World {
     /// quorum without the lost disks.
     fn request_change(&mut self, base: &Membership, mut target: Membership, force_permille: u64) {
         let ledger = &self.env.witness.ledger;
-        let lasts = |id| {
+        let has_disk = |id| {
             let keeps_member_id = base.contains(id) && self.is_lost(id);
             !keeps_member_id && !ledger.is_lost(ledger.membership(), id)
         };
-        if target.voters.is_empty() || !has_quorum(&target, lasts) {
+        if target.voters.is_empty() || !has_quorum(&target, has_disk) {
             return;
         }
 
-        let newcomers: Vec<NodeId> =
+        let new_members: Vec<NodeId> =
             target.members().difference(&base.members()).copied().collect();
         let mut delay = self.operator.rng.within(self.env.scenario.delay_us);
-        for id in newcomers {
+        for id in new_members {
             let contact = Bytes::from(format!("machine {id}"));
             target.seats.insert(id, Member { contact, ..Member::default() });
-            if self.make_ready(id) {
-                delay = self.operator.rng.within(SILENCE_US);
+            if self.provision(id) {
+                delay = self.operator.rng.within(QUIET_PERIOD_US);
             }
         }
         target.seats.retain(|id, _| target.voters.contains(id) || target.learners.contains(id));
@@ -255,11 +255,12 @@ impl World {
         let to = if rng.chance(950) { self.leader() } else { None };
         let to = to.unwrap_or_else(|| self.operator.rng.pick(&ids));
 
-        let known = self.env.witness.ledger.memberships().len();
+        let committed_count = self.env.witness.ledger.memberships().len();
         let token = self.next_token();
-        self.operator
-            .open_changes
-            .insert(token, ChangeRequest { target: target.clone(), is_in_flight: true, known });
+        self.operator.pending_changes.insert(
+            token,
+            ChangeRequest { target: target.clone(), is_in_flight: true, committed_count },
+        );
         self.tokens.insert(token, Requester::Operator);
         let ask = Ask::Change(target, from, force);
         self.env
@@ -271,10 +272,10 @@ impl World {
 
     /// Powers on a machine that will be added, with an empty disk or its old one. Returns whether
     /// the disk is new.
-    fn make_ready(&mut self, id: NodeId) -> bool {
+    fn provision(&mut self, id: NodeId) -> bool {
         let is_former = self.hosts.get(&id).is_some_and(|host| host.party == Party::Former);
         // A disk from another cluster is unusable.
-        let wiped = self.is_free(id) && (self.operator.rng.chance(500) || is_former);
+        let wiped = self.can_wipe(id) && (self.operator.rng.chance(500) || is_former);
         let stays_off = self.operator.rng.chance(250);
         if wiped {
             self.on_host(id, Host::wipe);
@@ -292,15 +293,15 @@ impl World {
     pub(super) fn power_off_non_member(&mut self) {
         let ids = self.env.scenario.ids();
         let id = self.operator.rng.pick(&ids);
-        if !self.is_free(id) {
+        if !self.can_wipe(id) {
             return;
         }
-        let how = self.operator.rng.pick(&[End::Power, End::Kill]);
+        let mode = self.operator.rng.pick(&[End::Power, End::Kill]);
         self.on_host(id, |host, env| {
             if host.is_on() {
                 host.switch(false);
                 if host.replica().is_some() {
-                    host.end(env, how);
+                    host.end(env, mode);
                 }
             }
         });
@@ -313,18 +314,18 @@ impl World {
             .witness
             .trace
             .note(now_us, format_args!("the operator receives {token:?} {outcome:?}"));
-        let change = self.operator.open_changes.remove(&token);
+        let change = self.operator.pending_changes.remove(&token);
         let ledger = &self.env.witness.ledger;
         let marks = &mut self.env.witness.sometimes;
         match (outcome, change) {
-            (Outcome::Done, Some(ChangeRequest { target, known, .. })) => {
-                let since = ledger.memberships().iter().skip(known.saturating_sub(1));
+            (Outcome::Done, Some(ChangeRequest { target, committed_count, .. })) => {
+                let since = ledger.memberships().iter().skip(committed_count.saturating_sub(1));
                 if !since.map(|(_, members)| members).any(|members| members.has_roles_of(&target)) {
-                    let what = format!(
+                    let description = format!(
                         "the change to {target} was reported as done, but no node committed it"
                     );
                     return Err(Violation::named("finished membership changes are committed")(
-                        what,
+                        description,
                     ));
                 }
             }

@@ -11,18 +11,18 @@ use crate::host::{End, Host};
 use crate::invariants::Violation;
 use crate::plan::Recovery;
 use crate::rng::Rng;
-use crate::scenario::CONVERGENCE_US;
+use crate::scenario::CONVERGENCE_TIMEOUT_US;
 use crate::sometimes::Mark;
 use crate::word::Salt;
 
 /// The time within which restored nodes must complete a write and leave every joint configuration.
-const RECOVERY_US: u64 = 30_000_000;
+const RECOVERY_TIMEOUT_US: u64 = 30_000_000;
 
 impl World {
     /// Heals the faults: first for a quorum only, if the plan says so, and then for all nodes.
     pub(super) fn recover(&mut self) -> Result<(), Violation> {
         self.env.faulty = false;
-        self.end_copies();
+        self.remove_copies();
         if let Recovery::Majority { salt, down } = self.recovery {
             self.heal_quorum(salt, down)?;
             self.check_progress()?;
@@ -36,25 +36,25 @@ impl World {
     /// Heals all faults, but keeps some nodes stopped or partitioned. The rest form a quorum.
     fn heal_quorum(&mut self, Salt(salt): Salt, down: bool) -> Result<(), Violation> {
         let mut rng = Rng::stream(salt, "recovery");
-        let mut away = BTreeSet::new();
+        let mut excluded = BTreeSet::new();
         for id in self.env.scenario.ids() {
-            let more: BTreeSet<NodeId> = away.iter().copied().chain([id]).collect();
-            if rng.chance(500) && self.has_quorum_without(&more) {
-                away = more;
+            let candidates: BTreeSet<NodeId> = excluded.iter().copied().chain([id]).collect();
+            if rng.chance(500) && self.has_quorum_without(&candidates) {
+                excluded = candidates;
             }
         }
         self.env
             .witness
             .trace
-            .note(self.env.now_us, format_args!("all faults end, except on {away:?}"));
-        self.env.witness.sometimes.add(Mark::MajorityHealed, u64::from(!away.is_empty()));
+            .note(self.env.now_us, format_args!("all faults end, except on {excluded:?}"));
+        self.env.witness.sometimes.add(Mark::MajorityHealed, u64::from(!excluded.is_empty()));
         self.heal_network();
         if !down {
-            let links = self.env.network.crossing(&away);
+            let links = self.env.network.crossing(&excluded);
             self.env.network.cut(&links);
         }
         for id in self.env.scenario.ids() {
-            let stays_down = down && away.contains(&id);
+            let stays_down = down && excluded.contains(&id);
             let healed = self.on_host(id, |host, env| {
                 if stays_down && host.replica().is_some() {
                     host.end(env, End::Kill);
@@ -85,27 +85,30 @@ impl World {
 
     fn heal_network(&mut self) {
         self.env.network.heal();
-        self.healings += 1; // Invalidates the scheduled link repairs.
+        self.heal_count += 1; // Invalidates the scheduled link repairs.
     }
 
     /// Checks that a write started after recovery completes in time, and that no membership change
     /// is left unfinished.
     fn check_progress(&mut self) -> Result<(), Violation> {
-        let done = |world: &Self| world.env.witness.sometimes.count(Mark::WriteDone);
-        let before = done(self);
-        let deadline_us = self.env.now_us + RECOVERY_US;
+        let write_count = |world: &Self| world.env.witness.sometimes.count(Mark::WriteDone);
+        let before = write_count(self);
+        let deadline_us = self.env.now_us + RECOVERY_TIMEOUT_US;
         // Each client may have started a write before recovery, so the first writes prove nothing.
-        let enough = before + self.clients.len() as u64 + 1;
-        if !self.run_until(deadline_us, |world| enough <= done(world))? {
-            let seconds = RECOVERY_US / 1_000_000;
-            let what = format!("no write succeeded within {seconds} s; {}", self.show());
-            return Err(Violation::named("writes succeed after the faults")(what));
+        let required = before + self.clients.len() as u64 + 1;
+        if !self.run_until(deadline_us, |world| required <= write_count(world))? {
+            let seconds = RECOVERY_TIMEOUT_US / 1_000_000;
+            let description =
+                format!("no write succeeded within {seconds} s; {}", self.describe_nodes());
+            return Err(Violation::named("writes succeed after the faults")(description));
         }
         if !self.run_until(deadline_us, Self::is_settled)? {
-            let seconds = RECOVERY_US / 1_000_000;
-            let what =
-                format!("a membership change did not complete within {seconds} s; {}", self.show());
-            return Err(Violation::named("joint configurations end")(what));
+            let seconds = RECOVERY_TIMEOUT_US / 1_000_000;
+            let description = format!(
+                "a membership change did not complete within {seconds} s; {}",
+                self.describe_nodes()
+            );
+            return Err(Violation::named("joint configurations end")(description));
         }
         Ok(())
     }
@@ -116,21 +119,24 @@ impl World {
         if let Some(applications) = &mut self.applications {
             applications.close();
         }
-        let deadline_us = self.env.now_us + CONVERGENCE_US;
-        let at_rest = |world: &Self| world.clients_done() && world.agrees();
+        let deadline_us = self.env.now_us + CONVERGENCE_TIMEOUT_US;
+        let is_quiescent = |world: &Self| world.clients_done() && world.has_converged();
         // A pending membership change may still alter the set of members that must agree.
-        let asked = |world: &Self| world.env.witness.pending.waiting().next().is_some();
-        if self.run_until(deadline_us, |world| at_rest(world) && !asked(world))? {
+        let has_pending = |world: &Self| world.env.witness.pending.waiting().next().is_some();
+        if self.run_until(deadline_us, |world| is_quiescent(world) && !has_pending(world))? {
             return Ok(());
         }
-        if at_rest(self) {
+        if is_quiescent(self) {
             let waiting: Vec<_> = self.env.witness.pending.waiting().take(5).collect();
-            let what = format!("{waiting:?} got no response; {}", self.show());
-            return Err(Violation::named("every request has one outcome")(what));
+            let description = format!("{waiting:?} got no response; {}", self.describe_nodes());
+            return Err(Violation::named("every request has one outcome")(description));
         }
-        let seconds = CONVERGENCE_US / 1_000_000;
-        let what = format!("the members differ after {seconds} s without faults; {}", self.show());
-        Err(Violation::named("members agree after the faults")(what))
+        let seconds = CONVERGENCE_TIMEOUT_US / 1_000_000;
+        let description = format!(
+            "the members differ after {seconds} s without faults; {}",
+            self.describe_nodes()
+        );
+        Err(Violation::named("members agree after the faults")(description))
     }
 
     fn clients_done(&self) -> bool {
@@ -139,10 +145,10 @@ impl World {
     }
 
     /// Whether all members are running, and have applied their entire logs with the same result.
-    fn agrees(&self) -> bool {
+    fn has_converged(&self) -> bool {
         let ledger = &self.env.witness.ledger;
         let membership = ledger.membership();
-        let mut ends = BTreeSet::new();
+        let mut seen_states = BTreeSet::new();
         for id in membership.members() {
             let Some(replica) = self.hosts.get(&id).and_then(Host::replica) else { return false };
             if ledger.is_lost(membership, id) {
@@ -152,13 +158,13 @@ impl World {
             if status.applied != status.last || status.applied < ledger.commit() {
                 return false;
             }
-            ends.insert((status.applied, status.state_hash));
+            seen_states.insert((status.applied, status.state_hash));
         }
-        ends.len() == 1 && self.is_settled()
+        seen_states.len() == 1 && self.is_settled()
     }
 
     /// A human-readable summary of every node's state.
-    pub(super) fn show(&self) -> String {
+    pub(super) fn describe_nodes(&self) -> String {
         let show = |(id, host): (&NodeId, &Host)| {
             let Some(replica) = host.replica() else { return format!("{id} is down") };
             let status = replica.status(Instant(0));

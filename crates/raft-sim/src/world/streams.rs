@@ -22,7 +22,7 @@ pub(super) struct Streams {
 
 impl World {
     /// Whether a machine accepts messages from the sending process.
-    pub(super) fn listens(&mut self, at: NodeId, by: Sender, message: &Message) -> bool {
+    pub(super) fn accepts_from(&mut self, at: NodeId, by: Sender, message: &Message) -> bool {
         let Some(host) = self.hosts.get(&at) else { return false };
         let streams = self.streams.entry(at).or_default();
         if streams.life != host.life() {
@@ -30,15 +30,15 @@ impl World {
         }
         let Streams { fence, open, .. } = streams;
         let hosts = &self.hosts;
-        let lives = |by: &Sender| {
+        let is_alive = |by: &Sender| {
             hosts.get(&by.at).is_some_and(|host| host.replica().is_some() && host.sender() == *by)
         };
         open.retain(|by, peer| {
-            let lives = lives(by);
-            if !lives {
+            let is_alive = is_alive(by);
+            if !is_alive {
                 fence.end(*peer);
             }
-            lives
+            is_alive
         });
 
         let node = message.from;
@@ -50,9 +50,11 @@ impl World {
         // A member's address in the log is the machine with the same ID.
         let place = if by.at == node { Place::Expected } else { Place::Elsewhere };
         let responding_process = || {
-            let there = hosts.get(&node).filter(|host| host.incarnation() == Some(incarnation))?;
-            let reached = !self.env.network.is_cut(at, node) && !self.env.network.is_cut(node, at);
-            reached.then(|| process(there.sender()))
+            let expected_host =
+                hosts.get(&node).filter(|host| host.incarnation() == Some(incarnation))?;
+            let is_reachable =
+                !self.env.network.is_cut(at, node) && !self.env.network.is_cut(node, at);
+            is_reachable.then(|| process(expected_host.sender()))
         };
         let is_accepted = match fence.begin(peer, place) {
             Opening::Heard => true,

@@ -4,17 +4,16 @@ use raft_core::NodeId;
 
 use super::{Requester, World};
 use crate::agenda::{Arrival, Event};
-use crate::applications::{Applications, Dispatch, EXPIRY_US};
+use crate::applications::{Applications, Dispatch, EXPIRY_TIMEOUT_US};
 use crate::host::Host;
 use crate::invariants::Violation;
-use crate::scenario::CONVERGENCE_US;
+use crate::scenario::CONVERGENCE_TIMEOUT_US;
 
 impl World {
     /// Executes the next application event, and sends the resulting requests.
     pub(super) fn step_applications(&mut self) {
         let Some(applications) = &mut self.applications else { return };
-        for Dispatch { origin, to, ask, delay_us } in
-            applications.happen(&mut self.env, &self.hosts)
+        for Dispatch { origin, to, ask, delay_us } in applications.step(&mut self.env, &self.hosts)
         {
             let token = self.next_token();
             self.tokens.insert(token, Requester::Application(origin));
@@ -34,7 +33,8 @@ impl World {
     /// Replaces the applications after this node has bootstrapped a new cluster.
     pub(super) fn replace_applications(&mut self, initial_member: NodeId) -> Result<(), Violation> {
         if let Some(applications) = self.applications.take() {
-            self.applications = applications.succeed(&mut self.env, initial_member)?;
+            self.applications =
+                applications.restart_after_recovery(&mut self.env, initial_member)?;
         }
         Ok(())
     }
@@ -47,10 +47,11 @@ impl World {
         }
         self.check_expiries()?;
         self.check_convergence()?;
-        let late = |world: &Self| world.applications.as_ref().and_then(Applications::late_watcher);
-        self.run_until(self.env.now_us + CONVERGENCE_US, |world| late(world).is_none())?;
-        if let Some(what) = late(self) {
-            return Err(Violation::named("watchers catch up after the faults")(what));
+        let lagging =
+            |world: &Self| world.applications.as_ref().and_then(Applications::lagging_watcher);
+        self.run_until(self.env.now_us + CONVERGENCE_TIMEOUT_US, |world| lagging(world).is_none())?;
+        if let Some(description) = lagging(self) {
+            return Err(Violation::named("watchers catch up after the faults")(description));
         }
         // A delayed operator request may have added a member in the meantime.
         self.check_convergence()?;
@@ -67,21 +68,24 @@ impl World {
         let term = |world: &Self| Some(world.hosts.get(&world.leader()?)?.replica()?.node().term());
         let since_us = self.env.now_us;
         let first_term = term(self);
-        let is_over = |world: &Self| leases(world) == Some(0);
-        self.run_until(since_us + EXPIRY_US, |world| is_over(world) || term(world) != first_term)?;
+        let all_expired = |world: &Self| leases(world) == Some(0);
+        self.run_until(since_us + EXPIRY_TIMEOUT_US, |world| {
+            all_expired(world) || term(world) != first_term
+        })?;
         if first_term.is_some() && term(self) == first_term {
             self.record_keys();
             if let Some(applications) = &mut self.applications {
                 applications.record_stable(&mut self.env, since_us);
             }
         }
-        if self.run_until(since_us + CONVERGENCE_US, is_over)? {
+        if self.run_until(since_us + CONVERGENCE_TIMEOUT_US, all_expired)? {
             return Ok(());
         }
         let count = leases(self);
-        let seconds = CONVERGENCE_US / 1_000_000;
-        let what = format!("the leader has {count:?} leases after {seconds} s without a renewal");
-        Err(Violation::named("abandoned leases end")(what))
+        let seconds = CONVERGENCE_TIMEOUT_US / 1_000_000;
+        let description =
+            format!("the leader has {count:?} leases after {seconds} s without a renewal");
+        Err(Violation::named("abandoned leases end")(description))
     }
 
     /// Records a read of all application keys on the leader.
