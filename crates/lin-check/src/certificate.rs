@@ -70,7 +70,7 @@ pub enum Refusal {
 /// log n), plus a few seconds if values repeat, because a write may then have several possible
 /// positions.
 pub fn certify(history: &History) -> Result<Certificate, Refusal> {
-    certify_within(history, STEPS_MAX).map_err(|unproven| unproven.refusal)
+    certify_with_budget(history, STEPS_MAX).map_err(|unproven| unproven.refusal)
 }
 
 /// Why there is no certificate.
@@ -83,15 +83,18 @@ pub(crate) struct Unproven {
 }
 
 /// Like [`certify`], with a search budget for placing pending writes.
-pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certificate, Unproven> {
-    let certain = |refusal| Unproven { refusal, is_certain: true };
-    let keys = KeyNumbers::of(history.operations());
-    let known = by_index(history).map_err(certain)?;
+pub(crate) fn certify_with_budget(
+    history: &History,
+    steps_max: u64,
+) -> Result<Certificate, Unproven> {
+    let definite_failure = |refusal| Unproven { refusal, is_certain: true };
+    let keys = KeyNumbers::new(history.operations());
+    let known = sort_by_index(history).map_err(definite_failure)?;
     let certificate = Certificate { order: complete_greedily(history, &keys, &known) };
     let refusal = match certificate.verify_with(history, &keys) {
         Ok(()) => return Ok(certificate),
         Err(refusal @ Refusal::WrongAnswer(_)) => refusal,
-        Err(refusal) => return Err(certain(refusal)),
+        Err(refusal) => return Err(definite_failure(refusal)),
     };
     match complete_exactly(history, &keys, &known, steps_max) {
         Completion::Found(order) => {
@@ -99,10 +102,10 @@ pub(crate) fn certify_within(history: &History, steps_max: u64) -> Result<Certif
             if exact.verify_with(history, &keys).is_ok() {
                 Ok(exact)
             } else {
-                Err(certain(refusal))
+                Err(definite_failure(refusal))
             }
         }
-        Completion::Impossible => Err(certain(refusal)),
+        Completion::Impossible => Err(definite_failure(refusal)),
         Completion::Undecided => Err(Unproven { refusal, is_certain: false }),
     }
 }
@@ -117,8 +120,8 @@ struct SortKey {
 }
 
 /// The operations with a log index, sorted by it.
-fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
-    let mut places = Vec::new();
+fn sort_by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
+    let mut sort_keys = Vec::new();
     for (position, operation) in history.operations().iter().enumerate() {
         let op = OpId(position);
         let changed_nothing = operation.changed_nothing();
@@ -128,14 +131,14 @@ fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
             (Outcome::Unknown, Some(index)) if !changed_nothing => index,
             (Outcome::Unknown | Outcome::Fail, _) => continue,
         };
-        places.push(SortKey { index, changed_nothing, called_ns: operation.called_ns, op });
+        sort_keys.push(SortKey { index, changed_nothing, called_ns: operation.called_ns, op });
     }
     // At the same index, reads follow the write, because they observed it. The same applies to
     // no-op writes: servers that count changes instead of log entries do not assign them a new
     // index. Reads with the same index are sorted by call time, which never violates real-time
     // order.
-    places.sort_unstable();
-    for pair in places.windows(2) {
+    sort_keys.sort_unstable();
+    for pair in sort_keys.windows(2) {
         if let [first, second] = pair
             && first.index == second.index
             && !first.changed_nothing
@@ -148,7 +151,7 @@ fn by_index(history: &History) -> Result<Vec<OpId>, Refusal> {
             });
         }
     }
-    Ok(places.into_iter().map(|place| place.op).collect())
+    Ok(sort_keys.into_iter().map(|key| key.op).collect())
 }
 
 impl Certificate {
@@ -160,9 +163,9 @@ impl Certificate {
         let mut instants = Vec::new();
         for (key, order) in orders.iter().enumerate() {
             let mut instant_ns = 0;
-            for (place, op) in order.iter().enumerate() {
+            for (position, op) in order.iter().enumerate() {
                 instant_ns = history.operations()[op.0].called_ns.max(instant_ns);
-                instants.push((instant_ns, key, place, *op));
+                instants.push((instant_ns, key, position, *op));
             }
         }
         instants.sort_unstable();
@@ -171,7 +174,7 @@ impl Certificate {
 
     /// Checks whether this order proves the history linearizable.
     pub fn verify(&self, history: &History) -> Result<(), Refusal> {
-        self.verify_with(history, &KeyNumbers::of(history.operations()))
+        self.verify_with(history, &KeyNumbers::new(history.operations()))
     }
 
     fn verify_with(&self, history: &History, keys: &KeyNumbers<'_>) -> Result<(), Refusal> {
@@ -227,7 +230,7 @@ impl Certificate {
             }
             // A pending operation may have taken effect long after its client gave up, so its
             // return does not count.
-            if let Some((_, returned_ns)) = operation.answer() {
+            if let Some((_, returned_ns)) = operation.response() {
                 let candidate = (returned_ns, first);
                 earliest = Some(earliest.map_or(candidate, |known| known.min(candidate)));
             }

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use crate::certificate::Certificate;
-use crate::conflict::{blocked_with_vague_responses, conflict};
+use crate::conflict::{conflict, search_weakened};
 use crate::history::{History, OpId, Operation, Outcome};
 use crate::model::{Input, Output};
 use crate::precondition::Precondition;
@@ -102,13 +102,16 @@ impl fmt::Display for Violation {
 /// Checks a history without using the log indexes of the servers. The budget applies to each key,
 /// and again to the search for an explanation of a violation.
 pub fn check(history: &History, budget: Budget) -> Verdict {
-    let (verdict, _) = examine(history, budget);
+    let (verdict, _) = check_with_certificate(history, budget);
     verdict
 }
 
 /// Like [`check`], but also returns a certificate if the history is linearizable.
-pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Certificate>) {
-    let projected = projected(history);
+pub(crate) fn check_with_certificate(
+    history: &History,
+    budget: Budget,
+) -> (Verdict, Option<Certificate>) {
+    let projected = project_ranges(history);
     let mut by_key = history.by_key();
     for (op, operation) in &projected {
         by_key.entry(&operation.key).or_default().push((*op, operation));
@@ -127,7 +130,7 @@ pub(crate) fn examine(history: &History, budget: Budget) -> (Verdict, Option<Cer
             let (op, _) = operations[position];
             op
         };
-        let blocked = match decide(&calls, budget) {
+        let blocked = match search_in_stages(&calls, budget) {
             Found::Linearization(order) => {
                 orders.push(order.into_iter().map(op_at).collect());
                 continue;
@@ -161,10 +164,10 @@ const TYPICAL_STEPS: u64 = 64;
 /// Searches for an order of the calls on one key. Proving that none exists requires an exhaustive
 /// search, which is much faster with less precise responses. If a short search is inconclusive,
 /// those are therefore tried before the whole budget is spent.
-fn decide(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
-    let mut usual = budget.at_most(TYPICAL_STEPS * calls.len() as u64);
-    match search_key(calls, &mut usual) {
-        Found::GaveUp => match blocked_with_vague_responses(calls, budget) {
+fn search_in_stages(calls: &[KeyCall<'_>], mut budget: Budget) -> Found {
+    let mut short_budget = budget.at_most(TYPICAL_STEPS * calls.len() as u64);
+    match search_key(calls, &mut short_budget) {
+        Found::GaveUp => match search_weakened(calls, budget) {
             Some(blocked) => Found::Nothing { blocked },
             None => search_key(calls, &mut budget),
         },
@@ -182,13 +185,13 @@ const PROJECTED_MAX: usize = 1_000_000;
 
 /// Turns each range into a read of each of its keys at the same time. An order that explains the
 /// ranges also explains these reads, but not the other way round.
-fn projected(history: &History) -> Vec<(OpId, Operation)> {
+fn project_ranges(history: &History) -> Vec<(OpId, Operation)> {
     let mut reads = Vec::new();
     let operations = history.operations();
     if !operations.iter().any(is_range) {
         return reads;
     }
-    let keys = KeyNumbers::of(operations);
+    let keys = KeyNumbers::new(operations);
     for (position, operation) in operations.iter().enumerate() {
         if !is_range(operation) {
             continue;
@@ -208,7 +211,7 @@ fn projected(history: &History) -> Vec<(OpId, Operation)> {
 }
 
 fn call(operation: &Operation) -> KeyCall<'_> {
-    let answer = operation.answer().map(|(output, returned_ns)| Answer { output, returned_ns });
+    let answer = operation.response().map(|(output, returned_ns)| Answer { output, returned_ns });
     Call { input: &operation.input, called_ns: operation.called_ns, answer }
 }
 
@@ -225,7 +228,7 @@ fn violation(
         .filter(|(op, _)| is_conflicting(op))
         .map(|(_, operation)| *operation)
         .collect();
-    let is_source = |input: &Input| readers.iter().any(|reader| wrote(input, reader));
+    let is_source = |input: &Input| readers.iter().any(|reader| may_have_written(input, reader));
     let mut violation = Violation {
         key: String::from(key),
         conflict: Vec::new(),
@@ -247,6 +250,8 @@ fn violation(
 }
 
 /// Whether the reader's value may come from this write.
-fn wrote(writer: &Input, reader: &Operation) -> bool {
-    writer.leaves().is_some_and(|left| reader.precondition() == Precondition::Exactly(left))
+fn may_have_written(writer: &Input, reader: &Operation) -> bool {
+    writer
+        .written_value()
+        .is_some_and(|value| reader.precondition() == Precondition::Exactly(value))
 }

@@ -28,11 +28,11 @@ pub(crate) enum Completion {
     Undecided,
 }
 
-/// Places the pending writes in the order of `known`.
+/// Places the pending writes in the order of `log_order`.
 pub(crate) fn complete_exactly(
     history: &History,
     keys: &KeyNumbers<'_>,
-    known: &[OpId],
+    log_order: &[OpId],
     steps_max: u64,
 ) -> Completion {
     let operations = history.operations();
@@ -42,9 +42,10 @@ pub(crate) fn complete_exactly(
     }
 
     let mut is_decided = true;
-    // For each position in `known`: the pending writes to insert there, and then its own operation.
-    let mut moves: Vec<Vec<OpId>> = vec![Vec::new(); known.len()];
-    for KeyCalls { calls, places } in by_key(operations, keys, known).into_values() {
+    // For each position in `log_order`: the pending writes to insert there, and then its own
+    // operation.
+    let mut insertions: Vec<Vec<OpId>> = vec![Vec::new(); log_order.len()];
+    for KeyCalls { calls, slots } in by_key(operations, keys, log_order).into_values() {
         if calls.iter().all(|call| call.answer.is_some()) {
             continue;
         }
@@ -58,12 +59,12 @@ pub(crate) fn complete_exactly(
                 continue;
             }
         };
-        let mut waiting = Vec::new();
+        let mut pending = Vec::new();
         for position in order {
-            let (op, place) = places[position];
-            waiting.push(op);
+            let (op, slot) = slots[position];
+            pending.push(op);
             if calls[position].answer.is_some() {
-                moves[place].append(&mut waiting);
+                insertions[slot].append(&mut pending);
             }
         }
     }
@@ -72,13 +73,13 @@ pub(crate) fn complete_exactly(
     }
 
     let mut order = Vec::with_capacity(operations.len());
-    for (op, moved) in known.iter().zip(moves) {
-        let completed = operations[op.0].answer().is_some();
+    for (op, inserted) in log_order.iter().zip(insertions) {
+        let completed = operations[op.0].response().is_some();
         // Keys without pending writes were not searched, so their operations keep their positions.
-        if moved.is_empty() && completed {
+        if inserted.is_empty() && completed {
             order.push(*op);
         }
-        order.extend(moved);
+        order.extend(inserted);
     }
     Completion::Found(order)
 }
@@ -88,34 +89,34 @@ pub(crate) fn complete_exactly(
 struct KeyCalls<'h> {
     calls: Vec<Call<&'h Input, &'h Output>>,
     /// For each call, its operation and its earliest possible position in the order.
-    places: Vec<(OpId, usize)>,
+    slots: Vec<(OpId, usize)>,
 }
 
 /// The calls on each key, with positions in the order instead of times.
 fn by_key<'h>(
     operations: &'h [Operation],
     keys: &KeyNumbers<'_>,
-    known: &[OpId],
+    log_order: &[OpId],
 ) -> BTreeMap<usize, KeyCalls<'h>> {
-    let deadlines = deadlines(operations, known);
+    let deadlines = deadlines(operations, log_order);
     let mut calls: BTreeMap<usize, KeyCalls<'h>> = BTreeMap::new();
-    let mut add = |op: OpId, place: usize| {
+    let mut add = |op: OpId, slot: usize| {
         let operation = &operations[op.0];
-        let at = place as u64;
-        let answer = operation.answer().map(|(output, _)| Answer { output, returned_ns: at });
-        let key_calls = calls.entry(keys.of_operation(op)).or_default();
+        let at = slot as u64;
+        let answer = operation.response().map(|(output, _)| Answer { output, returned_ns: at });
+        let key_calls = calls.entry(keys.key_number(op)).or_default();
         key_calls.calls.push(Call { input: &operation.input, called_ns: at, answer });
-        key_calls.places.push((op, place));
+        key_calls.slots.push((op, slot));
     };
-    for (place, op) in known.iter().enumerate() {
-        if operations[op.0].answer().is_some() {
-            add(*op, place);
+    for (slot, op) in log_order.iter().enumerate() {
+        if operations[op.0].response().is_some() {
+            add(*op, slot);
         }
     }
     for (position, operation) in operations.iter().enumerate() {
         let first = deadlines.partition_point(|deadline_ns| *deadline_ns < operation.called_ns);
-        let writes = !operation.input.is_read();
-        if operation.outcome == Outcome::Unknown && writes && first < known.len() {
+        let is_write = !operation.input.is_read();
+        if operation.outcome == Outcome::Unknown && is_write && first < log_order.len() {
             add(OpId(position), first);
         }
     }

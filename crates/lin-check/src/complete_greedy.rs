@@ -19,21 +19,22 @@ use crate::model::Input;
 use crate::precondition::Precondition;
 use crate::replay::{KeyNumbers, Store};
 
-/// Returns the order of `known`, with pending writes inserted where a response shows their effect.
+/// Returns the order of `log_order`, with pending writes inserted where a response shows their
+/// effect.
 pub(crate) fn complete_greedily(
     history: &History,
     keys: &KeyNumbers<'_>,
-    known: &[OpId],
+    log_order: &[OpId],
 ) -> Vec<OpId> {
     let operations = history.operations();
-    let mut pool = Pool::new(operations, keys, known);
+    let mut pool = Pool::new(operations, keys, log_order);
     if pool.is_empty() {
-        return known.to_vec();
+        return log_order.to_vec();
     }
-    let deadlines = deadlines(operations, known);
+    let deadlines = deadlines(operations, log_order);
     let mut store = Store::new(keys);
-    let mut order = Vec::with_capacity(known.len());
-    for (position, (op, deadline_ns)) in known.iter().zip(deadlines).enumerate() {
+    let mut order = Vec::with_capacity(log_order.len());
+    for (position, (op, deadline_ns)) in log_order.iter().zip(deadlines).enumerate() {
         let operation = &operations[op.0];
         keys.preconditions(*op, operation, |key, precondition| {
             for unknown in pool.satisfy(precondition, key, store.value(key), deadline_ns) {
@@ -45,7 +46,7 @@ pub(crate) fn complete_greedily(
         if !store.step(*op, operation) {
             // The replay failed, so this order is not a proof. The verification will report the
             // reason.
-            order.extend(&known[position..]);
+            order.extend(&log_order[position..]);
             return order;
         }
         order.push(*op);
@@ -55,13 +56,13 @@ pub(crate) fn complete_greedily(
 
 /// For each position, the earliest return at or after it. An operation that was called later cannot
 /// precede this position.
-pub(crate) fn deadlines(operations: &[Operation], known: &[OpId]) -> Vec<u64> {
+pub(crate) fn deadlines(operations: &[Operation], log_order: &[OpId]) -> Vec<u64> {
     let mut earliest_ns = u64::MAX;
-    let mut deadlines: Vec<u64> = known
+    let mut deadlines: Vec<u64> = log_order
         .iter()
         .rev()
         .map(|op| {
-            if let Some((_, returned_ns)) = operations[op.0].answer() {
+            if let Some((_, returned_ns)) = operations[op.0].response() {
                 earliest_ns = earliest_ns.min(returned_ns);
             }
             earliest_ns
@@ -75,7 +76,7 @@ pub(crate) fn deadlines(operations: &[Operation], known: &[OpId]) -> Vec<u64> {
 const SCAN_MAX: usize = 64;
 
 /// Maximum number of writes tried per response. This keeps the total time within that of sorting.
-const CHAIN_TRIES_MAX: usize = 256;
+const CHAIN_ATTEMPTS_MAX: usize = 256;
 
 /// The pending writes that are not placed yet.
 struct Pool<'h> {
@@ -86,38 +87,38 @@ struct Pool<'h> {
     /// By key, the writes whose value no response shows. They can explain responses that only say
     /// that there was a value, or a different value. Each list ends with the write that was called
     /// first.
-    spare: HashMap<usize, Vec<OpId>>,
+    unobserved: HashMap<usize, Vec<OpId>>,
     /// Whether each operation is already placed.
     used: Vec<bool>,
 }
 
 impl<'h> Pool<'h> {
-    fn new(operations: &'h [Operation], keys: &KeyNumbers<'h>, known: &[OpId]) -> Pool<'h> {
+    fn new(operations: &'h [Operation], keys: &KeyNumbers<'h>, log_order: &[OpId]) -> Pool<'h> {
         let mut used = vec![true; operations.len()];
         let mut pending: Vec<OpId> = (0..operations.len())
             .map(OpId)
             .filter(|op| operations[op.0].outcome == Outcome::Unknown)
             .filter(|op| operations[op.0].index.is_none())
-            .filter(|op| operations[op.0].input.leaves().is_some())
+            .filter(|op| operations[op.0].input.written_value().is_some())
             .collect();
         pending.sort_unstable_by_key(|op| (operations[op.0].called_ns, *op));
         let mut writers: HashMap<_, Vec<OpId>> = HashMap::new();
         for op in pending.iter().rev() {
-            if let Some(value) = operations[op.0].input.leaves() {
-                writers.entry((keys.of_operation(*op), value)).or_default().push(*op);
+            if let Some(value) = operations[op.0].input.written_value() {
+                writers.entry((keys.key_number(*op), value)).or_default().push(*op);
                 used[op.0] = false;
             }
         }
-        let needed = needed(operations, keys, known, &writers);
-        let mut spare: HashMap<_, Vec<OpId>> = HashMap::new();
+        let needed = needed_values(operations, keys, log_order, &writers);
+        let mut unobserved: HashMap<_, Vec<OpId>> = HashMap::new();
         for op in pending.iter().rev() {
-            let key = keys.of_operation(*op);
-            let value = operations[op.0].input.leaves().flatten();
+            let key = keys.key_number(*op);
+            let value = operations[op.0].input.written_value().flatten();
             if value.is_none_or(|value| !needed.contains(&(key, value))) {
-                spare.entry(key).or_default().push(*op);
+                unobserved.entry(key).or_default().push(*op);
             }
         }
-        Pool { operations, writers, spare, used }
+        Pool { operations, writers, unobserved, used }
     }
 
     fn is_empty(&self) -> bool {
@@ -137,7 +138,7 @@ impl<'h> Pool<'h> {
             _ if precondition.allows(current) => Vec::new(),
             Precondition::Exactly(value) => self.chain(key, current, value, deadline_ns),
             Precondition::Anything | Precondition::AnythingBut(_) => {
-                self.change(key, current, deadline_ns).into_iter().collect()
+                self.take_unobserved(key, current, deadline_ns).into_iter().collect()
             }
         }
     }
@@ -147,17 +148,17 @@ impl<'h> Pool<'h> {
         &mut self,
         key: usize,
         current: Option<&'h str>,
-        wanted: Option<&'h str>,
+        target: Option<&'h str>,
         deadline_ns: u64,
     ) -> Vec<OpId> {
         let mut chain = Vec::new();
-        let mut tries = CHAIN_TRIES_MAX;
+        let mut attempts_remaining = CHAIN_ATTEMPTS_MAX;
         let goal = Goal { key, current, deadline_ns };
-        if !self.extend(&goal, wanted, &mut chain, &mut tries) {
+        if !self.extend(&goal, target, &mut chain, &mut attempts_remaining) {
             chain.clear();
         }
         for op in &chain {
-            let value = self.operations[op.0].input.leaves().flatten();
+            let value = self.operations[op.0].input.written_value().flatten();
             if let Some(list) = self.writers.get_mut(&(key, value)) {
                 prune(list, &self.used);
             }
@@ -165,14 +166,14 @@ impl<'h> Pool<'h> {
         chain
     }
 
-    /// Extends the chain by a write that leaves `wanted`. Works backwards: a swap takes effect only
+    /// Extends the chain by a write that leaves `target`. Works backwards: a swap takes effect only
     /// if the key has the expected value, so it may need another write before it.
     fn extend(
         &mut self,
         goal: &Goal<'h>,
-        wanted: Option<&'h str>,
+        target: Option<&'h str>,
         chain: &mut Vec<OpId>,
-        tries: &mut usize,
+        attempts_remaining: &mut usize,
     ) -> bool {
         let Goal { key, current, deadline_ns } = *goal;
         let operations = self.operations;
@@ -183,18 +184,19 @@ impl<'h> Pool<'h> {
             Input::Cas { .. } => 2,
             _ => 1,
         };
-        let list = self.writers.get(&(key, wanted)).map_or(&[][..], Vec::as_slice);
-        let mut ways: Vec<OpId> = candidates(list, operations, &self.used, deadline_ns).collect();
-        ways.sort_by_key(cost);
-        for op in ways {
-            if *tries == 0 {
+        let list = self.writers.get(&(key, target)).map_or(&[][..], Vec::as_slice);
+        let mut options: Vec<OpId> =
+            candidates(list, operations, &self.used, deadline_ns).collect();
+        options.sort_by_key(cost);
+        for op in options {
+            if *attempts_remaining == 0 {
                 return false;
             }
-            *tries -= 1;
+            *attempts_remaining -= 1;
             self.used[op.0] = true;
             let ready = match &operations[op.0].input {
                 Input::Cas { expected, .. } if expected.as_deref() != current => {
-                    self.extend(goal, expected.as_deref(), chain, tries)
+                    self.extend(goal, expected.as_deref(), chain, attempts_remaining)
                 }
                 _ => true,
             };
@@ -208,8 +210,13 @@ impl<'h> Pool<'h> {
     }
 
     /// Takes a write that changes the current value, and whose own value no response shows.
-    fn change(&mut self, key: usize, current: Option<&str>, deadline_ns: u64) -> Option<OpId> {
-        let list = self.spare.get_mut(&key)?;
+    fn take_unobserved(
+        &mut self,
+        key: usize,
+        current: Option<&str>,
+        deadline_ns: u64,
+    ) -> Option<OpId> {
+        let list = self.unobserved.get_mut(&key)?;
         let operations = self.operations;
         let used = &mut self.used;
         prune(list, used);
@@ -217,7 +224,7 @@ impl<'h> Pool<'h> {
             Input::Cas { expected, value } => {
                 expected.as_deref() == current && value.as_deref() != current
             }
-            input => input.leaves().is_some_and(|value| value != current),
+            input => input.written_value().is_some_and(|value| value != current),
         };
         let op = candidates(list, operations, used, deadline_ns).find(changes)?;
         used[op.0] = true;
@@ -256,28 +263,28 @@ fn prune(list: &mut Vec<OpId>, used: &[bool]) {
 
 /// By key, the values that pending writes may have to provide: values that a response shows, and
 /// values that a pending swap to such a value expects.
-fn needed<'h>(
+fn needed_values<'h>(
     operations: &'h [Operation],
     keys: &KeyNumbers<'h>,
-    known: &[OpId],
+    log_order: &[OpId],
     writers: &HashMap<(usize, Option<&'h str>), Vec<OpId>>,
 ) -> HashSet<(usize, &'h str)> {
     let mut needed = HashSet::new();
-    let mut fresh = Vec::new();
-    for op in known {
+    let mut worklist = Vec::new();
+    for op in log_order {
         keys.preconditions(*op, &operations[op.0], |key, precondition| {
             if let Precondition::Exactly(Some(value)) = precondition {
-                fresh.push((key, value));
+                worklist.push((key, value));
             }
         });
     }
-    while let Some((key, value)) = fresh.pop() {
+    while let Some((key, value)) = worklist.pop() {
         if !needed.insert((key, value)) {
             continue;
         }
         for op in writers.get(&(key, Some(value))).into_iter().flatten() {
             if let Input::Cas { expected: Some(expected), .. } = &operations[op.0].input {
-                fresh.push((key, expected));
+                worklist.push((key, expected));
             }
         }
     }

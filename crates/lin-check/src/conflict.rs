@@ -22,14 +22,11 @@ const PRECISE_CALLS_MAX: usize = 100;
 pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget) -> Vec<usize> {
     // With many calls, less precise responses make the search fast, because only a few of the
     // pending calls matter then.
-    let vague_blocked = if calls.len() > PRECISE_CALLS_MAX {
-        blocked_with_vague_responses(calls, budget)
-    } else {
-        None
-    };
-    let vague = if vague_blocked.is_some() { vaguer(calls) } else { Vec::new() };
-    let (calls, blocked) = match vague_blocked {
-        Some(blocked) => (&vague[..], blocked),
+    let relaxed_blocked =
+        if calls.len() > PRECISE_CALLS_MAX { search_weakened(calls, budget) } else { None };
+    let relaxed = if relaxed_blocked.is_some() { relax_responses(calls) } else { Vec::new() };
+    let (calls, blocked) = match relaxed_blocked {
+        Some(blocked) => (&relaxed[..], blocked),
         None => (calls, blocked),
     };
     // Calls after the return that blocked the search could not precede it, so they do not belong to
@@ -45,11 +42,11 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
     let mut chunk = kept.len().div_ceil(2);
     while chunk > 0 {
         let mut start = 0;
-        while start < kept.len() && !budget.is_spent() {
-            let mut fewer = kept.clone();
-            fewer.drain(start..kept.len().min(start + chunk));
-            match search_key(&weaken(calls, &fewer), &mut budget) {
-                Found::Nothing { .. } => kept = fewer,
+        while start < kept.len() && !budget.is_exhausted() {
+            let mut candidate = kept.clone();
+            candidate.drain(start..kept.len().min(start + chunk));
+            match search_key(&weaken(calls, &candidate), &mut budget) {
+                Found::Nothing { .. } => kept = candidate,
                 Found::Linearization(_) | Found::GaveUp => start += chunk,
             }
         }
@@ -60,11 +57,8 @@ pub(crate) fn conflict(calls: &[KeyCall<'_>], blocked: usize, mut budget: Budget
 
 /// Searches a weaker problem, with less precise responses. Returns the call that blocked this
 /// search, or `None` if an order exists or if the search takes too long.
-pub(crate) fn blocked_with_vague_responses(
-    calls: &[KeyCall<'_>],
-    mut budget: Budget,
-) -> Option<usize> {
-    match search_key(&vaguer(calls), &mut budget) {
+pub(crate) fn search_weakened(calls: &[KeyCall<'_>], mut budget: Budget) -> Option<usize> {
+    match search_key(&relax_responses(calls), &mut budget) {
         Found::Nothing { blocked } => Some(blocked),
         Found::Linearization(_) | Found::GaveUp => None,
     }
@@ -72,15 +66,15 @@ pub(crate) fn blocked_with_vague_responses(
 
 /// Makes responses less precise: drops "not swapped", and whether a put or a delete found a value.
 /// Afterwards, no response merely excludes a value.
-fn vaguer<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
-    let mut vague = calls.to_vec();
-    for call in &mut vague {
+fn relax_responses<'h>(calls: &[KeyCall<'h>]) -> Vec<KeyCall<'h>> {
+    let mut relaxed = calls.to_vec();
+    for call in &mut relaxed {
         call.answer.take_if(|answer| *answer.output == Output::Differs);
         if let Some(answer) = &mut call.answer {
             answer.output = Register::vaguer(&answer.output).unwrap_or(answer.output);
         }
     }
-    vague
+    relaxed
 }
 
 /// Keeps the responses of the `kept` calls only.

@@ -24,18 +24,19 @@ impl Violation {
     /// Internal. The description of each operation, and why they contradict each other.
     #[doc(hidden)]
     pub fn in_parts(&self) -> (Vec<String>, String) {
-        let clock = Clock::fitting(self.operations());
+        let times = TimeFormat::for_operations(self.operations());
         let operations = self.origins().chain(&self.conflict);
-        let texts = operations.map(|(_, operation)| clock.describe(operation));
-        (texts.collect(), self.conclusion(&clock))
+        let texts = operations.map(|(_, operation)| times.describe(operation));
+        (texts.collect(), self.conclusion(&times))
     }
 
     /// The writes whose values the reads returned. The description needs them only if reads
     /// contradict each other and the conflict has no write.
     fn origins(&self) -> impl Iterator<Item = &(OpId, Operation)> {
-        let only_reads = self.conflict.iter().all(|(_, operation)| operation.left().is_none());
-        let clear = self.conflict.len() > 1 && self.sources.len() <= ORIGINS_MAX;
-        if only_reads && clear { self.sources.iter() } else { [].iter() }
+        let only_reads =
+            self.conflict.iter().all(|(_, operation)| operation.value_after().is_none());
+        let has_few_sources = self.conflict.len() > 1 && self.sources.len() <= ORIGINS_MAX;
+        if only_reads && has_few_sources { self.sources.iter() } else { [].iter() }
     }
 
     fn operations(&self) -> impl Iterator<Item = &Operation> {
@@ -44,35 +45,40 @@ impl Violation {
     }
 
     /// Why these responses are mutually inconsistent.
-    fn conclusion(&self, clock: &Clock) -> String {
+    fn conclusion(&self, times: &TimeFormat) -> String {
         let conflict = || self.conflict.iter().map(|(_, operation)| operation);
         let last = conflict()
             .filter(|operation| operation.precondition() != Precondition::Anything)
             .max_by_key(|operation| operation.called_ns);
         let Some(last) = last else { return String::from(NO_ORDER) };
-        let name = noun(last);
+        let name = operation_name(last);
         let precondition = last.precondition();
         if self.conflict.len() == 1
             && matches!(precondition, Precondition::Exactly(Some(_)))
-            && let Some(why) = self.origin(last, clock)
+            && let Some(reason) = self.explain_origin(last, times)
         {
-            return why;
+            return reason;
         }
 
-        let before = |operation: &&Operation| {
+        let is_earlier = |operation: &&Operation| {
             operation.returned_ns < Some(last.called_ns) && !std::ptr::eq(*operation, last)
         };
         let missed = conflict()
-            .filter(before)
-            .filter(|operation| operation.left().is_some_and(|left| !precondition.allows(left)))
+            .filter(is_earlier)
+            .filter(|operation| {
+                operation.value_after().is_some_and(|written| !precondition.allows(written))
+            })
             .max_by_key(|operation| operation.returned_ns);
         if let Some(missed) = missed {
-            let what = match missed.left().flatten() {
-                Some(left) => format!("{} of {}", noun(missed), plain(left)),
-                None => String::from(noun(missed)),
+            let description = match missed.value_after().flatten() {
+                Some(written) => {
+                    format!("{} of {}", operation_name(missed), quote_if_needed(written))
+                }
+                None => String::from(operation_name(missed)),
             };
             return format!(
-                "the {name} started after the {what} was acknowledged, but did not observe it"
+                "the {name} started after the {description} was acknowledged, but did not \
+                 observe it"
             );
         }
 
@@ -80,18 +86,18 @@ impl Violation {
             Precondition::Exactly(seen) => !precondition.allows(seen),
             Precondition::Anything | Precondition::AnythingBut(_) => false,
         };
-        if conflict().filter(before).any(saw_newer) {
+        if conflict().filter(is_earlier).any(saw_newer) {
             return format!(
                 "the last {name} started after another operation had observed a newer value, but \
                  observed an older one"
             );
         }
 
-        let swaps_alike = |operation: &&Operation| {
+        let is_same_swap = |operation: &&Operation| {
             operation.outcome == Outcome::Ok(Output::Swapped)
                 && operation.precondition() == precondition
         };
-        if swaps_alike(&last) && conflict().filter(swaps_alike).count() > 1 {
+        if is_same_swap(&last) && conflict().filter(is_same_swap).count() > 1 {
             return String::from(
                 "several swaps replaced the same value, but only one of them could have found it",
             );
@@ -100,12 +106,12 @@ impl Violation {
     }
 
     /// The reason why the value itself was impossible, whatever the other operations did.
-    fn origin(&self, reader: &Operation, clock: &Clock) -> Option<String> {
-        let name = noun(reader);
+    fn explain_origin(&self, reader: &Operation, times: &TimeFormat) -> Option<String> {
+        let name = operation_name(reader);
         if let Some((_, failed)) = self.failed.first()
             && self.sources.is_empty()
         {
-            let text = clock.describe(failed);
+            let text = times.describe(failed);
             return Some(format!(
                 "the only write of this value failed without taking effect ({text})"
             ));
@@ -113,15 +119,15 @@ impl Violation {
         let Some((_, first_source)) = self.sources.first() else {
             return Some(String::from("no client wrote this value"));
         };
-        let later = |operation: &Operation| Some(operation.called_ns) > reader.returned_ns;
-        self.sources.iter().all(|(_, operation)| later(operation)).then(|| {
-            let text = clock.describe(first_source);
+        let is_later = |operation: &Operation| Some(operation.called_ns) > reader.returned_ns;
+        self.sources.iter().all(|(_, operation)| is_later(operation)).then(|| {
+            let text = times.describe(first_source);
             format!("the {name} returned before any client wrote this value ({text})")
         })
     }
 }
 
-fn noun(operation: &Operation) -> &'static str {
+fn operation_name(operation: &Operation) -> &'static str {
     match operation.input {
         Input::Get | Input::Range { .. } => "read",
         Input::Put { .. } => "write",
@@ -131,17 +137,17 @@ fn noun(operation: &Operation) -> &'static str {
 }
 
 /// Quotes the text only if it needs quotes.
-pub(crate) fn plain(text: &str) -> String {
+pub(crate) fn quote_if_needed(text: &str) -> String {
     let simple = |char: char| char.is_ascii_alphanumeric() || "_-.:/".contains(char);
     if !text.is_empty() && text.chars().all(simple) { text.into() } else { format!("{text:?}") }
 }
 
 fn value(value: Option<&str>) -> String {
-    value.map_or_else(|| String::from("no value"), plain)
+    value.map_or_else(|| String::from("no value"), quote_if_needed)
 }
 
 /// The part of the response that describes the state before the operation.
-fn remark(outcome: &Outcome) -> String {
+fn describe_prior_state(outcome: &Outcome) -> String {
     let Outcome::Ok(output) = outcome else { return String::new() };
     match output {
         Output::Put { replaced: true } => String::from(" and replaced a value"),
@@ -156,12 +162,12 @@ fn remark(outcome: &Outcome) -> String {
 }
 
 /// Formats instants with as many digits as are needed to distinguish them.
-struct Clock {
+struct TimeFormat {
     digits: usize,
 }
 
-impl Clock {
-    fn fitting<'a>(operations: impl Iterator<Item = &'a Operation>) -> Clock {
+impl TimeFormat {
+    fn for_operations<'a>(operations: impl Iterator<Item = &'a Operation>) -> TimeFormat {
         let instants: BTreeSet<u64> = operations
             .flat_map(|operation| [Some(operation.called_ns), operation.returned_ns])
             .flatten()
@@ -177,58 +183,58 @@ impl Clock {
         } else {
             9
         };
-        Clock { digits }
+        TimeFormat { digits }
     }
 
-    fn at(&self, nanos: u64) -> String {
+    fn format_time(&self, nanos: u64) -> String {
         let exact = exact_seconds(nanos);
         exact[..exact.len() - (9 - self.digits)].to_owned()
     }
 
     /// Describes an operation with its response, its time, and the node that responded.
     fn describe(&self, operation: &Operation) -> String {
-        let key = plain(&operation.key);
+        let key = quote_if_needed(&operation.key);
         let mut text = format!("client {} ", operation.process.0);
-        let done = match (&operation.input, &operation.outcome) {
+        let summary = match (&operation.input, &operation.outcome) {
             (Input::Get, Outcome::Ok(Output::Value(Some(seen)))) => {
-                format!("read {key}={}", plain(seen))
+                format!("read {key}={}", quote_if_needed(seen))
             }
             (Input::Get, Outcome::Ok(_)) => format!("read {key} and found no value"),
             (Input::Get, _) => format!("read {key}"),
             (Input::Range { .. }, _) => format!("read the keys from {key}"),
-            (Input::Put { value }, _) => format!("wrote {key}={}", plain(value)),
+            (Input::Put { value }, _) => format!("wrote {key}={}", quote_if_needed(value)),
             (Input::Delete, _) => format!("deleted {key}"),
             (Input::Cas { expected, value: new }, outcome) => {
-                let did = match outcome {
+                let action = match outcome {
                     Outcome::Ok(Output::Swapped) => "swapped",
                     _ => "tried to swap",
                 };
                 let from = value(expected.as_deref());
                 let to = value(new.as_deref());
-                format!("{did} {key} from {from} to {to}")
+                format!("{action} {key} from {from} to {to}")
             }
         };
-        text.push_str(&done);
-        text.push_str(&remark(&operation.outcome));
-        text + &self.when(operation)
+        text.push_str(&summary);
+        text.push_str(&describe_prior_state(&operation.outcome));
+        text + &self.describe_timing(operation)
     }
 
-    fn when(&self, operation: &Operation) -> String {
-        let called = self.at(operation.called_ns);
-        let returned = self.at(operation.returned_ns.unwrap_or(operation.called_ns));
-        let mut by = String::new();
+    fn describe_timing(&self, operation: &Operation) -> String {
+        let called = self.format_time(operation.called_ns);
+        let returned = self.format_time(operation.returned_ns.unwrap_or(operation.called_ns));
+        let mut suffix = String::new();
         let details =
             [("node", operation.node), ("term", operation.term), ("index", operation.index)];
         for (name, number) in details {
             if let Some(number) = number {
-                write!(by, ", {name} {number}").expect("writing to a String cannot fail");
+                write!(suffix, ", {name} {number}").expect("writing to a String cannot fail");
             }
         }
         match operation.outcome {
             Outcome::Ok(_) if operation.input.is_read() => {
-                format!(" from {called} to {returned} s{by}")
+                format!(" from {called} to {returned} s{suffix}")
             }
-            Outcome::Ok(_) => format!(" (acknowledged at {returned} s{by})"),
+            Outcome::Ok(_) => format!(" (acknowledged at {returned} s{suffix})"),
             Outcome::Fail => format!(" (called at {called} s, failed)"),
             Outcome::Unknown => format!(" (called at {called} s, no response)"),
         }

@@ -109,11 +109,11 @@ impl Operation {
 
     /// The key's value after this operation, if the operation definitely changed the key.
     #[expect(clippy::option_option, reason = "nothing written, or no value left")]
-    pub(crate) fn left(&self) -> Option<Option<&str>> {
+    pub(crate) fn value_after(&self) -> Option<Option<&str>> {
         match &self.outcome {
             Outcome::Ok(
                 Output::Done | Output::Put { .. } | Output::Deleted { .. } | Output::Swapped,
-            ) => self.input.leaves(),
+            ) => self.input.written_value(),
             Outcome::Ok(_) | Outcome::Fail | Outcome::Unknown => None,
         }
     }
@@ -121,16 +121,16 @@ impl Operation {
     /// Whether the operation definitely changed nothing: it was a read, or its response says that
     /// it had no effect.
     pub(crate) fn changed_nothing(&self) -> bool {
-        let refused = Output::Deleted { existed: false };
+        let not_found = Output::Deleted { existed: false };
         match &self.outcome {
             Outcome::Ok(Output::Differs | Output::DiffersFrom(_)) => true,
-            Outcome::Ok(output) if *output == refused => true,
+            Outcome::Ok(output) if *output == not_found => true,
             Outcome::Ok(_) | Outcome::Fail | Outcome::Unknown => self.input.is_read(),
         }
     }
 
     /// The response and the time of the return, if the operation completed.
-    pub(crate) fn answer(&self) -> Option<(&Output, u64)> {
+    pub(crate) fn response(&self) -> Option<(&Output, u64)> {
         match (&self.outcome, self.returned_ns) {
             (Outcome::Ok(output), Some(returned_ns)) => Some((output, returned_ns)),
             _ => None,
@@ -205,7 +205,7 @@ impl History {
         if let Some(busy) = self.in_flight.insert(process, op) {
             panic!("process {} calls {op:?} while {busy:?} is in flight", process.0);
         }
-        let called_ns = self.stamp(now_ns);
+        let called_ns = self.next_timestamp(now_ns);
         self.operations.push(Operation {
             process,
             key: key.into(),
@@ -224,8 +224,8 @@ impl History {
     ///
     /// Panics if the operation is not in flight, or if `output` does not match its type.
     pub fn ok(&mut self, op: OpId, output: Output, now_ns: u64) {
-        self.end_flight(op);
-        let returned_ns = self.stamp(now_ns);
+        self.remove_in_flight(op);
+        let returned_ns = self.next_timestamp(now_ns);
         let operation = &mut self.operations[op.0];
         operation.returned_ns = Some(returned_ns);
         operation.outcome = Outcome::Ok(output);
@@ -236,14 +236,14 @@ impl History {
 
     /// Records that the operation never takes effect. Panics if the operation is not in flight.
     pub fn fail(&mut self, op: OpId) {
-        self.end_flight(op);
+        self.remove_in_flight(op);
         self.operations[op.0].outcome = Outcome::Fail;
     }
 
     /// Records that the client gave up on the operation, which may still take effect. The process
     /// may then call another operation. Panics if the operation is not in flight.
     pub fn unknown(&mut self, op: OpId) {
-        self.end_flight(op);
+        self.remove_in_flight(op);
     }
 
     /// Records the log index at which the operation took effect according to the servers. For a
@@ -295,7 +295,7 @@ impl History {
     }
 
     /// Marks `op` as no longer in flight.
-    fn end_flight(&mut self, op: OpId) {
+    fn remove_in_flight(&mut self, op: OpId) {
         let process = self.operations[op.0].process;
         let ended = self.in_flight.remove(&process);
         assert_eq!(ended, Some(op), "process {} has another operation in flight", process.0);
@@ -303,7 +303,7 @@ impl History {
 
     /// Returns a strictly increasing timestamp, so that times follow the order of the recorder
     /// calls.
-    fn stamp(&mut self, now_ns: u64) -> u64 {
+    fn next_timestamp(&mut self, now_ns: u64) -> u64 {
         let next_ns = if self.operations.is_empty() {
             0
         } else {

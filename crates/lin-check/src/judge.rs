@@ -4,8 +4,8 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::certificate::{Certificate, Refusal, certify_within};
-use crate::check::{Verdict, check, examine};
+use crate::certificate::{Certificate, Refusal, certify_with_budget};
+use crate::check::{Verdict, check, check_with_certificate};
 use crate::complete_exact::STEPS_MAX;
 use crate::history::{History, Outcome};
 use crate::replay::KeyNumbers;
@@ -71,7 +71,7 @@ pub fn judge(history: &History, budget: Budget) -> Judgement {
 /// Like [`judge`], with a budget for the certificate. Internal.
 #[doc(hidden)]
 pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgement {
-    match certify_within(history, steps_max) {
+    match certify_with_budget(history, steps_max) {
         Ok(certificate) => Judgement {
             verdict: Verdict::Linearizable,
             method: Method::Certificate,
@@ -81,7 +81,7 @@ pub fn judge_within(history: &History, budget: Budget, steps_max: u64) -> Judgem
         },
         Err(unproven) => {
             let refusal = unproven.is_certain.then_some(unproven.refusal);
-            let (verdict, certificate) = examine(history, budget);
+            let (verdict, certificate) = check_with_certificate(history, budget);
             let counts = count(history, certificate.as_ref());
             Judgement { verdict, method: Method::Search, counts, certificate, refusal }
         }
@@ -162,17 +162,17 @@ fn count(history: &History, certificate: Option<&Certificate>) -> Counts {
     let operations = history.operations();
     let mut counts = Counts {
         operations: operations.len(),
-        keys: KeyNumbers::of(operations).len(),
+        keys: KeyNumbers::new(operations).len(),
         ..Counts::default()
     };
     for operation in operations {
-        let which = match &operation.outcome {
+        let counter = match &operation.outcome {
             Outcome::Ok(_) => &mut counts.answered,
             Outcome::Fail => &mut counts.failed,
             Outcome::Unknown if operation.input.is_read() => &mut counts.unknown_reads,
             Outcome::Unknown => &mut counts.unknown_writes,
         };
-        *which += 1;
+        *counter += 1;
     }
     counts.took_effect = certificate.map(|certificate| {
         let unknown = |op: &&crate::OpId| {

@@ -122,12 +122,12 @@ impl ListHistory {
     pub fn read(input: impl BufRead) -> Result<ListHistory, String> {
         let mut history = ListHistory::default();
         for (number, line) in (1_u64..).zip(input.lines()) {
-            let at =
+            let line_error =
                 |error: &dyn std::fmt::Display| format!("line {number} of the history: {error}");
-            let line = line.map_err(|error| at(&error))?;
+            let line = line.map_err(|error| line_error(&error))?;
             if !line.trim().is_empty() {
-                let operation = serde_json::from_str(&line).map_err(|error| at(&error))?;
-                history.push(operation).map_err(|error| at(&error))?;
+                let operation = serde_json::from_str(&line).map_err(|error| line_error(&error))?;
+                history.push(operation).map_err(|error| line_error(&error))?;
             }
         }
         Ok(history)

@@ -102,7 +102,7 @@ impl Input {
 
     /// The key's value after this write changed it, or `None` if the operation is not a write.
     #[expect(clippy::option_option, reason = "no write, or a write that leaves no value")]
-    pub(crate) fn leaves(&self) -> Option<Option<&str>> {
+    pub(crate) fn written_value(&self) -> Option<Option<&str>> {
         match self {
             Input::Get | Input::Range { .. } => None,
             Input::Put { value } => Some(Some(value)),
@@ -136,8 +136,8 @@ impl fmt::Display for Input {
                 write!(
                     f,
                     "cas {} to {}",
-                    ShownValue(expected.as_deref()),
-                    ShownValue(value.as_deref())
+                    DisplayValue(expected.as_deref()),
+                    DisplayValue(value.as_deref())
                 )
             }
             Input::Range { end, limit } => {
@@ -199,9 +199,9 @@ impl fmt::Display for Output {
             Output::Swapped => write!(f, "swapped"),
             Output::Differs => write!(f, "not swapped"),
             Output::DiffersFrom(value) => {
-                write!(f, "not swapped, found {}", ShownValue(value.as_deref()))
+                write!(f, "not swapped, found {}", DisplayValue(value.as_deref()))
             }
-            Output::Value(value) => write!(f, "{}", ShownValue(value.as_deref())),
+            Output::Value(value) => write!(f, "{}", DisplayValue(value.as_deref())),
             Output::Pairs { found, complete } => {
                 write!(f, "{} pairs{}", found.len(), if *complete { "" } else { " and more" })
             }
@@ -210,9 +210,9 @@ impl fmt::Display for Output {
 }
 
 /// Shows a value in a message.
-struct ShownValue<'a>(Option<&'a str>);
+struct DisplayValue<'a>(Option<&'a str>);
 
-impl fmt::Display for ShownValue<'_> {
+impl fmt::Display for DisplayValue<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Some(value) => write!(f, "{value:?}"),
@@ -298,7 +298,8 @@ impl<'a> Model for Register<'a> {
                 break;
             }
         }
-        let helps = |input: &&Input| input.leaves().is_some_and(|left| seen.contains(&left));
+        let helps =
+            |input: &&Input| input.written_value().is_some_and(|written| seen.contains(&written));
         pending.iter().map(helps).collect()
     }
 }

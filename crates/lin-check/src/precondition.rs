@@ -24,7 +24,7 @@ impl Precondition<'_> {
 
 impl Operation {
     pub(crate) fn precondition(&self) -> Precondition<'_> {
-        self.answer()
+        self.response()
             .map_or(Precondition::Anything, |(output, _)| precondition(&self.input, output))
     }
 }

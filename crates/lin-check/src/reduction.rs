@@ -30,13 +30,13 @@ pub(crate) fn search_key(calls: &[KeyCall<'_>], budget: &mut Budget) -> Found {
     let mut calls = calls.to_vec();
     let writers = writers(&calls);
     let witnesses = complete_observed_writes(&mut calls, &writers);
-    let (mut kept, pool) = needed(&calls, &writers);
+    let (mut kept, pool) = select_calls(&calls, &writers);
     let pool_start = kept.len();
     kept.extend(pool);
     let reduced: Vec<_> = kept.iter().map(|position| calls[*position].clone()).collect();
     match search_with_pool::<Register<'_>>(&reduced, pool_start, budget) {
         Found::Linearization(order) => {
-            Found::Linearization(order.into_iter().map(|place| kept[place]).collect())
+            Found::Linearization(order.into_iter().map(|index| kept[index]).collect())
         }
         Found::Nothing { blocked } => Found::Nothing { blocked: witnesses[kept[blocked]] },
         Found::GaveUp => Found::GaveUp,
@@ -64,8 +64,8 @@ struct Writers {
 fn writers<'h>(calls: &[KeyCall<'h>]) -> HashMap<Content<'h>, Writers> {
     let mut writers: HashMap<_, Writers> = HashMap::new();
     for (position, call) in calls.iter().enumerate() {
-        if let Some(left) = call.input.leaves() {
-            let entry = writers.entry(left).or_default();
+        if let Some(written) = call.input.written_value() {
+            let entry = writers.entry(written).or_default();
             entry.count += 1;
             entry.last = position;
         }
@@ -104,7 +104,7 @@ fn complete_observed_writes<'h>(
 
 /// Applies rules 2 and 3. Returns the calls that the search must treat one by one, and the
 /// interchangeable puts.
-fn needed<'h>(
+fn select_calls<'h>(
     calls: &[KeyCall<'h>],
     writers: &HashMap<Content<'h>, Writers>,
 ) -> (Vec<usize>, Vec<usize>) {
@@ -120,18 +120,18 @@ fn needed<'h>(
             responses.push((call.input, answer.output));
         }
     }
-    let mut open: Vec<usize> =
+    let mut pending: Vec<usize> =
         (0..calls.len()).filter(|position| is_pending_write(&calls[*position])).collect();
-    open.sort_by_key(|position| calls[*position].called_ns);
-    let inputs: Vec<&Input> = open.iter().map(|position| calls[*position].input).collect();
+    pending.sort_by_key(|position| calls[*position].called_ns);
+    let inputs: Vec<&Input> = pending.iter().map(|position| calls[*position].input).collect();
     let helpful = Register::helpful(&responses, &inputs);
 
     let mut pool = Vec::new();
     let mut swaps: HashMap<Content<'h>, usize> = HashMap::new();
-    for ((position, input), is_helpful) in open.into_iter().zip(inputs).zip(helpful) {
+    for ((position, input), is_helpful) in pending.into_iter().zip(inputs).zip(helpful) {
         // No response and no remaining swap distinguishes the values that are neither helpful nor
         // excluded.
-        let is_distinct = input.leaves().is_some_and(|left| excluded.contains(&left));
+        let is_distinct = input.written_value().is_some_and(|written| excluded.contains(&written));
         match input {
             _ if is_helpful => kept.push(position),
             _ if excluded.is_empty() => (),
@@ -141,9 +141,9 @@ fn needed<'h>(
                 // Each write of the expected value lets one swap succeed. So does the initial
                 // state, if the swap expects no value.
                 let expected = expected.as_deref();
-                let chances = writers.get(&expected).map_or(0, |writers| writers.count);
+                let writer_count = writers.get(&expected).map_or(0, |writers| writers.count);
                 let earlier = swaps.entry(expected).or_default();
-                if *earlier < chances + usize::from(expected.is_none()) {
+                if *earlier < writer_count + usize::from(expected.is_none()) {
                     *earlier += 1;
                     kept.push(position);
                 }

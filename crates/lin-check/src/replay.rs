@@ -17,7 +17,7 @@ pub(crate) struct KeyNumbers<'h> {
 }
 
 impl<'h> KeyNumbers<'h> {
-    pub(crate) fn of(operations: &'h [Operation]) -> KeyNumbers<'h> {
+    pub(crate) fn new(operations: &'h [Operation]) -> KeyNumbers<'h> {
         let mut known: HashMap<&str, usize> = HashMap::new();
         let mut names: Vec<&str> = Vec::new();
         let mut number = |name: &'h str| {
@@ -48,7 +48,7 @@ impl<'h> KeyNumbers<'h> {
     }
 
     /// The number of an operation's key.
-    pub(crate) fn of_operation(&self, op: OpId) -> usize {
+    pub(crate) fn key_number(&self, op: OpId) -> usize {
         self.numbers[op.0]
     }
 
@@ -78,10 +78,10 @@ impl<'h> KeyNumbers<'h> {
         mut visit: impl FnMut(usize, Precondition<'h>),
     ) {
         let Input::Range { end, .. } = &operation.input else {
-            visit(self.of_operation(op), operation.precondition());
+            visit(self.key_number(op), operation.precondition());
             return;
         };
-        let Some((Output::Pairs { found, complete }, _)) = operation.answer() else {
+        let Some((Output::Pairs { found, complete }, _)) = operation.response() else {
             return;
         };
         let mut span = self.span(&operation.key, end.as_deref());
@@ -129,12 +129,12 @@ impl<'k, 'h> Store<'k, 'h> {
     /// changes nothing.
     #[must_use]
     pub(crate) fn step(&mut self, op: OpId, operation: &'h Operation) -> bool {
-        let output = operation.answer().map(|(output, _)| output);
+        let output = operation.response().map(|(output, _)| output);
         if let Input::Range { end, limit } = &operation.input {
             let span = self.keys.span(&operation.key, end.as_deref());
-            return output.is_none_or(|output| self.shows(span, *limit, output));
+            return output.is_none_or(|output| self.matches_range(span, *limit, output));
         }
-        let value = &mut self.values[self.keys.of_operation(op)];
+        let value = &mut self.values[self.keys.key_number(op)];
         match Register::step(value, &&operation.input, output.as_ref()) {
             Some(after) => {
                 *value = after;
@@ -145,15 +145,15 @@ impl<'k, 'h> Store<'k, 'h> {
     }
 
     /// Whether a range over these keys could return this output in the current state.
-    fn shows(&self, span: Range<usize>, limit: Option<u32>, output: &Output) -> bool {
+    fn matches_range(&self, span: Range<usize>, limit: Option<u32>, output: &Output) -> bool {
         let Output::Pairs { found, complete } = output else { return false };
         let mut current = span.filter_map(|key| Some((self.keys.name(key), self.values[key]?)));
-        let all_right = found
+        let all_match = found
             .iter()
             .all(|(name, value)| current.next() == Some((name.as_str(), value.as_str())));
-        let within = limit.is_none_or(|limit| found.len() <= limit as usize);
+        let is_within_limit = limit.is_none_or(|limit| found.len() <= limit as usize);
         let is_last = current.next().is_none();
         let makes_progress = is_last || !found.is_empty();
-        all_right && within && is_last == *complete && makes_progress
+        all_match && is_within_limit && is_last == *complete && makes_progress
     }
 }

@@ -58,9 +58,9 @@ impl Budget {
 
     /// Spends steps. Returns `false` if fewer steps are left.
     fn spend(&mut self, steps: u64) -> bool {
-        let left = self.steps.checked_sub(steps);
-        self.steps = left.unwrap_or(0);
-        left.is_some()
+        let remaining = self.steps.checked_sub(steps);
+        self.steps = remaining.unwrap_or(0);
+        remaining.is_some()
     }
 
     /// The smaller of this budget and `steps`.
@@ -69,7 +69,7 @@ impl Budget {
     }
 
     /// Whether no steps are left.
-    pub(crate) fn is_spent(self) -> bool {
+    pub(crate) fn is_exhausted(self) -> bool {
         self.steps == 0
     }
 }
@@ -118,8 +118,8 @@ struct Search<'c, M: Model> {
     lists: Lists,
     state: M::State,
     /// The sets of placed calls, with and without a response.
-    completed: Set,
-    pending: Set,
+    completed: BitSet,
+    pending: BitSet,
     placed: Vec<PlacedCall<M::State>>,
     /// Number of completed calls that are not placed yet. The search ends when it reaches zero.
     missing: usize,
@@ -129,7 +129,8 @@ struct Search<'c, M: Model> {
     first_return: usize,
     /// The latest return at which the search had to backtrack.
     furthest_return: usize,
-    /// The cache, keyed by the hash of the state and the completed set; see [`Search::is_new`].
+    /// The cache, keyed by the hash of the state and the completed set; see
+    /// [`Search::insert_if_new`].
     seen: HashMap<u64, Vec<Configuration<M::State>>>,
     /// Words that the cache compared or stored since the last step.
     cache_cost: u64,
@@ -148,7 +149,7 @@ struct PlacedCall<S> {
 struct Configuration<S> {
     state: S,
     completed: Box<[u64]>,
-    pending: Set,
+    pending: BitSet,
 }
 
 impl<'c, M: Model> Search<'c, M> {
@@ -157,8 +158,8 @@ impl<'c, M: Model> Search<'c, M> {
         Search {
             calls,
             state: M::initial(),
-            completed: Set::default(),
-            pending: Set::default(),
+            completed: BitSet::default(),
+            pending: BitSet::default(),
             placed: Vec::new(),
             missing: calls.iter().filter(|call| call.answer.is_some()).count(),
             first_return: 0,
@@ -170,7 +171,8 @@ impl<'c, M: Model> Search<'c, M> {
     }
 
     fn run(mut self, budget: &mut Budget) -> Found {
-        self.is_new(); // Stores the start, so that the search skips steps that lead back to it.
+        // Cache the initial configuration, so that the search skips steps that lead back to it.
+        self.insert_if_new();
         let mut cursor = self.lists.next(COMPLETED);
         while self.missing > 0 {
             match self.lists.entries[cursor].kind {
@@ -221,12 +223,12 @@ impl<'c, M: Model> Search<'c, M> {
         let Some(state) = M::step(&self.state, input, output) else {
             return false;
         };
-        if self.is_detour(call, &state) {
+        if self.is_redundant(call, &state) {
             return false;
         }
         let state_before = mem::replace(&mut self.state, state);
         self.set_of(entry).toggle(kind.bit());
-        if !self.is_new() {
+        if !self.insert_if_new() {
             self.set_of(entry).toggle(kind.bit());
             self.state = state_before;
             return false;
@@ -239,7 +241,7 @@ impl<'c, M: Model> Search<'c, M> {
 
     /// Whether the call leads to the same `state` without the pending call that was placed directly
     /// before it. The search tries that shorter order elsewhere.
-    fn is_detour(&self, call: usize, state: &M::State) -> bool {
+    fn is_redundant(&self, call: usize, state: &M::State) -> bool {
         let Some(PlacedCall { entry, state_before }) = self.placed.last() else {
             return false;
         };
@@ -260,7 +262,7 @@ impl<'c, M: Model> Search<'c, M> {
         Some(entry)
     }
 
-    fn set_of(&mut self, entry: usize) -> &mut Set {
+    fn set_of(&mut self, entry: usize) -> &mut BitSet {
         let call = self.lists.entries[entry].call;
         match self.calls[call].answer {
             Some(_) => &mut self.completed,
@@ -271,26 +273,26 @@ impl<'c, M: Model> Search<'c, M> {
     /// Stores the current configuration in the cache. Returns `false` if the cache has a
     /// configuration that is at least as good: with the same completed calls, the same state, and
     /// only pending calls that are placed here, too.
-    fn is_new(&mut self) -> bool {
+    fn insert_if_new(&mut self) -> bool {
         let mut hasher = DefaultHasher::new();
         self.state.hash(&mut hasher);
         let bucket = self.seen.entry(hasher.finish() ^ self.completed.hash).or_default();
         let completed = self.completed.packed();
         let words = bucket.len() * (1 + self.pending.words.len()) + completed.len();
         self.cache_cost += words as u64;
-        let known = bucket.iter().any(|seen| {
+        let is_dominated = bucket.iter().any(|seen| {
             seen.state == self.state
                 && seen.completed == completed
                 && seen.pending.is_subset(&self.pending)
         });
-        if !known {
+        if !is_dominated {
             bucket.push(Configuration {
                 state: self.state.clone(),
                 completed,
                 pending: self.pending.clone(),
             });
         }
-        !known
+        !is_dominated
     }
 }
 
@@ -435,25 +437,25 @@ impl Lists {
 
 /// A bitset with an incremental hash (Zobrist hashing: the XOR of a random word per member).
 #[derive(Clone, Default)]
-struct Set {
+struct BitSet {
     words: Vec<u64>,
     hash: u64,
 }
 
-impl Set {
+impl BitSet {
     fn toggle(&mut self, bit: usize) {
         let word = bit / 64;
         if self.words.len() <= word {
             self.words.resize(word + 1, 0);
         }
         self.words[word] ^= 1 << (bit % 64);
-        self.hash ^= scramble(bit as u64);
+        self.hash ^= mix(bit as u64);
         while self.words.last() == Some(&0) {
             self.words.pop();
         }
     }
 
-    fn is_subset(&self, other: &Set) -> bool {
+    fn is_subset(&self, other: &BitSet) -> bool {
         let covered = |(word, other): (&u64, &u64)| word & !other == 0;
         self.words.len() <= other.words.len() && self.words.iter().zip(&other.words).all(covered)
     }
@@ -470,7 +472,7 @@ impl Set {
 
 /// Mixes a number into a word that looks random (the finalizer of `SplitMix64`: Steele, Lea and
 /// Flood, 2014).
-fn scramble(number: u64) -> u64 {
+fn mix(number: u64) -> u64 {
     let mut word = number.wrapping_add(1).wrapping_mul(0x9E37_79B9_7F4A_7C15);
     word = (word ^ (word >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
     word = (word ^ (word >> 27)).wrapping_mul(0x94D0_49BB_1331_11EB);

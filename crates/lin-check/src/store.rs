@@ -77,9 +77,9 @@ pub struct Checked {
 
 /// The history violates the checker's preconditions, so there is no verdict.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the history cannot be checked, because {why}: {call}")]
+#[error("the history cannot be checked, because {reason}: {call}")]
 pub struct Unfit {
-    why: &'static str,
+    reason: &'static str,
     call: String,
 }
 
@@ -102,7 +102,7 @@ pub fn audit(records: &[Record], tolerance: Tolerance) -> Result<Audit, Unfit> {
             Vec::new()
         }
     };
-    results.push(watches::check_endings(records, &mut checked));
+    results.push(watches::check_cancellations(records, &mut checked));
     results.push(nodes::check(records, &mut checked));
     results.push(leases::check(records, &ends, tolerance, &mut checked));
     results.push(locks::check(records, &mut checked));

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use super::{ListHistory, ListInput, ListOperation, ListOutcome, ListOutput, PROBE_PREFIX};
 use crate::certificate::Certificate;
-use crate::explanation::plain;
+use crate::explanation::quote_if_needed;
 use crate::history::{OpId, Seconds};
 
 /// Maximum number of values in a message, and of characters per value.
@@ -29,7 +29,7 @@ impl Anomaly {
     /// Lists the first values, and counts the rest.
     pub fn named(&self) -> String {
         let first: Vec<_> =
-            self.values.iter().take(VALUES_SHOWN_MAX).map(|value| shown(value)).collect();
+            self.values.iter().take(VALUES_SHOWN_MAX).map(|value| format_value(value)).collect();
         match self.values.len() - first.len() {
             0 => first.join(", "),
             more => format!("{} and {more} more", first.join(", ")),
@@ -89,7 +89,7 @@ struct NodeList<'h> {
 impl ListHistory {
     /// Checks the history, in about linear time.
     pub fn check(&self) -> ListFindings {
-        let mut found = ListFindings::default();
+        let mut findings = ListFindings::default();
         let mut lists = Vec::new();
         for (position, operation) in self.operations.iter().enumerate() {
             let op = OpId(position);
@@ -98,32 +98,32 @@ impl ListHistory {
                     let values = values.iter().map(String::as_str).collect();
                     lists.push(NodeList { op, operation, values });
                 }
-                (_, ListOutcome::Ok(ListOutput::Done)) => found.acknowledged += 1,
-                (ListInput::List, _) => found.unread.push(op),
+                (_, ListOutcome::Ok(ListOutput::Done)) => findings.acknowledged += 1,
+                (ListInput::List, _) => findings.unread.push(op),
                 (ListInput::Append { .. }, _) => (),
             }
         }
 
-        found.unequal = divergence(&lists);
+        findings.unequal = divergence(&lists);
         for list in &mut lists {
             list.values.retain(|value| !value.starts_with(PROBE_PREFIX));
-            found.lengths.push(list.values.len());
-            self.check_order(list, &mut found);
+            findings.lengths.push(list.values.len());
+            self.check_order(list, &mut findings);
         }
-        found.diverged = divergence(&lists);
+        findings.diverged = divergence(&lists);
 
         let age = |list: &&NodeList<'_>| {
             (self.latest(list).map(|append| append.called_ns), list.values.len())
         };
         let Some(newest) = lists.iter().max_by_key(age) else {
-            return ListFindings { unconfirmed: found.acknowledged, ..found };
+            return ListFindings { unconfirmed: findings.acknowledged, ..findings };
         };
-        self.check_complete(newest, &mut found);
-        let is_explained = found.failed.is_empty() && found.unconfirmed == 0;
-        if is_explained && found.violation().is_none() && found.unequal.values.is_empty() {
-            found.certificate = Some(self.certificate(newest, &lists));
+        self.check_complete(newest, &mut findings);
+        let is_explained = findings.failed.is_empty() && findings.unconfirmed == 0;
+        if is_explained && findings.violation().is_none() && findings.unequal.values.is_empty() {
+            findings.certificate = Some(self.certificate(newest, &lists));
         }
-        found
+        findings
     }
 
     fn append_of(&self, value: &str) -> Option<&ListOperation> {
@@ -139,14 +139,14 @@ impl ListHistory {
     }
 
     /// Checks that each value of a list was appended, occurs once, and has a possible position.
-    fn check_order(&self, list: &NodeList<'_>, found: &mut ListFindings) {
-        let listed = || described(list.operation);
+    fn check_order(&self, list: &NodeList<'_>, findings: &mut ListFindings) {
+        let listed = || describe(list.operation);
         let mut seen = HashSet::new();
         let mut latest: Option<&ListOperation> = None;
         for &value in &list.values {
-            let name = || shown(value);
+            let name = || format_value(value);
             if !seen.insert(value) {
-                found
+                findings
                     .twice
                     .add(value, || format!("{}: the list contains {} twice", listed(), name()));
                 continue;
@@ -155,7 +155,7 @@ impl ListHistory {
             let Some(append) =
                 append.filter(|append| append.called_ns <= list.operation.returned_ns)
             else {
-                found.invented.add(value, || {
+                findings.invented.add(value, || {
                     format!(
                         "{}: the list contains {}, which no client had appended",
                         listed(),
@@ -165,11 +165,11 @@ impl ListHistory {
                 continue;
             };
             if append.outcome == ListOutcome::Fail {
-                found.failed.insert(self.appends[value]);
+                findings.failed.insert(self.appends[value]);
             }
             if let Some(later) = latest.filter(|later| precedes(append, later)) {
-                found.misplaced.add(value, || {
-                    let operations = [append, later, list.operation].map(described).join("; ");
+                findings.misplaced.add(value, || {
+                    let operations = [append, later, list.operation].map(describe).join("; ");
                     format!("{operations}: the list contains {} after the later value", name())
                 });
             }
@@ -181,23 +181,23 @@ impl ListHistory {
 
     /// Checks that the newest list has all acknowledged values. A missing value is lost only if the
     /// list has a later value. Otherwise the node may still apply it.
-    fn check_complete(&self, newest: &NodeList<'_>, found: &mut ListFindings) {
+    fn check_complete(&self, newest: &NodeList<'_>, findings: &mut ListFindings) {
         let listed: HashSet<&str> = newest.values.iter().copied().collect();
         let latest = self.latest(newest);
         for append in &self.operations {
             let ListInput::Append { value } = &append.input else { continue };
             if listed.contains(value.as_str()) {
-                found.took_effect += usize::from(append.outcome == ListOutcome::Unknown);
+                findings.took_effect += usize::from(append.outcome == ListOutcome::Unknown);
             } else if let Some(later) = latest.filter(|later| precedes(append, later)) {
-                found.lost.add(value, || {
-                    let operations = [append, later, newest.operation].map(described).join("; ");
+                findings.lost.add(value, || {
+                    let operations = [append, later, newest.operation].map(describe).join("; ");
                     format!(
                         "{operations}: the list contains the later value, but not {}",
-                        shown(value)
+                        format_value(value)
                     )
                 });
             } else if matches!(append.outcome, ListOutcome::Ok(_)) {
-                found.unconfirmed += 1;
+                findings.unconfirmed += 1;
             }
         }
     }
@@ -207,9 +207,9 @@ impl ListHistory {
         let appends =
             (1..).zip(&longest.values).map(|(length, value)| (length, false, self.appends[*value]));
         let lists = lists.iter().map(|list| (list.values.len(), true, list.op));
-        let mut places: Vec<_> = appends.chain(lists).collect();
-        places.sort_unstable();
-        Certificate { order: places.into_iter().map(|(.., op)| op).collect() }
+        let mut sort_keys: Vec<_> = appends.chain(lists).collect();
+        sort_keys.sort_unstable();
+        Certificate { order: sort_keys.into_iter().map(|(.., op)| op).collect() }
     }
 }
 
@@ -224,37 +224,43 @@ fn divergence(lists: &[NodeList<'_>]) -> Anomaly {
     let Some(longest) = lists.iter().max_by_key(|list| list.values.len()) else { return anomaly };
     for list in lists {
         let mut pairs = (1_usize..).zip(list.values.iter().zip(&longest.values));
-        if let Some((place, (one, other))) = pairs.find(|(_, (one, other))| one != other) {
+        if let Some((position, (one, other))) = pairs.find(|(_, (one, other))| one != other) {
             anomaly.add(one, || {
-                let operations = [list.operation, longest.operation].map(described).join("; ");
-                let one = shown(one);
-                let other = shown(other);
-                format!("{operations}: value {place} is {one} in the first list and {other} in the second")
+                let operations = [list.operation, longest.operation].map(describe).join("; ");
+                let one = format_value(one);
+                let other = format_value(other);
+                format!(
+                    "{operations}: value {position} is {one} in the first list and {other} in the \
+                     second"
+                )
             });
         }
     }
     anomaly
 }
 
-fn described(operation: &ListOperation) -> String {
+fn describe(operation: &ListOperation) -> String {
     let called = Seconds(operation.called_ns);
     let returned = Seconds(operation.returned_ns);
     let node = operation.node.map(|node| format!(", node {node}")).unwrap_or_default();
-    let did = match (&operation.input, &operation.outcome) {
+    let action = match (&operation.input, &operation.outcome) {
         (ListInput::Append { value }, ListOutcome::Ok(_)) => {
-            format!("appended {} (called at {called}, acknowledged at {returned}", shown(value))
+            format!(
+                "appended {} (called at {called}, acknowledged at {returned}",
+                format_value(value)
+            )
         }
         (ListInput::Append { value }, _) => {
-            format!("appended {} (called at {called}", shown(value))
+            format!("appended {} (called at {called}", format_value(value))
         }
         (ListInput::List, _) => format!("read the list (at {returned}"),
     };
-    format!("client {} {did}{node})", operation.process.0)
+    format!("client {} {action}{node})", operation.process.0)
 }
 
-fn shown(value: &str) -> String {
+fn format_value(value: &str) -> String {
     match value.char_indices().nth(VALUE_CHARS_MAX) {
-        Some((end, _)) => format!("{}…", plain(&value[..end])),
-        None => plain(value),
+        Some((end, _)) => format!("{}…", quote_if_needed(&value[..end])),
+        None => quote_if_needed(value),
     }
 }

@@ -25,7 +25,7 @@ struct Lifecycle<'a> {
     /// The calls that returned the remaining TTL, each with that TTL in milliseconds.
     reported: Vec<(&'a Record, u64)>,
     /// The last time at which a grant or renewal was still in flight.
-    wanted_until_ns: u64,
+    last_renewal_ns: u64,
     /// The revocations that may have ended the lease.
     revocations: Vec<&'a Record>,
     /// The calls that found the lease or one of its keys.
@@ -50,17 +50,19 @@ pub(super) fn check<'a>(
     let stable: Vec<&Record> =
         records.iter().filter(|record| record.action == Action::Stable).collect();
     let terms = terms(records);
-    for (lease, mut life) in lifecycles {
+    for (lease, mut lifecycle) in lifecycles {
         // Before its grant, a lease is missing without having ended.
-        let granted_ns = life.confirmed.iter().map(|(call, _)| call.returned_ns).min();
-        let missing =
-            life.missing.iter().filter(|call| granted_ns.is_some_and(|at| at < call.called_ns));
-        life.ends.extend(missing.map(|&call| (call.returned_ns, call)));
-        checked.expiries += u64::from(life.check_end(lease, &terms, tolerance)?);
-        stable.iter().try_for_each(|period| life.check_expiry(lease, period, tolerance))?;
+        let granted_ns = lifecycle.confirmed.iter().map(|(call, _)| call.returned_ns).min();
+        let missing = lifecycle
+            .missing
+            .iter()
+            .filter(|call| granted_ns.is_some_and(|at| at < call.called_ns));
+        lifecycle.ends.extend(missing.map(|&call| (call.returned_ns, call)));
+        checked.expiries += u64::from(lifecycle.check_end(lease, &terms, tolerance)?);
+        stable.iter().try_for_each(|period| lifecycle.check_expiry(lease, period, tolerance))?;
         let is_renewal = |(call, _): &&(&Record, u64)| matches!(call.action, Action::Renew { .. });
-        checked.renewals += life.confirmed.iter().filter(is_renewal).count() as u64;
-        checked.lease_times += life.reported.len() as u64;
+        checked.renewals += lifecycle.confirmed.iter().filter(is_renewal).count() as u64;
+        checked.lease_times += lifecycle.reported.len() as u64;
     }
     Ok(())
 }
@@ -69,8 +71,8 @@ pub(super) fn check<'a>(
 pub(super) fn last_alive(records: &[Record]) -> BTreeMap<i64, &Record> {
     let lifecycles = lifecycles(records).into_iter();
     lifecycles
-        .filter_map(|(lease, life)| {
-            Some((lease, life.alive.into_iter().max_by_key(|call| call.called_ns)?))
+        .filter_map(|(lease, lifecycle)| {
+            Some((lease, lifecycle.alive.into_iter().max_by_key(|call| call.called_ns)?))
         })
         .collect()
 }
@@ -107,29 +109,29 @@ fn lifecycles(records: &[Record]) -> BTreeMap<i64, Lifecycle<'_>> {
         else {
             continue;
         };
-        let life = lifecycles.entry(lease).or_default();
+        let lifecycle = lifecycles.entry(lease).or_default();
         if matches!(call.action, Action::Grant { .. } | Action::Renew { .. }) {
-            life.wanted_until_ns = life.wanted_until_ns.max(call.returned_ns);
+            lifecycle.last_renewal_ns = lifecycle.last_renewal_ns.max(call.returned_ns);
         }
         match call.action {
             Action::Grant { reply: Reply::Done(ttl_ms), .. }
             | Action::Renew { reply: Reply::Done(Some(ttl_ms)), .. } => {
-                life.confirmed.push((call, ttl_ms));
-                life.alive.push(call);
+                lifecycle.confirmed.push((call, ttl_ms));
+                lifecycle.alive.push(call);
             }
-            Action::TimeToLive { reply: Reply::Done(Some(left_ms)), .. } => {
-                life.reported.push((call, left_ms));
+            Action::TimeToLive { reply: Reply::Done(Some(remaining_ms)), .. } => {
+                lifecycle.reported.push((call, remaining_ms));
             }
             Action::Renew { reply: Reply::Done(None), .. }
             | Action::TimeToLive { reply: Reply::Done(None), .. }
-            | Action::Revoke { reply: Reply::Done(false), .. } => life.missing.push(call),
+            | Action::Revoke { reply: Reply::Done(false), .. } => lifecycle.missing.push(call),
             Action::Revoke { reply: Reply::Done(true), .. } => {
-                life.revocations.push(call);
-                life.alive.push(call);
-                life.ends.push((call.returned_ns, call));
+                lifecycle.revocations.push(call);
+                lifecycle.alive.push(call);
+                lifecycle.ends.push((call.returned_ns, call));
             }
-            Action::Revoke { reply: Reply::Unknown, .. } => life.revocations.push(call),
-            Action::Lock { reply: Reply::Done(_), .. } => life.alive.push(call),
+            Action::Revoke { reply: Reply::Unknown, .. } => lifecycle.revocations.push(call),
+            Action::Lock { reply: Reply::Done(_), .. } => lifecycle.alive.push(call),
             _ => {}
         }
     }
@@ -169,8 +171,8 @@ impl Lifecycle<'_> {
         for &(call, ttl_ms) in self.confirmed.iter().chain(&self.reported) {
             let ttl_ns = ttl_ms.saturating_mul(NANOS_PER_MILLI);
             let shortest_ns = ttl_ns / (100 + tolerance.drift_percent) * 100;
-            if let Some(lasted_ns) = ended_ns.checked_sub(call.called_ns)
-                && lasted_ns < shortest_ns
+            if let Some(elapsed_ns) = ended_ns.checked_sub(call.called_ns)
+                && elapsed_ns < shortest_ns
             {
                 let (rule, promise) = match call.action {
                     // A later leader has its own timer, which may fire sooner.
@@ -183,7 +185,7 @@ impl Lifecycle<'_> {
                 let text = format!(
                     "lease {lease:x} expired within {} ms after a client sent a request that {promise} \
                      {ttl_ms} ms",
-                    lasted_ns.div_ceil(NANOS_PER_MILLI)
+                    elapsed_ns.div_ceil(NANOS_PER_MILLI)
                 );
                 return Err(rule.violated(text, [call, witness]));
             }
@@ -202,7 +204,7 @@ impl Lifecycle<'_> {
         let Some(&(confirmed, ttl_ms)) = last else { return Ok(()) };
         let longest_ms = (ttl_ms.saturating_mul(100 + tolerance.drift_percent) / 100)
             .saturating_add(tolerance.expiry_delay_ms);
-        let since_ns = self.wanted_until_ns.max(period.called_ns);
+        let since_ns = self.last_renewal_ns.max(period.called_ns);
         let due_ns = since_ns.saturating_add(longest_ms.saturating_mul(NANOS_PER_MILLI));
         let is_late =
             |call: &&&Record| due_ns < call.called_ns && call.called_ns <= period.returned_ns;

@@ -44,7 +44,7 @@ pub(super) struct Ledger<'a> {
     /// The lock calls, by key.
     locks: BTreeMap<String, Vec<usize>>,
     /// Each advance of the highest observed revision, with its time.
-    reached: Vec<SeenRevision<'a>>,
+    high_watermarks: Vec<SeenRevision<'a>>,
     /// The coverage of each watch, sorted by its first revision.
     covered: Vec<Coverage<'a>>,
     /// The revision of each compaction that may have taken effect, and the time of its call.
@@ -127,13 +127,13 @@ impl<'a> Ledger<'a> {
             unplaced: BTreeMap::new(),
             puts: BTreeMap::new(),
             locks: BTreeMap::new(),
-            reached: Vec::new(),
+            high_watermarks: Vec::new(),
             covered: Vec::new(),
             compactions: Vec::new(),
         };
         let mut granted = BTreeSet::new();
         for (position, record) in records.iter().enumerate() {
-            let unfit = |why| Unfit { why, call: record.to_string() };
+            let unfit = |reason| Unfit { reason, call: record.to_string() };
             if record.returned_ns < record.called_ns {
                 return Err(unfit("a call returned before it started"));
             }
@@ -142,7 +142,7 @@ impl<'a> Ledger<'a> {
                     ledger.add_puts(position, txn).map_err(unfit)?;
                     match reply {
                         Reply::Done(result) => {
-                            ledger.reached.push(SeenRevision {
+                            ledger.high_watermarks.push(SeenRevision {
                                 at_ns: record.returned_ns,
                                 revision: result.revision,
                                 witness: record,
@@ -168,8 +168,8 @@ impl<'a> Ledger<'a> {
         }
 
         ledger.covered.sort_by_key(|coverage| coverage.first);
-        ledger.reached.sort_by_key(|seen| seen.at_ns);
-        ledger.reached.dedup_by(|later, earlier| later.revision <= earlier.revision);
+        ledger.high_watermarks.sort_by_key(|seen| seen.at_ns);
+        ledger.high_watermarks.dedup_by(|later, earlier| later.revision <= earlier.revision);
         Ok(ledger)
     }
 
@@ -182,7 +182,7 @@ impl<'a> Ledger<'a> {
             return Err("a watch has no start revision");
         }
         self.covered.push(Coverage { first: watch.start_revision, last, keys: &watch.keys });
-        self.reached.extend(seen);
+        self.high_watermarks.extend(seen);
         Ok(())
     }
 
@@ -229,11 +229,11 @@ impl<'a> Ledger<'a> {
             for kv in witness.versions() {
                 let author = self.author_of(kv, witness)?;
                 let writer = &self.records[author.record];
-                let here = (kv.mod_revision, author.succeeded);
+                let placement = (kv.mod_revision, author.succeeded);
                 // A lock's key can be created again, by a later call with the same lease.
                 let is_txn = matches!(writer.action, Action::Txn { .. });
-                let (revision, succeeded) = *placed.entry(author.record).or_insert(here);
-                if is_txn && (revision, succeeded) != here {
+                let (revision, succeeded) = *placed.entry(author.record).or_insert(placement);
+                if is_txn && (revision, succeeded) != placement {
                     let text = format!(
                         "a client saw {kv}, but the transaction that writes this value took \
                          effect {}at revision {revision}",
@@ -284,14 +284,14 @@ impl<'a> Ledger<'a> {
     }
 
     /// The highest revision that a client had seen before the call started.
-    fn reached_before(&self, call: &Record) -> Option<&SeenRevision<'a>> {
-        let earlier = self.reached.partition_point(|seen| seen.at_ns < call.called_ns);
-        self.reached[..earlier].last()
+    fn highest_seen_before(&self, call: &Record) -> Option<&SeenRevision<'a>> {
+        let earlier = self.high_watermarks.partition_point(|seen| seen.at_ns < call.called_ns);
+        self.high_watermarks[..earlier].last()
     }
 
     /// A revision that all writes of this call must exceed.
     pub(super) fn floor(&self, call: &Record) -> i64 {
-        self.reached_before(call).map_or(0, |seen| seen.revision)
+        self.highest_seen_before(call).map_or(0, |seen| seen.revision)
     }
 
     /// Checks that revision order is consistent with real-time order.
@@ -303,7 +303,8 @@ impl<'a> Ledger<'a> {
             Some((call, result.revision, false))
         });
         for (call, revision, is_write) in writes.chain(reads) {
-            let Some(&SeenRevision { revision: seen, witness, .. }) = self.reached_before(call)
+            let Some(&SeenRevision { revision: seen, witness, .. }) =
+                self.highest_seen_before(call)
             else {
                 continue;
             };
@@ -339,19 +340,19 @@ impl<'a> Ledger<'a> {
 
     /// Whether a revision above `after`, up to `last`, has no known writer and no watch of `key`.
     pub(super) fn has_unwatched(&self, key: &str, mut after: i64, last: i64) -> bool {
-        let lacks_author = |after: i64, last: i64| {
+        let has_unknown_author = |after: i64, last: i64| {
             after < last
                 && (self.authors.range(after + 1..=last).count() as u64) < last.abs_diff(after)
         };
         for watch in &self.covered {
             if watch.last > after && after < last && watch.keys.contains(key) {
-                if lacks_author(after, last.min(watch.first - 1)) {
+                if has_unknown_author(after, last.min(watch.first - 1)) {
                     return true;
                 }
                 after = watch.last;
             }
         }
-        lacks_author(after, last)
+        has_unknown_author(after, last)
     }
 
     /// Whether a call that started by `by_ns` may have changed `key` unnoticed, at a revision above

@@ -28,7 +28,7 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Sto
         check_tokens(name, &holders)?;
         checked.locks += holders.len() as u64;
     }
-    check_keys_stay(records)
+    check_holder_keys(records)
 }
 
 /// The keys that a call may have deleted, each with call time.
@@ -46,7 +46,7 @@ fn deletions(call: &Record) -> Vec<(&Keys, u64)> {
 
 /// Checks that each read finds the key of a holder, unless a client may have released the lock or
 /// the lease may have ended.
-fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
+fn check_holder_keys(records: &[Record]) -> Result<(), StoreViolation> {
     let last_alive = leases::last_alive(records);
     let deletions: Vec<_> = records.iter().flat_map(deletions).collect();
     let mut reads: Vec<&Record> =
@@ -56,7 +56,7 @@ fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
         let Action::Lock { name, lease, reply: Reply::Done(_) } = &call.action else { continue };
         let key = lock_key(name, *lease);
         let alive = last_alive[lease];
-        let lacks_key = |read: &Record| {
+        let is_key_missing = |read: &Record| {
             read.steps().any(|(step, found)| {
                 matches!(step, Step::Range { keys, revision: 0 } if keys.contains(&key))
                     && found.iter().all(|kv| kv.key != key)
@@ -64,8 +64,9 @@ fn check_keys_stay(records: &[Record]) -> Result<(), StoreViolation> {
         };
         let later = &reads[reads.partition_point(|read| read.called_ns <= call.returned_ns)..];
         let later = later.iter().take_while(|read| read.called_ns < alive.called_ns);
-        let lacking = later.filter(|read| read.returned_ns < alive.called_ns && lacks_key(read));
-        if let Some(read) = lacking.min_by_key(|read| read.returned_ns)
+        let misses =
+            later.filter(|read| read.returned_ns < alive.called_ns && is_key_missing(read));
+        if let Some(read) = misses.min_by_key(|read| read.returned_ns)
             && !deletions
                 .iter()
                 .any(|(keys, at_ns)| *at_ns <= read.returned_ns && keys.contains(&key))

@@ -1,7 +1,7 @@
 //! Checks monotonic reads: a node never serves older state than before, even after a restart.
 //!
 //! Linearizable calls have a stricter rule, so this one is for serializable reads and new watches.
-//! Events do not count as shown: a node may send an event just before its reads see the change.
+//! Events do not count as served: a node may send an event just before its reads see the change.
 
 use std::collections::BTreeMap;
 
@@ -9,14 +9,14 @@ use super::{Action, Checked, Notice, Record, Rule, StoreViolation};
 
 /// A response that reports its node's revision.
 #[derive(Clone, Copy)]
-struct ShownRevision<'a> {
+struct ServedRevision<'a> {
     call: &'a Record,
     at_ns: u64,
     revision: i64,
 }
 
-impl<'a> ShownRevision<'a> {
-    fn of(call: &'a Record) -> Option<ShownRevision<'a>> {
+impl<'a> ServedRevision<'a> {
+    fn from_record(call: &'a Record) -> Option<ServedRevision<'a>> {
         let (at_ns, revision) = match &call.action {
             Action::LocalRead { revision, .. } => (call.returned_ns, *revision),
             Action::Watch(watch) => match *watch.responses.first()? {
@@ -28,24 +28,25 @@ impl<'a> ShownRevision<'a> {
                 (call.returned_ns, result.revision)
             }
         };
-        Some(ShownRevision { call, at_ns, revision })
+        Some(ServedRevision { call, at_ns, revision })
     }
 }
 
 pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), StoreViolation> {
-    let mut responses: Vec<ShownRevision<'_>> =
-        records.iter().filter_map(ShownRevision::of).collect();
-    responses.sort_by_key(|shown| shown.at_ns);
+    let mut responses: Vec<ServedRevision<'_>> =
+        records.iter().filter_map(ServedRevision::from_record).collect();
+    responses.sort_by_key(|served| served.at_ns);
     // For each node, the responses that raised its highest revision.
-    let mut highest: BTreeMap<u64, Vec<ShownRevision<'_>>> = BTreeMap::new();
+    let mut highest: BTreeMap<u64, Vec<ServedRevision<'_>>> = BTreeMap::new();
     for response in responses {
-        let ShownRevision { call, revision, .. } = response;
-        let rising = highest.entry(call.node).or_default();
+        let ServedRevision { call, revision, .. } = response;
+        let watermarks = highest.entry(call.node).or_default();
         // `completed` finds only transactions, which are linearizable.
         let is_local = call.completed().is_none();
         if is_local {
-            let earlier = rising.partition_point(|shown| shown.at_ns < call.called_ns);
-            if let Some(before) = rising[..earlier].last().filter(|shown| revision < shown.revision)
+            let earlier = watermarks.partition_point(|served| served.at_ns < call.called_ns);
+            if let Some(before) =
+                watermarks[..earlier].last().filter(|served| revision < served.revision)
             {
                 let text = format!(
                     "node {} served revision {revision} after it had served revision {}",
@@ -55,8 +56,8 @@ pub(super) fn check(records: &[Record], checked: &mut Checked) -> Result<(), Sto
             }
             checked.local_answers += 1;
         }
-        if rising.last().is_none_or(|shown| shown.revision < revision) {
-            rising.push(response);
+        if watermarks.last().is_none_or(|served| served.revision < revision) {
+            watermarks.push(response);
         }
     }
     Ok(())

@@ -72,7 +72,7 @@ pub(super) struct Replay<'a, 'b> {
 }
 
 impl<'a> Witness<'a> {
-    fn of(call: &'a Record) -> Witness<'a> {
+    fn from_record(call: &'a Record) -> Witness<'a> {
         Witness { call, at_ns: call.returned_ns }
     }
 }
@@ -269,10 +269,11 @@ impl<'a, 'b> Replay<'a, 'b> {
 
         for (position, step) in txn.branch(succeeded).iter().enumerate() {
             let keys = match step {
-                Step::Range { revision: named @ 1.., .. }
-                    if response.is_some() && *named > revision =>
+                Step::Range { revision: requested @ 1.., .. }
+                    if response.is_some() && *requested > revision =>
                 {
-                    let text = format!("at revision {revision}, a client read revision {named}");
+                    let text =
+                        format!("at revision {revision}, a client read revision {requested}");
                     return Err(Rule::WrongAnswer.violated(text, [call]));
                 }
                 Step::Range { revision: 1.., .. } => continue,
@@ -322,7 +323,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         {
             missing.push(key.clone());
         }
-        let witness = Witness::of(call);
+        let witness = Witness::from_record(call);
         missing.iter().try_for_each(|key| self.compare_key(key, None, revision, witness))?;
         found.iter().try_for_each(|kv| self.compare_key(&kv.key, Some(kv), revision, witness))
     }
@@ -391,7 +392,7 @@ impl<'a, 'b> Replay<'a, 'b> {
         rule.violated(text, state.source.into_iter().chain([call]))
     }
 
-    /// Notes that `lease` has ended, and returns its keys.
+    /// Records that `lease` has ended, and returns its keys.
     fn end_lease(&mut self, lease: i64, witness: Witness<'a>) -> Vec<String> {
         let end = LeaseEnd { lease, at_ns: witness.at_ns, witness: witness.call };
         self.ends.insert(lease, end);

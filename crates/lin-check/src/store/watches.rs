@@ -40,7 +40,7 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
         for event in notice.events() {
             let key = &event.kv.key;
             let revision = event.kv.mod_revision;
-            let (rule, fault) = if !watch.keys.contains(key) {
+            let (rule, reason) = if !watch.keys.contains(key) {
                 (Rule::InventedEvent, "although it does not cover this key".to_owned())
             } else if revision < watch.start_revision {
                 (Rule::RepeatedEvent, "which is before its start".to_owned())
@@ -59,7 +59,7 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
                 latest = revision;
                 continue;
             };
-            return Err((rule, format!("a watch received {key} at revision {revision} {fault}")));
+            return Err((rule, format!("a watch received {key} at revision {revision} {reason}")));
         }
         match *notice {
             Notice::Progress(revision) if revision < latest => {
@@ -82,7 +82,7 @@ fn check_responses(watch: &Watch, checked: &mut Checked) -> Result<(), (Rule, St
 /// A watch that is still reading old revisions may lose them to a compaction, and so may any watch
 /// whose node skips revisions with a snapshot. A progress notification shows that a watch is up to
 /// date.
-pub(super) fn check_endings(
+pub(super) fn check_cancellations(
     records: &[Record],
     checked: &mut Checked,
 ) -> Result<(), StoreViolation> {
@@ -145,12 +145,12 @@ pub(super) fn check_completeness(
                     checked.undecided += 1;
                     continue;
                 }
-                let (rule, passed) = match notice {
+                let (rule, kind) = match notice {
                     Notice::Progress(_) => (Rule::EarlyProgress, "progress"),
                     _ => (Rule::MissedEvent, "an event of revision"),
                 };
                 let text = format!(
-                    "a watch received {passed} {last}, but not the change of {key} at revision \
+                    "a watch received {kind} {last}, but not the change of {key} at revision \
                      {revision}"
                 );
                 return Err(rule.violated(text, [change.source, call]));
