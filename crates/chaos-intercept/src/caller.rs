@@ -42,14 +42,14 @@ impl<'a> Caller<'a> {
     }
 
     /// A pointer or size argument.
-    pub(crate) fn word(&self, index: usize) -> u64 {
+    pub(crate) fn arg(&self, index: usize) -> u64 {
         self.call.data.args[index]
     }
 
     /// An argument of type `int`.
     #[expect(clippy::cast_possible_truncation, reason = "the kernel ignores the upper half too")]
-    pub(crate) fn int(&self, index: usize) -> i32 {
-        self.word(index) as i32
+    pub(crate) fn int_arg(&self, index: usize) -> i32 {
+        self.arg(index) as i32
     }
 
     /// Whether the thread is still blocked. If not, it was killed or interrupted, and errors from
@@ -69,20 +69,20 @@ impl<'a> Caller<'a> {
     }
 
     /// Whether the thread kept running after an interruption, rather than being killed or stopped.
-    pub(crate) fn has_moved_on(&self) -> bool {
-        const HALTING: u64 = (1 << (libc::SIGKILL - 1)) | (1 << (libc::SIGSTOP - 1));
-        let runs = || {
+    pub(crate) fn has_resumed(&self) -> bool {
+        const STOP_SIGNALS: u64 = (1 << (libc::SIGKILL - 1)) | (1 << (libc::SIGSTOP - 1));
+        let is_running = || {
             let pending = self.status("ShdPnd").unwrap_or_default();
-            u64::from_str_radix(&pending, 16).is_ok_and(|signals| signals & HALTING == 0)
+            u64::from_str_radix(&pending, 16).is_ok_and(|signals| signals & STOP_SIGNALS == 0)
                 && self.status("State").is_ok_and(|state| state.starts_with(['R', 'S', 'D']))
         };
-        if !self.is_interrupted() || !runs() {
+        if !self.is_interrupted() || !is_running() {
             return false;
         }
         // There is a short window in which SIGSTOP is no longer pending but has not yet stopped the
         // thread.
         std::thread::park_timeout(Duration::from_millis(1));
-        runs()
+        is_running()
     }
 
     /// A path in the thread's `/proc` directory.
@@ -91,7 +91,7 @@ impl<'a> Caller<'a> {
     }
 
     /// Reads the thread's memory up to the limit, or to the end of the mapping.
-    pub(crate) fn memory(&self, address: u64, bytes_max: usize) -> io::Result<Vec<u8>> {
+    pub(crate) fn read_memory(&self, address: u64, bytes_max: usize) -> io::Result<Vec<u8>> {
         let memory = File::open(self.path("mem"))?;
         let mut bytes = vec![0; bytes_max];
         let length = memory.read_at(&mut bytes, address).unwrap_or(0);

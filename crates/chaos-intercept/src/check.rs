@@ -18,7 +18,7 @@ use crate::{Disk, Launcher};
 pub(crate) const CONNECT: &str = "__connect";
 pub(crate) const WRITE: &str = "__write";
 
-const CONNECT_TIME_MAX: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The file that [`write()`] creates, and its durable content.
 const FILE: &str = "log";
@@ -31,9 +31,9 @@ pub fn check_links(chaos_ctl: &Path) -> Result<(), String> {
         listener.set_nonblocking(true)?;
         Ok((listener.local_addr()?, listener))
     };
-    let failed = |error: io::Error| format!("could not listen on loopback: {error}");
-    let (target, _real) = listen().map_err(failed)?;
-    let (address, proxy) = listen().map_err(failed)?;
+    let to_error = |error: io::Error| format!("could not listen on loopback: {error}");
+    let (target, _real) = listen().map_err(to_error)?;
+    let (address, proxy) = listen().map_err(to_error)?;
     let launcher = Launcher { redirects: [(target.port(), address)].into(), disk: None };
     run(chaos_ctl, &launcher, CONNECT, target.to_string().into())?;
     proxy.accept().map(drop).map_err(|error| format!("a connection was not redirected: {error}"))
@@ -41,12 +41,12 @@ pub fn check_links(chaos_ctl: &Path) -> Result<(), String> {
 
 /// Intercepts a sync in a temporary directory in `dir`. That is enough to slow syncs down.
 pub fn check_syncs(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
-    written_disk(chaos_ctl, dir).map(drop)
+    write_test_disk(chaos_ctl, dir).map(drop)
 }
 
 /// Simulates a power loss in a temporary directory in `dir`. If that works, all disk faults do.
 pub fn check_disks(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
-    let (disk, _root) = written_disk(chaos_ctl, dir)?;
+    let (disk, _root) = write_test_disk(chaos_ctl, dir)?;
     let location = dir.display();
     disk.lose_power(None).map_err(|error| format!("in {location}, {error}"))?;
     if fs::read(disk.data.join(FILE)).is_ok_and(|content| content == SYNCED) {
@@ -56,18 +56,18 @@ pub fn check_disks(chaos_ctl: &Path, dir: &Path) -> Result<(), String> {
 }
 
 /// Runs [`write()`] on a new simulated disk.
-fn written_disk(chaos_ctl: &Path, dir: &Path) -> Result<(Disk, TempDir), String> {
+fn write_test_disk(chaos_ctl: &Path, dir: &Path) -> Result<(Disk, TempDir), String> {
     // The full error contains a random name, which would keep callers from deduplicating it.
-    let failed =
+    let to_error =
         |error: io::Error| format!("could not write to {}: {}", dir.display(), error.kind());
-    let root = TempDir::with_prefix_in(".chaos-ctl-probe-", dir).map_err(failed)?;
+    let root = TempDir::with_prefix_in(".chaos-ctl-probe-", dir).map_err(to_error)?;
     let disk = Disk {
         data: root.path().join("data"),
         dir: root.path().join("disk"),
         strict_names: false,
         keeps_new_files: false,
     };
-    fs::create_dir(&disk.data).map_err(failed)?;
+    fs::create_dir(&disk.data).map_err(to_error)?;
     let launcher = Launcher { disk: Some(disk.clone()), ..Launcher::default() };
     run(chaos_ctl, &launcher, WRITE, disk.data.clone().into())?;
     Ok((disk, root))
@@ -106,7 +106,7 @@ pub(crate) fn write(dir: Option<OsString>) -> Result<ExitCode, String> {
 /// The link probe command.
 pub(crate) fn connect(address: Option<OsString>) -> Result<ExitCode, String> {
     let address = address.and_then(|address| address.to_str()?.parse::<SocketAddr>().ok());
-    TcpStream::connect_timeout(&address.ok_or("invalid address")?, CONNECT_TIME_MAX)
+    TcpStream::connect_timeout(&address.ok_or("invalid address")?, CONNECT_TIMEOUT)
         .map(|_stream| ExitCode::SUCCESS)
         .map_err(|error| format!("a redirected connection failed: {error}"))
 }

@@ -37,13 +37,13 @@ impl Redirects {
 
     fn redirect(&self, caller: &Caller<'_>) -> Result<Reply, String> {
         // The arguments of `connect`.
-        let fd = caller.int(0);
-        let address_pointer = caller.word(1);
-        let address_length = caller.int(2);
+        let fd = caller.int_arg(0);
+        let address_pointer = caller.arg(1);
+        let address_length = caller.int_arg(2);
 
         let length =
             usize::try_from(address_length).unwrap_or(0).min(size_of::<libc::sockaddr_in6>());
-        let address = caller.memory(address_pointer, length).map_err(|error| {
+        let address = caller.read_memory(address_pointer, length).map_err(|error| {
             format!("this machine forbids reading the memory of a child process: {error}")
         })?;
         if address.len() < length {

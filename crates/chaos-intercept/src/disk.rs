@@ -42,7 +42,7 @@ pub(crate) use running::RunningDisk;
 const PASSES_MAX: usize = 5;
 
 /// A file modified within this time counts as actively written by a node under load.
-const RECENT_WRITE_AGE_MAX: Duration = Duration::from_secs(2);
+const RECENT_WRITE_WINDOW: Duration = Duration::from_secs(2);
 
 /// The simulated disk of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -107,43 +107,44 @@ impl Disk {
     /// Makes all current content durable, as a launcher does at startup. The node may be running,
     /// but if it is paused, this call may block until it resumes.
     pub fn keep_all(&self) -> io::Result<()> {
-        let Some(complete) = if_found(File::open(self.complete()))? else { return Ok(()) };
-        let kept = self.copy_all().and_then(|started| complete.set_modified(started));
+        let Some(complete) = if_found(File::open(self.complete_path()))? else { return Ok(()) };
+        let kept = self.copy_all().and_then(|started_at| complete.set_modified(started_at));
         kept.inspect_err(|error| self.invalidate_after(error))
     }
 
     /// Drops the unsynced data. With a seed, a random subset reaches the disk first. The launcher
     /// must have exited.
     pub fn lose_power(&self, seed: Option<u64>) -> Result<Lost, PowerLossError> {
-        let Some(complete) = if_found(fs::metadata(self.complete()))? else {
-            let reason = fs::read_to_string(self.refusal()).ok().filter(|text| !text.is_empty());
+        let Some(complete) = if_found(fs::metadata(self.complete_path()))? else {
+            let reason =
+                fs::read_to_string(self.refusal_path()).ok().filter(|text| !text.is_empty());
             let unknown = || "the copies of the node's durable data are incomplete".to_owned();
             return Err(PowerLossError::Refused(reason.unwrap_or_else(unknown)));
         };
-        let all_synced = complete.modified()?;
+        let full_sync_time = complete.modified()?;
         // A file that predates the last full sync but has no copy came from outside the data
         // directory.
-        let is_old = |id: FileId| id.birth_time() < all_synced && !self.copy_of(id).exists();
+        let is_old = |id: FileId| id.birth_time() < full_sync_time && !self.copy_path(id).exists();
         let tree = Tree::read(&self.data)?;
         let names =
             if self.strict_names { Some(self.names_after_loss(&tree, is_old)?) } else { None };
 
         let mut lost = Lost::default();
-        let mut random = seed.map(ChaCha8Rng::seed_from_u64);
+        let mut rng = seed.map(ChaCha8Rng::seed_from_u64);
         for (path, file) in tree.paths() {
             let name = path.strip_prefix(&self.data).unwrap_or(&path).display();
-            if self.has(Mark::Mixed, file.id) {
+            if self.has_mark(Mark::Mixed, file.id) {
                 lost.doubt = Some(format!(
                     "$DATA/{name} lost nothing: it is open both with and without O_SYNC or O_DSYNC, so \
                      its durable content is unknown"
                 ));
-            } else if self.has(Mark::Synchronous, file.id) {
+            } else if self.has_mark(Mark::Synchronous, file.id) {
                 let age = fs::metadata(&path)?.modified()?.elapsed().unwrap_or_default();
-                if age < RECENT_WRITE_AGE_MAX {
+                if age < RECENT_WRITE_WINDOW {
                     lost.has_synchronous_data = true;
                 }
             } else if !self.is_exempt(file.id) && !is_old(file.id) {
-                let (bytes, kept) = self.restore(&path, file, random.as_mut())?;
+                let (bytes, kept) = self.restore(&path, file, rng.as_mut())?;
                 lost.bytes += bytes;
                 if bytes > 0 && !kept.is_empty() {
                     lost.torn.push(format!("$DATA/{name} kept {}", kept.join(" and ")));
@@ -152,9 +153,9 @@ impl Disk {
         }
 
         if let Some(names) = names {
-            let below_data =
+            let to_relative =
                 |path: PathBuf| path.strip_prefix(&self.data).unwrap_or(&path).to_owned();
-            lost.paths = self.restore_names(&tree, &names)?.into_iter().map(below_data).collect();
+            lost.paths = self.restore_names(&tree, &names)?.into_iter().map(to_relative).collect();
             lost.names = lost.paths.len() as u64;
             // Restored files have new IDs.
             self.reset();
@@ -164,51 +165,51 @@ impl Disk {
 
     /// Removes the copies to free disk space. Power losses are rejected until the next start.
     pub fn remove_copies(&self) {
-        fs::remove_file(self.complete()).ok();
-        fs::remove_dir_all(self.copies()).ok();
+        fs::remove_file(self.complete_path()).ok();
+        fs::remove_dir_all(self.copies_dir()).ok();
     }
 
-    fn copies(&self) -> PathBuf {
+    fn copies_dir(&self) -> PathBuf {
         self.dir.join("copies")
     }
 
-    fn copy_of(&self, id: FileId) -> PathBuf {
-        self.copies().join(id.to_string())
+    fn copy_path(&self, id: FileId) -> PathBuf {
+        self.copies_dir().join(id.to_string())
     }
 
-    fn path_of(&self, mark: Mark, id: FileId) -> PathBuf {
-        self.copies().join(format!("{id}.{mark:?}"))
+    fn mark_path(&self, mark: Mark, id: FileId) -> PathBuf {
+        self.copies_dir().join(format!("{id}.{mark:?}"))
     }
 
-    fn has(&self, mark: Mark, id: FileId) -> bool {
-        self.path_of(mark, id).exists()
+    fn has_mark(&self, mark: Mark, id: FileId) -> bool {
+        self.mark_path(mark, id).exists()
     }
 
     fn set(&self, mark: Mark, id: FileId) -> io::Result<File> {
-        read_write_options().create(true).open(self.path_of(mark, id))
+        read_write_options().create(true).open(self.mark_path(mark, id))
     }
 
     fn clear(&self, mark: Mark, id: FileId) -> io::Result<()> {
-        if_found(fs::remove_file(self.path_of(mark, id))).map(drop)
+        if_found(fs::remove_file(self.mark_path(mark, id))).map(drop)
     }
 
-    fn complete(&self) -> PathBuf {
+    fn complete_path(&self) -> PathBuf {
         self.dir.join("complete")
     }
 
-    fn refusal(&self) -> PathBuf {
+    fn refusal_path(&self) -> PathBuf {
         self.dir.join("refusal")
     }
 
     fn is_exempt(&self, id: FileId) -> bool {
-        self.has(Mark::Exempt, id)
+        self.has_mark(Mark::Exempt, id)
     }
 
     /// Disables power losses until the next start, and records only the first reason. Removes the
     /// copies to free space for the node, which does not see an error.
     fn invalidate(&self, reason: &str) {
         self.remove_copies();
-        let file = read_write_options().create_new(true).open(self.refusal());
+        let file = read_write_options().create_new(true).open(self.refusal_path());
         file.and_then(|mut file| file.write_all(reason.as_bytes())).ok();
     }
 
@@ -219,30 +220,30 @@ impl Disk {
     /// Makes everything durable, clears all marks, and re-enables power losses. All of the node's
     /// processes must have exited.
     fn reset(&self) {
-        fs::remove_file(self.refusal()).ok();
+        fs::remove_file(self.refusal_path()).ok();
         if let Err(error) = self.try_reset() {
             self.invalidate_after(&error);
         }
     }
 
     fn try_reset(&self) -> io::Result<()> {
-        DirBuilder::new().recursive(true).mode(0o700).create(self.copies())?;
-        let started = self.copy_all()?;
+        DirBuilder::new().recursive(true).mode(0o700).create(self.copies_dir())?;
+        let started_at = self.copy_all()?;
         let current: BTreeSet<_> =
             Tree::read(&self.data)?.files.values().map(|file| file.id).collect();
-        for id in self.recorded()? {
+        for id in self.recorded_ids()? {
             Mark::ALL.into_iter().try_for_each(|mark| self.clear(mark, id))?;
             if !current.contains(&id) {
-                if_found(fs::remove_file(self.copy_of(id)))?;
+                if_found(fs::remove_file(self.copy_path(id)))?;
             }
         }
-        read_write_options().create(true).open(self.complete())?.set_modified(started)
+        read_write_options().create(true).open(self.complete_path())?.set_modified(started_at)
     }
 
     /// The files that have a copy or a mark.
-    fn recorded(&self) -> io::Result<BTreeSet<FileId>> {
+    fn recorded_ids(&self) -> io::Result<BTreeSet<FileId>> {
         let mut ids = BTreeSet::new();
-        for entry in fs::read_dir(self.copies())? {
+        for entry in fs::read_dir(self.copies_dir())? {
             ids.extend(entry?.path().file_stem().and_then(|name| FileId::parse(name.to_str()?)));
         }
         Ok(ids)
@@ -251,7 +252,7 @@ impl Disk {
     /// Copies all files and names, and returns a cutoff time. Files created before the call have an
     /// earlier birth time, and files created after it do not.
     fn copy_all(&self) -> io::Result<SystemTime> {
-        let started = SystemTime::now();
+        let started_at = SystemTime::now();
         let mut copied = BTreeSet::new();
         for pass in 0..PASSES_MAX {
             let mut is_final = pass > 0;
@@ -272,14 +273,14 @@ impl Disk {
         if self.strict_names {
             self.persist_names(|_every_directory| true)?;
         }
-        await_file_time(started);
-        Ok(started)
+        await_file_time(started_at);
+        Ok(started_at)
     }
 
     /// Persists the file's length, and the blocks that `is_synced` selects by content and offset.
     fn copy(&self, file: &Handle, is_synced: impl FnMut(&[u8], u64) -> bool) -> io::Result<()> {
         let original = file.read()?;
-        let copy = read_write_options().create(true).open(self.copy_of(file.id()))?;
+        let copy = read_write_options().create(true).open(self.copy_path(file.id()))?;
         // Otherwise one sync could overwrite the newer data of another.
         copy.lock()?;
         // A block skipped by the sync must not expose data from before a truncation.
@@ -289,8 +290,8 @@ impl Disk {
     }
 
     /// Records that the node is about to truncate a file.
-    fn note_truncation(&self, id: FileId, length: u64) -> io::Result<()> {
-        let Some(copy) = if_found(File::open(self.copy_of(id)))? else { return Ok(()) };
+    fn record_truncation(&self, id: FileId, length: u64) -> io::Result<()> {
+        let Some(copy) = if_found(File::open(self.copy_path(id)))? else { return Ok(()) };
         copy.lock()?;
         if length < copy.metadata()?.len().min(self.shortest_length(id)?) {
             self.set(Mark::Truncated, id)?.write_all(&length.to_le_bytes())?;
@@ -301,27 +302,27 @@ impl Disk {
     /// The shortest length to which the node has truncated a file since its last sync. `u64::MAX`
     /// if there was no truncation.
     fn shortest_length(&self, id: FileId) -> io::Result<u64> {
-        let bytes = if_found(fs::read(self.path_of(Mark::Truncated, id)))?.unwrap_or_default();
+        let bytes = if_found(fs::read(self.mark_path(Mark::Truncated, id)))?.unwrap_or_default();
         Ok(bytes.try_into().map_or(u64::MAX, u64::from_le_bytes))
     }
 
     /// The durable content of a file, which is empty before its first sync.
-    fn durable(&self, id: FileId) -> io::Result<File> {
-        match if_found(File::open(self.copy_of(id)))? {
+    fn open_durable(&self, id: FileId) -> io::Result<File> {
+        match if_found(File::open(self.copy_path(id)))? {
             Some(copy) => Ok(copy),
             None => File::open("/dev/null"),
         }
     }
 
-    /// Restores a file's durable content, plus some of its changes if `random` is set. Returns the
+    /// Restores a file's durable content, plus some of its changes if `rng` is set. Returns the
     /// number of lost bytes, and descriptions of the surviving changes.
     fn restore(
         &self,
         path: &Path,
         file: FileInfo,
-        random: Option<&mut ChaCha8Rng>,
+        rng: Option<&mut ChaCha8Rng>,
     ) -> io::Result<(u64, Vec<String>)> {
-        const OWNER_READS_AND_WRITES: u32 = 0o600;
+        const OWNER_READ_WRITE: u32 = 0o600;
         let write = || {
             let original = read_write_options().open(path)?;
             // `chattr +S` makes all writes synchronous.
@@ -330,18 +331,18 @@ impl Disk {
             }
             let mut kept = Vec::new();
             // An unchanged file may still have a mark from a failed truncation.
-            if let Some(random) = random
-                && content::difference(&original, &self.durable(file.id)?)? > 0
+            if let Some(rng) = rng
+                && content::difference(&original, &self.open_durable(file.id)?)? > 0
             {
-                let copy = read_write_options().create(true).open(self.copy_of(file.id))?;
-                kept = torn::write_back(&original, &copy, self.shortest_length(file.id)?, random)?;
+                let copy = read_write_options().create(true).open(self.copy_path(file.id))?;
+                kept = torn::write_back(&original, &copy, self.shortest_length(file.id)?, rng)?;
             }
-            Ok((content::make_equal(&self.durable(file.id)?, &original)?, kept))
+            Ok((content::make_equal(&self.open_durable(file.id)?, &original)?, kept))
         };
-        if file.mode & OWNER_READS_AND_WRITES == OWNER_READS_AND_WRITES {
+        if file.mode & OWNER_READ_WRITE == OWNER_READ_WRITE {
             return write();
         }
-        fs::set_permissions(path, Permissions::from_mode(file.mode | OWNER_READS_AND_WRITES))?;
+        fs::set_permissions(path, Permissions::from_mode(file.mode | OWNER_READ_WRITE))?;
         let lost = write();
         fs::set_permissions(path, Permissions::from_mode(file.mode))?;
         lost

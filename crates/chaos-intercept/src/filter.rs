@@ -85,7 +85,7 @@ const RULES: &[Rule] = &[
 
 impl Call {
     /// Classifies a syscall number.
-    pub(crate) fn of(number: i32) -> Option<Self> {
+    pub(crate) fn from_number(number: i32) -> Option<Self> {
         let wanted = libc::c_long::from(number);
         RULES.iter().find(|(number, ..)| *number == wanted).map(|(_, call, _)| *call)
     }

@@ -105,7 +105,7 @@ impl Interceptor {
             }
             drop(threads);
 
-            let kind = Call::of(call.data.nr);
+            let kind = Call::from_number(call.data.nr);
             self.pending.attempt(&self.listener, call, |caller| self.on_call(kind, caller));
 
             let mut threads = self.threads.lock();

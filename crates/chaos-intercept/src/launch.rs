@@ -55,7 +55,7 @@ pub(crate) fn run(launcher: Launcher, command: &[OsString]) -> Result<ExitCode, 
     }
     Ok(match termination? {
         Termination::Code(code) => code.into(),
-        Termination::Signal(number) => die_by(number),
+        Termination::Signal(number) => exit_with_signal(number),
     })
 }
 
@@ -194,7 +194,7 @@ fn kill_descendants() {
     }
 }
 
-fn die_by(signal: i32) -> ExitCode {
+fn exit_with_signal(signal: i32) -> ExitCode {
     // The launcher's core dump could overwrite the command's.
     prctl::set_dumpable(false).ok();
     sys::reset_signal(signal);

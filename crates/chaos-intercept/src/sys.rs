@@ -50,7 +50,7 @@ impl Listener {
         // SAFETY: `program` points to `len` instructions in the kernel's layout. The kernel only
         // reads them, and only during the call.
         let fd = unsafe { libc::syscall(libc::SYS_seccomp, mode, flags, &raw const program) };
-        let fd = checked(RawFd::try_from(fd).unwrap_or(-1))?;
+        let fd = check_errno(RawFd::try_from(fd).unwrap_or(-1))?;
         // SAFETY: the call returned a new descriptor, which has no other owner.
         Ok(unsafe { OwnedFd::from_raw_fd(fd) })
     }
@@ -91,7 +91,7 @@ impl Listener {
     unsafe fn ioctl<T>(&self, request: libc::Ioctl, argument: &mut T) -> io::Result<i32> {
         loop {
             // SAFETY: the descriptor is open, and the caller vouches for the type.
-            match checked(unsafe {
+            match check_errno(unsafe {
                 libc::ioctl(self.fd.as_raw_fd(), request, ptr::from_mut(argument))
             }) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => (),
@@ -101,7 +101,7 @@ impl Listener {
     }
 }
 
-fn checked(result: i32) -> io::Result<i32> {
+fn check_errno(result: i32) -> io::Result<i32> {
     if result < 0 { Err(io::Error::last_os_error()) } else { Ok(result) }
 }
 

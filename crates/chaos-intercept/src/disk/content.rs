@@ -20,21 +20,22 @@ pub(super) fn make_equal(source: &File, target: &File) -> io::Result<u64> {
     update(source, target, |_, _| true)
 }
 
-/// Like [`make_equal`], but copies only the blocks that `is_wanted` selects by content and offset.
+/// Like [`make_equal`], but copies only the blocks that `should_copy` selects by content and
+/// offset.
 pub(super) fn update(
     source: &File,
     target: &File,
-    mut is_wanted: impl FnMut(&[u8], u64) -> bool,
+    mut should_copy: impl FnMut(&[u8], u64) -> bool,
 ) -> io::Result<u64> {
     let length = source.metadata()?.len();
-    let differed = compare(source, length, target, |block, at| {
-        if is_wanted(block, at) { target.write_all_at(block, at) } else { Ok(()) }
+    let differing_bytes = compare(source, length, target, |block, at| {
+        if should_copy(block, at) { target.write_all_at(block, at) } else { Ok(()) }
     })?;
     let length = length.min(source.metadata()?.len());
     if target.metadata()?.len() != length {
         target.set_len(length)?;
     }
-    Ok(differed)
+    Ok(differing_bytes)
 }
 
 /// The number of bytes that differ.
@@ -53,7 +54,7 @@ pub(super) fn compare(
     let mut new = Chunks::new(source, source_length);
     let mut old = Chunks::new(target, target.metadata()?.len());
     let mut offset = 0;
-    let mut differed = 0;
+    let mut differing_bytes = 0;
     while let Some(data) =
         [new.next_data(offset)?, old.next_data(offset)?].into_iter().flatten().min()
     {
@@ -67,12 +68,12 @@ pub(super) fn compare(
             let new_block = new.block(start);
             let old_block = old.block(start);
             let changed = new_block.iter().zip(old_block).filter(|(a, b)| a != b).count();
-            differed += (changed + new_block.len().abs_diff(old_block.len())) as u64;
+            differing_bytes += (changed + new_block.len().abs_diff(old_block.len())) as u64;
             on_change(new_block, offset + start as u64)?;
         }
         offset += CHUNK_BYTES as u64;
     }
-    Ok(differed)
+    Ok(differing_bytes)
 }
 
 /// Reads the first `length` bytes of a file, one chunk at a time.
@@ -103,11 +104,11 @@ impl<'a> Chunks<'a> {
     }
 
     fn read(&mut self, offset: u64) -> io::Result<()> {
-        let rest = usize::try_from(self.length.saturating_sub(offset)).unwrap_or(usize::MAX);
-        let wanted = rest.min(CHUNK_BYTES);
+        let remaining = usize::try_from(self.length.saturating_sub(offset)).unwrap_or(usize::MAX);
+        let read_len = remaining.min(CHUNK_BYTES);
         self.filled = 0;
-        while self.filled < wanted {
-            let free = &mut self.bytes[self.filled..wanted];
+        while self.filled < read_len {
+            let free = &mut self.bytes[self.filled..read_len];
             match self.file.read_at(free, offset + self.filled as u64)? {
                 0 => break,
                 count => self.filled += count,

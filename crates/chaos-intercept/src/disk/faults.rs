@@ -14,13 +14,13 @@ use super::files::{FileId, replace};
 use crate::caller::{Caller, Reply};
 
 /// How long an exiting launcher waits for in-flight syncs.
-const FINISH_MAX: Duration = Duration::from_secs(10);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How often a delayed sync checks whether a signal has interrupted it.
-const INTERRUPTION_CHECK: Duration = Duration::from_millis(5);
+const INTERRUPTION_CHECK_INTERVAL: Duration = Duration::from_millis(5);
 
 /// A sync is large if it has more blocks than each of this many preceding syncs.
-const USUAL_SYNCS: usize = 4;
+const RECENT_SYNCS: usize = 4;
 
 /// The file changes that a sync would make durable.
 #[derive(Clone, Copy, Debug)]
@@ -47,17 +47,17 @@ struct FaultState {
     /// For each file with a hanging sync, the bytes that the sync would make durable.
     unsynced: BTreeMap<FileId, u64>,
     /// The block counts of the most recent syncs that were not large.
-    usual: VecDeque<u64>,
-    random: ChaCha8Rng,
+    recent_blocks: VecDeque<u64>,
+    rng: ChaCha8Rng,
 }
 
 impl FaultState {
     fn is_large(&mut self, blocks: u64) -> bool {
-        let is_large =
-            self.usual.len() == USUAL_SYNCS && self.usual.iter().all(|usual| *usual < blocks);
+        let is_large = self.recent_blocks.len() == RECENT_SYNCS
+            && self.recent_blocks.iter().all(|recent_blocks| *recent_blocks < blocks);
         if !is_large {
-            self.usual.push_front(blocks);
-            self.usual.truncate(USUAL_SYNCS);
+            self.recent_blocks.push_front(blocks);
+            self.recent_blocks.truncate(RECENT_SYNCS);
         }
         is_large
     }
@@ -70,8 +70,8 @@ impl SyncFaults {
             control: Control::default(),
             ledger: Ledger::of_this_process(),
             unsynced: BTreeMap::new(),
-            usual: VecDeque::new(),
-            random: ChaCha8Rng::seed_from_u64(0),
+            recent_blocks: VecDeque::new(),
+            rng: ChaCha8Rng::seed_from_u64(0),
         };
         let faults = Self {
             dir,
@@ -92,7 +92,7 @@ impl SyncFaults {
         let mut state = self.state.lock();
         if let Some(control) = control.filter(|control| *control != state.control) {
             state.unsynced.clear();
-            state.random = ChaCha8Rng::seed_from_u64(
+            state.rng = ChaCha8Rng::seed_from_u64(
                 control.seed.unwrap_or(0) ^ control.generation.unwrap_or(0),
             );
             state.control = control;
@@ -122,13 +122,13 @@ impl SyncFaults {
     ) -> Reply {
         let mut state = self.state.lock();
         if let Some([low, high]) = state.control.slow_sync_ms {
-            let until = *caller.progress.borrow_mut().slowed_until.get_or_insert_with(|| {
+            let deadline = *caller.progress.borrow_mut().slowed_until.get_or_insert_with(|| {
                 state.ledger.syncs_slowed += 1;
-                let delay_ms = state.random.random_range(low..=high.max(low));
+                let delay_ms = state.rng.random_range(low..=high.max(low));
                 Instant::now() + Duration::from_millis(delay_ms)
             });
             let control = state.control.clone();
-            self.delay(&mut state, &control, caller, Some(until));
+            self.delay(&mut state, &control, caller, Some(deadline));
         }
 
         while state.control.sync_hangs && !caller.is_interrupted() {
@@ -167,21 +167,24 @@ impl SyncFaults {
         state: &mut MutexGuard<'_, FaultState>,
         control: &Control,
         caller: &Caller<'_>,
-        until: Option<Instant>,
+        deadline: Option<Instant>,
     ) {
         while state.control == *control
             && !caller.is_interrupted()
-            && until.is_none_or(|until| Instant::now() < until)
+            && deadline.is_none_or(|deadline| Instant::now() < deadline)
         {
-            let next_check = Instant::now() + INTERRUPTION_CHECK;
-            self.changed.wait_until(state, until.map_or(next_check, |until| until.min(next_check)));
+            let next_check = Instant::now() + INTERRUPTION_CHECK_INTERVAL;
+            self.changed.wait_until(
+                state,
+                deadline.map_or(next_check, |deadline| deadline.min(next_check)),
+            );
         }
     }
 
     /// Waits for running syncs, and writes the final ledger.
     pub(super) fn finish(&self) {
         let is_running = |state: &mut FaultState| state.ledger.syncs_running > 0;
-        self.changed.wait_while_for(&mut self.state.lock(), is_running, FINISH_MAX);
+        self.changed.wait_while_for(&mut self.state.lock(), is_running, SHUTDOWN_TIMEOUT);
         self.update();
     }
 }

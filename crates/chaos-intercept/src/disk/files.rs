@@ -26,7 +26,7 @@ pub(super) struct FileId {
 }
 
 impl FileId {
-    fn of(stat: &Statx) -> Self {
+    fn from_stat(stat: &Statx) -> Self {
         let has_birth = stat.stx_mask & StatxFlags::BTIME.bits() != 0;
         let seconds = u64::try_from(stat.stx_btime.tv_sec).unwrap_or(0);
         let birth_time = Duration::new(seconds, stat.stx_btime.tv_nsec).as_nanos();
@@ -73,7 +73,7 @@ impl Handle {
     /// Takes a descriptor that was opened with `O_PATH`.
     pub(super) fn new(fd: OwnedFd) -> io::Result<Self> {
         let stat = stat(&fd, Path::new(""), AtFlags::EMPTY_PATH)?;
-        Ok(Self { fd, id: FileId::of(&stat), kind: kind(&stat) })
+        Ok(Self { fd, id: FileId::from_stat(&stat), kind: file_type(&stat) })
     }
 
     pub(super) fn id(&self) -> FileId {
@@ -94,12 +94,12 @@ impl Handle {
 
     /// The current path, or the last one if the file was unlinked.
     pub(super) fn path(&self) -> io::Result<PathBuf> {
-        fs::read_link(link_to(&self.fd))
+        fs::read_link(fd_path(&self.fd))
     }
 
     /// Opens the file for reading.
     pub(super) fn read(&self) -> io::Result<File> {
-        File::open(link_to(&self.fd)).map_err(|error| {
+        File::open(fd_path(&self.fd)).map_err(|error| {
             let path = self.path().unwrap_or_default();
             io::Error::new(error.kind(), format!("{}: {error}", path.display()))
         })
@@ -107,7 +107,7 @@ impl Handle {
 }
 
 /// The `/proc` path of an open file.
-pub(super) fn link_to(fd: &OwnedFd) -> PathBuf {
+pub(super) fn fd_path(fd: &OwnedFd) -> PathBuf {
     format!("/proc/self/fd/{}", fd.as_raw_fd()).into()
 }
 
@@ -137,16 +137,16 @@ impl Tree {
         if top.id.born_ns == 0 {
             return Err(io::Error::other("the file system does not record file creation times"));
         }
-        let mut unread = vec![(top.id, root.to_owned())];
-        while let Some((dir, path)) = unread.pop() {
+        let mut pending_dirs = vec![(top.id, root.to_owned())];
+        while let Some((dir, path)) = pending_dirs.pop() {
             for entry in if_found(fs::read_dir(&path))?.into_iter().flatten() {
                 let Some(entry) = if_found(entry)? else { break };
                 let found = if_found(stat(CWD, &entry.path(), AtFlags::SYMLINK_NOFOLLOW))?;
                 let Some(stat) = found else { continue };
-                let id = FileId::of(&stat);
-                if kind(&stat) == FileType::Directory {
-                    unread.push((id, entry.path()));
-                } else if kind(&stat) == FileType::RegularFile {
+                let id = FileId::from_stat(&stat);
+                if file_type(&stat) == FileType::Directory {
+                    pending_dirs.push((id, entry.path()));
+                } else if file_type(&stat) == FileType::RegularFile {
                     let mode = u32::from(stat.stx_mode) & 0o7777;
                     tree.files.insert((dir, entry.file_name()), FileInfo { id, mode });
                 }
@@ -163,11 +163,11 @@ impl Tree {
 }
 
 fn stat(dir: impl AsFd, path: &Path, flags: AtFlags) -> io::Result<Statx> {
-    let wanted = StatxFlags::TYPE | StatxFlags::MODE | StatxFlags::INO | StatxFlags::BTIME;
-    Ok(statx(dir, path, flags, wanted)?)
+    let mask = StatxFlags::TYPE | StatxFlags::MODE | StatxFlags::INO | StatxFlags::BTIME;
+    Ok(statx(dir, path, flags, mask)?)
 }
 
-fn kind(stat: &Statx) -> FileType {
+fn file_type(stat: &Statx) -> FileType {
     FileType::from_raw_mode(stat.stx_mode.into())
 }
 

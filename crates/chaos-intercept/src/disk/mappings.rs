@@ -18,8 +18,8 @@ pub(super) fn synced_ranges(
     caller: &Caller<'_>,
     data: &Path,
 ) -> io::Result<Vec<(Handle, Range<u64>)>> {
-    let start = caller.word(0);
-    let end = start.saturating_add(caller.word(1));
+    let start = caller.arg(0);
+    let end = start.saturating_add(caller.arg(1));
     let maps = fs::read(caller.path("maps"))?;
     let mut files = Vec::new();
     for mapping in SharedMapping::all(&maps).filter(|map| start < map.end && map.start < end) {

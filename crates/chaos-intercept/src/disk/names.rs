@@ -18,12 +18,12 @@ const READS_MAX: usize = 100;
 
 impl Disk {
     fn names_file(&self) -> PathBuf {
-        self.copies().join("names")
+        self.copies_dir().join("names")
     }
 
     /// Keeps other threads and processes from changing the durable names.
     pub(super) fn lock_names(&self) -> io::Result<File> {
-        let copies = File::open(self.copies())?;
+        let copies = File::open(self.copies_dir())?;
         copies.lock()?;
         Ok(copies)
     }
@@ -34,11 +34,11 @@ impl Disk {
     }
 
     /// Makes the entries of the selected directories durable.
-    pub(super) fn persist_names(&self, has_sync: impl Fn(FileId) -> bool) -> io::Result<()> {
+    pub(super) fn persist_names(&self, is_synced: impl Fn(FileId) -> bool) -> io::Result<()> {
         let _lock = self.lock_names()?;
         let tree = read_stable(&self.data)?;
         let mut names = self.durable_names()?;
-        sync_directories(&mut names, &tree, |dir| has_sync(dir) || self.is_exempt(dir));
+        sync_directories(&mut names, &tree, |dir| is_synced(dir) || self.is_exempt(dir));
         replace(&self.names_file(), &serde_json::to_vec(&Vec::from_iter(names))?)
     }
 
@@ -54,7 +54,7 @@ impl Disk {
         names.extend(old.map(|(name, file)| (name.clone(), *file)));
         if self.keeps_new_files {
             let with_name: BTreeSet<_> = names.values().map(|file| file.id).collect();
-            let is_new_and_synced = |id| !with_name.contains(&id) && self.copy_of(id).exists();
+            let is_new_and_synced = |id| !with_name.contains(&id) && self.copy_path(id).exists();
             for (name, file) in tree.files.iter().filter(|(_, file)| is_new_and_synced(file.id)) {
                 names.entry(name.clone()).or_insert(*file);
             }
@@ -86,7 +86,7 @@ impl Disk {
                 Some(source) => fs::hard_link(source, &temporary)?,
                 None => {
                     let new = read_write_options().create_new(true).open(&temporary)?;
-                    content::make_equal(&self.durable(file)?, &new)?;
+                    content::make_equal(&self.open_durable(file)?, &new)?;
                     new.set_permissions(Permissions::from_mode(names[&(dir, name.clone())].mode))?;
                     sources.insert(file, temporary.clone());
                 }
@@ -141,15 +141,15 @@ fn missing_in<'a>(
 
 /// Copies the entries of the synced directories from the tree. A removed directory counts as
 /// synced, and so does the other directory involved in a rename.
-fn sync_directories(durable: &mut Names, tree: &Tree, has_sync: impl Fn(FileId) -> bool) {
+fn sync_directories(durable: &mut Names, tree: &Tree, is_synced: impl Fn(FileId) -> bool) {
     let changes = missing_in(durable, &tree.files).chain(missing_in(&tree.files, durable));
     let changes: Vec<_> = changes.map(|((dir, _), file)| (dir, file)).collect();
     let mut synced: BTreeSet<_> = changes.iter().map(|(dir, _)| *dir).collect();
-    synced.retain(|dir| has_sync(*dir) || !tree.dirs.contains_key(dir));
+    synced.retain(|dir| is_synced(*dir) || !tree.dirs.contains_key(dir));
     loop {
         let count = synced.len();
-        let in_synced = changes.iter().filter(|(dir, _)| synced.contains(dir));
-        let files: BTreeSet<_> = in_synced.map(|(_, file)| *file).collect();
+        let flushed = changes.iter().filter(|(dir, _)| synced.contains(dir));
+        let files: BTreeSet<_> = flushed.map(|(_, file)| *file).collect();
         synced.extend(changes.iter().filter(|(_, file)| files.contains(file)).map(|(dir, _)| *dir));
         if synced.len() == count {
             break;

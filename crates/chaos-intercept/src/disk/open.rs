@@ -14,7 +14,7 @@ use nix::unistd::geteuid;
 use rustix::fs::{Mode, OFlags, ResolveFlags, openat, openat2};
 use rustix::io::Errno;
 
-use super::files::{Handle, link_to};
+use super::files::{Handle, fd_path};
 use crate::attempts::OpenedFile;
 use crate::caller::{Caller, Reply};
 use crate::filter::DiskCall;
@@ -45,7 +45,7 @@ pub(super) enum OpenOutcome {
     /// A regular file opened for synchronous writes, and the `open` flags.
     File(OpenedFile, i32),
     /// The launcher did not open a file. The caller receives this reply.
-    Nothing(Reply),
+    NotOpened(Reply),
 }
 
 /// The arguments of `open`, `openat` or `openat2`, or their equivalents for `creat` and `truncate`.
@@ -61,18 +61,18 @@ struct OpenRequest {
 impl OpenRequest {
     /// `None` if the kernel will reject the arguments.
     fn read(call: DiskCall, caller: &Caller<'_>) -> io::Result<Option<Self>> {
-        let plain = |dir, first: usize| Self {
+        let from_args = |dir, first: usize| Self {
             dir,
-            path_address: caller.word(first),
-            flags: caller.int(first + 1),
-            mode: caller.int(first + 2).cast_unsigned(),
+            path_address: caller.arg(first),
+            flags: caller.int_arg(first + 1),
+            mode: caller.int_arg(first + 2).cast_unsigned(),
             resolve: None,
         };
         Ok(match call {
-            DiskCall::Openat => Some(plain(caller.int(0), 1)),
+            DiskCall::Openat => Some(from_args(caller.int_arg(0), 1)),
             DiskCall::Openat2 => {
                 // `struct open_how` has three words: flags, mode and resolve.
-                let how = caller.memory(caller.word(2), 24)?;
+                let how = caller.read_memory(caller.arg(2), 24)?;
                 let (words, _rest) = how.as_chunks();
                 let word = |index: usize| Some(u64::from_ne_bytes(*words.get(index)?));
                 let parse = || {
@@ -80,20 +80,22 @@ impl OpenRequest {
                         flags: word(0)?.try_into().ok()?,
                         mode: word(1)?.try_into().ok()?,
                         resolve: Some(ResolveFlags::from_bits_retain(word(2)?)),
-                        ..plain(caller.int(0), 1)
+                        ..from_args(caller.int_arg(0), 1)
                     })
                 };
                 parse()
             }
             #[cfg(target_arch = "x86_64")]
-            DiskCall::Open => Some(plain(libc::AT_FDCWD, 0)),
-            _ => Some(Self { flags: libc::O_WRONLY | libc::O_TRUNC, ..plain(libc::AT_FDCWD, 0) }),
+            DiskCall::Open => Some(from_args(libc::AT_FDCWD, 0)),
+            _ => {
+                Some(Self { flags: libc::O_WRONLY | libc::O_TRUNC, ..from_args(libc::AT_FDCWD, 0) })
+            }
         })
     }
 
     /// `None` if the kernel will reject the path.
     fn path(&self, caller: &Caller<'_>) -> io::Result<Option<PathBuf>> {
-        let bytes = caller.memory(self.path_address, libc::PATH_MAX as usize)?;
+        let bytes = caller.read_memory(self.path_address, libc::PATH_MAX as usize)?;
         let path = CStr::from_bytes_until_nul(&bytes).ok();
         Ok(path.map(|path| OsStr::from_bytes(path.to_bytes()).into()))
     }
@@ -120,7 +122,7 @@ pub(super) fn truncated_file(call: DiskCall, caller: &Caller<'_>) -> io::Result<
 
 /// Fails if the launcher cannot emulate the call exactly.
 pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcome> {
-    const UNCHANGED: OpenOutcome = OpenOutcome::Nothing(Reply::Continue);
+    const UNCHANGED: OpenOutcome = OpenOutcome::NotOpened(Reply::Continue);
     let request = OpenRequest::read(call, caller)?;
     let Some(request) = request.filter(OpenRequest::writes_synchronously) else {
         return Ok(UNCHANGED);
@@ -152,7 +154,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
             if !found.is_file() {
                 return Ok(UNCHANGED);
             }
-            if let Some(file) = opened_earlier(caller, &found, request.flags) {
+            if let Some(file) = take_opened_file(caller, &found, request.flags) {
                 return Ok(OpenOutcome::File(file, request.flags));
             }
         }
@@ -175,7 +177,7 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
     match opened {
         Ok(file) => Ok(OpenOutcome::File(OpenedFile::InLauncher(file), request.flags)),
         Err(errno) if REQUEST_ERRORS.contains(&errno) => {
-            Ok(OpenOutcome::Nothing(Reply::Fail(errno)))
+            Ok(OpenOutcome::NotOpened(Reply::Fail(errno)))
         }
         Err(errno) => Err(errno.into()),
     }
@@ -183,10 +185,10 @@ pub(super) fn open(call: DiskCall, caller: &Caller<'_>) -> io::Result<OpenOutcom
 
 /// The result of an interrupted attempt to open this file. With `O_EXCL`, a second attempt would
 /// fail.
-fn opened_earlier(caller: &Caller<'_>, wanted: &Handle, wanted_flags: i32) -> Option<OpenedFile> {
+fn take_opened_file(caller: &Caller<'_>, wanted: &Handle, wanted_flags: i32) -> Option<OpenedFile> {
     let (file, _flags) = caller.progress.borrow_mut().opened.take_if(|(file, flags)| {
         let link = match file {
-            OpenedFile::InLauncher(fd) => link_to(fd),
+            OpenedFile::InLauncher(fd) => fd_path(fd),
             OpenedFile::InCaller(fd) => caller.path(&format!("fd/{fd}")),
         };
         *flags == wanted_flags && Handle::open(&link).is_ok_and(|file| file.id() == wanted.id())

@@ -17,7 +17,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit, umask};
 
 use super::content::{self, BLOCK};
 use super::faults::{SyncFaults, UnsyncedData};
-use super::files::{FileId, Handle, Tree, if_found, link_to};
+use super::files::{FileId, Handle, Tree, fd_path, if_found};
 use super::open::{self, OpenOutcome};
 use super::{Disk, Mark, mappings};
 use crate::attempts::OpenedFile;
@@ -67,15 +67,15 @@ impl RunningDisk {
         umask(Mode::empty());
         let maximum = getrlimit(Resource::Nofile).maximum;
         setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }).ok();
-        self.repeat(UPDATE_INTERVAL, |this| this.faults.update())?;
+        self.spawn_periodic(UPDATE_INTERVAL, |this| this.faults.update())?;
         // On error, some copies remain until the next sweep.
-        self.repeat(SWEEP_INTERVAL, |this| {
+        self.spawn_periodic(SWEEP_INTERVAL, |this| {
             this.mark_mixed().ok();
             this.sweep().ok();
         })
     }
 
-    fn repeat(self: &Arc<Self>, interval: Duration, work: fn(&Self)) -> io::Result<()> {
+    fn spawn_periodic(self: &Arc<Self>, interval: Duration, work: fn(&Self)) -> io::Result<()> {
         let this = Arc::clone(self);
         let thread = std::thread::Builder::new().spawn(move || {
             loop {
@@ -101,17 +101,18 @@ impl RunningDisk {
     }
 
     pub(crate) fn on_call(&self, call: DiskCall, caller: &Caller<'_>) -> Reply {
-        let descriptor = || if_found(Handle::open(&caller.path(&format!("fd/{}", caller.int(0)))));
+        let descriptor =
+            || if_found(Handle::open(&caller.path(&format!("fd/{}", caller.int_arg(0)))));
         let reply = match call {
             DiskCall::Fsync => descriptor()
                 .and_then(|file| self.on_sync(caller, file.map(|file| (file, WHOLE_FILE)))),
             DiskCall::Msync => mappings::synced_ranges(caller, &self.disk.data)
                 .and_then(|ranges| self.on_sync(caller, ranges)),
             DiskCall::Ftruncate => {
-                descriptor().map(|file| self.on_truncate(caller, file, caller.word(1)))
+                descriptor().map(|file| self.on_truncate(caller, file, caller.arg(1)))
             }
             DiskCall::Truncate => open::truncated_file(call, caller)
-                .map(|file| self.on_truncate(caller, file, caller.word(1))),
+                .map(|file| self.on_truncate(caller, file, caller.arg(1))),
             DiskCall::Sync => Ok(self.on_sync_all(caller, call)),
             DiskCall::Syncfs => descriptor().map(|file| match file {
                 Some(_) => self.on_sync_all(caller, call),
@@ -141,24 +142,24 @@ impl RunningDisk {
         files: impl IntoIterator<Item = (Handle, Range<u64>)>,
     ) -> io::Result<Reply> {
         let data = if_found(fs::canonicalize(&self.disk.data))?;
-        let mut inside = Vec::new();
+        let mut data_files = Vec::new();
         for (file, range) in files.into_iter().filter(|(file, _)| file.is_file() || file.is_dir()) {
             let path = file.path()?;
             let file = Arc::new(file);
             if data.as_ref().is_some_and(|data| path.starts_with(data)) {
-                inside.push((file, range));
+                data_files.push((file, range));
             } else if file.is_dir() || self.persist(&file, &range).is_err() {
                 self.exempt(&file)?;
             }
         }
-        if inside.is_empty() {
+        if data_files.is_empty() {
             return Ok(Reply::Continue);
         }
-        let unsynced = || inside.iter().filter_map(|(file, _)| self.unsynced(file)).collect();
-        let persist = || inside.iter().try_for_each(|(file, range)| self.persist(file, range));
+        let unsynced = || data_files.iter().filter_map(|(file, _)| self.unsynced(file)).collect();
+        let persist = || data_files.iter().try_for_each(|(file, range)| self.persist(file, range));
         Ok(self.faults.run(caller, true, unsynced, |must_fail| {
             if must_fail {
-                return self.fail(caller, &inside);
+                return self.fail(caller, &data_files);
             }
             self.record_sync(caller, persist);
             Reply::Continue
@@ -191,7 +192,7 @@ impl RunningDisk {
     fn on_open(&self, call: DiskCall, caller: &Caller<'_>) -> io::Result<Reply> {
         self.on_truncate(caller, open::truncated_file(call, caller)?, 0);
         let (mut file, flags) = match open::open(call, caller)? {
-            OpenOutcome::Nothing(reply) => return Ok(reply),
+            OpenOutcome::NotOpened(reply) => return Ok(reply),
             OpenOutcome::File(file, flags) => (file, flags),
         };
         let reply = match &file {
@@ -211,8 +212,8 @@ impl RunningDisk {
     }
 
     fn mark_synchronous(&self, file: &OwnedFd) -> io::Result<()> {
-        let file = Arc::new(Handle::open(&link_to(file))?);
-        if self.disk.has(Mark::Synchronous, file.id()) {
+        let file = Arc::new(Handle::open(&fd_path(file))?);
+        if self.disk.has_mark(Mark::Synchronous, file.id()) {
             return Ok(());
         }
         self.exempt(&file)?;
@@ -225,7 +226,7 @@ impl RunningDisk {
             && caller.is_waiting()
         {
             self.failed_blocks.lock().retain(|(file, at), _| *file != id || at + BLOCK <= length);
-            self.record(|| self.disk.note_truncation(id, length));
+            self.record(|| self.disk.record_truncation(id, length));
         }
         Reply::Continue
     }
@@ -235,8 +236,9 @@ impl RunningDisk {
     /// which data in such a file is durable.
     fn mark_mixed(&self) -> io::Result<()> {
         let mut files: BTreeSet<FileId> = self.tracked.lock().keys().copied().collect();
-        files
-            .retain(|id| self.disk.has(Mark::Synchronous, *id) && !self.disk.has(Mark::Mixed, *id));
+        files.retain(|id| {
+            self.disk.has_mark(Mark::Synchronous, *id) && !self.disk.has_mark(Mark::Mixed, *id)
+        });
         if files.is_empty() {
             return Ok(());
         }
@@ -249,7 +251,7 @@ impl RunningDisk {
     /// local disk would return.
     fn record_sync(&self, caller: &Caller<'_>, change: impl FnOnce() -> io::Result<()>) {
         let was_waiting = caller.is_waiting();
-        if was_waiting || caller.has_moved_on() {
+        if was_waiting || caller.has_resumed() {
             self.record(change);
         }
         if was_waiting && caller.is_interrupted() {
@@ -266,7 +268,7 @@ impl RunningDisk {
 
     /// Changes the durable state.
     fn record(&self, change: impl FnOnce() -> io::Result<()>) {
-        if self.disk.complete().exists()
+        if self.disk.complete_path().exists()
             && let Err(error) = change()
         {
             self.disk.invalidate_after(&error);
@@ -328,7 +330,7 @@ impl RunningDisk {
             return Ok(());
         }
         let original = file.read()?;
-        let durable = self.disk.durable(file.id())?;
+        let durable = self.disk.open_durable(file.id())?;
         content::compare(&original, original.metadata()?.len(), &durable, |block, at| {
             if overlaps_block(range, at) {
                 blocks.insert((file.id(), at), hash(block));
@@ -360,7 +362,7 @@ impl RunningDisk {
             return None;
         }
         let current = file.read().ok()?;
-        let durable = self.disk.durable(file.id()).ok()?;
+        let durable = self.disk.open_durable(file.id()).ok()?;
         let mut blocks = 0;
         let bytes = content::compare(&current, current.metadata().ok()?.len(), &durable, |_, _| {
             blocks += 1;
@@ -371,7 +373,7 @@ impl RunningDisk {
 
     /// Removes the copies of files that can never reappear.
     fn sweep(&self) -> io::Result<()> {
-        let mut untracked = self.disk.recorded()?;
+        let mut untracked = self.disk.recorded_ids()?;
         untracked.retain(|id| !self.tracked.lock().contains_key(id));
         if !untracked.is_empty() {
             let tree = Tree::read(&self.disk.data)?;
@@ -392,7 +394,7 @@ impl RunningDisk {
         needed.extend(self.disk.durable_names()?.values().map(|file| file.id));
         for file in removed.iter().filter(|file| !needed.contains(&file.id()) && file.is_unlinked())
         {
-            if_found(fs::remove_file(self.disk.copy_of(file.id())))?;
+            if_found(fs::remove_file(self.disk.copy_path(file.id())))?;
             Mark::ALL.into_iter().try_for_each(|mark| self.disk.clear(mark, file.id()))?;
             self.tracked.lock().remove(&file.id());
         }

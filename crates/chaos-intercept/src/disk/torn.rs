@@ -13,21 +13,21 @@ use rand::rngs::ChaCha8Rng;
 use super::content::{BLOCK, compare};
 
 /// Writes a random subset of the changes in `file` to its `durable` copy, and describes each type
-/// of change written. `cut` is the file's shortest length since its last sync.
+/// of change written. `shortest_len` is the file's shortest length since its last sync.
 pub(super) fn write_back(
     file: &File,
     durable: &File,
-    cut: u64,
-    random: &mut ChaCha8Rng,
+    shortest_len: u64,
+    rng: &mut ChaCha8Rng,
 ) -> io::Result<Vec<String>> {
-    let old = durable.metadata()?.len();
-    let new = file.metadata()?.len();
+    let old_len = durable.metadata()?.len();
+    let new_len = file.metadata()?.len();
     let mut kept = Vec::new();
 
     // Blocks below `base` were overwritten in place, and blocks beyond it are new. A truncation
     // always reaches the disk, so that the file never mixes new blocks with truncated ones.
-    let base = old.min(new).min(cut);
-    if base < old {
+    let base = old_len.min(new_len).min(shortest_len);
+    if base < old_len {
         durable.set_len(base)?;
         kept.push(format!("its truncation to {base} bytes"));
     }
@@ -36,7 +36,7 @@ pub(super) fn write_back(
     let mut written = 0;
     compare(file, base, durable, |block, at| {
         overwritten += 1;
-        if random.random_bool(0.5) {
+        if rng.random_bool(0.5) {
             written += 1;
             durable.write_all_at(block, at)?;
         }
@@ -46,21 +46,22 @@ pub(super) fn write_back(
         kept.push(format!("{written} of {overwritten} overwritten blocks"));
     }
 
-    if base < new {
-        let some = (random.random_range(base..new) / BLOCK * BLOCK).max(base);
-        let zeros = new.min(base.next_multiple_of(BLOCK));
+    if base < new_len {
+        let partial_len = (rng.random_range(base..new_len) / BLOCK * BLOCK).max(base);
+        let padded_len = new_len.min(base.next_multiple_of(BLOCK));
         // Each outcome is (end of data, file length). The file keeps none of the appended bytes,
         // zeros up to the block boundary, some blocks, or everything.
-        let outcomes = [(base, base), (base, zeros), (some, some), (new, new)];
+        let outcomes =
+            [(base, base), (base, padded_len), (partial_len, partial_len), (new_len, new_len)];
         // If a truncated file kept all its new data, the result would be the same as after a kill.
-        let choices: usize = if base < old { 3 } else { 4 };
-        let (data, length) = outcomes[random.random_range(0..choices)];
+        let choices: usize = if base < old_len { 3 } else { 4 };
+        let (data, length) = outcomes[rng.random_range(0..choices)];
         if base < data {
             let is_appended = |at| base < at + BLOCK;
             compare(file, data, durable, |block, at| {
                 if is_appended(at) { durable.write_all_at(block, at) } else { Ok(()) }
             })?;
-            kept.push(format!("{} of {} appended bytes", data - base, new - base));
+            kept.push(format!("{} of {} appended bytes", data - base, new_len - base));
         } else if base < length {
             kept.push(format!("zeros in place of {} appended bytes", length - base));
         }
