@@ -15,7 +15,7 @@ use crate::flow::{BreakCause, Flow, Next};
 use crate::shape::{Cut, Direction};
 use crate::shared::{LinkConfig, LinkContext};
 use crate::target::dial;
-use crate::throttle::interval;
+use crate::throttle::sample_interval;
 
 type ConfigReceiver = watch::Receiver<LinkConfig>;
 
@@ -102,7 +102,7 @@ async fn connect_target(
             Cut::None => {
                 let dialled = tokio::select! {
                     biased;
-                    changed = configs.changed() => { changed.map_err(closed)?; continue }
+                    changed = configs.changed() => { changed.map_err(closed_cause)?; continue }
                     dialled = dial(shared.target) => dialled,
                 };
                 match dialled {
@@ -110,7 +110,7 @@ async fn connect_target(
                     Err(error) if error.kind() == std::io::ErrorKind::ConnectionRefused => {
                         AtomicCounters::increment(&shared.counters.target_refused);
                     }
-                    Err(error) => shared.report("could not dial the target", &error),
+                    Err(error) => shared.record_error("could not dial the target", &error),
                 }
                 return Err(BreakCause::Target);
             }
@@ -128,7 +128,7 @@ async fn hang(
     loop {
         tokio::select! {
             biased;
-            changed = configs.changed() => return changed.map_err(closed),
+            changed = configs.changed() => return changed.map_err(closed_cause),
             ready = reader.ready(interest(towards)) => {
                 if ready.map_or(true, Ready::is_error) {
                     return Err(BreakCause::Client);
@@ -150,17 +150,17 @@ fn interest(flow: &Flow) -> Interest {
     if flow.has_capacity() { Interest::READABLE } else { Interest::ERROR }
 }
 
-/// Forwards one direction until the sender's stream ends. `settle` is set if the sender is the
-/// target, because a close may mean that it has exited.
+/// Forwards one direction until the sender's stream ends. `target_context` is set if the sender is
+/// the target, because a close may mean that it has exited.
 async fn pump(
     mut flow: Flow,
     reader: ReadHalf<'_>,
     mut writer: WriteHalf<'_>,
     mut configs: ConfigReceiver,
-    settle: Option<&LinkContext>,
+    target_context: Option<&LinkContext>,
 ) -> Result<(), BreakCause> {
     loop {
-        if configs.has_changed().map_err(closed)? {
+        if configs.has_changed().map_err(closed_cause)? {
             let config = *configs.borrow_and_update();
             if config.shape.cut == Cut::Refuse {
                 return Err(BreakCause::Cut);
@@ -174,31 +174,31 @@ async fn pump(
         tokio::select! {
             biased;
             changed = configs.changed() => {
-                changed.map_err(closed)?;
+                changed.map_err(closed_cause)?;
                 configs.mark_changed();
             }
             ready = reader.ready(interest(&flow)), if !flow.has_ended() => {
                 if flow.has_capacity() {
                     flow.receive(&reader, Some(&writer))?;
                 } else if ready.map_or(true, Ready::is_error) {
-                    flow.note_end(true);
+                    flow.record_end(true);
                 }
             }
             _ = writer.writable(), if next == Next::Writable => (),
-            () = until(next) => (),
+            () = wait_until_due(next) => (),
         }
     }
-    if let Some(shared) = settle {
-        shared.settle().await;
+    if let Some(shared) = target_context {
+        shared.sync_with_target().await;
     }
     if writer.shutdown().await.is_err() {
-        return Err(flow.by_receiver());
+        return Err(flow.receiver_cause());
     }
     flow.count_close();
     Ok(())
 }
 
-async fn until(next: Next) {
+async fn wait_until_due(next: Next) {
     match next {
         Next::Time(at) => sleep_until(at).await,
         _ => std::future::pending().await,
@@ -212,7 +212,7 @@ async fn random_reset(mut rng: ChaCha8Rng, mut configs: ConfigReceiver) -> Break
         let next_reset = async {
             match per_second {
                 0.0 => std::future::pending().await,
-                _ => sleep(interval(&mut rng, per_second)).await,
+                _ => sleep(sample_interval(&mut rng, per_second)).await,
             }
         };
         tokio::select! {
@@ -223,7 +223,7 @@ async fn random_reset(mut rng: ChaCha8Rng, mut configs: ConfigReceiver) -> Break
     }
 }
 
-fn closed(_: watch::error::RecvError) -> BreakCause {
+fn closed_cause(_: watch::error::RecvError) -> BreakCause {
     BreakCause::Cut
 }
 
@@ -235,7 +235,7 @@ async fn reset_both(
     shared: &LinkContext,
 ) {
     if cause == BreakCause::Target {
-        shared.settle().await;
+        shared.sync_with_target().await;
     }
     AtomicCounters::increment(match cause {
         BreakCause::Client | BreakCause::Target => &shared.counters.resets_mirrored,

@@ -28,10 +28,10 @@ pub const HELD_MAX: usize = 256 * 1024;
 const CHUNKS_MAX: usize = 4096;
 
 /// Maximum size of a chunk, in bytes. A chunk holds the bytes of a single read.
-const CHUNK_MAX: usize = 16 * 1024;
+const CHUNK_BYTES_MAX: usize = 16 * 1024;
 
 /// The initial retransmission timeout, as on Linux. It doubles with each consecutive loss.
-const RETRANSMISSION: Duration = Duration::from_millis(200);
+const RETRANSMISSION_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The connection is reset if a chunk is lost this many times in a row.
 const LOSSES_MAX: u32 = 6;
@@ -69,12 +69,12 @@ pub(crate) enum Next {
 /// The bytes from a single read, which share a due time.
 #[derive(Debug)]
 struct Chunk {
-    arrived: Instant,
-    due: Instant,
-    left: usize,
+    arrived_at: Instant,
+    due_at: Instant,
+    remaining: usize,
     /// Whether the chunk has exhausted its retransmissions. If so, the connection is reset when it
     /// is due.
-    doomed: bool,
+    is_lost: bool,
     /// Whether the chunk was counted in `chunks_limited`.
     limited: bool,
     /// Whether the chunk was counted in `chunks_stalled` because of a stall.
@@ -85,8 +85,8 @@ struct Chunk {
 #[derive(Clone, Copy, Debug)]
 struct End {
     reset: bool,
-    arrived: Instant,
-    due: Instant,
+    arrived_at: Instant,
+    due_at: Instant,
 }
 
 /// One direction of a connection.
@@ -119,7 +119,7 @@ impl Flow {
             chunks: VecDeque::new(),
             end: None,
             hold_timer: HoldTimer::default(),
-            scratch: vec![0; CHUNK_MAX].into_boxed_slice(),
+            scratch: vec![0; CHUNK_BYTES_MAX].into_boxed_slice(),
         }
     }
 
@@ -139,12 +139,12 @@ impl Flow {
     }
 
     /// The cause to report if the receiver broke the connection.
-    pub(crate) fn by_receiver(&self) -> BreakCause {
+    pub(crate) fn receiver_cause(&self) -> BreakCause {
         if self.direction == Direction::Towards { BreakCause::Target } else { BreakCause::Client }
     }
 
     /// The cause to report if the sender broke the connection.
-    fn by_sender(&self) -> BreakCause {
+    fn sender_cause(&self) -> BreakCause {
         if self.direction == Direction::Towards { BreakCause::Client } else { BreakCause::Target }
     }
 
@@ -154,25 +154,26 @@ impl Flow {
         if config == self.config {
             return;
         }
-        let hung = self.config.shape.hangs(self.direction);
+        let was_hanging = self.config.shape.hangs(self.direction);
         self.config = config;
         if config.hold.is_none() {
             self.hold_timer = HoldTimer::default();
         }
-        if config.shape.hangs(self.direction) && !hung {
+        if config.shape.hangs(self.direction) && !was_hanging {
             AtomicCounters::add(&self.shared.counters.bytes_held_total, self.bytes.len());
         }
 
         let mut latest = None;
         // One delay for each chunk, and one for the end of the stream.
-        let delays: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.draw_delay()).collect();
+        let delays: Vec<Duration> = (0..=self.chunks.len()).map(|_| self.sample_delay()).collect();
         for (chunk, delay) in self.chunks.iter_mut().zip(&delays) {
-            chunk.due = (chunk.arrived + *delay).max(latest.unwrap_or(chunk.arrived));
-            chunk.doomed = false;
-            latest = Some(chunk.due);
+            chunk.due_at = (chunk.arrived_at + *delay).max(latest.unwrap_or(chunk.arrived_at));
+            chunk.is_lost = false;
+            latest = Some(chunk.due_at);
         }
         if let Some(end) = &mut self.end {
-            end.due = (end.arrived + delays[delays.len() - 1]).max(latest.unwrap_or(end.arrived));
+            end.due_at =
+                (end.arrived_at + delays[delays.len() - 1]).max(latest.unwrap_or(end.arrived_at));
         }
     }
 
@@ -182,35 +183,35 @@ impl Flow {
         reader: &ReadHalf<'_>,
         writer: Option<&WriteHalf<'_>>,
     ) -> Result<(), BreakCause> {
-        let capacity = CHUNK_MAX.min(HELD_MAX - self.bytes.len());
+        let capacity = CHUNK_BYTES_MAX.min(HELD_MAX - self.bytes.len());
         let count = match reader.try_read(&mut self.scratch[..capacity]) {
             Ok(0) => {
-                self.note_end(false);
+                self.record_end(false);
                 return Ok(());
             }
             Ok(count) => count,
-            Err(error) if is_retry(&error) => return Ok(()),
+            Err(error) if is_retryable(&error) => return Ok(()),
             Err(_) => {
-                self.note_end(true);
+                self.record_end(true);
                 return Ok(());
             }
         };
         AtomicCounters::add(&self.shared.counters.bytes_read, count);
         if let Some(hold) = self.config.hold
-            && self.hold_timer.draw(hold, Instant::now(), &mut self.rng)
+            && self.hold_timer.maybe_hold(hold, Instant::now(), &mut self.rng)
         {
             AtomicCounters::increment(&self.shared.counters.chunks_stalled);
         }
 
         let has_faults = self.config.shape != Shape::default() || self.config.hold.is_some();
-        let clear = self.bytes.is_empty() && !has_faults;
+        let can_forward = self.bytes.is_empty() && !has_faults;
         let written = match writer {
-            Some(writer) if clear => match writer.try_write(&self.scratch[..count]) {
+            Some(writer) if can_forward => match writer.try_write(&self.scratch[..count]) {
                 Ok(written) => written,
-                Err(error) if is_retry(&error) => 0,
+                Err(error) if is_retryable(&error) => 0,
                 Err(_) => {
                     AtomicCounters::add(&self.shared.counters.bytes_discarded, count);
-                    return Err(self.by_receiver());
+                    return Err(self.receiver_cause());
                 }
             },
             _ => 0,
@@ -223,10 +224,11 @@ impl Flow {
     }
 
     /// Records the end of the sender's stream.
-    pub(crate) fn note_end(&mut self, reset: bool) {
-        let arrived = Instant::now();
-        let due = (arrived + self.draw_delay()).max(self.due_last().unwrap_or(arrived));
-        self.end.get_or_insert(End { reset, arrived, due });
+    pub(crate) fn record_end(&mut self, reset: bool) {
+        let arrived_at = Instant::now();
+        let due_at =
+            (arrived_at + self.sample_delay()).max(self.last_due_at().unwrap_or(arrived_at));
+        self.end.get_or_insert(End { reset, arrived_at, due_at });
     }
 
     /// Writes all due bytes to the receiver, and returns the next event to wait for.
@@ -243,17 +245,17 @@ impl Flow {
                 return Ok(Next::Time(until));
             }
             let Some(chunk) = self.chunks.front() else { return self.finish(now) };
-            if now < chunk.due {
-                return Ok(Next::Time(chunk.due));
+            if now < chunk.due_at {
+                return Ok(Next::Time(chunk.due_at));
             }
-            if chunk.doomed {
+            if chunk.is_lost {
                 return Err(BreakCause::Loss);
             }
             match self.deliver_some(now, writer)? {
                 Some(Next::Writable) if self.end.is_some_and(|end| end.reset) => {
                     // The sender has reset the connection, so the rest could never be
                     // retransmitted.
-                    return Err(self.by_sender());
+                    return Err(self.sender_cause());
                 }
                 Some(next) => return Ok(next),
                 None => (),
@@ -269,16 +271,16 @@ impl Flow {
     ) -> Result<Option<Next>, BreakCause> {
         let chunk = self.chunks.front_mut().expect("the caller checked for a chunk");
         let (front, _) = self.bytes.as_slices();
-        let want = chunk.left.min(front.len());
+        let requested = chunk.remaining.min(front.len());
         let shape = &self.config.shape;
         let mut locked_throttle = None;
-        let mut granted = want;
+        let mut granted = requested;
         if shape.affects(self.direction) && (shape.rate.is_some() || shape.stall.is_some()) {
             let mut throttle = self.shared.throttle(self.direction);
-            match throttle.permit(now, self.config.generation, shape, want) {
+            match throttle.permit(now, self.config.generation, shape, requested) {
                 Ok(bytes) => granted = bytes,
-                Err(why) => {
-                    return Ok(Some(Next::Time(count_wait(&self.shared.counters, chunk, why))));
+                Err(reason) => {
+                    return Ok(Some(Next::Time(count_wait(&self.shared.counters, chunk, reason))));
                 }
             }
             locked_throttle = Some(throttle);
@@ -286,8 +288,8 @@ impl Flow {
 
         let written = match to.try_write(&front[..granted]) {
             Ok(written) => written,
-            Err(error) if is_retry(&error) => 0,
-            Err(_) => return Err(self.by_receiver()),
+            Err(error) if is_retryable(&error) => 0,
+            Err(_) => return Err(self.receiver_cause()),
         };
         if let Some(mut throttle) = locked_throttle {
             throttle.refund(granted - written);
@@ -296,12 +298,12 @@ impl Flow {
             return Ok(Some(Next::Writable));
         }
 
-        chunk.left -= written;
-        if chunk.left == 0 {
+        chunk.remaining -= written;
+        if chunk.remaining == 0 {
             self.chunks.pop_front();
         }
         self.bytes.drain(..written);
-        if self.bytes.is_empty() && self.bytes.capacity() > CHUNK_MAX {
+        if self.bytes.is_empty() && self.bytes.capacity() > CHUNK_BYTES_MAX {
             self.bytes = VecDeque::new();
         }
         AtomicCounters::subtract(&self.shared.counters.bytes_held_now, written);
@@ -314,42 +316,42 @@ impl Flow {
     fn finish(&self, now: Instant) -> Result<Next, BreakCause> {
         match self.end {
             None => Ok(Next::Bytes),
-            Some(end) if now < end.due => Ok(Next::Time(end.due)),
-            Some(end) if end.reset => Err(self.by_sender()),
+            Some(end) if now < end.due_at => Ok(Next::Time(end.due_at)),
+            Some(end) if end.reset => Err(self.sender_cause()),
             Some(_) => Ok(Next::Close),
         }
     }
 
     /// Appends newly read bytes to the buffer.
     fn buffer(&mut self, from: usize, to: usize) {
-        let arrived = Instant::now();
+        let arrived_at = Instant::now();
         let counters = &self.shared.counters;
         AtomicCounters::add(&counters.bytes_held_now, to - from);
         if self.config.shape.hangs(self.direction) {
             AtomicCounters::add(&counters.bytes_held_total, to - from);
         }
-        let (loss_delay, losses) = self.draw_losses();
-        let delay = self.draw_delay() + loss_delay;
-        let due = (arrived + delay).max(self.due_last().unwrap_or(arrived));
+        let (loss_delay, losses) = self.sample_losses();
+        let delay = self.sample_delay() + loss_delay;
+        let due_at = (arrived_at + delay).max(self.last_due_at().unwrap_or(arrived_at));
         let counters = &self.shared.counters;
         AtomicCounters::add(&counters.chunks_lost, losses as usize);
-        if arrived < due {
+        if arrived_at < due_at {
             AtomicCounters::increment(&counters.chunks_delayed);
         }
-        let doomed = losses == LOSSES_MAX;
+        let is_lost = losses == LOSSES_MAX;
         self.bytes.extend(&self.scratch[from..to]);
         self.chunks.push_back(Chunk {
-            arrived,
-            due,
-            left: to - from,
-            doomed,
+            arrived_at,
+            due_at,
+            remaining: to - from,
+            is_lost,
             limited: false,
             stalled: false,
         });
     }
 
     /// Samples a chunk's delay, excluding retransmissions.
-    fn draw_delay(&mut self) -> Duration {
+    fn sample_delay(&mut self) -> Duration {
         let shape = self.config.shape;
         if !shape.affects(self.direction) {
             return Duration::ZERO;
@@ -361,7 +363,7 @@ impl Flow {
     }
 
     /// Samples how many times a chunk is lost, and the resulting retransmission delay.
-    fn draw_losses(&mut self) -> (Duration, u32) {
+    fn sample_losses(&mut self) -> (Duration, u32) {
         let shape = self.config.shape;
         let mut delay = Duration::ZERO;
         let mut losses = 0;
@@ -369,14 +371,14 @@ impl Flow {
             return (delay, losses);
         }
         while losses < LOSSES_MAX && self.rng.random_bool(shape.loss) {
-            delay += RETRANSMISSION * 2_u32.pow(losses);
+            delay += RETRANSMISSION_TIMEOUT * 2_u32.pow(losses);
             losses += 1;
         }
         (delay, losses)
     }
 
-    fn due_last(&self) -> Option<Instant> {
-        self.chunks.back().map(|chunk| chunk.due)
+    fn last_due_at(&self) -> Option<Instant> {
+        self.chunks.back().map(|chunk| chunk.due_at)
     }
 
     fn count_delivered(&self, bytes: usize) {
@@ -398,17 +400,17 @@ impl Drop for Flow {
 
 /// Counts a throttled chunk, once per reason, and returns when it may proceed.
 fn count_wait(counters: &AtomicCounters, chunk: &mut Chunk, wait: Wait) -> Instant {
-    let (noted, counter, until) = match wait {
+    let (is_counted, counter, until) = match wait {
         Wait::Rate(until) => (&mut chunk.limited, &counters.chunks_limited, until),
         Wait::Pause(until) => (&mut chunk.stalled, &counters.chunks_stalled, until),
     };
-    if !*noted {
-        *noted = true;
+    if !*is_counted {
+        *is_counted = true;
         AtomicCounters::increment(counter);
     }
     until
 }
 
-fn is_retry(error: &io::Error) -> bool {
+fn is_retryable(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::Interrupted)
 }

@@ -8,12 +8,12 @@ use rand::rngs::ChaCha8Rng;
 use tokio::time::Instant;
 
 /// The mean time between holds on a busy connection.
-const INTERVAL: Duration = Duration::from_secs(3);
+const HOLD_INTERVAL: Duration = Duration::from_secs(3);
 
-/// After an idle period of at least `LONG_SILENCE`, bytes are held back with probability
-/// `AFTER_SILENCE`. Votes follow such a period, while heartbeats usually do not.
-const LONG_SILENCE: Duration = Duration::from_millis(150);
-const AFTER_SILENCE: f64 = 0.5;
+/// After an idle period of at least `IDLE_THRESHOLD`, bytes are held back with probability
+/// `IDLE_HOLD_PROBABILITY`. Votes follow such a period, while heartbeats usually do not.
+const IDLE_THRESHOLD: Duration = Duration::from_millis(150);
+const IDLE_HOLD_PROBABILITY: f64 = 0.5;
 
 /// Internal to the project. How long a link holds back a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,18 +34,21 @@ pub(crate) struct HoldTimer {
 impl HoldTimer {
     /// Randomly decides whether to hold back newly arrived bytes. Returns whether a new hold
     /// started.
-    pub(crate) fn draw(&mut self, hold: Hold, now: Instant, rng: &mut ChaCha8Rng) -> bool {
+    pub(crate) fn maybe_hold(&mut self, hold: Hold, now: Instant, rng: &mut ChaCha8Rng) -> bool {
         if self.held_until(now).is_some() {
             return false;
         }
         let probability = match self.previous.map(|previous| now - previous) {
-            Some(silence) if silence < LONG_SILENCE => silence.div_duration_f64(INTERVAL),
-            _ => AFTER_SILENCE,
+            Some(idle_time) if idle_time < IDLE_THRESHOLD => {
+                idle_time.div_duration_f64(HOLD_INTERVAL)
+            }
+            _ => IDLE_HOLD_PROBABILITY,
         };
-        let starts = rng.random_bool(probability);
-        let length = if starts { rng.random_range(hold.min..=hold.max) } else { Duration::ZERO };
-        self.previous = Some(now + length);
-        starts
+        let should_hold = rng.random_bool(probability);
+        let duration =
+            if should_hold { rng.random_range(hold.min..=hold.max) } else { Duration::ZERO };
+        self.previous = Some(now + duration);
+        should_hold
     }
 
     /// When the current hold expires, if there is one.

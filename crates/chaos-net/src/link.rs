@@ -35,13 +35,13 @@ pub(crate) struct Port {
 
 impl Port {
     pub(crate) fn reserve(address: SocketAddr) -> io::Result<Self> {
-        let reserved = bound(address)?;
+        let reserved = bind_socket(address)?;
         let address = reserved.local_addr()?;
         Ok(Self { address, _reserved: reserved })
     }
 
     pub(crate) fn open(&self) -> io::Result<TcpListener> {
-        bound(self.address)?.listen(BACKLOG)
+        bind_socket(self.address)?.listen(BACKLOG)
     }
 }
 
@@ -52,7 +52,7 @@ pub(crate) fn close_listener(listener: &TcpListener) {
     rustix::net::shutdown(listener, rustix::net::Shutdown::Read).ok();
 }
 
-fn bound(address: SocketAddr) -> io::Result<TcpSocket> {
+fn bind_socket(address: SocketAddr) -> io::Result<TcpSocket> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
     socket.set_reuseaddr(true)?;
     socket.bind(address)?;
@@ -62,7 +62,7 @@ fn bound(address: SocketAddr) -> io::Result<TcpSocket> {
 /// The source of a link's connections.
 pub(crate) enum Ingress {
     /// A dedicated port, with its listener while the port is open.
-    Own(Port, Option<TcpListener>),
+    Dedicated(Port, Option<TcpListener>),
     /// A port shared by several links. Its task accepts and dispatches the connections.
     Shared(mpsc::Receiver<TcpStream>),
 }
@@ -72,16 +72,16 @@ impl Ingress {
     /// its shape after the connections were accepted.
     fn is_open(&self) -> bool {
         match self {
-            Self::Own(_, listener) => listener.is_some(),
+            Self::Dedicated(_, listener) => listener.is_some(),
             Self::Shared(_) => true,
         }
     }
 
     async fn accept(&mut self) -> io::Result<TcpStream> {
         match self {
-            Self::Own(_, Some(listener)) => listener.accept().await.map(|(stream, _)| stream),
-            Self::Own(_, None) => std::future::pending().await,
-            Self::Shared(arrivals) => match arrivals.recv().await {
+            Self::Dedicated(_, Some(listener)) => listener.accept().await.map(|(stream, _)| stream),
+            Self::Dedicated(_, None) => std::future::pending().await,
+            Self::Shared(incoming) => match incoming.recv().await {
                 Some(stream) => Ok(stream),
                 // The shared port has shut down, and the link is about to follow.
                 None => std::future::pending().await,
@@ -139,15 +139,15 @@ impl Acceptor {
             let config = *self.configs.borrow_and_update();
             let target_accepts = *self.accepts.borrow_and_update();
             let cut = config.shape.cut;
-            let wanted = match cut {
+            let should_listen = match cut {
                 Cut::None => target_accepts == Some(true),
                 Cut::Hang => true,
                 Cut::Refuse => false,
             };
-            self.open_or_close(wanted, cut).await;
+            self.open_or_close(should_listen, cut).await;
             let open = self.ingress.is_open();
             let is_forced = cut != Cut::None;
-            let failed = wanted && !open;
+            let failed = should_listen && !open;
             self.state.send_modify(|state| {
                 *state = PortState {
                     generation: state.generation,
@@ -169,7 +169,7 @@ impl Acceptor {
             }
         }
 
-        if let Ingress::Own(_, listener) = &mut self.ingress
+        if let Ingress::Dedicated(_, listener) = &mut self.ingress
             && let Some(listener) = listener.take()
         {
             close_listener(&listener);
@@ -217,24 +217,24 @@ impl Acceptor {
             Err(error) => {
                 // Back off: an immediate retry would not help with errors such as "too many open
                 // files".
-                self.shared.report("could not accept a connection", &error);
+                self.shared.record_error("could not accept a connection", &error);
                 sleep(DIAL_INTERVAL).await;
             }
         }
     }
 
-    async fn open_or_close(&mut self, wanted: bool, cut: Cut) {
-        let Ingress::Own(port, listener) = &mut self.ingress else { return };
+    async fn open_or_close(&mut self, should_listen: bool, cut: Cut) {
+        let Ingress::Dedicated(port, listener) = &mut self.ingress else { return };
         let counters = &self.shared.counters;
-        if wanted && listener.is_none() {
+        if should_listen && listener.is_none() {
             match port.open() {
                 Ok(open) => *listener = Some(open),
                 Err(error) => {
-                    let what = format!("could not reopen {}", port.address);
-                    self.shared.report(&what, &error);
+                    let context = format!("could not reopen {}", port.address);
+                    self.shared.record_error(&context, &error);
                 }
             }
-        } else if !wanted && let Some(listener) = listener.take() {
+        } else if !should_listen && let Some(listener) = listener.take() {
             close_listener(&listener);
             drop(listener);
             AtomicCounters::increment(&counters.closures);
@@ -253,12 +253,14 @@ impl Acceptor {
             Ok(Err(error)) if error.kind() == io::ErrorKind::ConnectionRefused => {
                 AtomicCounters::increment(&self.shared.counters.refusals_seen);
             }
-            Ok(Err(error)) => self.shared.report("could not dial the closed port", &error),
+            Ok(Err(error)) => self.shared.record_error("could not dial the closed port", &error),
             Ok(Ok(_)) => {
-                self.shared.report("dialled the closed port", &io::ErrorKind::AddrInUse.into());
+                self.shared
+                    .record_error("dialled the closed port", &io::ErrorKind::AddrInUse.into());
             }
             Err(_) => {
-                self.shared.report("dialled the closed port", &io::ErrorKind::TimedOut.into());
+                self.shared
+                    .record_error("dialled the closed port", &io::ErrorKind::TimedOut.into());
             }
         }
     }

@@ -123,7 +123,7 @@ struct Handle {
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Maximum number of connections queued between a shared port and a link.
-const ARRIVALS_MAX: usize = 64;
+const QUEUED_CONNECTIONS_MAX: usize = 64;
 
 impl Net {
     /// Creates an empty network. A link's random decisions are determined by the seed and the
@@ -157,7 +157,7 @@ impl Net {
         let port = Port::reserve(listen);
         let port = port.map_err(|source| NetError::Listen { link, address: listen, source })?;
         let address = port.address;
-        self.start_link(link, address, target, Ingress::Own(port, None)).await?;
+        self.start_link(link, address, target, Ingress::Dedicated(port, None)).await?;
         Ok(address)
     }
 
@@ -183,8 +183,8 @@ impl Net {
         let address = port.address;
         let mut links = BTreeMap::new();
         for &from in from {
-            let (to_link, arrivals) = mpsc::channel(ARRIVALS_MAX);
-            self.start_link(Link::new(from, to), address, target, Ingress::Shared(arrivals))
+            let (to_link, incoming) = mpsc::channel(QUEUED_CONNECTIONS_MAX);
+            self.start_link(Link::new(from, to), address, target, Ingress::Shared(incoming))
                 .await?;
             links.insert(from, to_link);
         }
@@ -218,7 +218,7 @@ impl Net {
             if links.contains_key(&link) {
                 return Err(NetError::Known(link));
             }
-            let has_own_port = matches!(ingress, Ingress::Own(..));
+            let has_own_port = matches!(ingress, Ingress::Dedicated(..));
             if has_own_port && links.values().any(|other| other.address == address) {
                 // The kernel lets two links bind the same port as long as neither listens.
                 let source = io::ErrorKind::AddrInUse.into();
@@ -253,8 +253,8 @@ impl Net {
                 if !links.contains_key(link) {
                     return Err(NetError::Unknown(*link));
                 }
-                if let Some(fault) = shape.fault() {
-                    return Err(NetError::Shape(fault));
+                if let Some(reason) = shape.validation_error() {
+                    return Err(NetError::Shape(reason));
                 }
             }
             for (link, shape) in shapes {
@@ -275,7 +275,7 @@ impl Net {
                 Ok(Err(_)) | Err(_) => return Err(NetError::Stuck(link)),
             };
             if failed {
-                let trouble = shared.trouble().unwrap_or_default();
+                let trouble = shared.last_error().unwrap_or_default();
                 return Err(NetError::Shut { link, trouble });
             }
         }
@@ -320,7 +320,7 @@ impl Net {
                 shape: handle.configs.borrow().shape,
                 open: state.open,
                 target_accepts: state.target_accepts == Some(true),
-                trouble: handle.shared.trouble(),
+                trouble: handle.shared.last_error(),
                 counters: handle.shared.counters.snapshot(),
             }
         })

@@ -47,16 +47,16 @@ pub enum GroupsError {
 
 /// All links between the nodes.
 pub fn all(nodes: &Group) -> BTreeSet<Link> {
-    filtered(nodes, |_| true)
+    links_where(nodes, |_| true)
 }
 
 /// All links between nodes of different groups. A node outside all groups is cut off from every
 /// other node.
 pub fn between(nodes: &Group, groups: &[Group]) -> BTreeSet<Link> {
-    let together = |link: Link| {
+    let is_in_one_group = |link: Link| {
         groups.iter().any(|group| group.contains(&link.from) && group.contains(&link.to))
     };
-    filtered(nodes, |link| !together(link))
+    links_where(nodes, |link| !is_in_one_group(link))
 }
 
 /// Parses groups like `1,2/3,4,5`. Every node must be in exactly one group.
@@ -89,31 +89,31 @@ pub fn groups(text: &str, nodes: &Group) -> Result<Vec<Group>, GroupsError> {
 
 /// Cuts a node off from all other nodes, in both directions.
 pub fn isolate(nodes: &Group, node: u64) -> BTreeSet<Link> {
-    filtered(nodes, |link| link.from == node || link.to == node)
+    links_where(nodes, |link| link.from == node || link.to == node)
 }
 
 /// Cuts a node's inbound links. The node can send messages, but cannot receive any.
 pub fn deaf(nodes: &Group, node: u64) -> BTreeSet<Link> {
-    filtered(nodes, |link| link.to == node)
+    links_where(nodes, |link| link.to == node)
 }
 
 /// Cuts a node's outbound links. The node can receive messages, but cannot send any.
 pub fn mute(nodes: &Group, node: u64) -> BTreeSet<Link> {
-    filtered(nodes, |link| link.from == node)
+    links_where(nodes, |link| link.from == node)
 }
 
 /// Splits the nodes into two random halves, with the smaller half first. With an even number of
 /// nodes, neither half has a quorum.
 pub fn halves(nodes: &Group, place: Place, seed: u64) -> [Group; 2] {
     let mut order = shuffled(nodes, seed);
-    let few = order.len() / 2;
+    let minority_len = order.len() / 2;
     match place {
         Place::Anywhere => (),
         Place::Minority(node) => move_to(&mut order, node, 0),
-        Place::Majority(node) => move_to(&mut order, node, few),
+        Place::Majority(node) => move_to(&mut order, node, minority_len),
     }
-    let more = order.split_off(few);
-    [order.into_iter().collect(), more.into_iter().collect()]
+    let majority = order.split_off(minority_len);
+    [order.into_iter().collect(), majority.into_iter().collect()]
 }
 
 /// Splits the nodes into two random halves that are connected only through the node `bridge`, which
@@ -170,7 +170,7 @@ pub fn swizzle(links: &BTreeSet<Link>, seed: u64) -> Swizzle {
     Swizzle { cut, heal }
 }
 
-fn filtered(nodes: &Group, is_cut: impl Fn(Link) -> bool) -> BTreeSet<Link> {
+fn links_where(nodes: &Group, is_cut: impl Fn(Link) -> bool) -> BTreeSet<Link> {
     let from = nodes.iter().flat_map(|from| nodes.iter().map(|to| Link::new(*from, *to)));
     from.filter(|link| link.from != link.to && is_cut(*link)).collect()
 }

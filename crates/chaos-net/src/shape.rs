@@ -105,7 +105,7 @@ impl Shape {
     }
 
     /// Describes the first out-of-range value in the shape, if any.
-    pub(crate) fn fault(&self) -> Option<&'static str> {
+    pub(crate) fn validation_error(&self) -> Option<&'static str> {
         let stall = self.stall.map_or(0.0, |stall| stall.per_second);
         if !(0.0..=1.0).contains(&self.loss) {
             return Some("loss must be a probability from 0 to 1");

@@ -43,7 +43,7 @@ pub(crate) struct LinkContext {
     pub(crate) counters: AtomicCounters,
     towards: Mutex<Throttle>,
     back: Mutex<Throttle>,
-    trouble: Mutex<Option<String>>,
+    last_error: Mutex<Option<String>>,
     /// Requests a new probe from the task that watches the target. Senders wait if the channel is
     /// full, but the task responds quickly.
     probes: mpsc::Sender<oneshot::Sender<bool>>,
@@ -63,7 +63,7 @@ impl LinkContext {
             counters: AtomicCounters::default(),
             towards: Mutex::new(Throttle::new(seed ^ 1, now)),
             back: Mutex::new(Throttle::new(seed ^ 2, now)),
-            trouble: Mutex::new(None),
+            last_error: Mutex::new(None),
             probes,
             state,
         }
@@ -75,14 +75,14 @@ impl LinkContext {
     }
 
     /// Records an error that was not caused by an injected fault.
-    pub(crate) fn report(&self, what: &str, error: &std::io::Error) {
+    pub(crate) fn record_error(&self, context: &str, error: &std::io::Error) {
         AtomicCounters::increment(&self.counters.errors);
-        let mut trouble = self.trouble.lock();
-        *trouble = Some(format!("{what}: {error}"));
+        let mut last_error = self.last_error.lock();
+        *last_error = Some(format!("{context}: {error}"));
     }
 
-    pub(crate) fn trouble(&self) -> Option<String> {
-        self.trouble.lock().clone()
+    pub(crate) fn last_error(&self) -> Option<String> {
+        self.last_error.lock().clone()
     }
 
     pub(crate) fn state(&self) -> PortState {
@@ -92,7 +92,7 @@ impl LinkContext {
     /// Waits until the port mirrors the target, which has closed a connection and may have exited.
     /// A client that sees the close and reconnects immediately must get the same result as without
     /// the proxy.
-    pub(crate) async fn settle(&self) {
+    pub(crate) async fn sync_with_target(&self) {
         let settled = async {
             let (probe_sender, response) = oneshot::channel();
             if self.probes.send(probe_sender).await.is_err() || response.await != Ok(false) {

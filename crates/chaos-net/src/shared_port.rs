@@ -63,18 +63,19 @@ impl ConnectionRouter {
     async fn run(&mut self, shared: &LinkContext) {
         let mut listener: Option<Listener> = None;
         loop {
-            let wanted = *self.accepts.borrow_and_update() == Some(true);
-            if !wanted {
+            let should_listen = *self.accepts.borrow_and_update() == Some(true);
+            if !should_listen {
                 listener = None;
             } else if listener.is_none() {
                 match self.port.open() {
                     Ok(open) => listener = Some(Listener(open)),
                     Err(error) => {
-                        shared.report(&format!("could not open {}", self.port.address), &error);
+                        shared
+                            .record_error(&format!("could not open {}", self.port.address), &error);
                     }
                 }
             }
-            let failed = wanted && listener.is_none();
+            let failed = should_listen && listener.is_none();
             let has_capacity = self.lookups.len() < LOOKUPS_MAX;
             tokio::select! {
                 biased;
@@ -87,7 +88,7 @@ impl ConnectionRouter {
                 accepted = accept(listener.as_ref()), if has_capacity => match accepted {
                     Ok((stream, from)) => self.route(stream, from),
                     Err(error) => {
-                        shared.report("could not accept a connection", &error);
+                        shared.record_error("could not accept a connection", &error);
                         sleep(DIAL_INTERVAL).await;
                     }
                 },
@@ -104,11 +105,11 @@ impl ConnectionRouter {
         self.lookups.spawn(async move {
             let found = tokio::task::spawn_blocking(move || who(from)).await;
             let link = found.ok().flatten().and_then(|id| links.get(&id));
-            let refused = match link {
+            let rejected = match link {
                 Some(link) => link.send(stream).await.err().map(|unsent| unsent.0),
                 None => Some(stream),
             };
-            if let Some(stream) = refused {
+            if let Some(stream) = rejected {
                 // This fails if the connection is already gone, in which case there is nothing to
                 // reset.
                 drop(stream.set_zero_linger());

@@ -49,11 +49,11 @@ pub(crate) async fn watch_target(
     accepts: watch::Sender<Option<bool>>,
 ) -> Infallible {
     let mut idle: Option<TcpStream> = None;
-    let mut dialled: Option<Instant> = None;
+    let mut dialled_at: Option<Instant> = None;
     loop {
         let probe = tokio::select! {
             probe = probes.recv() => probe,
-            () = wait_for_redial(idle.as_ref(), dialled) => None,
+            () = wait_for_redial(idle.as_ref(), dialled_at) => None,
         };
         match timeout(DIAL_TIMEOUT, dial(shared.target)).await {
             Ok(Ok(stream)) => {
@@ -69,9 +69,9 @@ pub(crate) async fn watch_target(
             }
             // The probe was inconclusive, so keep the last known state. If there is none, assume
             // that the target is accepting connections.
-            unclear => {
-                if let Ok(Err(error)) = unclear {
-                    shared.report("could not dial the target", &error);
+            inconclusive => {
+                if let Ok(Err(error)) = inconclusive {
+                    shared.record_error("could not dial the target", &error);
                 }
                 accepts.send_if_modified(|accepts| {
                     let was_unknown = accepts.is_none();
@@ -80,7 +80,7 @@ pub(crate) async fn watch_target(
                 });
             }
         }
-        dialled = Some(Instant::now());
+        dialled_at = Some(Instant::now());
         if let Some(probe) = probe {
             // The requester may have exited in the meantime.
             probe.send(accepts.borrow().unwrap_or(true)).ok();
@@ -100,7 +100,7 @@ pub(crate) async fn assume_target(
 }
 
 /// Waits until the target must be dialled again.
-async fn wait_for_redial(idle: Option<&TcpStream>, dialled: Option<Instant>) {
+async fn wait_for_redial(idle: Option<&TcpStream>, dialled_at: Option<Instant>) {
     let mut scratch = [0; 1024];
     while let Some(stream) = idle {
         if stream.readable().await.is_err() {
@@ -114,7 +114,7 @@ async fn wait_for_redial(idle: Option<&TcpStream>, dialled: Option<Instant>) {
         }
     }
     // Dial immediately the first time, or if the idle connection outlasted the interval.
-    if let Some(dialled) = dialled {
-        sleep_until(dialled + DIAL_INTERVAL).await;
+    if let Some(dialled_at) = dialled_at {
+        sleep_until(dialled_at + DIAL_INTERVAL).await;
     }
 }

@@ -16,8 +16,8 @@ pub(crate) struct Throttle {
     /// The shape generation that the other fields belong to. A new shape resets them.
     generation: u64,
     bucket: Bucket,
-    pause_next: Option<Instant>,
-    pause_until: Instant,
+    next_stall_at: Option<Instant>,
+    stalled_until: Instant,
 }
 
 /// Why bytes have to wait, and until when.
@@ -30,31 +30,38 @@ pub(crate) enum Wait {
 impl Throttle {
     pub(crate) fn new(seed: u64, now: Instant) -> Self {
         let rng = ChaCha8Rng::seed_from_u64(seed);
-        Self { rng, generation: 0, bucket: Bucket::new(now), pause_next: None, pause_until: now }
+        Self {
+            rng,
+            generation: 0,
+            bucket: Bucket::new(now),
+            next_stall_at: None,
+            stalled_until: now,
+        }
     }
 
-    /// Returns how many of the `want` bytes may pass now, at least one, or why they have to wait.
+    /// Returns how many of the `requested` bytes may pass now, at least one, or why they have to
+    /// wait.
     pub(crate) fn permit(
         &mut self,
         now: Instant,
         generation: u64,
         shape: &Shape,
-        want: usize,
+        requested: usize,
     ) -> Result<usize, Wait> {
         if self.generation != generation {
             self.generation = generation;
             self.bucket = Bucket::new(now);
-            self.pause_next = None;
-            self.pause_until = now;
+            self.next_stall_at = None;
+            self.stalled_until = now;
         }
         if let Some(stall) = shape.stall.filter(|stall| stall.per_second > 0.0) {
-            self.pause(now, stall);
-            if now < self.pause_until {
-                return Err(Wait::Pause(self.pause_until));
+            self.sample_stalls(now, stall);
+            if now < self.stalled_until {
+                return Err(Wait::Pause(self.stalled_until));
             }
         }
-        let Some(rate) = shape.rate else { return Ok(want) };
-        self.bucket.take(now, rate.get(), want).map_err(Wait::Rate)
+        let Some(rate) = shape.rate else { return Ok(requested) };
+        self.bucket.take(now, rate.get(), requested).map_err(Wait::Rate)
     }
 
     /// Refunds the tokens for bytes that the caller could not send.
@@ -63,21 +70,21 @@ impl Throttle {
     }
 
     /// Samples all stalls that have started by `now`.
-    fn pause(&mut self, now: Instant, stall: Stall) {
-        let mut next = match self.pause_next {
+    fn sample_stalls(&mut self, now: Instant, stall: Stall) {
+        let mut next = match self.next_stall_at {
             Some(next) => next,
-            None => now + interval(&mut self.rng, stall.per_second),
+            None => now + sample_interval(&mut self.rng, stall.per_second),
         };
         while next <= now {
-            self.pause_until = next + stall.length;
-            next = self.pause_until + interval(&mut self.rng, stall.per_second);
+            self.stalled_until = next + stall.length;
+            next = self.stalled_until + sample_interval(&mut self.rng, stall.per_second);
         }
-        self.pause_next = Some(next);
+        self.next_stall_at = Some(next);
     }
 }
 
 /// Samples the time until the next event of a Poisson process with rate `per_second`.
-pub(crate) fn interval(rng: &mut ChaCha8Rng, per_second: f64) -> Duration {
+pub(crate) fn sample_interval(rng: &mut ChaCha8Rng, per_second: f64) -> Duration {
     let seconds = -(1.0 - rng.random::<f64>()).ln() / per_second;
     // At least a microsecond, so that callers who add up intervals make progress.
     Duration::from_secs_f64(seconds.clamp(1e-6, 1e6))
@@ -99,24 +106,24 @@ impl Bucket {
         Self { at: now, tokens: 1.0 }
     }
 
-    fn take(&mut self, now: Instant, rate: u64, want: usize) -> Result<usize, Instant> {
+    fn take(&mut self, now: Instant, rate: u64, requested: usize) -> Result<usize, Instant> {
         #[expect(clippy::cast_precision_loss, reason = "a rate of 2^53 is effectively unlimited")]
         let rate = rate as f64;
-        let full = (rate * BURST_SECONDS).max(1.0);
+        let capacity = (rate * BURST_SECONDS).max(1.0);
         let refill = now.saturating_duration_since(self.at).as_secs_f64() * rate;
         self.at = now;
-        self.tokens = (self.tokens + refill).min(full);
-        let need = as_f64(want).min(full);
-        if self.tokens < need {
-            let seconds = ((need - self.tokens) / rate).clamp(1e-6, 3600.0);
+        self.tokens = (self.tokens + refill).min(capacity);
+        let required = as_f64(requested).min(capacity);
+        if self.tokens < required {
+            let seconds = ((required - self.tokens) / rate).clamp(1e-6, 3600.0);
             return Err(now + Duration::from_secs_f64(seconds));
         }
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
-            reason = "0 < granted <= want"
+            reason = "0 < granted <= requested"
         )]
-        let granted = (self.tokens.floor() as usize).clamp(1, want);
+        let granted = (self.tokens.floor() as usize).clamp(1, requested);
         self.tokens -= as_f64(granted);
         Ok(granted)
     }
@@ -134,13 +141,13 @@ mod tests {
     /// The bucket never exceeds its rate and burst size, regardless of the request size.
     #[test]
     fn bucket_enforces_the_rate() {
-        for (rate, want) in [(1_u32, 1), (10, 7), (100_000, 16_384), (3_000_000, 900)] {
+        for (rate, requested) in [(1_u32, 1), (10, 7), (100_000, 16_384), (3_000_000, 900)] {
             let start = Instant::now();
             let mut now = start;
             let mut bucket = Bucket::new(start);
             let mut passed = 0_usize;
             for _ in 0..2000 {
-                match bucket.take(now, u64::from(rate), want) {
+                match bucket.take(now, u64::from(rate), requested) {
                     Ok(bytes) => passed += bytes,
                     Err(until) => {
                         assert!(now < until, "time must advance");
@@ -150,10 +157,10 @@ mod tests {
             }
             let per_second = f64::from(rate);
             let allowed = (now - start).as_secs_f64() * per_second;
-            let full = (per_second * BURST_SECONDS).max(1.0) + 1.0;
+            let capacity = (per_second * BURST_SECONDS).max(1.0) + 1.0;
             let passed = as_f64(passed);
-            assert!(passed <= allowed + full, "{passed} of {allowed} at {rate}");
-            assert!(allowed - as_f64(want) <= passed, "{passed} of {allowed} at {rate}");
+            assert!(passed <= allowed + capacity, "{passed} of {allowed} at {rate}");
+            assert!(allowed - as_f64(requested) <= passed, "{passed} of {allowed} at {rate}");
         }
     }
 
