@@ -88,14 +88,14 @@ impl Client {
     }
 
     fn start(&self) -> Result<Process, ClientError> {
-        let failed = |error| ClientError { error, hint: None };
+        let to_error = |error| ClientError { error, hint: None };
         let open = |path: &PathBuf| {
             let opened = File::options().append(true).create(true).open(path);
-            opened.map_err(|error| failed(format!("cannot write {}: {error}", path.display())))
+            opened.map_err(|error| to_error(format!("cannot write {}: {error}", path.display())))
         };
         let log = self.log.as_ref().map(open).transpose()?;
         Process::start(&self.command, log)
-            .map_err(|error| failed(format!("cannot start the client: {error}")))
+            .map_err(|error| to_error(format!("cannot start the client: {error}")))
     }
 
     async fn receive(&mut self) -> Result<Answer, ClientError> {
@@ -110,7 +110,7 @@ impl Client {
                 return Ok(response);
             }
             Ok(Err(error)) => Err(error),
-            Err(ReceiveError::TooLong) => Err(call.too_long()),
+            Err(ReceiveError::TooLong) => Err(call.too_long_error()),
             Err(ReceiveError::TimedOut) => self.on_timeout(),
             Err(ReceiveError::Exited(cause)) => self.on_exit(&cause),
         };

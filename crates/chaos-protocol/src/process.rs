@@ -21,7 +21,7 @@ pub(crate) const LOG_BYTES_MAX: u64 = 16 << 20;
 const TAIL_BYTES_MAX: usize = 8 << 10;
 
 /// Maximum time between a process exiting and its pipes closing.
-const EXIT_WAIT: Duration = Duration::from_secs(1);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A script that kills the client's process group if this process dies without dropping the client.
 /// It detects this by EOF on its standard input. The sleep gives a launcher time to terminate its
@@ -105,7 +105,7 @@ impl Process {
                 _ = self.child.wait(), if self.group.is_some() => {
                     // Other processes of the group may keep the pipes open.
                     self.kill();
-                    deadline = Instant::now() + EXIT_WAIT;
+                    deadline = Instant::now() + EXIT_TIMEOUT;
                 }
                 () = sleep_until(deadline) => match self.group {
                     Some(_) => return Err(ReceiveError::TimedOut),
@@ -123,9 +123,9 @@ impl Process {
     }
 
     async fn exit_cause(&mut self) -> String {
-        let status = timeout(EXIT_WAIT, self.child.wait()).await;
+        let status = timeout(EXIT_TIMEOUT, self.child.wait()).await;
         self.kill();
-        let tail = timeout(EXIT_WAIT, self.stderr.join_next()).await;
+        let tail = timeout(EXIT_TIMEOUT, self.stderr.join_next()).await;
         let tail = tail.ok().flatten().and_then(Result::ok).unwrap_or_default();
         match (tail.trim_ascii().rsplit(|byte| *byte == b'\n').next(), status) {
             (Some(line), _) if !line.is_empty() => quote(line),

@@ -136,7 +136,7 @@ impl Call {
         if self.request == Request::List { LIST_BYTES_MAX } else { RESPONSE_BYTES_MAX }
     }
 
-    pub(crate) fn too_long(&self) -> ClientError {
+    pub(crate) fn too_long_error(&self) -> ClientError {
         let limit = self.response_bytes_max() >> 20;
         let call = quote(&self.line());
         let error = format!("the client's response to {call} is longer than {limit} MiB");
@@ -147,16 +147,19 @@ impl Call {
     pub(crate) fn parse(&self, line: &[u8]) -> Result<Answer, ClientError> {
         let mut fields = match serde_json::from_slice(line) {
             Ok(Value::Object(all)) if all.contains_key("id") || all.contains_key("result") => all,
-            _ => return Err(self.not_a_response(line)),
+            _ => return Err(self.unexpected_output_error(line)),
         };
-        let wrong = |problem: &str, hint: String| {
+        let invalid_response = |problem: &str, hint: String| {
             let call = quote(&self.line());
             let line = quote(line);
             ClientError::new(format!("the client responded to {call} with {line}, {problem}"), hint)
         };
         if fields.get("id").and_then(Value::as_u64) != Some(self.id) {
             let hint = "respond to each request once, and echo its `id` as a number";
-            return Err(wrong(&format!("whose `id` is not {}", self.id), hint.to_owned()));
+            return Err(invalid_response(
+                &format!("whose `id` is not {}", self.id),
+                hint.to_owned(),
+            ));
         }
         // The built-in client uses this internal result to report an error in a system file.
         if fields.get("result").is_some_and(|result| result == "abort")
@@ -165,17 +168,17 @@ impl Call {
             let hint = fields.remove("hint").and_then(text);
             return Err(ClientError { error: error.replace(char::is_control, " "), hint });
         }
-        self.response(&mut fields).map_err(|FieldError { name, wanted, is_missing }| {
+        self.response(&mut fields).map_err(|FieldError { name, expected_type, is_missing }| {
             let problem = if is_missing {
                 format!("which has no `{name}`")
             } else {
                 format!("whose `{name}` is invalid")
             };
-            wrong(&problem, format!("`{name}` must be {wanted}"))
+            invalid_response(&problem, format!("`{name}` must be {expected_type}"))
         })
     }
 
-    fn not_a_response(&self, line: &[u8]) -> ClientError {
+    fn unexpected_output_error(&self, line: &[u8]) -> ClientError {
         let call = quote(&self.line());
         let line = quote(line);
         let error = format!("the client printed \"{line}\", which is not a response to {call}");
@@ -195,9 +198,9 @@ impl Call {
             Some(Value::String(text)) => quote(text.as_bytes()),
             Some(other) => quote(other.to_string().as_bytes()),
         };
-        let known =
+        let parse_result =
             |json| text(json).filter(|result| matches!(&**result, "ok" | "fail" | "unknown"));
-        match &*required(fields, "result", r#""ok", "fail" or "unknown""#, known)? {
+        match &*required(fields, "result", r#""ok", "fail" or "unknown""#, parse_result)? {
             "ok" => self.reply(fields).map(Answer::Ok),
             "fail" => Ok(Answer::Fail(error)),
             _ => Ok(Answer::Unknown(error)),
@@ -225,8 +228,8 @@ impl Call {
                 Reply::Swapped(required(fields, "swapped", "true or false", flag)?)
             }
             Request::List => {
-                let wanted = "an array of strings, or [] if there are none";
-                Reply::Values(required(fields, "values", wanted, texts)?)
+                let expected_type = "an array of strings, or [] if there are none";
+                Reply::Values(required(fields, "values", expected_type, into_strings)?)
             }
             Request::Status => {
                 let hash = |json: Value| {
@@ -245,37 +248,37 @@ impl Call {
 
 struct FieldError {
     name: &'static str,
-    wanted: &'static str,
+    expected_type: &'static str,
     is_missing: bool,
 }
 
 fn required<T>(
     fields: &mut Map<String, Value>,
     name: &'static str,
-    wanted: &'static str,
+    expected_type: &'static str,
     read: impl FnOnce(Value) -> Option<T>,
 ) -> Result<T, FieldError> {
-    let value = fields.remove(name).ok_or(FieldError { name, wanted, is_missing: true })?;
-    read(value).ok_or(FieldError { name, wanted, is_missing: false })
+    let value = fields.remove(name).ok_or(FieldError { name, expected_type, is_missing: true })?;
+    read(value).ok_or(FieldError { name, expected_type, is_missing: false })
 }
 
 fn optional<T>(
     fields: &mut Map<String, Value>,
     name: &'static str,
-    wanted: &'static str,
+    expected_type: &'static str,
     read: impl FnOnce(Value) -> Option<T>,
 ) -> Result<Option<T>, FieldError> {
     if fields.get(name).is_none_or(Value::is_null) {
         return Ok(None);
     }
-    required(fields, name, wanted, read).map(Some)
+    required(fields, name, expected_type, read).map(Some)
 }
 
 fn text(value: Value) -> Option<String> {
     if let Value::String(text) = value { Some(text) } else { None }
 }
 
-fn texts(value: Value) -> Option<Vec<String>> {
+fn into_strings(value: Value) -> Option<Vec<String>> {
     if let Value::Array(all) = value { all.into_iter().map(text).collect() } else { None }
 }
 
@@ -283,8 +286,8 @@ fn texts(value: Value) -> Option<Vec<String>> {
 pub(crate) fn quote(text: &[u8]) -> String {
     let text = text.trim_ascii();
     let prefix = String::from_utf8_lossy(&text[..text.len().min(QUOTE_BYTES_MAX)]);
-    let more = if text.len() > QUOTE_BYTES_MAX { "..." } else { "" };
-    prefix.replace(char::is_control, " ") + more
+    let ellipsis = if text.len() > QUOTE_BYTES_MAX { "..." } else { "" };
+    prefix.replace(char::is_control, " ") + ellipsis
 }
 
 #[cfg(test)]
