@@ -13,7 +13,7 @@ pub(crate) struct Address {
 const HOST_LEN_MAX: usize = 253;
 
 /// Maximum number of input characters quoted in an error message.
-const SHOWN_MAX: usize = 64;
+const EXCERPT_LEN_MAX: usize = 64;
 
 /// Validates an address. The error explains the problem, and fits on one line for any input.
 pub fn check(text: &str) -> Result<(), String> {
@@ -47,19 +47,20 @@ impl Address {
         let example = "expected host:port, such as 127.0.0.1:7001";
         let parsed = || {
             if let Some((scheme, _)) = text.split_once("://") {
-                return Err(format!("write it without `{}://`", shown(scheme)));
+                return Err(format!("write it without `{}://`", excerpt(scheme)));
             }
-            let separators = |symbol: char| symbol.is_whitespace() || ",;".contains(symbol);
-            if text.split(separators).filter(|part| part.contains(':')).count() > 1 {
+            let is_separator = |symbol: char| symbol.is_whitespace() || ",;".contains(symbol);
+            if text.split(is_separator).filter(|part| part.contains(':')).count() > 1 {
                 return Err("it contains more than one address".to_owned());
             }
             let (host, port) = text.rsplit_once(':').ok_or(example)?;
             check_host(host)?;
-            let digits = !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
-            let port = if digits { port.parse().ok() } else { None };
+            let is_numeric = !port.is_empty() && port.bytes().all(|byte| byte.is_ascii_digit());
+            let port = if is_numeric { port.parse().ok() } else { None };
             Self::new(host, port.ok_or(example)?)
         };
-        parsed().map_err(|why: String| format!("`{}` is not an address: {why}", shown(text)))
+        parsed()
+            .map_err(|reason: String| format!("`{}` is not an address: {reason}", excerpt(text)))
     }
 }
 
@@ -75,21 +76,21 @@ pub(crate) fn check_host(host: &str) -> Result<(), String> {
         return Err("the host is missing".to_owned());
     }
     if let Some((scheme, _)) = host.split_once("://") {
-        return Err(format!("write the host without `{}://`", shown(scheme)));
+        return Err(format!("write the host without `{}://`", excerpt(scheme)));
     }
-    if let Some(inside) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
-        let parsed = inside.parse::<Ipv6Addr>();
+    if let Some(ip) = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')) {
+        let parsed = ip.parse::<Ipv6Addr>();
         return parsed
             .map(drop)
-            .map_err(|_error| format!("`{}` is not an IPv6 address", shown(inside)));
+            .map_err(|_error| format!("`{}` is not an IPv6 address", excerpt(ip)));
     }
     // A single colon more likely introduces a port.
     if host.starts_with('[') || host.matches(':').count() > 1 {
         return Err("an IPv6 address must be in brackets, as in [::1]:7001".to_owned());
     }
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
-    if !host.bytes().all(plain) {
-        return Err(format!("`{}` is not a host", shown(host)));
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_.-".contains(&byte);
+    if !host.bytes().all(is_allowed) {
+        return Err(format!("`{}` is not a host", excerpt(host)));
     }
     if host.len() > HOST_LEN_MAX {
         let len = host.len();
@@ -99,13 +100,14 @@ pub(crate) fn check_host(host: &str) -> Result<(), String> {
 }
 
 /// Truncates the text and escapes control characters.
-fn shown(text: &str) -> String {
+fn excerpt(text: &str) -> String {
     let mut chars = text.chars();
-    let mut shown: String = chars.by_ref().take(SHOWN_MAX).flat_map(char::escape_debug).collect();
+    let mut excerpt: String =
+        chars.by_ref().take(EXCERPT_LEN_MAX).flat_map(char::escape_debug).collect();
     if chars.next().is_some() {
-        shown.push('…');
+        excerpt.push('…');
     }
-    shown
+    excerpt
 }
 
 #[cfg(test)]
@@ -132,15 +134,15 @@ mod tests {
             &long,
         ];
         for bad in bad {
-            let why = check(bad).unwrap_err();
-            assert!(!why.chars().any(char::is_control) && why.len() < 300, "{why}");
+            let reason = check(bad).unwrap_err();
+            assert!(!reason.chars().any(char::is_control) && reason.len() < 300, "{reason}");
         }
-        for (bad, why) in [
+        for (bad, reason) in [
             ("http://a:7", "`http://a:7` is not an address: write it without `http://`"),
             ("a:7 b:7", "`a:7 b:7` is not an address: it contains more than one address"),
             ("a:7,b:7", "`a:7,b:7` is not an address: it contains more than one address"),
         ] {
-            assert_eq!(check(bad).unwrap_err(), why);
+            assert_eq!(check(bad).unwrap_err(), reason);
         }
     }
 }

@@ -42,9 +42,9 @@ pub fn is_usable_cluster(name: &str) -> bool {
 
 /// Whether a client name is valid within a DNS name.
 pub fn is_usable_client(name: &str) -> bool {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
     (1..=LABEL_LEN_MAX).contains(&name.len())
-        && name.bytes().all(is_plain)
+        && name.bytes().all(is_allowed)
         && !name.starts_with('-')
         && !name.ends_with('-')
 }

@@ -107,8 +107,8 @@ pub struct NodeConfig {
 pub struct RaftConfig {
     /// The leader's heartbeat interval.
     pub heartbeat: Duration,
-    /// The range from which the election timeout is drawn. The lower bound is at least three
-    /// heartbeat intervals.
+    /// The range for the randomized election timeout. The lower bound is at least three heartbeat
+    /// intervals.
     pub election_timeout: DurationRange,
     /// Whether followers start an election as soon as they detect that the leader's process has
     /// exited, without waiting for the election timeout. This also staggers their timeouts within
@@ -170,7 +170,7 @@ pub struct RunnerConfig {
 }
 
 /// The environment variable that specifies the file if the command line does not.
-const ENV: &str = "RAFT_CONFIG";
+const CONFIG_ENV_VAR: &str = "RAFT_CONFIG";
 
 impl NodeConfig {
     /// Returns the addresses of the node.
@@ -225,18 +225,18 @@ impl ClusterSpec {
     /// that does not exist is also looked up in `configs/`; if it is not there either, that is an
     /// error.
     pub fn locate(explicit: Option<&Path>) -> Result<Option<PathBuf>, ConfigError> {
-        locate_from(Path::new(""), explicit, named_in_environment().as_deref())
+        locate_from(Path::new(""), explicit, path_from_env().as_deref())
     }
 
     /// The note to print if [`ClusterSpec::locate`] falls back to `configs/` for a specified file.
     /// Internal to this workspace.
     #[doc(hidden)]
     pub fn substitution(explicit: Option<&Path>) -> Option<String> {
-        let named = explicit.map(Path::to_owned).or_else(named_in_environment)?;
-        let found = Self::locate(explicit).ok()?.filter(|found| *found != named)?;
+        let specified = explicit.map(Path::to_owned).or_else(path_from_env)?;
+        let found = Self::locate(explicit).ok()?.filter(|found| *found != specified)?;
         Some(format!(
             "{} does not exist; using {} as the cluster file",
-            named.display(),
+            specified.display(),
             found.display()
         ))
     }
@@ -255,25 +255,25 @@ impl ClusterSpec {
 
     /// Returns a node's name in etcd's member list. The node need not be in the file.
     pub fn node_name(&self, id: NodeId) -> String {
-        let named = self.node_options.get(&id).map(|options| options.name.clone());
-        named.unwrap_or_else(|| node_options::default_name(id))
+        let specified = self.node_options.get(&id).map(|options| options.name.clone());
+        specified.unwrap_or_else(|| node_options::default_name(id))
     }
 
     /// Returns a node's listen addresses. Internal to this workspace.
     #[doc(hidden)]
     pub fn listen_lists(&self, node: &NodeConfig) -> ListenLists {
-        let given = self.node_options.get(&node.id).map(|options| options.listen.clone());
-        let ListenLists { peer, client, http } = given.unwrap_or_default();
-        let or_at = |list: Vec<String>, address: &String| match address.rsplit_once(':') {
+        let configured = self.node_options.get(&node.id).map(|options| options.listen.clone());
+        let ListenLists { peer, client, http } = configured.unwrap_or_default();
+        let or_advertised = |list: Vec<String>, address: &String| match address.rsplit_once(':') {
             Some((host, port)) if list.is_empty() => {
                 vec![format!("{}:{port}", self.listen_host.as_deref().unwrap_or(host))]
             }
             _ => list,
         };
         ListenLists {
-            peer: or_at(peer, &node.peer),
-            client: or_at(client, &node.client),
-            http: or_at(http, &node.http),
+            peer: or_advertised(peer, &node.peer),
+            client: or_advertised(client, &node.client),
+            http: or_advertised(http, &node.http),
         }
     }
 
@@ -311,7 +311,7 @@ impl ClusterSpec {
     /// Returns the configuration of a joining node, which need not be in the file. Its addresses
     /// and its directory are the same as for a node `{id: ID, addr: ADDR}` in the file.
     pub fn newcomer(&self, id: NodeId, addr: Option<&str>) -> Result<NodeConfig, ConfigError> {
-        validate::newcomer(self, id, addr)
+        validate::joining_node(self, id, addr)
     }
 
     /// Returns the client addresses in the file, in node order.
@@ -358,28 +358,31 @@ impl ClusterSpec {
     }
 }
 
-pub(crate) fn named_in_environment() -> Option<PathBuf> {
-    std::env::var_os(ENV).filter(|value| !value.is_empty()).map(PathBuf::from)
+pub(crate) fn path_from_env() -> Option<PathBuf> {
+    std::env::var_os(CONFIG_ENV_VAR).filter(|value| !value.is_empty()).map(PathBuf::from)
 }
 
-/// Implements [`ClusterSpec::locate`] without access to the environment. `here` is the working
-/// directory, or empty.
+/// Implements [`ClusterSpec::locate`] without access to the environment. `working_dir` is the
+/// working directory, or empty.
 fn locate_from(
-    here: &Path,
+    working_dir: &Path,
     explicit: Option<&Path>,
     env: Option<&Path>,
 ) -> Result<Option<PathBuf>, ConfigError> {
-    let named = explicit.map(|path| (path, None)).or(env.map(|path| (path, Some(ENV))));
-    let candidates = match named {
+    let specified =
+        explicit.map(|path| (path, None)).or(env.map(|path| (path, Some(CONFIG_ENV_VAR))));
+    let candidates = match specified {
         Some((path, _)) if path.is_absolute() => vec![path.to_owned()],
-        Some((path, _)) => vec![here.join(path), here.join("configs").join(path)],
-        None => ["cluster.yaml", "configs/cluster.yaml"].map(|path| here.join(path)).to_vec(),
+        Some((path, _)) => vec![working_dir.join(path), working_dir.join("configs").join(path)],
+        None => {
+            ["cluster.yaml", "configs/cluster.yaml"].map(|path| working_dir.join(path)).to_vec()
+        }
     };
     // Accept pipes too, as in `--config <(...)`.
     let is_readable = |path: &&PathBuf| path.metadata().is_ok_and(|metadata| !metadata.is_dir());
     match candidates.iter().find(is_readable) {
         Some(found) => Ok(Some(found.clone())),
-        None => match named {
+        None => match specified {
             Some((path, variable)) => match candidates.iter().find(|path| path.is_dir()) {
                 Some(directory) => Err(ConfigError::directory(directory, variable)),
                 None => Err(ConfigError::not_found(path, variable, &candidates)),
@@ -398,20 +401,20 @@ mod tests {
     #[test]
     fn the_file_is_found_in_order() {
         let dir = tempfile::tempdir().unwrap();
-        let here = dir.path();
+        let working_dir = dir.path();
         let locate = |explicit: Option<&str>, env: Option<&str>| {
-            locate_from(here, explicit.map(Path::new), env.map(Path::new))
+            locate_from(working_dir, explicit.map(Path::new), env.map(Path::new))
         };
         assert_eq!(locate(None, None).unwrap(), None);
 
-        std::fs::create_dir(here.join("configs")).unwrap();
+        std::fs::create_dir(working_dir.join("configs")).unwrap();
         for name in ["configs/cluster.yaml", "configs/five.yaml"] {
-            std::fs::write(here.join(name), "").unwrap();
+            std::fs::write(working_dir.join(name), "").unwrap();
         }
-        assert_eq!(locate(None, None).unwrap(), Some(here.join("configs/cluster.yaml")));
-        std::fs::write(here.join("cluster.yaml"), "").unwrap();
-        assert_eq!(locate(None, None).unwrap(), Some(here.join("cluster.yaml")));
-        let five = Some(here.join("configs/five.yaml"));
+        assert_eq!(locate(None, None).unwrap(), Some(working_dir.join("configs/cluster.yaml")));
+        std::fs::write(working_dir.join("cluster.yaml"), "").unwrap();
+        assert_eq!(locate(None, None).unwrap(), Some(working_dir.join("cluster.yaml")));
+        let five = Some(working_dir.join("configs/five.yaml"));
         assert_eq!(locate(None, Some("five.yaml")).unwrap(), five);
         assert_eq!(locate(Some("configs/five.yaml"), Some("none.yaml")).unwrap(), five);
 

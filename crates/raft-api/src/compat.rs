@@ -29,7 +29,7 @@ pub struct ClusterConfig {
 }
 
 /// State that has no field in [`ClusterConfig`].
-struct Loaded {
+struct LoadedFiles {
     /// The paths of all loaded files, needed to distinguish a deleted file from a configuration
     /// built in code.
     paths: BTreeSet<PathBuf>,
@@ -37,24 +37,24 @@ struct Loaded {
     pipes: BTreeMap<(u64, u64), ClusterSpec>,
 }
 
-fn loaded() -> MutexGuard<'static, Loaded> {
-    static LOADED: Mutex<Loaded> =
-        Mutex::new(Loaded { paths: BTreeSet::new(), pipes: BTreeMap::new() });
+fn loaded() -> MutexGuard<'static, LoadedFiles> {
+    static LOADED: Mutex<LoadedFiles> =
+        Mutex::new(LoadedFiles { paths: BTreeSet::new(), pipes: BTreeMap::new() });
     LOADED.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// The device and the inode of a pipe, which can have several paths.
-fn pipe_at(path: &Path) -> Option<(u64, u64)> {
+fn pipe_id(path: &Path) -> Option<(u64, u64)> {
     path.metadata().ok().filter(|meta| !meta.is_file()).map(|meta| (meta.dev(), meta.ino()))
 }
 
 fn read(path: &Path) -> Result<ClusterSpec, ConfigError> {
-    let known = pipe_at(path).and_then(|pipe| loaded().pipes.get(&pipe).cloned());
-    known.map_or_else(|| ClusterSpec::load(path).inspect(remember), Ok)
+    let cached = pipe_id(path).and_then(|pipe| loaded().pipes.get(&pipe).cloned());
+    cached.map_or_else(|| ClusterSpec::load(path).inspect(record_loaded), Ok)
 }
 
-fn remember(spec: &ClusterSpec) {
-    let pipe = pipe_at(&spec.path).map(|pipe| (pipe, spec.clone()));
+fn record_loaded(spec: &ClusterSpec) {
+    let pipe = pipe_id(&spec.path).map(|pipe| (pipe, spec.clone()));
     let mut loaded = loaded();
     loaded.paths.insert(spec.path.clone());
     loaded.pipes.extend(pipe);
@@ -63,7 +63,7 @@ fn remember(spec: &ClusterSpec) {
 #[expect(missing_docs, reason = "`ClusterSpec` describes the methods")]
 impl ClusterConfig {
     pub fn load(path: &Path) -> Result<Self, ConfigError> {
-        read(path).map(Self::of)
+        read(path).map(Self::from_spec)
     }
 
     pub fn locate(explicit: Option<&Path>) -> Result<Option<PathBuf>, ConfigError> {
@@ -133,16 +133,16 @@ impl ClusterConfig {
     #[doc(hidden)]
     pub fn with_defaults(&self) -> ClusterSpec {
         let spec = ClusterSpec::new("default", &[(NodeId(1), "127.0.0.1:7001")], Path::new("/"));
-        self.put_into(spec.expect("these settings are valid"))
+        self.apply_to(spec.expect("these settings are valid"))
     }
 
     fn with_file(&self) -> Result<ClusterSpec, ConfigError> {
         let mut spec = read(&self.path)?;
         spec.rename(&self.name)?;
-        Ok(self.put_into(spec))
+        Ok(self.apply_to(spec))
     }
 
-    fn put_into(&self, mut spec: ClusterSpec) -> ClusterSpec {
+    fn apply_to(&self, mut spec: ClusterSpec) -> ClusterSpec {
         Self {
             path: spec.path,
             name: spec.name,
@@ -154,8 +154,8 @@ impl ClusterConfig {
         spec
     }
 
-    fn of(spec: ClusterSpec) -> Self {
-        remember(&spec);
+    fn from_spec(spec: ClusterSpec) -> Self {
+        record_loaded(&spec);
         let ClusterSpec { path, name, nodes, raft, storage, runner, .. } = spec;
         Self { path, name, nodes, raft, storage, runner }
     }
@@ -181,9 +181,9 @@ pub mod local {
     pub fn find(explicit: Option<&Path>) -> Result<Found, ConfigError> {
         Ok(match discovery::find(explicit)? {
             Discovered::Nothing => Found::Nothing,
-            Discovered::One(spec) => Found::One(Box::new(ClusterConfig::of(*spec))),
-            Discovered::Several(all) => {
-                Found::Several(all.into_iter().map(ClusterConfig::of).collect())
+            Discovered::One(spec) => Found::One(Box::new(ClusterConfig::from_spec(*spec))),
+            Discovered::Several(specs) => {
+                Found::Several(specs.into_iter().map(ClusterConfig::from_spec).collect())
             }
         })
     }

@@ -66,8 +66,8 @@ impl MemberRecord {
 /// address clears its URLs. Internal to this workspace.
 #[doc(hidden)]
 pub fn keep_details(target: &mut Membership, current: &Membership) {
-    for (&id, seat) in target.seats.iter_mut().filter(|(_, seat)| !seat.contact.is_empty()) {
-        let new = MemberRecord::decode(seat.contact.clone()).unwrap_or_default();
+    for (&id, member) in target.seats.iter_mut().filter(|(_, member)| !member.contact.is_empty()) {
+        let new = MemberRecord::decode(member.contact.clone()).unwrap_or_default();
         let mut record = MemberRecord::of(current, id);
         if new.has_details() || !record.has_details() {
             continue;
@@ -84,7 +84,7 @@ pub fn keep_details(target: &mut Membership, current: &Membership) {
             }
             record.http = new.http;
         }
-        seat.contact = record.encode_to_vec().into();
+        member.contact = record.encode_to_vec().into();
     }
 }
 
@@ -118,9 +118,9 @@ impl NodeAddresses {
 
     /// Checks that every known address is valid.
     pub fn check(&self) -> Result<(), String> {
-        let given =
+        let addresses =
             [&self.peer, &self.client, &self.http].into_iter().filter(|addr| !addr.is_empty());
-        given.into_iter().try_for_each(|addr| address::check(addr))
+        addresses.into_iter().try_for_each(|addr| address::check(addr))
     }
 
     /// Decodes the addresses. Corrupt input leaves all of them unknown.
@@ -166,8 +166,9 @@ pub fn members_to_wire(membership: &Membership) -> Vec<pb::Member> {
 /// Reads a membership that the client expects the cluster to have. Uses the members and their
 /// roles, and ignores the addresses.
 pub fn roles_from_wire(members: Vec<pb::Member>) -> Result<Membership, MembersError> {
-    let bare = |pb::Member { id, role, .. }| pb::Member { id, role, ..pb::Member::default() };
-    members_from_wire(members.into_iter().map(bare).collect())
+    let without_addresses =
+        |pb::Member { id, role, .. }| pb::Member { id, role, ..pb::Member::default() };
+    members_from_wire(members.into_iter().map(without_addresses).collect())
 }
 
 /// Reads the membership that the client requests.

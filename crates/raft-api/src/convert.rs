@@ -62,13 +62,10 @@ pub fn to_frame(messages: Vec<Message>) -> pb::PeerFrame {
 /// Unpacks the messages of a frame.
 ///
 /// One invalid message rejects the whole frame, because the sender is faulty or runs a different
-/// version. `packer` copies the commands out, so that they do not pin the frame in memory.
-pub fn from_frame(
-    frame: pb::PeerFrame,
-    packer: &mut BytesArena,
-) -> Result<Vec<Message>, WireError> {
+/// version. `arena` copies the commands out, so that they do not pin the frame in memory.
+pub fn from_frame(frame: pb::PeerFrame, arena: &mut BytesArena) -> Result<Vec<Message>, WireError> {
     let unpack = |message: pb::PeerMessage| {
-        let body = body_from_wire(message.body.ok_or(WireError::UnknownBody)?, packer)?;
+        let body = body_from_wire(message.body.ok_or(WireError::UnknownBody)?, arena)?;
         Ok(Message {
             cluster: ClusterId(frame.cluster),
             from: NodeId(frame.from),
@@ -106,7 +103,7 @@ fn body_to_wire(body: Body) -> Wire {
             prev: Some(prev.into()),
             entries: entries_to_wire(&entries),
             commit: commit.0,
-            met: met_to_wire(&met),
+            met: incarnations_to_wire(&met),
         }),
         Body::AppendReply(AppendReply::Matched { index }) => {
             Wire::AppendMatched(pb::AppendMatched { index: index.0 })
@@ -118,7 +115,7 @@ fn body_to_wire(body: Body) -> Wire {
             })
         }
         Body::Heartbeat(Heartbeat { round, commit, met }) => {
-            let met = met_to_wire(&met);
+            let met = incarnations_to_wire(&met);
             Wire::Heartbeat(pb::Heartbeat { round, commit: commit.0, met })
         }
         Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder }) => {
@@ -133,7 +130,7 @@ fn body_to_wire(body: Body) -> Wire {
                 offset,
                 data,
                 checksum,
-                met: met_to_wire(&met),
+                met: incarnations_to_wire(&met),
             })
         }
         Body::SnapshotReply(SnapshotReply { last, next_offset, installed }) => {
@@ -150,7 +147,7 @@ fn body_to_wire(body: Body) -> Wire {
     }
 }
 
-fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError> {
+fn body_from_wire(body: Wire, arena: &mut BytesArena) -> Result<Body, WireError> {
     Ok(match body {
         Wire::PreVote(request) => Body::PreVote(VoteRequest {
             last: log_id(request.last, "last")?,
@@ -168,9 +165,9 @@ fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError
         Wire::VoteReply(reply) => Body::VoteReply(vote_reply_from_wire(reply)),
         Wire::Append(append) => Body::Append(Append {
             prev: log_id(append.prev, "prev")?,
-            entries: entries_from_wire(append.entries, packer)?,
+            entries: entries_from_wire(append.entries, arena)?,
             commit: Index(append.commit),
-            met: met_from_wire(append.met)?,
+            met: incarnations_from_wire(append.met)?,
         }),
         Wire::AppendMatched(pb::AppendMatched { index }) => {
             Body::AppendReply(AppendReply::Matched { index: Index(index) })
@@ -180,7 +177,7 @@ fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError
             hint: log_id(conflict.hint, "hint")?,
         }),
         Wire::Heartbeat(pb::Heartbeat { round, commit, met }) => {
-            let met = met_from_wire(met)?;
+            let met = incarnations_from_wire(met)?;
             Body::Heartbeat(Heartbeat { round, commit: Index(commit), met })
         }
         Wire::HeartbeatReply(pb::HeartbeatReply { round, received, matched, slow, founder }) => {
@@ -190,7 +187,7 @@ fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError
         }
         Wire::SnapshotChunk(pb::SnapshotChunk { meta, offset, data, checksum, met }) => {
             let meta = meta.ok_or(WireError::Missing("meta"))?.try_into()?;
-            let met = met_from_wire(met)?;
+            let met = incarnations_from_wire(met)?;
             Body::SnapshotChunk(Box::new(SnapshotChunk { meta, offset, data, checksum, met }))
         }
         Wire::SnapshotReply(pb::SnapshotReply { last, next_offset, installed }) => {
@@ -207,21 +204,23 @@ fn body_from_wire(body: Wire, packer: &mut BytesArena) -> Result<Body, WireError
     })
 }
 
-fn met_to_wire(met: &BTreeMap<MemberId, Incarnation>) -> Vec<pb::Acquaintance> {
-    let acquaintance = |(member, met): (&MemberId, &Incarnation)| pb::Acquaintance {
+fn incarnations_to_wire(met: &BTreeMap<MemberId, Incarnation>) -> Vec<pb::Acquaintance> {
+    let to_wire = |(member, met): (&MemberId, &Incarnation)| pb::Acquaintance {
         id: member.node.0,
         incarnation: met.0,
         since: Some(member.since.into()),
     };
-    met.iter().map(acquaintance).collect()
+    met.iter().map(to_wire).collect()
 }
 
-fn met_from_wire(met: Vec<pb::Acquaintance>) -> Result<BTreeMap<MemberId, Incarnation>, WireError> {
-    let read = |met: pb::Acquaintance| {
+fn incarnations_from_wire(
+    met: Vec<pb::Acquaintance>,
+) -> Result<BTreeMap<MemberId, Incarnation>, WireError> {
+    let from_wire = |met: pb::Acquaintance| {
         let member = MemberId { node: NodeId(met.id), since: log_id(met.since, "since")? };
         Ok((member, Incarnation(met.incarnation)))
     };
-    met.into_iter().map(read).collect()
+    met.into_iter().map(from_wire).collect()
 }
 
 fn read_id(id: Option<pb::ReadId>) -> Result<ReadId, WireError> {
@@ -245,12 +244,12 @@ fn entries_to_wire(entries: &[Entry]) -> Bytes {
     out.into()
 }
 
-fn entries_from_wire(mut input: Bytes, packer: &mut BytesArena) -> Result<Entries, WireError> {
+fn entries_from_wire(mut input: Bytes, arena: &mut BytesArena) -> Result<Entries, WireError> {
     let mut entries = Vec::new();
     while !input.is_empty() {
         entries.push(codec::take_entry(&mut input).ok_or(WireError::DamagedEntries)?);
     }
-    packer.take_out(&mut entries);
+    arena.take_out(&mut entries);
     Ok(entries.into())
 }
 

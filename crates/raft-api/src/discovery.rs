@@ -12,7 +12,7 @@ use std::{fs, io};
 
 use serde::Deserialize;
 
-use crate::cluster::{ClusterSpec, ConfigError, named_in_environment};
+use crate::cluster::{ClusterSpec, ConfigError, path_from_env};
 
 /// The header of a cluster file written by `chaos-ctl up`.
 pub const MADE: &str = "# Written by `chaos-ctl up`";
@@ -37,27 +37,32 @@ pub enum Discovered {
 /// In order of precedence: the file given here or in `RAFT_CONFIG`, the default file if `chaos-ctl`
 /// is running its cluster, a running generated cluster, and finally the default file.
 pub fn find(explicit: Option<&Path>) -> Result<Discovered, ConfigError> {
-    let is_named = explicit.is_some() || named_in_environment().is_some();
+    let is_explicit = explicit.is_some() || path_from_env().is_some();
     let located = ClusterSpec::locate(explicit)?;
     let located = located.map(|path| ClusterSpec::load(&path)).transpose()?;
-    let raft = std::path::absolute(".raft").ok();
-    Ok(choose(located, is_named, raft.as_deref()))
+    let raft_dir = std::path::absolute(".raft").ok();
+    Ok(select_cluster(located, is_explicit, raft_dir.as_deref()))
 }
 
-/// Selects the cluster. `raft` is the directory in which `chaos-ctl up` creates clusters here.
-fn choose(located: Option<ClusterSpec>, is_named: bool, raft: Option<&Path>) -> Discovered {
+/// Selects the cluster. `raft_dir` is the directory in which `chaos-ctl up` creates clusters here.
+fn select_cluster(
+    located: Option<ClusterSpec>,
+    is_explicit: bool,
+    raft_dir: Option<&Path>,
+) -> Discovered {
     let located = match located {
-        Some(config) if is_named || is_run(&config) => return Discovered::One(Box::new(config)),
+        Some(config) if is_explicit || is_run(&config) => return Discovered::One(Box::new(config)),
         located => located,
     };
-    let beside = located.as_ref().and_then(|config| Some(home(config).parent()?.to_owned()));
-    let mut made =
-        running_created_clusters(beside.into_iter().chain(raft.map(Path::to_owned)).collect());
-    match (made.len(), located) {
+    let sibling_dir = located.as_ref().and_then(|config| Some(home(config).parent()?.to_owned()));
+    let mut generated = running_generated_clusters(
+        sibling_dir.into_iter().chain(raft_dir.map(Path::to_owned)).collect(),
+    );
+    match (generated.len(), located) {
         (0, Some(config)) => Discovered::One(Box::new(config)),
         (0, None) => Discovered::Nothing,
-        (1, _) => Discovered::One(Box::new(made.remove(0))),
-        _ => Discovered::Several(made),
+        (1, _) => Discovered::One(Box::new(generated.remove(0))),
+        _ => Discovered::Several(generated),
     }
 }
 
@@ -72,12 +77,12 @@ pub fn home(config: &ClusterSpec) -> PathBuf {
 }
 
 /// Returns the running generated clusters in these directories.
-fn running_created_clusters(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
+fn running_generated_clusters(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
     dirs.dedup();
     let entries = dirs.iter().filter_map(|dir| fs::read_dir(dir).ok()).flatten().flatten();
     let files = entries.map(|entry| entry.path().join("cluster.yaml"));
     let mut files: Vec<PathBuf> =
-        files.filter(|file| begins_with(file, &[MADE, MADE_BY_DEV])).collect();
+        files.filter(|file| has_marker(file, &[MADE, MADE_BY_DEV])).collect();
     files.sort();
     files.dedup();
     let configs = files.iter().filter_map(|file| ClusterSpec::load(file).ok());
@@ -86,11 +91,12 @@ fn running_created_clusters(mut dirs: Vec<PathBuf>) -> Vec<ClusterSpec> {
 
 /// Whether this file was written by `chaos-ctl up`.
 pub fn is_made(file: &Path) -> bool {
-    begins_with(file, &[MADE])
+    has_marker(file, &[MADE])
 }
 
-fn begins_with(file: &Path, marks: &[&str]) -> bool {
-    fs::read(file).is_ok_and(|text| marks.iter().any(|mark| text.starts_with(mark.as_bytes())))
+fn has_marker(file: &Path, markers: &[&str]) -> bool {
+    fs::read(file)
+        .is_ok_and(|text| markers.iter().any(|marker| text.starts_with(marker.as_bytes())))
 }
 
 /// The relevant fields of a `chaos-ctl` state file.
@@ -112,29 +118,32 @@ struct RunnerProcess {
 
 /// Whether `chaos-ctl` or `raft-server --dev` is running this cluster.
 pub fn is_run(config: &ClusterSpec) -> bool {
-    state_of_runner(&home(config)).is_some()
+    live_run_state(&home(config)).is_some()
 }
 
 /// Internal to `raft-client bench`. Whether the random faults of `chaos-ctl` are guaranteed to kill
 /// a leader of the cluster with this [`home`]. `None` if no random faults remain.
 #[doc(hidden)]
 pub fn will_kill_leader(home: &Path) -> Option<bool> {
-    state_of_runner(home)?.will_kill_leader
+    live_run_state(home)?.will_kill_leader
 }
 
 /// The state file, if its supervisor is alive.
-fn state_of_runner(home: &Path) -> Option<RunState> {
+fn live_run_state(home: &Path) -> Option<RunState> {
     let state = fs::read_to_string(home.join("state.json")).ok();
     // The YAML parser also accepts JSON.
     let state: Option<RunState> = state.and_then(|text| serde_yaml::from_str(&text).ok());
-    state.filter(|RunState { runner, .. }| RunnerProcess::of(runner.pid).as_ref() == Some(runner))
+    state.filter(|RunState { runner, .. }| {
+        RunnerProcess::from_pid(runner.pid).as_ref() == Some(runner)
+    })
 }
 
 /// Records that this process runs the cluster, for [`is_run`]. Internal to this workspace.
 #[doc(hidden)]
 pub fn record_run(config: &ClusterSpec) -> io::Result<()> {
     // Without /proc, no other process could check the record.
-    let Some(RunnerProcess { pid, start_ticks, boot }) = RunnerProcess::of(std::process::id())
+    let Some(RunnerProcess { pid, start_ticks, boot }) =
+        RunnerProcess::from_pid(std::process::id())
     else {
         return Ok(());
     };
@@ -145,7 +154,7 @@ pub fn record_run(config: &ClusterSpec) -> io::Result<()> {
 
 impl RunnerProcess {
     /// The process with this ID, if it is alive.
-    fn of(pid: u32) -> Option<Self> {
+    fn from_pid(pid: u32) -> Option<Self> {
         let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
         // The kernel truncates the process name to 15 bytes, possibly mid-character.
         let stat = fs::read(format!("/proc/{pid}/stat")).ok()?;
@@ -166,12 +175,12 @@ impl RunnerProcess {
 mod tests {
     use super::*;
 
-    /// Writes a cluster file into this directory, with `mark` as its first line.
-    fn write(dir: &Path, name: &str, mark: &str) -> ClusterSpec {
+    /// Writes a cluster file into this directory, with `marker` as its first line.
+    fn write(dir: &Path, name: &str, marker: &str) -> ClusterSpec {
         fs::create_dir_all(dir).unwrap();
         let file = dir.join("cluster.yaml");
         let yaml = format!(
-            "{mark}\ncluster: {{name: {name}}}\nnodes: [{{id: 1}}]\nrunner: {{logs: {{dir: logs}}}}\n"
+            "{marker}\ncluster: {{name: {name}}}\nnodes: [{{id: 1}}]\nrunner: {{logs: {{dir: logs}}}}\n"
         );
         fs::write(&file, yaml).unwrap();
         ClusterSpec::load(&file).unwrap()
@@ -181,14 +190,14 @@ mod tests {
     fn the_cluster_that_runs_is_found() {
         let dir = tempfile::tempdir().unwrap();
         let project = dir.path().join("project");
-        let raft = project.join(".raft");
+        let raft_dir = project.join(".raft");
         let usual = write(&project, "usual", "# by hand");
-        let find = |located: Option<&ClusterSpec>, is_named| {
-            choose(located.cloned(), is_named, Some(&raft))
+        let find = |located: Option<&ClusterSpec>, is_explicit| {
+            select_cluster(located.cloned(), is_explicit, Some(&raft_dir))
         };
         assert_eq!(find(None, false), Discovered::Nothing);
-        let one = write(&raft.join("one"), "one", MADE);
-        let other = write(&raft.join("other"), "other", MADE_BY_DEV);
+        let one = write(&raft_dir.join("one"), "one", MADE);
+        let other = write(&raft_dir.join("other"), "other", MADE_BY_DEV);
         assert_eq!(find(None, false), Discovered::Nothing, "neither is running");
         assert_eq!(find(Some(&usual), false), Discovered::One(Box::new(usual.clone())));
         record_run(&one).unwrap();

@@ -19,9 +19,9 @@ impl VoterCount {
         let Self { up, all } = self;
         let needed = self.needed();
         let elapsed = elapsed.map(|elapsed| format!(" for {elapsed}")).unwrap_or_default();
-        let why =
+        let reason =
             if up < needed { format!("{needed} needed") } else { "none elected yet".to_owned() };
-        format!("no leader{elapsed}: {up} of {all} nodes up, {why}")
+        format!("no leader{elapsed}: {up} of {all} nodes up, {reason}")
     }
 }
 

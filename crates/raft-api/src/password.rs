@@ -12,7 +12,8 @@ const FILE_BYTES_MAX: u64 = 1 << 10;
 /// Returns the file's only line, without the line ending. Errors include the path, but never the
 /// contents.
 pub fn read(path: &Path) -> Result<String, String> {
-    let error = |why: &dyn std::fmt::Display| format!("the password file {} {why}", path.display());
+    let error =
+        |reason: &dyn std::fmt::Display| format!("the password file {} {reason}", path.display());
     // A missing file in the working directory may be the password itself.
     if path.components().count() == 1 && !path.exists() {
         return Err("password file not found in the working directory".to_owned());
@@ -20,7 +21,7 @@ pub fn read(path: &Path) -> Result<String, String> {
     let mut bytes = Vec::new();
     File::open(path)
         .and_then(|file| file.take(FILE_BYTES_MAX).read_to_end(&mut bytes))
-        .map_err(|why| error(&format_args!("cannot be read: {}", name_owner(path, why))))?;
+        .map_err(|reason| error(&format_args!("cannot be read: {}", name_owner(path, reason))))?;
     let text = str::from_utf8(&bytes).or(Err(error(&"is not valid UTF-8")))?;
     match text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n']) {
         "" => Err(error(&"is empty")),

@@ -41,7 +41,7 @@ impl Reason {
     /// Extracts the reason from a failed call.
     pub fn of_status(status: &Status) -> Self {
         let message = status.message();
-        Self::in_metadata(status.metadata()).unwrap_or_else(|| match status.code() {
+        Self::from_metadata(status.metadata()).unwrap_or_else(|| match status.code() {
             Code::PermissionDenied if message.contains(DENIED) => Self::Denied,
             Code::PermissionDenied if message.contains(PEER_PORT) => Self::PeerPort,
             Code::PermissionDenied if message.contains("certificate") => Self::Certificate,
@@ -52,15 +52,15 @@ impl Reason {
 
     /// Returns the status with this reason.
     pub fn attach(self, mut status: Status) -> Status {
-        self.put_into(status.metadata_mut());
+        self.insert_into(status.metadata_mut());
         status
     }
 
-    fn put_into(self, metadata: &mut MetadataMap) {
+    fn insert_into(self, metadata: &mut MetadataMap) {
         metadata.insert(METADATA_KEY, i32::from(self).into());
     }
 
-    fn in_metadata(metadata: &MetadataMap) -> Option<Self> {
+    fn from_metadata(metadata: &MetadataMap) -> Option<Self> {
         let number = metadata.get(METADATA_KEY)?.to_str().ok().and_then(|text| text.parse().ok());
         Some(number.map_or(Self::Other, Self::from_number))
     }
@@ -133,15 +133,15 @@ impl ProposeAnswer {
 
 impl From<Response<pb::ProposeResponse>> for ProposeAnswer {
     fn from(response: Response<pb::ProposeResponse>) -> Self {
-        Self { reason: Reason::in_metadata(response.metadata()), response: response.into_inner() }
+        Self { reason: Reason::from_metadata(response.metadata()), response: response.into_inner() }
     }
 }
 
 impl From<ProposeAnswer> for Response<pb::ProposeResponse> {
-    fn from(answer: ProposeAnswer) -> Self {
-        let mut response = Self::new(answer.response);
-        if let Some(reason) = answer.reason {
-            reason.put_into(response.metadata_mut());
+    fn from(reply: ProposeAnswer) -> Self {
+        let mut response = Self::new(reply.response);
+        if let Some(reason) = reply.reason {
+            reason.insert_into(response.metadata_mut());
         }
         response
     }

@@ -41,10 +41,10 @@ pub(super) fn check(
     let ttl = settings::TOKEN_TTL.value(source, auth.token_ttl)?;
 
     // Reject a key without a value: treating it as absent would leave the cluster open.
-    let at = [Key("auth"), Key("root_password_file")];
+    let location = [Key("auth"), Key("root_password_file")];
     let file = auth.root_password_file.filter(|path| !path.trim().is_empty());
-    if file.is_none() && source.line(&at).is_some() {
-        return Err(source.error(&at, "`root_password_file` has no value"));
+    if file.is_none() && source.line(&location).is_some() {
+        return Err(source.error(&location, "`root_password_file` has no value"));
     }
 
     let path = |path: Option<String>| path.map(|path| base.join(path));

@@ -18,8 +18,8 @@ pub(super) fn base_directory(path: &Path) -> PathBuf {
 pub fn former_base_directory(dir: &Path) -> Option<PathBuf> {
     let dir = std::path::absolute(dir).ok()?;
     let dir = dir.canonicalize().unwrap_or(dir);
-    let working = std::env::current_dir().ok()?;
-    (dir.starts_with("/dev") && dir != working).then_some(working)
+    let working_dir = std::env::current_dir().ok()?;
+    (dir.starts_with("/dev") && dir != working_dir).then_some(working_dir)
 }
 
 fn is_device(path: &Path) -> bool {
@@ -30,11 +30,11 @@ fn is_device(path: &Path) -> bool {
 /// The descriptor may refer to a pipe or a regular file.
 fn is_descriptor(path: &Path) -> bool {
     let Ok(descriptors) = fs::metadata("/dev/fd") else { return false };
-    let is_among_them = |path: &Path| {
+    let is_on_fd_filesystem = |path: &Path| {
         fs::symlink_metadata(path).is_ok_and(|metadata| metadata.dev() == descriptors.dev())
     };
     let target = fs::read_link(path).ok().zip(path.parent()).map(|(target, dir)| dir.join(target));
-    is_among_them(path) || target.is_some_and(|target| is_among_them(&target))
+    is_on_fd_filesystem(path) || target.is_some_and(|target| is_on_fd_filesystem(&target))
 }
 
 #[cfg(test)]

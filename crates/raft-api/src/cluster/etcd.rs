@@ -64,9 +64,9 @@ fn retention(source: &Source, etcd: &raw::Etcd) -> Result<Option<Retention>, Con
             Ok(Some(Retention::Revisions(count.0)))
         }
         (Some(_), Some(_)) => {
-            let at = [Key("etcd"), Key("keep_revisions")];
-            let what = "`keep_age` and `keep_revisions` are mutually exclusive";
-            Err(source.error(&at, what).with_hint("keep one of them"))
+            let location = [Key("etcd"), Key("keep_revisions")];
+            let message = "`keep_age` and `keep_revisions` are mutually exclusive";
+            Err(source.error(&location, message).with_hint("keep one of them"))
         }
     }
 }

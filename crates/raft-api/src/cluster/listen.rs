@@ -13,15 +13,15 @@ pub(super) fn host(source: &Source, cluster: &raw::Cluster) -> Result<Option<Str
     if let Ok(ip) = text.parse::<Ipv6Addr>() {
         return Ok(Some(format!("[{ip}]")));
     }
-    let at = [Key("cluster"), Key("listen")];
+    let location = [Key("cluster"), Key("listen")];
     match (check_host(text), Address::parse(text)) {
         (Ok(()), _) => Ok(Some(text.clone())),
         (Err(_), Ok(_)) => Err(source
-            .error(&at, format!("`{text}` includes a port; specify only the host"))
+            .error(&location, format!("`{text}` includes a port; specify only the host"))
             .with_hint("each node listens on the ports of its addresses")),
-        (Err(what), Err(_)) => {
+        (Err(message), Err(_)) => {
             let hint = "use a local address, or 0.0.0.0 for all interfaces";
-            Err(source.error(&at, what).with_hint(hint))
+            Err(source.error(&location, message).with_hint(hint))
         }
     }
 }

@@ -36,25 +36,27 @@ pub(super) fn check(
     source: &Source,
     nodes: &[raw::Node],
 ) -> Result<BTreeMap<NodeId, NodeOptions>, ConfigError> {
-    let mut all = BTreeMap::<NodeId, NodeOptions>::new();
+    let mut by_id = BTreeMap::<NodeId, NodeOptions>::new();
     for (position, node) in nodes.iter().enumerate() {
         let id = NodeId(node.id);
         let name = node.name.clone().unwrap_or_else(|| default_name(id));
-        let at = [Key("nodes"), Item(position), Key("name")];
+        let location = [Key("nodes"), Item(position), Key("name")];
         if name.is_empty() || name.contains(char::is_control) {
-            return Err(source.error(&at, "the name is empty or contains a control character"));
+            return Err(
+                source.error(&location, "the name is empty or contains a control character")
+            );
         }
         if let Some((other, _)) =
-            all.iter().find(|(other, options)| options.name == name && **other != id)
+            by_id.iter().find(|(other, options)| options.name == name && **other != id)
         {
-            let what = format!("nodes {} and {} are both named `{name}`", other.0, id.0);
-            return Err(source.error(&at, what));
+            let message = format!("nodes {} and {} are both named `{name}`", other.0, id.0);
+            return Err(source.error(&location, message));
         }
         let list = |role, addresses: Option<Vec<String>>| {
             let addresses = addresses.unwrap_or_default();
-            let at = [Key("nodes"), Item(position), Key("listen"), Key(role)];
+            let location = [Key("nodes"), Item(position), Key("listen"), Key(role)];
             let checked = addresses.iter().try_for_each(|addr| address::check_listen(addr));
-            checked.map(|()| addresses).map_err(|what| source.error(&at, what))
+            checked.map(|()| addresses).map_err(|message| source.error(&location, message))
         };
         let raw::Listen { peer, client, http } = node.listen.clone().unwrap_or_default();
         let listen = ListenLists {
@@ -62,7 +64,7 @@ pub(super) fn check(
             client: list("client", client)?,
             http: list("http", http)?,
         };
-        all.insert(id, NodeOptions { name, listen });
+        by_id.insert(id, NodeOptions { name, listen });
     }
-    Ok(all)
+    Ok(by_id)
 }

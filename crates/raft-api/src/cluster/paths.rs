@@ -19,63 +19,68 @@ pub(super) fn set_data_dirs(
     name: &str,
     template: &str,
 ) -> Result<(), ConfigError> {
-    let at = [Key("storage"), Key("dir")];
+    let location = [Key("storage"), Key("dir")];
     if !template.contains("{id}") {
         let mut hosts = BTreeMap::new();
         // A node with an announced address uses a separate file.
         for node in nodes.iter().filter(|node| !node.client.is_empty()) {
-            let Some(other) = hosts.insert(machine(&node.peer), node.id) else { continue };
-            let what = format!(
+            let Some(other) = hosts.insert(normalized_host(&node.peer), node.id) else { continue };
+            let message = format!(
                 "nodes {} and {} are on the same host and would share a directory",
                 other.0, node.id.0
             );
             return Err(source
-                .error(&at, what)
+                .error(&location, message)
                 .with_hint("include {id} in the path, as in .raft/{name}/n{id}"));
         }
     }
     for node in nodes {
         let template = template.replace("{id}", &node.id.0.to_string());
-        node.data_dir = directory(source, &at, base, &template, name)?;
+        node.data_dir = resolve_dir(source, &location, base, &template, name)?;
     }
     Ok(())
 }
 
 /// Returns the host of an address, with local addresses normalized to `localhost`.
-fn machine(address: &str) -> String {
+fn normalized_host(address: &str) -> String {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).to_ascii_lowercase();
     let ip = host.trim_matches(['[', ']']).parse::<IpAddr>();
-    let is_here = ip.map_or(host == "localhost", |ip| ip.is_loopback() || ip.is_unspecified());
-    if is_here { "localhost".to_owned() } else { host }
+    let is_local = ip.map_or(host == "localhost", |ip| ip.is_loopback() || ip.is_unspecified());
+    if is_local { "localhost".to_owned() } else { host }
 }
 
 /// Expands a template to an absolute path. Relative paths are resolved against the file's
 /// directory.
-pub(super) fn directory(
+pub(super) fn resolve_dir(
     source: &Source,
-    at: &[Step],
+    location: &[Step],
     base: &Path,
     template: &str,
     name: &str,
 ) -> Result<PathBuf, ConfigError> {
     let path = template.replace("{name}", name);
-    check_path(source, at, &path)?;
+    check_path(source, location, &path)?;
     if path.contains("${") {
-        reject_shell_expansion(source, at, template)?;
+        reject_shell_expansion(source, location, template)?;
     }
     if path.contains(['{', '}']) {
-        let error = source.error(at, format!("unknown placeholder in `{template}`"));
+        let error = source.error(location, format!("unknown placeholder in `{template}`"));
         return Err(error.with_hint("the placeholders are {name} and, for data directories, {id}"));
     }
-    Ok(normalized(&base.join(path)))
+    Ok(normalize(&base.join(path)))
 }
 
-pub(super) fn check_path(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
+pub(super) fn check_path(
+    source: &Source,
+    location: &[Step],
+    path: &str,
+) -> Result<(), ConfigError> {
     if path.trim().is_empty() {
-        return Err(source.error(at, "the path is empty"));
+        return Err(source.error(location, "the path is empty"));
     }
     if path.contains(char::is_control) {
-        let error = source.error(at, "the path contains a line break or another control character");
+        let error =
+            source.error(location, "the path contains a line break or another control character");
         let hint =
             "in double quotes, `\\` starts an escape sequence: put the path in single quotes";
         return Err(error.with_hint(hint));
@@ -88,8 +93,8 @@ pub(super) fn check_data_dirs(config: &ClusterSpec) -> Result<(), ConfigError> {
     if config.nodes.iter().any(|node| node.data_dir.exists()) {
         return Ok(());
     }
-    let at = [Key("storage"), Key("dir")];
-    reject_shell_expansion(config.source(), &at, &config.origin.data_dir)
+    let location = [Key("storage"), Key("dir")];
+    reject_shell_expansion(config.source(), &location, &config.origin.data_dir)
 }
 
 /// Fails if the node would start empty even though an older version stored its data in the working
@@ -100,21 +105,21 @@ pub(super) fn check_former_data_dir(
 ) -> Result<(), ConfigError> {
     let Origin { source, base, cluster, data_dir, .. } = &*config.origin;
     let Some(former_base) = former_base_directory(base) else { return Ok(()) };
-    let at = [Key("storage"), Key("dir")];
+    let location = [Key("storage"), Key("dir")];
     let template = data_dir.replace("{id}", &node.id.0.to_string());
-    let former = directory(source, &at, &former_base, &template, &cluster.name)?;
+    let former = resolve_dir(source, &location, &former_base, &template, &cluster.name)?;
     let has_data = |dir: &Path| dir.join("IDENTITY").exists();
     if has_data(&node.data_dir) || !has_data(&former) {
         return Ok(());
     }
     let id = node.id.0;
     let former = former.display();
-    let own = node.data_dir.display();
-    let what = format!(
-        "node {id} has no data in {own}, but an older version may have stored it in {former}"
+    let current = node.data_dir.display();
+    let message = format!(
+        "node {id} has no data in {current}, but an older version may have stored it in {former}"
     );
-    Err(source.error(&at, what).with_hint(format!(
-        "move {former} to {own}. If that data belongs to another node, start from a different \
+    Err(source.error(&location, message).with_hint(format!(
+        "move {former} to {current}. If that data belongs to another node, start from a different \
          working directory"
     )))
 }
@@ -124,19 +129,23 @@ pub(super) fn check_logs_dir(config: &ClusterSpec) -> Result<(), ConfigError> {
     if config.runner.logs_dir.exists() {
         return Ok(());
     }
-    let at = [Key("runner"), Key("logs"), Key("dir")];
-    reject_shell_expansion(config.source(), &at, &config.origin.logs_dir)
+    let location = [Key("runner"), Key("logs"), Key("dir")];
+    reject_shell_expansion(config.source(), &location, &config.origin.logs_dir)
 }
 
 /// Fails if the path relies on shell expansion. That is unsupported, because the file must resolve
 /// to the same directories for every user.
-fn reject_shell_expansion(source: &Source, at: &[Step], path: &str) -> Result<(), ConfigError> {
-    let Some(word) = shell_word(path) else { return Ok(()) };
-    let error = source.error(at, format!("`{word}` is not expanded in this file"));
+fn reject_shell_expansion(
+    source: &Source,
+    location: &[Step],
+    path: &str,
+) -> Result<(), ConfigError> {
+    let Some(expansion) = find_shell_expansion(path) else { return Ok(()) };
+    let error = source.error(location, format!("`{expansion}` is not expanded in this file"));
     let home = std::env::var("HOME").ok().filter(|home| home.starts_with('/'));
     let hint = match home {
-        Some(home) if ["~", "$HOME", "${HOME}"].contains(&word) => {
-            format!("use the full path, such as {}", path.replacen(word, &home, 1))
+        Some(home) if ["~", "$HOME", "${HOME}"].contains(&expansion) => {
+            format!("use the full path, such as {}", path.replacen(expansion, &home, 1))
         }
         _ => "use the full path".to_owned(),
     };
@@ -144,20 +153,20 @@ fn reject_shell_expansion(source: &Source, at: &[Step], path: &str) -> Result<()
 }
 
 /// Returns the first part of a path that a shell would expand: `~`, `~user`, `$NAME` or `${NAME}`.
-pub(super) fn shell_word(path: &str) -> Option<&str> {
+pub(super) fn find_shell_expansion(path: &str) -> Option<&str> {
     if path.starts_with('~') {
         return path.split('/').next();
     }
     let is_name = |symbol: char| symbol.is_ascii_alphanumeric() || symbol == '_';
     path.match_indices('$').find_map(|(start, _)| {
-        let word = &path[start..];
-        let name = word[1..].strip_prefix('{').unwrap_or(&word[1..]);
+        let expansion = &path[start..];
+        let name = expansion[1..].strip_prefix('{').unwrap_or(&expansion[1..]);
         let name_len = name.find(|symbol| !is_name(symbol)).unwrap_or(name.len());
         if name_len == 0 {
             return None;
         }
-        let punctuation = if word.starts_with("${") { "${}" } else { "$" };
-        Some(word.get(..punctuation.len() + name_len).unwrap_or(word))
+        let punctuation = if expansion.starts_with("${") { "${}" } else { "$" };
+        Some(expansion.get(..punctuation.len() + name_len).unwrap_or(expansion))
     })
 }
 
@@ -172,7 +181,7 @@ pub(super) fn absolute(path: &Path) -> std::io::Result<PathBuf> {
 }
 
 /// Removes `.` and `..` from an absolute path.
-pub(super) fn normalized(path: &Path) -> PathBuf {
+pub(super) fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::new();
     for component in path.components() {
         match component {

@@ -75,12 +75,12 @@ impl TlsMode {
     /// workspace.
     #[doc(hidden)]
     pub fn identifies_clients(&self) -> bool {
-        let is_closed = |port: &PortTls| port.ca.is_some() && port.plain.is_empty();
+        let requires_mtls = |port: &PortTls| port.ca.is_some() && port.plain.is_empty();
         match self {
             Self::On(_) => true,
             Self::Ports(ports) => [&ports.clients, &ports.peers]
                 .iter()
-                .all(|port| port.as_ref().is_some_and(is_closed)),
+                .all(|port| port.as_ref().is_some_and(requires_mtls)),
             Self::Off | Self::Unset => false,
         }
     }
@@ -94,17 +94,17 @@ pub(super) fn check(
     raw: raw::PortSettings,
     base: &Path,
 ) -> Result<PortTls, ConfigError> {
-    let at = |key| [Key("tls"), Key(port), Key(key)];
-    let error = |key, what: &str| source.error(&at(key), format!("`{key}` {what}"));
+    let location = |key| [Key("tls"), Key(port), Key(key)];
+    let error = |key, message: &str| source.error(&location(key), format!("`{key}` {message}"));
     // Reject a key without a value: treating it as absent would disable a check.
     for (key, has_value) in [
         ("ca", raw.ca.is_some()),
-        ("allowed_names", raw.allowed_names.as_ref().is_some_and(|names| is_filled(names))),
-        ("allowed_hosts", raw.allowed_hosts.as_ref().is_some_and(|hosts| is_filled(hosts))),
-        ("cipher_suites", raw.cipher_suites.as_ref().is_some_and(|suites| is_filled(suites))),
+        ("allowed_names", raw.allowed_names.as_ref().is_some_and(|names| is_non_empty(names))),
+        ("allowed_hosts", raw.allowed_hosts.as_ref().is_some_and(|hosts| is_non_empty(hosts))),
+        ("cipher_suites", raw.cipher_suites.as_ref().is_some_and(|suites| is_non_empty(suites))),
         ("min_version", raw.min_version.is_some()),
     ] {
-        if !has_value && source.line(&at(key)).is_some() {
+        if !has_value && source.line(&location(key)).is_some() {
             return Err(error(key, "has no value, or an empty item"));
         }
     }
@@ -112,33 +112,33 @@ pub(super) fn check(
     let is_for_peers = port == "peers";
     let needs_ca = is_for_peers && raw.verify.unwrap_or(settings::TLS_VERIFY);
     let has_ca = raw.ca.is_some();
-    let has_client = raw.client_cert.is_some();
+    let has_client_cert = raw.client_cert.is_some();
     let min = raw.min_version.unwrap_or(Version::Tls12);
     let max = raw.max_version.unwrap_or(Version::Tls13);
-    for (key, is_wrong, what) in [
+    for (key, is_invalid, message) in [
         ("ca", needs_ca && !has_ca, "is missing: a node cannot verify its peers without it"),
         ("verify", raw.verify == Some(false) && has_ca, "is false, so `ca` would have no effect"),
         ("verify", raw.verify.is_some() && !is_for_peers, "is only for peers"),
         ("allowed_names", raw.allowed_names.is_some() && !has_ca, "needs `ca`"),
         ("allowed_hosts", raw.allowed_hosts.is_some() && !has_ca, "needs `ca`"),
-        ("client_cert", has_client && !is_for_peers, "is only for peers"),
+        ("client_cert", has_client_cert && !is_for_peers, "is only for peers"),
         ("check_host", raw.check_host.is_some() && !is_for_peers, "is only for peers"),
         ("plain", raw.plain.is_some() && is_for_peers, "is only for clients"),
         (
             "client_key",
-            has_client != raw.client_key.is_some(),
+            has_client_cert != raw.client_key.is_some(),
             "and `client_cert` must be set together",
         ),
         ("min_version", max < min, "is above `max_version`"),
     ] {
-        if is_wrong {
-            return Err(error(key, what));
+        if is_invalid {
+            return Err(error(key, message));
         }
     }
 
     let plain = raw.plain.unwrap_or_default();
     let checked = plain.iter().try_for_each(|addr| address::check_listen(addr));
-    checked.map_err(|what| source.error(&at("plain"), what))?;
+    checked.map_err(|message| source.error(&location("plain"), message))?;
     let path = |key, path: String| {
         if path.trim().is_empty() {
             Err(error(key, "is an empty path"))
@@ -165,6 +165,6 @@ pub(super) fn check(
     })
 }
 
-fn is_filled(list: &[String]) -> bool {
+fn is_non_empty(list: &[String]) -> bool {
     !list.is_empty() && list.iter().all(|item| !item.is_empty())
 }

@@ -16,17 +16,18 @@ use self::security::{Rights, Tls};
 use crate::cluster::settings::{self, default_is};
 use raft_console::units::{ByteSize, Count, DurationRange, HumanDuration};
 
-/// A cluster: its nodes and their settings. Servers, clients and chaos-ctl read this file.
+/// Cluster configuration, shared by servers, clients and chaos-ctl.
 #[derive(Debug, Default, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[cfg_attr(test, schemars(title = "cluster.yaml"))]
 #[serde(deny_unknown_fields, expecting = "a mapping with `nodes` and other sections")]
 pub(super) struct File {
-    /// The version of the file format. Default: `1`.
+    /// The file format version. Default: `1`.
     #[cfg_attr(test, schemars(range(min = 1, max = 1)))]
     pub(super) version: Option<u64>,
     pub(super) cluster: Option<Cluster>,
-    /// The 1 to 31 initial members. After bootstrap, the Raft log records the membership.
+    /// The initial cluster members (1 to 31 nodes). After bootstrap, the membership is stored in
+    /// the Raft log.
     #[cfg_attr(test, schemars(required))]
     pub(super) nodes: Option<Vec<Node>>,
     pub(super) raft: Option<Raft>,
@@ -34,12 +35,14 @@ pub(super) struct File {
     pub(super) etcd: Option<Etcd>,
     pub(super) auth: Option<Auth>,
     pub(super) runner: Option<Runner>,
-    /// Whether nodes and clients use TLS. `off` confirms that plaintext is intended.
+    /// TLS settings for nodes and clients. Set this to `off` to confirm that you intend to run
+    /// without TLS.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "Tls"))]
     pub(super) tls: Option<Tls>,
-    /// Each client's permissions, by certificate name: `all`, or lists of prefixes. Without this
-    /// section, every client with a certificate has full access.
+    /// Client permissions, keyed by the name in the client's certificate. Each value is either
+    /// `all` or lists of key prefixes. If this section is omitted, any client with a valid
+    /// certificate has full access.
     #[serde(default)]
     #[cfg_attr(test, schemars(with = "BTreeMap<String, Rights>"))]
     pub(super) access: Option<BTreeMap<String, Rights>>,
@@ -49,20 +52,21 @@ pub(super) struct File {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: name, host, base_port, listen")]
 pub(super) struct Cluster {
-    /// 1 to 64 letters, digits, `_`, `.` or `-`, not starting with `.` or `-`. Nodes with different
-    /// cluster names reject each other. The name cannot be changed later.
+    /// The cluster name, which cannot be changed later. Nodes reject peers that have a different
+    /// cluster name. Use 1 to 64 letters, digits, `_`, `.` or `-`, not starting with `.` or `-`.
     #[cfg_attr(test, schemars(transform = default_is(settings::NAME)))]
     pub(super) name: Option<String>,
-    /// The host for nodes without an explicit address: a name, an IPv4 address, or an IPv6 address
-    /// in brackets.
+    /// The default host for nodes that do not set `addr`: a host name, an IPv4 address, or an IPv6
+    /// address in brackets.
     #[cfg_attr(test, schemars(transform = default_is(settings::HOST)))]
     pub(super) host: Option<String>,
-    /// Without an explicit address, node n uses this port + n as its peer port.
+    /// The base for default peer ports. A node that does not set `addr` uses this port plus its
+    /// node ID.
     #[cfg_attr(test, schemars(transform = default_is(settings::BASE_PORT)))]
     #[cfg_attr(test, schemars(range(max = 65535)))]
     pub(super) base_port: Option<u64>,
-    /// The host to listen on, if other machines reach the nodes through a different address, as in
-    /// containers: `0.0.0.0` for all IPv4 addresses, or `"::"` for IPv6 too. Default: the node's
+    /// The host to bind to, if it differs from the advertised host (for example, in a container).
+    /// Use `0.0.0.0` for all IPv4 interfaces, or `"::"` to include IPv6. Default: the node's
     /// address.
     pub(super) listen: Option<String>,
 }
@@ -79,17 +83,18 @@ pub(super) struct Node {
     pub(super) addr: Option<String>,
     /// An alias for `addr`.
     pub(super) peer: Option<String>,
-    /// The client address. `announced` means that only the node's own file contains it. Default:
-    /// the port of `addr` + 100.
+    /// The client address. Use `announced` if the address is only configured in that node's own
+    /// file. Default: the peer port + 100.
     pub(super) client: Option<String>,
-    /// The address for health checks and metrics, or `off`. Default: the port of `addr` + 200.
+    /// The address for health checks and metrics, or `off` to disable this port. Default: the peer
+    /// port + 200.
     pub(super) http: Option<String>,
-    /// The name in etcd's member list. It must be unique. Default: `n` followed by the ID.
+    /// A unique name for the node, shown in etcd's member list. Default: `n` followed by the ID.
     pub(super) name: Option<String>,
     pub(super) listen: Option<Listen>,
     /// Environment variables that chaos-ctl sets for the node.
     pub(super) env: Option<BTreeMap<String, String>>,
-    /// Arguments that chaos-ctl adds to the node's command line.
+    /// Extra command-line arguments that chaos-ctl passes to the node.
     pub(super) args: Option<Vec<String>>,
 }
 
@@ -99,11 +104,11 @@ pub(super) struct Node {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: peer, client, http")]
 pub(super) struct Listen {
-    /// The peer addresses, each as `host:port`. Port 0 picks a free port.
+    /// The addresses to listen on for peer traffic, as `host:port`. Port 0 picks a free port.
     pub(super) peer: Option<Vec<String>>,
-    /// The client addresses. `unix://PATH` is a Unix socket.
+    /// The addresses to listen on for client traffic. Use `unix://PATH` for a Unix socket.
     pub(super) client: Option<Vec<String>>,
-    /// The addresses for health checks and metrics.
+    /// The addresses to listen on for health checks and metrics.
     pub(super) http: Option<Vec<String>>,
 }
 
@@ -111,22 +116,24 @@ pub(super) struct Listen {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of protocol settings")]
 pub(super) struct Raft {
-    /// How long a follower waits without a leader before starting an election, as a range. The
-    /// lower bound must be at least three heartbeats, and should be at least ten round trips: for a
-    /// 200 ms round trip, use `2-4s` with a heartbeat of `200ms`.
+    /// How long a follower waits to hear from the leader before starting an election, given as a
+    /// range. The lower bound must be at least three heartbeat intervals, and should be at least
+    /// ten times the round-trip time (RTT). For example, with a 200 ms RTT, use `2-4s` and a
+    /// heartbeat of `200ms`.
     #[cfg_attr(test, schemars(transform = &settings::ELECTION_TIMEOUT_END))]
     #[cfg_attr(test, schemars(transform = default_is(settings::ELECTION_TIMEOUT)))]
     pub(super) election_timeout: Option<DurationRange>,
-    /// The interval between the leader's heartbeats.
+    /// How often the leader sends heartbeats.
     #[cfg_attr(test, schemars(transform = &settings::HEARTBEAT))]
     pub(super) heartbeat: Option<HumanDuration>,
-    /// Whether followers start an election immediately when the leader's process exits, and stagger
-    /// their timeouts by ID within `election_timeout` when it goes silent. With `false`, they
-    /// always wait a random time in that range.
+    /// If true, followers start an election as soon as the leader's process exits. If the leader
+    /// only stops responding, their timeouts are staggered by node ID within `election_timeout`. If
+    /// false, followers always wait for a random timeout in that range.
     #[cfg_attr(test, schemars(transform = default_is(settings::FAST_FAILOVER)))]
     pub(super) fast_failover: Option<bool>,
     pub(super) snapshot: Option<Snapshot>,
-    /// The maximum size of a write, counting the key, the value and, for `cas`, the expected value.
+    /// The maximum size of a single write, including the key, the value and, for `cas`, the
+    /// expected value.
     #[cfg_attr(test, schemars(transform = &settings::COMMAND_MAX))]
     pub(super) command_max: Option<ByteSize>,
 }
@@ -135,14 +142,16 @@ pub(super) struct Raft {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: entries, bytes, trailing")]
 pub(super) struct Snapshot {
-    /// A node also takes a snapshot after this many entries, regardless of its state size. Default:
-    /// no limit.
+    /// The number of new log entries that triggers a snapshot, regardless of the size of the state.
+    /// Default: no limit.
     pub(super) entries: Option<Count>,
-    /// A node takes a snapshot once its new entries reach both this size and twice the size of its
-    /// last snapshot. It does so earlier if a restart would take too long, or if memory is low.
+    /// How much the log must grow to trigger a snapshot. It must also have grown by twice the size
+    /// of the previous snapshot. A node takes a snapshot sooner if memory is low or a restart would
+    /// take too long.
     #[cfg_attr(test, schemars(transform = &settings::SNAPSHOT_BYTES))]
     pub(super) bytes: Option<ByteSize>,
-    /// The number of entries that a node keeps after a snapshot for slow followers, up to 32 MiB.
+    /// The number of log entries to retain after a snapshot so that slow followers can catch up. At
+    /// most 32 MiB is retained.
     #[cfg_attr(test, schemars(transform = default_is(settings::SNAPSHOT_TRAILING)))]
     pub(super) trailing: Option<Count>,
 }
@@ -151,28 +160,30 @@ pub(super) struct Snapshot {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of storage settings")]
 pub(super) struct Storage {
-    /// The data directory of a node. It must contain `{id}` if nodes share a host.
+    /// The path to each node's data directory. It must contain `{id}` if several nodes run on the
+    /// same host.
     #[cfg_attr(test, schemars(transform = default_is(settings::DATA_DIR)))]
     pub(super) dir: Option<String>,
     /// The size of a WAL segment.
     #[cfg_attr(test, schemars(transform = &settings::SEGMENT))]
     pub(super) segment: Option<ByteSize>,
-    /// The combined memory budget for the state, the history, the Raft log and a snapshot in
-    /// progress. The process needs up to twice as much. Default: half of the memory available to
-    /// the process.
+    /// The total memory budget for the state machine, the revision history, the Raft log and any
+    /// snapshot in progress. The process may use up to twice this amount. Default: half of the
+    /// memory available to the process.
     #[cfg_attr(test, schemars(transform = &settings::MEMORY))]
     pub(super) memory: Option<ByteSize>,
-    /// The limit for all keys and values, including a per-key overhead. The leader rejects writes
-    /// that would exceed it. The quota is capped at three quarters of `memory`. If `memory` is
-    /// below its own default, that default is used here. Default: two thirds of `memory`.
+    /// The maximum total size of all keys and values, including per-key overhead. The leader
+    /// rejects writes that would exceed it. The quota is capped at three quarters of `memory`. If
+    /// `memory` is set below its default, the quota is calculated from that default instead.
+    /// Default: two thirds of `memory`.
     #[cfg_attr(test, schemars(transform = &settings::QUOTA))]
     pub(super) quota: Option<ByteSize>,
-    /// The limit for the in-memory revision history. It is also capped at a quarter of the `memory`
-    /// not used by keys and values.
+    /// The maximum size of the in-memory revision history. The history is also limited to a quarter
+    /// of the `memory` left over after keys and values.
     #[cfg_attr(test, schemars(transform = &settings::HISTORY))]
     pub(super) history: Option<ByteSize>,
-    /// The limit for the history in snapshots and backups. It must not exceed `history`. A higher
-    /// value lets more watchers survive a restart, but slows down writes.
+    /// How much revision history to include in snapshots and backups. It must not exceed `history`.
+    /// A higher value lets more watchers resume after a restart, but slows down writes.
     #[cfg_attr(test, schemars(transform = &settings::HISTORY_SAVED))]
     pub(super) history_saved: Option<ByteSize>,
 }
@@ -181,19 +192,22 @@ pub(super) struct Storage {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of settings for etcd's API")]
 pub(super) struct Etcd {
-    /// The maximum size of a write request, up to `raft.command_max`. Default: `raft.command_max`.
+    /// The maximum size of a write request. It must not exceed `raft.command_max`. Default:
+    /// `raft.command_max`.
     pub(super) request_max: Option<ByteSize>,
-    /// The maximum number of comparisons in a transaction, and of operations in each branch.
+    /// The maximum number of operations in a transaction. The limit applies separately to the
+    /// comparisons and to each branch.
     #[cfg_attr(test, schemars(transform = &settings::OPERATIONS_MAX))]
     pub(super) operations_max: Option<Count>,
-    /// The interval between progress notifications for idle watches that requested them.
+    /// How often idle watches receive a progress notification, if they requested notifications.
     #[cfg_attr(test, schemars(transform = &settings::PROGRESS_INTERVAL))]
     pub(super) progress_interval: Option<HumanDuration>,
-    /// Auto-compaction: the leader compacts revisions older than this. `storage.history` always
-    /// applies.
+    /// Enables periodic auto-compaction: the leader compacts revisions older than this. The
+    /// `storage.history` limit still applies.
     #[cfg_attr(test, schemars(transform = &settings::KEEP_AGE))]
     pub(super) keep_age: Option<HumanDuration>,
-    /// Instead of `keep_age`: the leader compacts all but this many revisions.
+    /// Enables revision-based auto-compaction: the leader retains this many revisions. Cannot be
+    /// combined with `keep_age`.
     pub(super) keep_revisions: Option<Count>,
 }
 
@@ -201,33 +215,36 @@ pub(super) struct Etcd {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping of settings for passwords and tokens")]
 pub(super) struct Auth {
-    /// A file containing the root user's password. At startup and whenever the file changes, the
-    /// node sets this password and enables authentication.
+    /// The path to a file containing the root password. The node sets this password and enables
+    /// authentication at startup and whenever the file changes.
     pub(super) root_password_file: Option<String>,
     /// The bcrypt cost for new passwords. Each increment doubles the login time.
     #[cfg_attr(test, schemars(transform = &settings::BCRYPT_COST))]
     #[cfg_attr(test, schemars(range(min = settings::BCRYPT_COST.min.0, max = settings::BCRYPT_COST.max.0)))]
     pub(super) bcrypt_cost: Option<u64>,
-    /// The idle time after which a token expires. With `jwt`, the time since login.
+    /// How long a token can go unused before it expires. If `jwt` is set, tokens instead expire
+    /// this long after login.
     #[cfg_attr(test, schemars(transform = &settings::TOKEN_TTL))]
     pub(super) token_ttl: Option<HumanDuration>,
     pub(super) jwt: Option<Jwt>,
-    /// Whether a client without a token is authenticated as the user in its certificate.
+    /// If true, a client that does not send a token is authenticated as the user named in its
+    /// certificate.
     #[cfg_attr(test, schemars(transform = default_is(settings::AUTH_CERTIFICATES)))]
     pub(super) certificates: Option<bool>,
 }
 
-/// A token signing key shared by all nodes. Without it, each process generates its own.
+/// A JWT signing key shared by all nodes. If omitted, each node generates a key at startup.
 #[derive(Debug, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: method, private_key, public_key")]
 pub(super) struct Jwt {
-    /// HS256, HS384, HS512, RS256, RS384, RS512, PS256, PS384, PS512, ES256, ES384 or `EdDSA`.
+    /// The signing algorithm: HS256, HS384, HS512, RS256, RS384, RS512, PS256, PS384, PS512, ES256,
+    /// ES384 or `EdDSA`.
     pub(super) method: String,
-    /// The file containing the PEM private key, or the secret for an HS method. Without it, users
-    /// cannot log in on this node.
+    /// The path to the PEM private key, or to the shared secret for an HS algorithm. If omitted,
+    /// users cannot log in through this node.
     pub(super) private_key: Option<String>,
-    /// The file containing the public key or a certificate. Default: derived from the private key.
+    /// The path to the public key or a certificate. Default: derived from the private key.
     pub(super) public_key: Option<String>,
 }
 
@@ -235,8 +252,8 @@ pub(super) struct Jwt {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: bin, ready_timeout, stop, logs")]
 pub(super) struct Runner {
-    /// The server binary that chaos-ctl starts: a path, or a name to look up next to chaos-ctl, in
-    /// `target/` and in `PATH`. Default: `raft-server`.
+    /// The server binary that chaos-ctl runs. A name without a directory is looked up next to
+    /// chaos-ctl, in `target/` and in `PATH`. Default: `raft-server`.
     pub(super) bin: Option<String>,
     /// How long chaos-ctl waits for the nodes to become ready.
     #[cfg_attr(test, schemars(transform = &settings::READY_TIMEOUT))]
@@ -249,7 +266,7 @@ pub(super) struct Runner {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: grace")]
 pub(super) struct Stop {
-    /// How long chaos-ctl waits between SIGTERM and SIGKILL.
+    /// How long chaos-ctl waits after SIGTERM before sending SIGKILL.
     #[cfg_attr(test, schemars(transform = &settings::STOP_GRACE))]
     pub(super) grace: Option<HumanDuration>,
 }
@@ -258,7 +275,7 @@ pub(super) struct Stop {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, expecting = "a mapping: dir")]
 pub(super) struct Logs {
-    /// The directory in which chaos-ctl stores node logs.
+    /// The directory where chaos-ctl writes node logs.
     #[cfg_attr(test, schemars(transform = default_is(settings::LOGS_DIR)))]
     pub(super) dir: Option<String>,
 }

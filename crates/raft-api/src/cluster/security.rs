@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use super::paths::directory;
+use super::paths::resolve_dir;
 use super::port_tls::{self, TlsPorts};
 use super::raw::security::{KeyRights, Rights, Tls, TlsSettings};
 use super::{ClusterSpec, settings};
@@ -85,14 +85,14 @@ impl ClusterSpec {
         let mut warnings = Vec::new();
         let Some(rules) = &self.access else { return warnings };
         if matches!(&self.tls, TlsMode::On(files) if files.optional) {
-            let what = "`access` does not restrict clients without a certificate while `tls` has \
-                        `optional: true`";
-            warnings.push(what.to_owned());
+            let message = "`access` does not restrict clients without a certificate while `tls` has \
+                 `optional: true`";
+            warnings.push(message.to_owned());
         }
         for (client, permissions) in rules {
             let ClientRights::Limited { read, write } = permissions else { continue };
-            let starred = read.iter().chain(write).filter(|prefix| prefix.ends_with('*'));
-            warnings.extend(starred.collect::<BTreeSet<_>>().into_iter().map(|prefix| {
+            let wildcards = read.iter().chain(write).filter(|prefix| prefix.ends_with('*'));
+            warnings.extend(wildcards.collect::<BTreeSet<_>>().into_iter().map(|prefix| {
                 format!(
                     "the prefix {prefix:?} of {client} only matches keys with a literal `*`, \
                      which is not a wildcard"
@@ -156,14 +156,15 @@ fn tls_mode(
         let error = source.error(&[Key("tls")], "`tls` has no `dir`");
         return Err(error.with_hint("write `tls: {dir: certs}`, or `tls: off`"));
     };
-    let dir = directory(source, &[Key("tls"), Key("dir")], base, dir, cluster)?;
+    let dir = resolve_dir(source, &[Key("tls"), Key("dir")], base, dir, cluster)?;
     let overlap = settings::TLS_OVERLAP.value(source, section.overlap)?;
 
-    let is_named = section.name.is_some();
+    let has_name = section.name.is_some();
     let name = section.name.unwrap_or_else(|| cluster.to_owned());
     if !is_usable_cluster(&name) {
-        let at = if is_named { &[Key("tls"), Key("name")][..] } else { &[Key("tls")] };
-        let error = source.error(at, format!("`{name}` cannot be part of a name in a certificate"));
+        let location = if has_name { &[Key("tls"), Key("name")][..] } else { &[Key("tls")] };
+        let error =
+            source.error(location, format!("`{name}` cannot be part of a name in a certificate"));
         let hint = "set `name` in `tls` to letters, digits and `-`, at most 63 between dots";
         return Err(error.with_hint(hint));
     }
@@ -171,22 +172,22 @@ fn tls_mode(
     let hosts = section.hosts.unwrap_or_default();
     for host in &hosts {
         address::check_host(host.strip_prefix("*.").unwrap_or(host))
-            .map_err(|why| source.error(&[Key("tls"), Key("hosts")], why))?;
+            .map_err(|reason| source.error(&[Key("tls"), Key("hosts")], reason))?;
     }
     Ok(TlsMode::On(TlsFiles { dir, name, optional, overlap: overlap.0, hosts }))
 }
 
 fn ports(source: &Source, section: TlsSettings, base: &Path) -> Result<TlsPorts, ConfigError> {
-    let at = |key| [Key("tls"), Key(key)];
-    let mut of_dir = ["dir", "name", "optional", "overlap", "hosts"].into_iter();
-    if let Some(key) = of_dir.find(|&key| source.line(&at(key)).is_some()) {
-        let what = format!("`{key}` cannot be combined with `clients` or `peers`");
-        return Err(source.error(&at(key), what));
+    let location = |key| [Key("tls"), Key(key)];
+    let mut dir_only_keys = ["dir", "name", "optional", "overlap", "hosts"].into_iter();
+    if let Some(key) = dir_only_keys.find(|&key| source.line(&location(key)).is_some()) {
+        let message = format!("`{key}` cannot be combined with `clients` or `peers`");
+        return Err(source.error(&location(key), message));
     }
     let port = |key, section| match section {
         Some(section) => port_tls::check(source, key, section, base).map(Some),
-        None if source.line(&at(key)).is_some() => {
-            Err(source.error(&at(key), format!("`{key}` has no value")))
+        None if source.line(&location(key)).is_some() => {
+            Err(source.error(&location(key), format!("`{key}` has no value")))
         }
         None => Ok(None),
     };
@@ -205,11 +206,11 @@ fn access_rules(
     let has_common_names = matches!(mode, TlsMode::Ports(_));
     let mut rules = AccessRules::new();
     for (client, permissions) in access {
-        let at = [Part::Key("access"), Part::Key(&client)];
+        let location = [Part::Key("access"), Part::Key(&client)];
         if !has_common_names && !is_usable_client(&client) {
-            let what = format!("`{client}` is not a valid client name for a certificate");
+            let message = format!("`{client}` is not a valid client name for a certificate");
             let hint = "use 1 to 63 letters, digits, `_` or `-`";
-            return Err(source.error_at(&at, what).with_hint(hint));
+            return Err(source.error_at(&location, message).with_hint(hint));
         }
         let permissions = match permissions {
             Rights::All => ClientRights::All,
@@ -220,8 +221,8 @@ fn access_rules(
         };
         let name = if has_common_names { client.clone() } else { client.to_ascii_lowercase() };
         if rules.insert(name, permissions).is_some() {
-            let what = format!("duplicate client `{client}`: names are case-insensitive");
-            return Err(source.error_at(&at, what).with_hint("keep one of them"));
+            let message = format!("duplicate client `{client}`: names are case-insensitive");
+            return Err(source.error_at(&location, message).with_hint("keep one of them"));
         }
     }
     Ok(rules)
@@ -237,17 +238,19 @@ fn prefixes(
     let mut prefixes = Vec::new();
     let mut seen = BTreeSet::new();
     for (position, item) in items.into_iter().enumerate() {
-        let at = [Part::Key("access"), Part::Key(client), Part::Key(list), Part::Item(position)];
+        let location =
+            [Part::Key("access"), Part::Key(client), Part::Key(list), Part::Item(position)];
         // YAML has several notations for an empty string, and only the quoted one is intentional.
-        let Some(prefix) = item.filter(|prefix| !prefix.is_empty() || source.is_quoted(&at)) else {
+        let Some(prefix) = item.filter(|prefix| !prefix.is_empty() || source.is_quoted(&location))
+        else {
             let hint = "remove the whole item, or put the prefix in quotes. `\"\"` means all keys";
-            let what = format!("an item in `{list}` of {client} has no value");
-            return Err(source.error_at(&at, what).with_hint(hint));
+            let message = format!("an item in `{list}` of {client} has no value");
+            return Err(source.error_at(&location, message).with_hint(hint));
         };
         // Removing only one of two duplicates would not revoke the permission.
         if !seen.insert(prefix.clone()) {
-            let what = format!("duplicate prefix {prefix:?} in `{list}` of {client}");
-            return Err(source.error_at(&at, what).with_hint("keep one of them"));
+            let message = format!("duplicate prefix {prefix:?} in `{list}` of {client}");
+            return Err(source.error_at(&location, message).with_hint("keep one of them"));
         }
         prefixes.push(prefix);
     }

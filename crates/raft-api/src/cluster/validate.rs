@@ -7,8 +7,10 @@ use std::sync::Arc;
 use raft_core::{MEMBERS_MAX, NodeId};
 
 use super::base::base_directory;
-use super::nodes::{ClusterSection, reject_duplicates, roles};
-use super::paths::{absolute, check_path, directory, normalized, set_data_dirs, shell_word};
+use super::nodes::{ClusterSection, addresses_by_role, reject_duplicates};
+use super::paths::{
+    absolute, check_path, find_shell_expansion, normalize, resolve_dir, set_data_dirs,
+};
 use super::settings::{self, Setting};
 use super::{AccessRules, HistoryLimits, auth, etcd, listen, node_options, raw, security};
 use super::{ClusterSpec, MemoryLimits, NodeConfig, RaftConfig, RunnerConfig, StorageConfig};
@@ -62,25 +64,25 @@ pub(super) fn without_file(
     let path = path.map_err(|error| ConfigError::unreadable(dir, error))?;
     let file = raw::File {
         cluster: Some(raw::Cluster { name: Some(name.to_owned()), ..raw::Cluster::default() }),
-        nodes: Some(nodes.iter().map(|&(id, addr)| node_at(id, Some(addr))).collect()),
+        nodes: Some(nodes.iter().map(|&(id, addr)| raw_node(id, Some(addr))).collect()),
         ..raw::File::default()
     };
     check(Source::of_bytes(&path, b"")?, file, path, false)
 }
 
-fn node_at(id: NodeId, addr: Option<&str>) -> raw::Node {
+fn raw_node(id: NodeId, addr: Option<&str>) -> raw::Node {
     raw::Node { id: id.0, addr: addr.map(str::to_owned), ..raw::Node::default() }
 }
 
 /// Returns the configuration that a node `{id: ID, addr: ADDR}` would have in this file.
-pub(super) fn newcomer(
+pub(super) fn joining_node(
     config: &ClusterSpec,
     id: NodeId,
     addr: Option<&str>,
 ) -> Result<NodeConfig, ConfigError> {
     let Origin { source, base, cluster, data_dir, .. } = &*config.origin;
     let mut nodes: Vec<_> = config.nodes.iter().filter(|node| node.id != id).cloned().collect();
-    nodes.push(cluster.node(source, nodes.len(), node_at(id, addr))?);
+    nodes.push(cluster.node(source, nodes.len(), raw_node(id, addr))?);
     reject_duplicates(source, &nodes)?;
     set_data_dirs(source, &mut nodes, base, &cluster.name, data_dir)?;
     Ok(nodes.pop().expect("it was just pushed"))
@@ -104,13 +106,13 @@ fn check(
     let storage = file.storage.unwrap_or_default();
 
     let mut nodes = Vec::new();
-    let listed = file.nodes.unwrap_or_default();
-    if listed.len() > MEMBERS_MAX {
-        let what = format!("too many nodes: {}, the maximum is {MEMBERS_MAX}", listed.len());
-        return Err(source.error(&[Key("nodes"), Item(MEMBERS_MAX)], what));
+    let raw_nodes = file.nodes.unwrap_or_default();
+    if raw_nodes.len() > MEMBERS_MAX {
+        let message = format!("too many nodes: {}, the maximum is {MEMBERS_MAX}", raw_nodes.len());
+        return Err(source.error(&[Key("nodes"), Item(MEMBERS_MAX)], message));
     }
-    let node_options = node_options::check(&source, &listed)?;
-    for (position, node) in listed.into_iter().enumerate() {
+    let node_options = node_options::check(&source, &raw_nodes)?;
+    for (position, node) in raw_nodes.into_iter().enumerate() {
         nodes.push(cluster.node(&source, position, node)?);
     }
     if nodes.is_empty() {
@@ -166,7 +168,7 @@ pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
         warnings.push(format!("{count} nodes tolerate no more failures than {fewer} would"));
     }
     for node in &config.nodes {
-        for (role, address) in roles(node) {
+        for (role, address) in addresses_by_role(node) {
             let port = address.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
             if port.is_some_and(|port| EPHEMERAL_PORTS.contains(&port)) {
                 let (first, last) = EPHEMERAL_PORTS.into_inner();
@@ -179,12 +181,14 @@ pub(super) fn warnings(config: &ClusterSpec) -> Vec<String> {
         }
     }
     let base = config.path.parent().unwrap_or(Path::new("/"));
-    let written = |dir: &Path| dir.strip_prefix(base).unwrap_or(dir).display().to_string();
+    let relative_path = |dir: &Path| dir.strip_prefix(base).unwrap_or(dir).display().to_string();
     let dirs = config.nodes.iter().map(|node| &node.data_dir).chain([&config.runner.logs_dir]);
-    let named = dirs.filter_map(|dir| shell_word(&written(dir)).map(|word| (dir, word.to_owned())));
-    for (dir, word) in named.filter(|(dir, _)| dir.exists()) {
+    let unexpanded = dirs.filter_map(|dir| {
+        find_shell_expansion(&relative_path(dir)).map(|expansion| (dir, expansion.to_owned()))
+    });
+    for (dir, expansion) in unexpanded.filter(|(dir, _)| dir.exists()) {
         let dir = dir.display();
-        warnings.push(format!("{dir} is in a directory literally named `{word}`"));
+        warnings.push(format!("{dir} is in a directory literally named `{expansion}`"));
     }
     if count > 1 && config.raft.election_timeout.width() < config.raft.heartbeat {
         warnings.push(format!(
@@ -200,18 +204,19 @@ fn raft(source: &Source, raft: raw::Raft) -> Result<RaftConfig, ConfigError> {
     let election_timeout = raft.election_timeout.unwrap_or(settings::ELECTION_TIMEOUT);
     settings::ELECTION_TIMEOUT_END.check(source, HumanDuration(election_timeout.max()))?;
 
-    let needed = heartbeat * settings::HEARTBEATS_PER_ELECTION_MIN;
-    if election_timeout.min() < needed {
+    let timeout_min = heartbeat * settings::HEARTBEATS_PER_ELECTION_MIN;
+    if election_timeout.min() < timeout_min {
         let key = if raft.election_timeout.is_some() { "election_timeout" } else { "heartbeat" };
-        let what = format!(
+        let message = format!(
             "a minimum election timeout of {} is too short for a heartbeat of {}: leadership \
              would be unstable",
             HumanDuration(election_timeout.min()),
             HumanDuration(heartbeat)
         );
-        let needed = HumanDuration(needed);
-        let hint = format!("allow for three heartbeats: set election_timeout to at least {needed}");
-        return Err(source.error(&[Key("raft"), Key(key)], what).with_hint(hint));
+        let timeout_min = HumanDuration(timeout_min);
+        let hint =
+            format!("allow for three heartbeats: set election_timeout to at least {timeout_min}");
+        return Err(source.error(&[Key("raft"), Key(key)], message).with_hint(hint));
     }
 
     let snapshot = raft.snapshot.unwrap_or_default();
@@ -260,13 +265,13 @@ fn runner(
         check_path(source, &[Key("runner"), Key("bin")], bin)?;
     }
     let bin = match runner.bin {
-        Some(bin) if bin.contains('/') => Some(normalized(&base.join(bin))),
+        Some(bin) if bin.contains('/') => Some(normalize(&base.join(bin))),
         bin => bin.map(PathBuf::from),
     };
     Ok(RunnerConfig {
         bin,
         ready_timeout: settings::READY_TIMEOUT.value(source, runner.ready_timeout)?.0,
         stop_grace: settings::STOP_GRACE.value(source, runner.stop.unwrap_or_default().grace)?.0,
-        logs_dir: directory(source, &[Key("runner"), Key("logs"), Key("dir")], base, logs, name)?,
+        logs_dir: resolve_dir(source, &[Key("runner"), Key("logs"), Key("dir")], base, logs, name)?,
     })
 }

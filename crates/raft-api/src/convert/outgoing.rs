@@ -62,13 +62,13 @@ impl OutgoingFrame {
     pub fn encode(&self, out: &mut impl BufMut) {
         self.head.encode_raw(out);
         for message in &self.messages {
-            begin_field(MESSAGES, message.len(), out);
+            put_field_header(MESSAGES, message.len(), out);
             message.head.encode_raw(out);
             if let Some(append) = &message.append {
-                begin_field(APPEND, append.len(), out);
+                put_field_header(APPEND, append.len(), out);
                 append.head.encode_raw(out);
-                begin_field(ENTRIES, append.entries_len, out);
-                each_chunk(&append.entries, |part| out.put_slice(part));
+                put_field_header(ENTRIES, append.entries_len, out);
+                for_each_chunk(&append.entries, |chunk| out.put_slice(chunk));
             }
         }
     }
@@ -80,7 +80,7 @@ impl OutgoingMessage {
             return Self { head: message, append: None };
         };
         let mut entries_len = 0;
-        each_chunk(&entries, |part| entries_len += part.len());
+        for_each_chunk(&entries, |chunk| entries_len += chunk.len());
         let append = Some(OutgoingAppend { head, entries, entries_len });
         Self { head: pb::PeerMessage { term, body: None }, append }
     }
@@ -97,14 +97,14 @@ impl OutgoingAppend {
     }
 }
 
-/// Passes the encoded entries to `take`, in chunks.
-fn each_chunk(entries: &Entries, mut take: impl FnMut(&[u8])) {
+/// Passes the encoded entries to `emit`, in chunks.
+fn for_each_chunk(entries: &Entries, mut emit: impl FnMut(&[u8])) {
     let mut head = Vec::with_capacity(32);
     for entry in entries {
         head.clear();
         let command = codec::put_entry_head(&mut head, entry);
-        take(&head);
-        take(command);
+        emit(&head);
+        emit(command);
     }
 }
 
@@ -114,7 +114,7 @@ fn field_len(number: u32, len: usize) -> usize {
 }
 
 /// Appends the tag and length prefix for a value of `len` bytes.
-fn begin_field(number: u32, len: usize, out: &mut impl BufMut) {
+fn put_field_header(number: u32, len: usize, out: &mut impl BufMut) {
     encode_key(number, WireType::LengthDelimited, out);
     encode_varint(len as u64, out);
 }

@@ -6,10 +6,10 @@ use std::sync::{Mutex, PoisonError};
 use crate::cluster::settings::BASE_PORT;
 
 /// The maximum number of nodes of a temporary cluster.
-pub const IDS_MAX: u16 = RANGE_DISTANCE - 5;
+pub const IDS_MAX: u16 = RANGE_OFFSET - 5;
 
 /// The offset between adjacent port ranges, such as peer and client ports.
-const RANGE_DISTANCE: u16 = 100;
+const RANGE_OFFSET: u16 = 100;
 
 /// The message if [`free_base`] finds nothing.
 pub const NONE_FREE: &str = "no free ports from 7400 to 9800";
@@ -30,15 +30,15 @@ pub fn free_base(ids: u16) -> Option<u16> {
     const BLOCKS: u16 = 8;
     const FIRST_BASE: u16 = 7400;
     let width = ids + 1;
-    let slots = (RANGE_DISTANCE - 4) / width;
+    let slots = (RANGE_OFFSET - 4) / width;
     let positions = BLOCKS * slots;
-    let own = std::process::id() % u32::from(positions);
-    let own = u16::try_from(own).expect("the modulus is a u16");
+    let start = std::process::id() % u32::from(positions);
+    let start = u16::try_from(start).expect("the modulus is a u16");
     let mut bases = (0..positions).map(|n| {
-        let position = (own + n) % positions;
+        let position = (start + n) % positions;
         let block = position / slots;
         let slot = position % slots;
-        FIRST_BASE + block * (3 * RANGE_DISTANCE) + slot * width
+        FIRST_BASE + block * (3 * RANGE_OFFSET) + slot * width
     });
     bases.find(|base| reserve(*base, ids))
 }
@@ -56,8 +56,8 @@ pub fn release_all() {
 fn reserve(base: u16, ids: u16) -> bool {
     let sockets = (1..=ids).map(|id| UdpSocket::bind(("127.0.0.1", base + id)));
     let Ok(sockets) = sockets.collect::<Result<Vec<_>, _>>() else { return false };
-    let kinds = [0, RANGE_DISTANCE, 2 * RANGE_DISTANCE].into_iter();
-    let mut ports = kinds.flat_map(|kind| (1..=ids).map(move |id| base + kind + id));
+    let offsets = [0, RANGE_OFFSET, 2 * RANGE_OFFSET].into_iter();
+    let mut ports = offsets.flat_map(|offset| (1..=ids).map(move |id| base + offset + id));
     let are_free = ports.all(|port| TcpListener::bind(("127.0.0.1", port)).is_ok());
     if are_free {
         RESERVED.lock().unwrap_or_else(PoisonError::into_inner).extend(sockets);

@@ -25,8 +25,8 @@ pub struct Limits<T> {
 
 impl<T: Copy + PartialOrd + Display> Setting<T> {
     /// Returns the configured value or the default. Fails if it is out of range.
-    pub(crate) fn value(&self, source: &Source, given: Option<T>) -> Result<T, ConfigError> {
-        let value = given.unwrap_or(self.default);
+    pub(crate) fn value(&self, source: &Source, configured: Option<T>) -> Result<T, ConfigError> {
+        let value = configured.unwrap_or(self.default);
         self.limits().check(source, value)?;
         Ok(value)
     }
@@ -86,7 +86,7 @@ pub(super) mod schema {
             };
             let text = description(schema);
             *text = match text.split_once(DEFAULT) {
-                Some((meaning, default)) => format!("{meaning}{limits} {DEFAULT}{default}"),
+                Some((summary, default)) => format!("{summary}{limits} {DEFAULT}{default}"),
                 None => format!("{text} {limits}"),
             };
         }
