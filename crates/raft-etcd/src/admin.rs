@@ -13,7 +13,7 @@ use tonic::{Code, Request, Response, Status};
 
 use crate::backend::LONG_READ_STEPS;
 use crate::caller::Caller;
-use crate::errors::known;
+use crate::errors::etcd_error;
 use crate::snapshot::SnapshotChunks;
 use crate::{Backend, Freshness, LeaderQuery, NodeError, check_admin, until_of};
 
@@ -27,12 +27,12 @@ pub(crate) struct AdminService(pub(crate) Backend);
 /// The error for an unimplemented etcd method. It gives the reason or an alternative.
 pub fn unsupported(path: &str) -> Option<Status> {
     let (service, method) = path.strip_prefix("/etcdserverpb.")?.split_once('/')?;
-    let instead = match (service, method) {
+    let hint = match (service, method) {
         ("Maintenance", "Downgrade") => "the format version of a cluster cannot be lowered",
         ("KV", "RangeStream") => "use `Range` with a limit",
         _ => return None,
     };
-    Some(Status::unimplemented(format!("raft-server does not support {method}: {instead}")))
+    Some(Status::unimplemented(format!("raft-server does not support {method}: {hint}")))
 }
 
 impl AdminService {
@@ -53,20 +53,20 @@ impl AdminService {
     /// The NOSPACE alarm, if the quota is exceeded. Only the leader's quota applies, but the call
     /// must work without a leader. The node falls back to its local quota if the leader does not
     /// respond within an election timeout or half the remaining time.
-    async fn alarm_now(&self, deadline: Instant) -> Option<AlarmMember> {
+    async fn current_alarm(&self, deadline: Instant) -> Option<AlarmMember> {
         let leader = self.0.view().leader;
-        let me = self.0.settings().member_id;
+        let local_id = self.0.settings().member_id;
         let mut is_full = self.0.node().quota().is_full;
-        if leader.is_ok_and(|leader| leader != me) {
+        if leader.is_ok_and(|leader| leader != local_id) {
             let now = Instant::now();
-            let wait =
+            let timeout =
                 self.0.settings().election_timeout.min(deadline.saturating_duration_since(now) / 2);
-            if let Ok(response) = self.0.query_leader(LeaderQuery::default(), now + wait).await {
+            if let Ok(response) = self.0.query_leader(LeaderQuery::default(), now + timeout).await {
                 is_full = response.is_full;
             }
         }
         let alarm = AlarmType::Nospace.into();
-        is_full.then_some(AlarmMember { member_id: leader.unwrap_or(me), alarm })
+        is_full.then_some(AlarmMember { member_id: leader.unwrap_or(local_id), alarm })
     }
 
     /// Hashes the store at a revision. Revision 0 means the current state.
@@ -91,7 +91,7 @@ impl AdminService {
             })
         };
         let mut response = self.0.read(Freshness::Serializable, deadline, hash).await?;
-        self.0.fill(&mut response.header);
+        self.0.fill_header(&mut response.header);
         Ok(response)
     }
 }
@@ -113,7 +113,7 @@ impl Maintenance for AdminService {
         let header = self.header(&request).await?;
         // The alarm clears automatically, so disarming it is a no-op.
         let alarm = if action == AlarmAction::Get {
-            self.alarm_now(until_of(&request)).await
+            self.current_alarm(until_of(&request)).await
         } else {
             None
         };
@@ -125,7 +125,7 @@ impl Maintenance for AdminService {
         request: Request<StatusRequest>,
     ) -> Result<Response<StatusResponse>, Status> {
         let header = self.header(&request).await?.unwrap_or_default();
-        let alarm = self.alarm_now(until_of(&request)).await;
+        let alarm = self.current_alarm(until_of(&request)).await;
         let status = self.0.node().status().await?;
         let leader = self.0.view().leader;
         let bytes = i64::try_from(self.0.node().quota().bytes).unwrap_or(i64::MAX);
@@ -182,19 +182,26 @@ impl Maintenance for AdminService {
         request: Request<MoveLeaderRequest>,
     ) -> Result<Response<MoveLeaderResponse>, Status> {
         let header = self.header(&request).await?;
-        let to = request.get_ref().target_id;
+        let target = request.get_ref().target_id;
         let node = self.0.node();
-        let me = self.0.settings().member_id;
-        if self.0.view().leader != Ok(me) {
-            return Err(known(Code::FailedPrecondition, "not leader"));
+        let local_id = self.0.settings().member_id;
+        if self.0.view().leader != Ok(local_id) {
+            return Err(etcd_error(Code::FailedPrecondition, "not leader"));
         }
-        if !node.status().await?.members.iter().any(|member| member.id == to && !member.is_learner)
+        if !node
+            .status()
+            .await?
+            .members
+            .iter()
+            .any(|member| member.id == target && !member.is_learner)
         {
-            return Err(known(Code::FailedPrecondition, "bad leader transferee"));
+            return Err(etcd_error(Code::FailedPrecondition, "bad leader transferee"));
         }
-        if to != me {
-            self.0.confirm_admin(&Caller::of(&request)).await?;
-            node.transfer_leadership(to).await.map_err(|why| known(Code::Unavailable, why))?;
+        if target != local_id {
+            self.0.confirm_admin(&Caller::from_request(&request)).await?;
+            node.transfer_leadership(target)
+                .await
+                .map_err(|reason| etcd_error(Code::Unavailable, reason))?;
         }
         Ok(Response::new(MoveLeaderResponse { header }))
     }

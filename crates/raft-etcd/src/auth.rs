@@ -35,7 +35,7 @@ pub use self::tokens::{TokenHash, TokenState, Tokens};
 use crate::caller::Caller;
 use crate::errors::CallError;
 use crate::kv::CALL_BYTES;
-use crate::lease::UNEXPECTED;
+use crate::lease::UNEXPECTED_RESPONSE;
 use crate::{Backend, Freshness, NodeError};
 
 /// The token of a call, if it has one.
@@ -77,26 +77,30 @@ impl Backend {
     /// node's possibly stale copy. Gives up if there is no leader, or after half the remaining
     /// time, which leaves the other half for the call itself.
     pub async fn catch_up(&self, deadline: Instant) -> Result<(), NodeError> {
-        let half = deadline.saturating_duration_since(Instant::now()) / 2;
+        let timeout = deadline.saturating_duration_since(Instant::now()) / 2;
         tokio::select! {
             biased;
             error = self.leader_lost() => Err(error),
-            caught_up = self.await_users(Instant::now() + half) => caught_up,
+            caught_up = self.await_auth_state(Instant::now() + timeout) => caught_up,
         }
     }
 
     /// Like [`Backend::catch_up`], for a caller that must not act on stale auth state.
     ///
     /// etcd clients do not retry most errors, so their calls wait for a leader until the deadline.
-    /// Calls from native clients (`is_ours`) fail fast: these clients try other nodes, and report
+    /// Calls from native clients (`is_native`) fail fast: these clients try other nodes, and report
     /// the reasons if all nodes fail.
-    pub async fn require_users(&self, deadline: Instant, is_ours: bool) -> Result<(), NodeError> {
-        if is_ours { self.catch_up(deadline).await } else { self.await_users(deadline).await }
+    pub async fn require_users(&self, deadline: Instant, is_native: bool) -> Result<(), NodeError> {
+        if is_native {
+            self.catch_up(deadline).await
+        } else {
+            self.await_auth_state(deadline).await
+        }
     }
 
     /// Waits until the node has applied all acknowledged auth changes.
-    async fn await_users(&self, deadline: Instant) -> Result<(), NodeError> {
-        let _memory = self.take_memory(CALL_BYTES)?;
+    async fn await_auth_state(&self, deadline: Instant) -> Result<(), NodeError> {
+        let _memory = self.try_reserve_memory(CALL_BYTES)?;
         self.run(Freshness::Linearizable, deadline, |_| ()).await
     }
 
@@ -121,11 +125,11 @@ impl Backend {
         if let Some(denial) = StoreError::denial_in(&result) {
             return Err(denial.into());
         }
-        Ok(AuthChange::decode_result(&result).ok_or(UNEXPECTED)??)
+        Ok(AuthChange::decode_result(&result).ok_or(UNEXPECTED_RESPONSE)??)
     }
 
     /// Encodes a request that the node makes on its own behalf.
-    pub(crate) fn own_command(&self, request: &raft_kv::request::Request) -> bytes::Bytes {
+    pub(crate) fn encode_as_node(&self, request: &raft_kv::request::Request) -> bytes::Bytes {
         let command = self.auth().command_for(&Identity::Node, request.encode());
         command.expect("a request is not internal")
     }

@@ -20,7 +20,7 @@ use tonic::codegen::http::HeaderMap;
 use crate::auth::root::RootState;
 use crate::auth::{KeyPublication, Passwords, StreamPermissions, Tokens};
 use crate::caller::{Caller, DEFAULT_TIMEOUT, requires_leader};
-use crate::errors::{CallError, no_memory_for_stream};
+use crate::errors::{CallError, stream_memory_error};
 use crate::kv::{CALL_BYTES, OPERATION_BYTES};
 use crate::lease::expiry::SharedClock;
 use crate::metrics::CallCounters;
@@ -35,7 +35,7 @@ const LEADERLESS_TIMEOUTS: u32 = 3;
 
 /// The budget of a medium read, which takes a few milliseconds at most. Medium reads have their own
 /// threads, so they never wait for a long read.
-const MEDIUM: ReadBudget = ReadBudget::new(10_000, 4 << 20);
+const MEDIUM_READ_BUDGET: ReadBudget = ReadBudget::new(10_000, 4 << 20);
 
 /// The step budget of a long read, which is bounded only in bytes.
 pub(crate) const LONG_READ_STEPS: u64 = u64::MAX;
@@ -196,19 +196,25 @@ impl Backend {
     }
 
     /// Tries to reserve memory for a call.
-    pub(crate) fn take_memory(&self, bytes: usize) -> Result<SemaphorePermit<'_>, NodeError> {
+    pub(crate) fn try_reserve_memory(
+        &self,
+        bytes: usize,
+    ) -> Result<SemaphorePermit<'_>, NodeError> {
         let bytes = u32::try_from(bytes).or(Err(NodeError::Overloaded))?;
         self.0.calls.current().try_acquire_many(bytes).or(Err(NodeError::Overloaded))
     }
 
     /// Tries to reserve memory for a stream served by tonic.
-    pub(crate) fn take_stream_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, Status> {
-        let bytes = u32::try_from(bytes).map_err(|_too_large| no_memory_for_stream())?;
+    pub(crate) fn try_reserve_stream_memory(
+        &self,
+        bytes: usize,
+    ) -> Result<OwnedSemaphorePermit, Status> {
+        let bytes = u32::try_from(bytes).map_err(|_too_large| stream_memory_error())?;
         if self.node().free_memory() == 0 {
-            return Err(no_memory_for_stream());
+            return Err(stream_memory_error());
         }
         let memory = Arc::clone(self.0.streams.current());
-        memory.try_acquire_many_owned(bytes).map_err(|_full| no_memory_for_stream())
+        memory.try_acquire_many_owned(bytes).map_err(|_full| stream_memory_error())
     }
 
     /// The memory budget for responses that exceed the per-connection limit.
@@ -227,7 +233,7 @@ impl Backend {
     }
 
     /// Fills in a header returned by the store, keeping its revision.
-    pub(crate) fn fill(&self, header: &mut Option<ResponseHeader>) {
+    pub(crate) fn fill_header(&self, header: &mut Option<ResponseHeader>) {
         *header = Some(self.header(header.as_ref().map_or(0, |header| header.revision)));
     }
 
@@ -236,7 +242,7 @@ impl Backend {
         &self,
         request: &tonic::Request<T>,
     ) -> impl Future<Output = Result<Caller, NodeError>> + Send + use<'_, T> {
-        let caller = Caller::of(request);
+        let caller = Caller::from_request(request);
         async move {
             if caller.requires_leader {
                 self.require_leader(caller.deadline).await?;
@@ -258,7 +264,7 @@ impl Backend {
         let Err(since) = self.view().leader else { return Ok(()) };
         let mut view = self.node().view().clone();
         let elected = view.wait_for(|view| view.leader.is_ok());
-        match timeout_at(deadline.min(self.leaderless_at(since)), elected).await {
+        match timeout_at(deadline.min(self.leaderless_deadline(since)), elected).await {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(_closed)) => Err(NodeError::Stopped),
             Err(_elapsed) => Err(NodeError::NoLeader),
@@ -290,7 +296,7 @@ impl Backend {
             tokio::select! {
                 biased;
                 () = stop.cancelled() => NodeError::Stopped,
-                () = permissions.loss(is_allowed) => NodeError::RightsLost,
+                () = permissions.revoked(is_allowed) => NodeError::RightsLost,
                 error = backend.leader_lost(), if requires_leader => error,
             }
         }
@@ -328,8 +334,8 @@ impl Backend {
         }
         self.require_upgrade(deadline).await?;
         let command = self.auth().command_for(identity, command)?;
-        let written = self.node().write(command, deadline).await;
-        Ok(written.inspect_err(|_| self.counters().count_failed_write())?)
+        let result = self.node().write(command, deadline).await;
+        Ok(result.inspect_err(|_| self.counters().count_failed_write())?)
     }
 
     /// Runs a short function on the store for a client. Fails at state machine version 1.
@@ -365,8 +371,9 @@ impl Backend {
 
         // A medium read leaves most of the free memory for responses on other threads.
         let max = self.settings().response_bytes_max.get() as u64;
-        let bytes_max = MEDIUM.bytes.min(max);
-        let medium = |free: u64| ReadBudget::new(MEDIUM.steps, bytes_max.min(free / 16));
+        let bytes_max = MEDIUM_READ_BUDGET.bytes.min(max);
+        let medium =
+            |free: u64| ReadBudget::new(MEDIUM_READ_BUDGET.steps, bytes_max.min(free / 16));
         let (read, _, result) = self.read_on(&self.0.medium_reads, deadline, read, medium).await?;
         if !matches!(result, Err(StoreError::ReadsTooMuch)) {
             return Ok(result?);
@@ -464,18 +471,18 @@ impl Backend {
         let mut view = self.node().view().clone();
         loop {
             let since = view.borrow_and_update().leader.err();
-            let at = since.map_or_else(Instant::now, |since| self.leaderless_at(since));
+            let deadline = since.map_or_else(Instant::now, |since| self.leaderless_deadline(since));
             tokio::select! {
                 biased;
                 changed = view.changed() => if changed.is_err() {
                     return NodeError::Stopped;
                 },
-                () = sleep_until(at), if since.is_some() => return NodeError::NoLeader,
+                () = sleep_until(deadline), if since.is_some() => return NodeError::NoLeader,
             }
         }
     }
 
-    fn leaderless_at(&self, since: Instant) -> Instant {
+    fn leaderless_deadline(&self, since: Instant) -> Instant {
         since + LEADERLESS_TIMEOUTS * self.settings().election_timeout
     }
 }

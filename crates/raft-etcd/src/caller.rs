@@ -21,7 +21,7 @@ const TIMEOUT_MAX: Duration = Duration::from_hours(1);
 
 /// A node abandons a request shortly before its deadline, so that the client still receives the
 /// reason. The margin is a tenth of the timeout, up to this maximum.
-const MARGIN_MAX: Duration = Duration::from_millis(100);
+const DEADLINE_MARGIN_MAX: Duration = Duration::from_millis(100);
 
 /// The client making a call. The node adds it to the request extensions.
 #[derive(Clone, Debug)]
@@ -69,7 +69,7 @@ impl Client {
 
 impl Caller {
     /// Extracts the caller from a tonic request. An unknown client has no permissions.
-    pub(crate) fn of<T>(request: &tonic::Request<T>) -> Self {
+    pub(crate) fn from_request<T>(request: &tonic::Request<T>) -> Self {
         let unknown = || Client::new(Identity::Invalid, CancellationToken::new());
         Self {
             client: request.extensions().get().cloned().unwrap_or_else(unknown),
@@ -90,7 +90,7 @@ pub fn until_of<T>(request: &tonic::Request<T>) -> Instant {
 pub fn time_limit(headers: &HeaderMap) -> Duration {
     let Some(timeout) = timeout_of(headers) else { return DEFAULT_TIMEOUT };
     let timeout = timeout.min(TIMEOUT_MAX);
-    timeout.saturating_sub(MARGIN_MAX.min(timeout / 10))
+    timeout.saturating_sub(DEADLINE_MARGIN_MAX.min(timeout / 10))
 }
 
 pub(crate) fn requires_leader(headers: &HeaderMap) -> bool {

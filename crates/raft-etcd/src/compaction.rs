@@ -15,7 +15,7 @@ use crate::{Backend, NodeError};
 const REVISIONS_INTERVAL: Duration = Duration::from_mins(5);
 
 /// Compactions per retention period in periodic mode, subject to `INTERVAL_MIN`.
-const STEPS_IN_PERIOD: u32 = 10;
+const COMPACTIONS_PER_PERIOD: u32 = 10;
 const INTERVAL_MIN: Duration = Duration::from_millis(100);
 
 /// Chooses the revision for each compaction.
@@ -23,26 +23,26 @@ const INTERVAL_MIN: Duration = Duration::from_millis(100);
 struct Schedule {
     retention: Retention,
     /// The revisions sampled during the last period, oldest first.
-    seen: VecDeque<(Instant, i64)>,
+    samples: VecDeque<(Instant, i64)>,
 }
 
 impl Schedule {
     fn interval(&self) -> Duration {
         match self.retention {
-            Retention::Age(period) => INTERVAL_MIN.max(period / STEPS_IN_PERIOD),
+            Retention::Age(period) => INTERVAL_MIN.max(period / COMPACTIONS_PER_PERIOD),
             _ => REVISIONS_INTERVAL,
         }
     }
 
     /// Records that the store had reached this revision by `now`. Returns the oldest revision to
     /// keep, or 0 to keep all.
-    fn oldest_kept(&mut self, now: Instant, revision: i64) -> i64 {
+    fn oldest_to_retain(&mut self, now: Instant, revision: i64) -> i64 {
         match self.retention {
             Retention::Revisions(count) => revision.saturating_sub_unsigned(count).max(0),
             Retention::Age(period) => {
-                self.seen.push_back((now, revision));
-                let old = self.seen.partition_point(|(at, _)| now - *at >= period);
-                self.seen.drain(..old).next_back().map_or(0, |(_, revision)| revision)
+                self.samples.push_back((now, revision));
+                let expired_count = self.samples.partition_point(|(at, _)| now - *at >= period);
+                self.samples.drain(..expired_count).next_back().map_or(0, |(_, revision)| revision)
             }
             _ => 0,
         }
@@ -52,12 +52,12 @@ impl Schedule {
 /// Runs until shutdown. Followers also sample revisions, so that a new leader can compact
 /// immediately.
 pub(crate) async fn run(backend: Backend, retention: Retention) {
-    let mut schedule = Schedule { retention, seen: VecDeque::new() };
+    let mut schedule = Schedule { retention, samples: VecDeque::new() };
     loop {
         let read = |store: &Store| (store.check_upgraded(), store.revision(), store.compacted());
         match backend.peek(read).await {
             Ok((Ok(()), revision, compacted)) => {
-                let oldest = schedule.oldest_kept(Instant::now(), revision);
+                let oldest = schedule.oldest_to_retain(Instant::now(), revision);
                 let is_leader = backend.view().leader == Ok(backend.settings().member_id);
                 // There is no history before revision 1.
                 if is_leader && compacted.max(1) < oldest {
@@ -74,7 +74,7 @@ pub(crate) async fn run(backend: Backend, retention: Retention) {
 /// Proposes a compaction once. If it fails, the next compaction covers its revisions.
 async fn compact(backend: &Backend, revision: i64) {
     let request = Request::Compact(CompactionRequest { revision, physical: false });
-    let outcome = backend.node().propose(backend.own_command(&request)).await;
+    let outcome = backend.node().propose(backend.encode_as_node(&request)).await;
     tracing::debug!(revision, ?outcome, "proposed an automatic compaction");
 }
 
@@ -87,10 +87,11 @@ mod tests {
     fn compaction_keeps_the_revisions_of_its_retention() {
         let start = Instant::now();
         let kept = |retention, step: u32| {
-            let mut schedule = Schedule { retention, seen: VecDeque::new() };
+            let mut schedule = Schedule { retention, samples: VecDeque::new() };
             let interval = schedule.interval();
-            let steps = (0..=step).map(|at| schedule.oldest_kept(start + interval * at, at.into()));
-            (steps.max().unwrap(), schedule.seen.len())
+            let steps =
+                (0..=step).map(|at| schedule.oldest_to_retain(start + interval * at, at.into()));
+            (steps.max().unwrap(), schedule.samples.len())
         };
         let hour = Retention::Age(Duration::from_hours(1));
         assert_eq!([9, 11, 500].map(|step| kept(hour, step)), [(0, 10), (1, 10), (490, 10)]);

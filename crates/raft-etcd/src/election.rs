@@ -32,10 +32,10 @@ impl Election for LockService {
         request: Request<CampaignRequest>,
     ) -> Result<Response<CampaignResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let CampaignRequest { name: shared, lease, value } = request.into_inner();
-        let name = Bytes::copy_from_slice(&shared);
+        let CampaignRequest { name: shared_name, lease, value } = request.into_inner();
+        let name = Bytes::copy_from_slice(&shared_name);
         let HeldLock { header, claim, lease } =
-            self.acquire(caller, LockRequest { name: shared, lease }, value).await?;
+            self.acquire(caller, LockRequest { name: shared_name, lease }, value).await?;
         let leader = LeaderKey { name, key: claim.key, rev: claim.revision, lease };
         Ok(Response::new(CampaignResponse { header, leader: Some(leader) }))
     }
@@ -46,7 +46,7 @@ impl Election for LockService {
     ) -> Result<Response<ProclaimResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let ProclaimRequest { leader, value } = request.into_inner();
-        let (claim, lease) = claim_of(leader)?;
+        let (claim, lease) = parse_leader_key(leader)?;
         // A comparison with revision 0 would succeed for a missing key.
         let txn = Claim { revision: claim.revision.max(1), ..claim }.proclaim(lease, value);
         let response =
@@ -64,10 +64,11 @@ impl Election for LockService {
         let caller = self.backend.admit(&request).await?;
         let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
         let read = move |store: &Store, budget| holder.read(store, budget);
-        let mut found = self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
-        let kv = found.kvs.pop().ok_or_else(|| Status::unknown("election: no leader"))?;
-        self.backend.fill(&mut found.header);
-        Ok(Response::new(LeaderResponse { header: found.header, kv: Some(kv) }))
+        let mut response =
+            self.backend.read(Freshness::Linearizable, caller.deadline, read).await?;
+        let kv = response.kvs.pop().ok_or_else(|| Status::unknown("election: no leader"))?;
+        self.backend.fill_header(&mut response.header);
+        Ok(Response::new(LeaderResponse { header: response.header, kv: Some(kv) }))
     }
 
     async fn observe(
@@ -78,7 +79,7 @@ impl Election for LockService {
         let holder = HolderQuery::new(&caller, &request.get_ref().name)?;
         let backend = self.backend.clone();
         let watches = self.watches.clone();
-        let memory = backend.take_stream_memory(0)?;
+        let memory = backend.try_reserve_stream_memory(0)?;
         let observed = holder.clone();
         let is_allowed = move |permissions: &Rights| observed.check(permissions).is_ok();
         let produce =
@@ -91,7 +92,7 @@ impl Election for LockService {
         request: Request<ResignRequest>,
     ) -> Result<Response<ResignResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
-        let (claim, _lease) = claim_of(request.into_inner().leader)?;
+        let (claim, _lease) = parse_leader_key(request.into_inner().leader)?;
         let response =
             write_txn(&self.backend, &caller.client.identity, claim.release(), caller.deadline)
                 .await?;
@@ -118,9 +119,9 @@ impl Observer {
         loop {
             let holder = self.holder.clone();
             let read = move |store: &Store, budget| holder.read(store, budget);
-            let mut found = read_with_retries(&self.backend, read).await?;
-            let revision = found.header.map_or(0, |header| header.revision);
-            let (key, range_end) = match found.kvs.pop() {
+            let mut response = read_with_retries(&self.backend, read).await?;
+            let revision = response.header.map_or(0, |header| header.revision);
+            let (key, range_end) = match response.kvs.pop() {
                 Some(leader) => {
                     let key = leader.key.clone();
                     self.send(revision, leader).await?;
@@ -176,9 +177,9 @@ impl Observer {
             return Ok(());
         }
         self.last = version;
-        let missing = (2 * kv.encoded_len()).saturating_sub(self.memory.num_permits());
-        if missing > 0 {
-            self.memory.merge(self.backend.take_stream_memory(missing)?);
+        let extra_bytes = (2 * kv.encoded_len()).saturating_sub(self.memory.num_permits());
+        if extra_bytes > 0 {
+            self.memory.merge(self.backend.try_reserve_stream_memory(extra_bytes)?);
         }
         let response = LeaderResponse { header: Some(self.backend.header(revision)), kv: Some(kv) };
         self.responses.send(Ok(response)).await.or(Err(NodeError::Stopped.into()))
@@ -218,7 +219,7 @@ impl HolderQuery {
 }
 
 /// The claim and the lease of a leader.
-fn claim_of(leader: Option<LeaderKey>) -> Result<(Claim, i64), Status> {
+fn parse_leader_key(leader: Option<LeaderKey>) -> Result<(Claim, i64), Status> {
     let leader = leader.ok_or_else(|| Status::unknown("\"leader\" field must be provided"))?;
     Ok((Claim { key: leader.key, revision: leader.rev }, leader.lease))
 }

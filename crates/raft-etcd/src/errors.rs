@@ -46,7 +46,7 @@ impl From<CallError> for Status {
     fn from(error: CallError) -> Self {
         match error {
             CallError::Store(error) => status_of(error),
-            CallError::Auth(error) => known(code_of(error), error),
+            CallError::Auth(error) => etcd_error(auth_error_code(error), error),
             CallError::Node(error) => error.into(),
         }
     }
@@ -55,20 +55,22 @@ impl From<CallError> for Status {
 impl From<NodeError> for Status {
     fn from(error: NodeError) -> Self {
         match error {
-            NodeError::TimedOut => known(Code::Unavailable, "request timed out"),
-            NodeError::NoLeader => known(Code::Unavailable, "no leader"),
-            NodeError::Overloaded => known(Code::ResourceExhausted, "too many requests"),
-            NodeError::ShortOfMemory => known(
+            NodeError::TimedOut => etcd_error(Code::Unavailable, "request timed out"),
+            NodeError::NoLeader => etcd_error(Code::Unavailable, "no leader"),
+            NodeError::Overloaded => etcd_error(Code::ResourceExhausted, "too many requests"),
+            NodeError::ShortOfMemory => etcd_error(
                 Code::ResourceExhausted,
                 "the member is low on memory: read fewer keys at a time, or try again later",
             ),
-            NodeError::NoSpace => known(Code::ResourceExhausted, "mvcc: database space exceeded"),
-            NodeError::TooLarge => known(Code::InvalidArgument, "request is too large"),
+            NodeError::NoSpace => {
+                etcd_error(Code::ResourceExhausted, "mvcc: database space exceeded")
+            }
+            NodeError::TooLarge => etcd_error(Code::InvalidArgument, "request is too large"),
             NodeError::NotUpgraded => status_of(StoreError::NotUpgraded),
-            NodeError::Stopped => known(Code::Unavailable, "server stopped"),
+            NodeError::Stopped => etcd_error(Code::Unavailable, "server stopped"),
             // Clients reopen their stream on this code.
             NodeError::RightsLost => {
-                known(Code::Unavailable, "the client's permissions were revoked")
+                etcd_error(Code::Unavailable, "the client's permissions were revoked")
             }
         }
     }
@@ -76,7 +78,7 @@ impl From<NodeError> for Status {
 
 /// Converts a store error to a status. An error with no etcd equivalent keeps the store's message.
 pub fn status_of(error: StoreError) -> Status {
-    let invalid = |text| known(Code::InvalidArgument, text);
+    let invalid = |text| etcd_error(Code::InvalidArgument, text);
     match error {
         StoreError::KeyEmpty => invalid("key is not provided"),
         StoreError::KeyNotFound | StoreError::OperationEmpty => invalid("key not found"),
@@ -87,26 +89,26 @@ pub fn status_of(error: StoreError) -> Status {
         StoreError::InvalidSortOption => invalid("invalid sort option"),
         StoreError::ValueTooLong => NodeError::TooLarge.into(),
         StoreError::Compacted => {
-            known(Code::OutOfRange, "mvcc: required revision has been compacted")
+            etcd_error(Code::OutOfRange, "mvcc: required revision has been compacted")
         }
         StoreError::FutureRevision => {
-            known(Code::OutOfRange, "mvcc: required revision is a future revision")
+            etcd_error(Code::OutOfRange, "mvcc: required revision is a future revision")
         }
-        StoreError::LeaseNotFound => known(Code::NotFound, "requested lease not found"),
-        StoreError::LeaseExists => known(Code::FailedPrecondition, "lease already exists"),
-        StoreError::TtlTooLong => known(Code::OutOfRange, "too large lease TTL"),
-        StoreError::PermissionDenied => denial(Code::PermissionDenied, "permission denied"),
-        StoreError::NoCredentials => denial(Code::InvalidArgument, "user name is empty"),
-        StoreError::InvalidToken => denial(Code::Unauthenticated, "invalid auth token"),
-        StoreError::Malformed | StoreError::KeyTooLong => known(Code::InvalidArgument, error),
+        StoreError::LeaseNotFound => etcd_error(Code::NotFound, "requested lease not found"),
+        StoreError::LeaseExists => etcd_error(Code::FailedPrecondition, "lease already exists"),
+        StoreError::TtlTooLong => etcd_error(Code::OutOfRange, "too large lease TTL"),
+        StoreError::PermissionDenied => denial_error(Code::PermissionDenied, "permission denied"),
+        StoreError::NoCredentials => denial_error(Code::InvalidArgument, "user name is empty"),
+        StoreError::InvalidToken => denial_error(Code::Unauthenticated, "invalid auth token"),
+        StoreError::Malformed | StoreError::KeyTooLong => etcd_error(Code::InvalidArgument, error),
         StoreError::NotUpgraded | StoreError::LeaseRenewed => {
-            known(Code::FailedPrecondition, error)
+            etcd_error(Code::FailedPrecondition, error)
         }
-        StoreError::ReadsTooMuch => known(Code::ResourceExhausted, error),
+        StoreError::ReadsTooMuch => etcd_error(Code::ResourceExhausted, error),
     }
 }
 
-fn code_of(error: AuthError) -> Code {
+fn auth_error_code(error: AuthError) -> Code {
     match error {
         AuthError::Invalid
         | AuthError::UserNameEmpty
@@ -120,14 +122,14 @@ fn code_of(error: AuthError) -> Code {
 }
 
 /// The error for a failed login, whatever its reason.
-pub(crate) fn wrong_password() -> Status {
-    denial(Code::InvalidArgument, "authentication failed, invalid user ID or password")
+pub(crate) fn auth_failed_error() -> Status {
+    denial_error(Code::InvalidArgument, "authentication failed, invalid user ID or password")
 }
 
-fn denial(code: Code, text: &str) -> Status {
+fn denial_error(code: Code, text: &str) -> Status {
     count_denial();
     let reason = if code == Code::PermissionDenied { Reason::Denied } else { Reason::Credentials };
-    reason.attach(known(code, text))
+    reason.attach(etcd_error(code, text))
 }
 
 static DENIALS: AtomicU64 = AtomicU64::new(0);
@@ -144,11 +146,11 @@ pub fn count_denial() {
 
 /// The status that rejects or closes a stream when memory is low. Clients reopen the stream on this
 /// code.
-pub(crate) fn no_memory_for_stream() -> Status {
-    known(Code::Unavailable, "not enough memory for this stream: try again later")
+pub(crate) fn stream_memory_error() -> Status {
+    etcd_error(Code::Unavailable, "not enough memory for this stream: try again later")
 }
 
 /// A status with etcd's error prefix.
-pub(crate) fn known(code: Code, text: impl std::fmt::Display) -> Status {
+pub(crate) fn etcd_error(code: Code, text: impl std::fmt::Display) -> Status {
     Status::new(code, format!("etcdserver: {text}"))
 }

@@ -28,7 +28,7 @@ pub use self::cluster_file::StoredMember;
 pub use self::data_dir::keep_etcd_out;
 pub use self::joining::FirstStart;
 pub use self::recovery::Takeover;
-use self::table::Treatment;
+use self::table::Handling;
 
 /// The environment variables of a process.
 pub type Environment = BTreeMap<OsString, OsString>;
@@ -78,56 +78,57 @@ pub fn is_selected(arguments: &[OsString], environment: &Environment) -> bool {
         Some(None) => false,
         Some(Some(_)) => {
             let mut names = names.iter().flatten();
-            let has_own_flag =
+            let has_native_flag =
                 names.clone().any(|name| ["id", "dev", "config", "f"].contains(name));
             let is_etcd_only = |name: &&str| {
                 !["log-level", "log-format"].contains(name) && table::find(name).is_some()
             };
-            !has_own_flag && names.any(is_etcd_only)
+            !has_native_flag && names.any(is_etcd_only)
         }
     }
 }
 
 /// The names of the `ETCD_` variables that configure TLS.
 pub fn tls_variables(environment: &Environment) -> Vec<&str> {
-    let for_tls = sources::variables(environment).filter(|(_, name, value)| {
-        table::is_for_tls(table::canonical(name)) && !table::is_off(name, &value.to_string_lossy())
+    let variables = sources::variables(environment).filter(|(_, name, value)| {
+        table::is_tls_flag(table::canonical(name))
+            && !table::is_disabled(name, &value.to_string_lossy())
     });
-    for_tls.map(|(variable, ..)| variable).collect()
+    variables.map(|(variable, ..)| variable).collect()
 }
 
 /// Parses the arguments after the binary name, the environment and the configuration file.
 pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invocation, Failure> {
     let from_command_line = sources::command_line(arguments)?;
-    let is_given = |name: &str| from_command_line.contains_key(name);
-    if is_given("help") || is_given("h") {
+    let is_set = |name: &str| from_command_line.contains_key(name);
+    if is_set("help") || is_set("h") {
         return Ok(Invocation::Print(help::text()));
     }
-    if is_given("version") {
+    if is_set("version") {
         let etcd = crate::admin::VERSION;
-        let own = env!("CARGO_PKG_VERSION");
-        let text = format!("etcd Version: {etcd}\nThis program is raft-server {own}\n");
+        let version = env!("CARGO_PKG_VERSION");
+        let text = format!("etcd Version: {etcd}\nThis program is raft-server {version}\n");
         return Ok(Invocation::Print(text));
     }
 
     let mut flags = Flags::default();
-    let mut given = sources::environment(environment, &mut flags.ignored)?;
+    let mut settings = sources::environment(environment, &mut flags.ignored)?;
     for (name, flag) in from_command_line {
-        let is_contradicted = |variable: &&sources::Setting| variable.value != flag.value;
-        if let Some(variable) = given.get(&name).filter(is_contradicted)
-            && table::may_protect(&name)
+        let conflicts = |variable: &&sources::Setting| variable.value != flag.value;
+        if let Some(variable) = settings.get(&name).filter(conflicts)
+            && table::is_security_relevant(&name)
         {
-            let error = format!("{} conflicts with {}", flag.shown, variable.shown);
+            let error = format!("{} conflicts with {}", flag.label, variable.label);
             return Err(Failure::usage(error).hint("remove the flag or the variable"));
         }
-        given.insert(name, flag);
+        settings.insert(name, flag);
     }
 
-    let mut errors = flags.add(given);
+    let mut errors = flags.add(settings);
     if let Some(path) = flags.values.remove("config-file") {
         // As in etcd, the file overrides all other sources.
         for (name, value) in std::mem::take(&mut flags.values) {
-            if table::is_for_tls(&name) || urls::items(&value).any(urls::is_secure) {
+            if table::is_tls_flag(&name) || urls::split_list(&value).any(urls::is_secure) {
                 flags.warn(&format!("--{name}"), "--config-file overrides all flags and variables");
             } else {
                 flags.ignored.push(format!("--{name} (because of --config-file)"));
@@ -140,14 +141,14 @@ pub fn parse(arguments: &[OsString], environment: &Environment) -> Result<Invoca
     errors.extend(flags.check());
     flags.warn_about_tls();
     flags.warn_about_auth();
-    match joined(errors) {
+    match combine_errors(errors) {
         Some(failure) => Err(failure),
         None => Ok(Invocation::Start(flags)),
     }
 }
 
 /// Combines all errors into one, so that the operator can fix all settings in one pass.
-fn joined(mut errors: Vec<Failure>) -> Option<Failure> {
+fn combine_errors(mut errors: Vec<Failure>) -> Option<Failure> {
     if errors.len() < 2 {
         return errors.pop();
     }
@@ -188,30 +189,30 @@ impl Flags {
         &self.warnings
     }
 
-    fn warn(&mut self, shown: &str, why: &str) {
-        self.warnings.push(format!("{shown} has no effect: {why}"));
+    fn warn(&mut self, label: &str, reason: &str) {
+        self.warnings.push(format!("{label} has no effect: {reason}"));
     }
 
     /// Adds the settings from one source, and returns any errors.
-    fn add(&mut self, given: sources::SettingsByName) -> Vec<Failure> {
+    fn add(&mut self, settings: sources::SettingsByName) -> Vec<Failure> {
         let mut errors = Vec::new();
-        for (name, sources::Setting { shown, value }) in given {
+        for (name, sources::Setting { label, value }) in settings {
             // Only a configuration file can have an unknown key here. etcd ignores it too.
             let Some(flag) = table::find(&name) else {
-                self.warn(&shown, "etcd has no such setting");
+                self.warn(&label, "etcd has no such setting");
                 continue;
             };
-            match flag.treatment {
+            match flag.handling {
                 _ if value.is_empty() => (),
-                Treatment::Ignored => self.ignored.push(shown),
-                _ if table::is_off(&name, &value) => (),
-                _ if flag.is_switch && table::switch(&value).is_none() => {
-                    errors.push(invalid(&name, &value, "true or false"));
+                Handling::Ignored => self.ignored.push(label),
+                _ if table::is_disabled(&name, &value) => (),
+                _ if flag.is_switch && table::parse_bool(&value).is_none() => {
+                    errors.push(invalid_value(&name, &value, "true or false"));
                 }
-                Treatment::Used => drop(self.values.insert(name, value)),
-                Treatment::Missing(why) => self.warn(&shown, why),
-                Treatment::Rejected(hint) => {
-                    errors.push(Failure::usage(format!("{shown} is not supported")).hint(hint));
+                Handling::Used => drop(self.values.insert(name, value)),
+                Handling::Unimplemented(reason) => self.warn(&label, reason),
+                Handling::Rejected(hint) => {
+                    errors.push(Failure::usage(format!("{label} is not supported")).hint(hint));
                 }
             }
         }
@@ -247,11 +248,13 @@ impl Flags {
     /// Returns a flag's value, which must be one of `values`. The first is the default.
     fn choice(&self, name: &str, values: &[&'static str]) -> Result<&'static str, Failure> {
         let value = self.value(name).unwrap_or(values[0]);
-        let known = values.iter().copied().find(|known| known.eq_ignore_ascii_case(value));
-        known.ok_or_else(|| invalid(name, value, &format!("one of {}", values.join(", "))))
+        let candidate =
+            values.iter().copied().find(|candidate| candidate.eq_ignore_ascii_case(value));
+        candidate
+            .ok_or_else(|| invalid_value(name, value, &format!("one of {}", values.join(", "))))
     }
 }
 
-fn invalid(name: &str, value: &str, expected: &str) -> Failure {
+fn invalid_value(name: &str, value: &str, expected: &str) -> Failure {
     Failure::usage(format!("--{name}: `{}` is not {expected}", value.escape_debug()))
 }

@@ -41,7 +41,7 @@ use crate::services::MESSAGE_SLACK;
 use crate::{Backend, Client, NodeError};
 
 /// Larger conversions are offloaded to another thread, because they would delay heartbeats.
-const SHORT_BYTES: usize = 4 << 10;
+const INLINE_BYTES_MAX: usize = 4 << 10;
 
 /// The chunk size for converting large responses.
 const CHUNK_BYTES: usize = 128 << 10;
@@ -50,10 +50,10 @@ const CHUNK_BYTES: usize = 128 << 10;
 const STREAM_BODY_MAX: usize = 256 << 10;
 
 /// The maximum time to receive a request body, regardless of the request's timeout.
-const BODY_TIME_MAX: Duration = Duration::from_mins(1);
+const BODY_READ_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Limits long conversions to one at a time.
-static CONVERTING: Semaphore = Semaphore::const_new(1);
+static CONVERSION_PERMITS: Semaphore = Semaphore::const_new(1);
 
 impl Backend {
     /// Whether [`Backend::serve_json`] handles this request. It rejects all requests from web
@@ -75,12 +75,12 @@ impl Backend {
         if head.uri.path() == "/version" && !head.headers.contains_key(ORIGIN) {
             let (minor, _patch) = VERSION.rsplit_once('.').expect("a version has three parts");
             let text = json!({ "etcdserver": VERSION, "etcdcluster": format!("{minor}.0") });
-            return respond(StatusCode::OK, whole(text.to_string()));
+            return respond(StatusCode::OK, full_body(text.to_string()));
         }
 
-        let received = Instant::now();
+        let received_at = Instant::now();
         let timeout = timeout_of(&head.headers);
-        let body_deadline = received + timeout.unwrap_or(DEFAULT_TIMEOUT).min(BODY_TIME_MAX);
+        let body_deadline = received_at + timeout.unwrap_or(DEFAULT_TIMEOUT).min(BODY_READ_TIMEOUT);
         let (method, mut call) = match admit(handler, &head).await {
             Ok(admitted) => admitted,
             Err(status) => {
@@ -88,27 +88,27 @@ impl Backend {
                 return json_error(&status);
             }
         };
-        call.extensions_mut().insert(Received(received));
+        call.extensions_mut().insert(Received(received_at));
         call.extensions_mut().insert(budget.clone());
 
-        let deadline = timeout.and_then(|timeout| received.checked_add(timeout));
+        let deadline = timeout.and_then(|timeout| received_at.checked_add(timeout));
         let serving = async {
             let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
             // Base64 adds a third, and the rest allows for field names.
             let body_max = if method.streams_requests { STREAM_BODY_MAX } else { 2 * message_max };
             let json = body.read(body_max, body_deadline).await?;
             let body = convert(json.len(), move || request::to_grpc(method, &json)).await;
-            let body = body.map_err(|status| without_password(method, status))?;
+            let body = body.map_err(|status| redact_password(method, status))?;
             if body.len() > PREFIX_BYTES + message_max {
-                let why = format!("the request exceeds {message_max} bytes");
-                return Err(Status::resource_exhausted(why));
+                let reason = format!("the request exceeds {message_max} bytes");
+                return Err(Status::resource_exhausted(reason));
             }
             self.call(method, call.map(|()| body), routes, budget, deadline).await
         };
         match with_deadline(deadline, Box::pin(serving)).await {
             Ok(body) => respond(StatusCode::OK, body),
             Err(status) if method.streams_responses => {
-                respond(http_status(status.code()), whole(error_line(&status)))
+                respond(http_status(status.code()), full_body(error_line(&status)))
             }
             Err(status) => json_error(&status),
         }
@@ -123,32 +123,32 @@ impl Backend {
         budget: ResponseBudget,
         deadline: Option<Instant>,
     ) -> Result<Body, Status> {
-        if let Some(kv) = KvMethod::of(&method.path) {
+        if let Some(kv) = KvMethod::from_path(&method.path) {
             let client = call.extensions().get::<Client>().ok_or(NodeError::Stopped)?;
             let response = self.kv_call(kv, call.headers(), &client.identity);
             let response = response.serve(call.into_body().slice(PREFIX_BYTES..), budget).await?;
-            return object(method.response, response.slice(PREFIX_BYTES..));
+            return message_body(method.response, response.slice(PREFIX_BYTES..));
         }
         let Ok(response) = routes.call(call.map(Full::new)).await;
-        let messages = Messages::of(response, self.clone(), budget)?;
+        let messages = Messages::from_response(response, self.clone(), budget)?;
         if !method.streams_responses {
-            return object(method.response, messages.only().await?);
+            return message_body(method.response, messages.into_single().await?);
         }
         let mut lines = Lines::new(method.response, messages);
         let first = lines.next_chunk().await?;
         let is_open = first.is_some();
         let rest = stream::unfold(is_open.then_some(lines), move |lines| async move {
             let mut lines = lines?;
-            let is_inside_line = lines.is_inside_line();
+            let is_mid_line = lines.is_mid_line();
             match with_deadline(deadline, lines.next_chunk()).await {
                 Ok(chunk) => Some((Ok(chunk?), Some(lines))),
                 // Abort the body, so that the client does not mistake a partial line for a complete
                 // one.
-                Err(status) if is_inside_line => Some((Err(status), None)),
+                Err(status) if is_mid_line => Some((Err(status), None)),
                 Err(status) => Some((Ok(error_line(&status).into()), None)),
             }
         });
-        Ok(chunked(stream::iter(first).map(Ok).chain(rest)))
+        Ok(chunked_body(stream::iter(first).map(Ok).chain(rest)))
     }
 }
 
@@ -170,8 +170,8 @@ async fn admit(
         return Err(Status::unimplemented("Method Not Allowed"));
     }
     let metadata = metadata(&head.headers);
-    let own = handler.admit(path, &metadata).handler().await?;
-    let handler = own.as_ref().unwrap_or(handler);
+    let call_handler = handler.admit(path, &metadata).handler().await?;
+    let handler = call_handler.as_ref().unwrap_or(handler);
     handler.permit(path)?;
     // The services check key permissions themselves. Fail closed instead of silently skipping an
     // additional check.
@@ -188,7 +188,7 @@ async fn admit(
 }
 
 /// Redacts the parse error for a request with a password, because the error can quote a value.
-fn without_password(method: &MethodType, status: Status) -> Status {
+fn redact_password(method: &MethodType, status: Status) -> Status {
     if !method.request.fields().iter().any(|field| field.name == "password") {
         return status;
     }
@@ -218,11 +218,11 @@ async fn with_deadline<T>(
     work: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, Status> {
     let Some(deadline) = deadline else { return work.await };
-    let late = || Status::deadline_exceeded("context deadline exceeded");
+    let timed_out = || Status::deadline_exceeded("context deadline exceeded");
     if deadline <= Instant::now() {
-        return Err(late());
+        return Err(timed_out());
     }
-    timeout_at(deadline.into(), work).await.unwrap_or_else(|_elapsed| Err(late()))
+    timeout_at(deadline.into(), work).await.unwrap_or_else(|_elapsed| Err(timed_out()))
 }
 
 /// Runs a conversion, on another thread if `bytes` is large.
@@ -230,10 +230,10 @@ async fn convert<R: Send + 'static>(
     bytes: usize,
     work: impl FnOnce() -> Result<R, Status> + Send + 'static,
 ) -> Result<R, Status> {
-    if bytes <= SHORT_BYTES {
+    if bytes <= INLINE_BYTES_MAX {
         return work();
     }
-    let permit = CONVERTING.acquire().await.expect("the semaphore is never closed");
+    let permit = CONVERSION_PERMITS.acquire().await.expect("the semaphore is never closed");
     let converting = tokio::task::spawn_blocking(move || {
         let _permit = permit;
         work()
@@ -242,10 +242,10 @@ async fn convert<R: Send + 'static>(
 }
 
 /// The body for a single message. A large message is converted only as fast as the client reads.
-fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
+fn message_body(kind: MessageType, message: Bytes) -> Result<Body, Status> {
     let mut writer = JsonWriter::new("", kind, message.len());
-    if message.len() <= SHORT_BYTES {
-        return Ok(whole(with_reservation(writer.convert(message.clone())?, message)));
+    if message.len() <= INLINE_BYTES_MAX {
+        return Ok(full_body(with_reservation(writer.convert(message.clone())?, message)));
     }
     let chunks = stream::try_unfold((writer, message.clone()), async |(mut writer, mut rest)| {
         if writer.is_done() {
@@ -254,7 +254,9 @@ fn object(kind: MessageType, message: Bytes) -> Result<Body, Status> {
         let chunk = rest.split_to(rest.len().min(CHUNK_BYTES));
         convert(CHUNK_BYTES, move || Ok(Some((writer.convert(chunk)?, (writer, rest))))).await
     });
-    Ok(chunked(chunks.and_then(move |chunk| ready(Ok(with_reservation(chunk, message.clone()))))))
+    Ok(chunked_body(
+        chunks.and_then(move |chunk| ready(Ok(with_reservation(chunk, message.clone())))),
+    ))
 }
 
 /// Ties `message` to its JSON text, so that the message's memory stays reserved until the text is
@@ -272,11 +274,11 @@ fn with_reservation(text: String, message: Bytes) -> Bytes {
     Bytes::from_owner(ReservedText { text, _message: message })
 }
 
-fn whole(text: impl Into<Bytes>) -> Body {
+fn full_body(text: impl Into<Bytes>) -> Body {
     Body::new(Full::new(text.into()))
 }
 
-fn chunked(chunks: impl Stream<Item = Result<Bytes, Status>> + Send + 'static) -> Body {
+fn chunked_body(chunks: impl Stream<Item = Result<Bytes, Status>> + Send + 'static) -> Body {
     Body::new(StreamBody::new(chunks.map_ok(Frame::data)))
 }
 
@@ -293,7 +295,7 @@ pub fn json_error(status: &Status) -> Response<Body> {
     let code = status.code();
     let text = status.message();
     let error = json!({ "error": text, "code": i32::from(code), "message": text });
-    respond(http_status(code), whole(error.to_string()))
+    respond(http_status(code), full_body(error.to_string()))
 }
 
 /// The last line of a failed stream.

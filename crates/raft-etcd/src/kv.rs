@@ -54,7 +54,7 @@ pub(crate) struct StartedCall {
     started_at: Instant,
     deadline: Instant,
     requires_leader: bool,
-    /// The meaning of `serializable` for this client.
+    /// The consistency level used when this client sets `serializable`.
     serializable_freshness: Freshness,
 }
 
@@ -65,7 +65,7 @@ struct KvCall {
     identity: Identity,
     deadline: Instant,
     requires_leader: bool,
-    /// The meaning of `serializable` for this client.
+    /// The consistency level used when this client sets `serializable`.
     serializable_freshness: Freshness,
 }
 
@@ -85,7 +85,7 @@ impl KvMethod {
     pub(crate) const ALL: [Self; 5] =
         [Self::Range, Self::Put, Self::DeleteRange, Self::Txn, Self::Compact];
 
-    pub(crate) fn of(path: &str) -> Option<Self> {
+    pub(crate) fn from_path(path: &str) -> Option<Self> {
         Some(match path.strip_prefix("/etcdserverpb.KV/")? {
             "Range" => Self::Range,
             "Put" => Self::Put,
@@ -105,7 +105,7 @@ impl Backend {
         headers: &HeaderMap,
         identity: &Identity,
     ) -> Option<UnaryHandler> {
-        let call = self.kv_call(KvMethod::of(path)?, headers, identity);
+        let call = self.kv_call(KvMethod::from_path(path)?, headers, identity);
         let message_max = self.settings().request_bytes_max + MESSAGE_SLACK;
         Some(UnaryHandler::new(message_max, |message, connection| call.serve(message, connection)))
     }
@@ -160,7 +160,7 @@ impl StartedCall {
 impl KvCall {
     async fn serve(&self, method: KvMethod, message: Bytes) -> Result<Bytes, CallError> {
         let backend = &self.encoder.backend;
-        let mut memory = backend.take_memory(CALL_BYTES + message.len())?;
+        let mut memory = backend.try_reserve_memory(CALL_BYTES + message.len())?;
         // Boxing keeps a write's future small.
         if self.requires_leader && backend.view().leader.is_err() {
             Box::pin(backend.require_leader(self.deadline)).await?;
@@ -172,7 +172,7 @@ impl KvCall {
             KvMethod::Compact => Request::Compact(decode(message)?),
             KvMethod::Txn => {
                 let txn = decode_txn(message)?;
-                memory.merge(backend.take_memory(OPERATION_BYTES * operation_count(&txn))?);
+                memory.merge(backend.try_reserve_memory(OPERATION_BYTES * operation_count(&txn))?);
                 if is_read_only(&txn) {
                     return Box::pin(self.read_txn(txn)).await;
                 }
@@ -205,7 +205,7 @@ impl KvCall {
                     .try_for_each(|(range, key_use)| permissions.check(range, key_use))?;
             }
             let mut response = store.read_txn(&txn, budget)?;
-            encoder.backend.fill(&mut response.header);
+            encoder.backend.fill_header(&mut response.header);
             Ok(encoder.encode(response.encoded_len(), |out| response.encode_raw(out)))
         };
         self.read(is_serializable, read).await
@@ -260,14 +260,15 @@ impl KvCall {
         if let Ok(encoded) = self.encoder.encode(bytes, write) {
             return Ok(encoded);
         }
-        let _memory = self.encoder.backend.take_memory(bytes).or(Err(NodeError::TimedOut))?;
+        let _memory =
+            self.encoder.backend.try_reserve_memory(bytes).or(Err(NodeError::TimedOut))?;
         let encoder = Box::pin(self.reserve(bytes, 0)).await?;
         Ok(encoder.encode(bytes, write).expect("the reservation is large enough"))
     }
 
-    /// Waits to reserve `bytes` for a response, plus a margin of `more` bytes.
-    async fn reserve(&self, bytes: usize, more: usize) -> Result<Encoder, NodeError> {
-        let reserving = self.encoder.budget_for(bytes).take(bytes + more);
+    /// Waits to reserve `bytes` for a response, plus an extra `margin` bytes.
+    async fn reserve(&self, bytes: usize, margin: usize) -> Result<Encoder, NodeError> {
+        let reserving = self.encoder.budget_for(bytes).take(bytes + margin);
         let reserved = timeout_at(self.deadline, reserving).await.or(Err(NodeError::TimedOut))?;
         Ok(Encoder { reserved: Some(reserved), ..self.encoder.clone() })
     }

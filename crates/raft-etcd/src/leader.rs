@@ -64,8 +64,8 @@ impl Backend {
         deadline: Instant,
     ) -> Result<LeaderAnswer, NodeError> {
         let read = move |store: &Store| store.lease(query.lease);
-        let asks_for_lease = query.lease != 0;
-        let freshness = if asks_for_lease { Freshness::Linearizable } else { Freshness::Applied };
+        let is_lease_query = query.lease != 0;
+        let freshness = if is_lease_query { Freshness::Linearizable } else { Freshness::Applied };
         let lease = self.run(freshness, deadline, read).await?;
         let lease_seconds = lease.map(|lease| self.lease_clock().remaining_seconds(lease));
         Ok(LeaderAnswer { lease_seconds, is_full: self.node().quota().is_full })

@@ -94,7 +94,7 @@ impl LeaseService {
             match retry_on_overload(deadline, || backend.write(identity, &request, deadline)).await
             {
                 Ok(request::Response::Renew(response)) => response,
-                Ok(_) => return Err(UNEXPECTED),
+                Ok(_) => return Err(UNEXPECTED_RESPONSE),
                 Err(CallError::Store(StoreError::LeaseNotFound)) => {
                     let revision =
                         backend.inspect(Freshness::Serializable, deadline, Store::revision).await?;
@@ -105,13 +105,13 @@ impl LeaseService {
                 Err(CallError::Node(NodeError::NoLeader)) => return Err(NodeError::TimedOut.into()),
                 Err(error) => return Err(error),
             };
-        backend.fill(&mut response.header);
+        backend.fill_header(&mut response.header);
         Ok(response)
     }
 }
 
 /// The error for an unexpected response type, which leaves the write's outcome unknown.
-pub(crate) const UNEXPECTED: CallError = CallError::Node(NodeError::TimedOut);
+pub(crate) const UNEXPECTED_RESPONSE: CallError = CallError::Node(NodeError::TimedOut);
 
 /// Retries a write with exponential backoff while the node is overloaded. Used for writes whose
 /// failure would harm a client that did not cause the load.
@@ -122,9 +122,7 @@ pub(crate) async fn retry_on_overload<T, F: Future<Output = Result<T, CallError>
     let mut backoff = BACKOFF_MIN;
     loop {
         match write().await {
-            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + backoff < deadline => {
-                ()
-            }
+            Err(CallError::Node(NodeError::Overloaded)) if Instant::now() + backoff < deadline => {}
             result => return result,
         }
         sleep(backoff).await;
@@ -143,11 +141,11 @@ pub(crate) async fn grant(
     let ttl_min = (backend.settings().election_timeout * 3 / 2).as_millis().div_ceil(1000);
     let ttl = ttl.max(ttl_min.try_into().unwrap_or(i64::MAX));
     loop {
-        let chosen = if id == 0 { rand::random_range(1..=i64::MAX) } else { id };
-        let request = request::Request::Grant(LeaseGrantRequest { ttl, id: chosen });
+        let lease_id = if id == 0 { rand::random_range(1..=i64::MAX) } else { id };
+        let request = request::Request::Grant(LeaseGrantRequest { ttl, id: lease_id });
         match backend.write(identity, &request, deadline).await {
             Ok(request::Response::Grant(response)) => return Ok(response),
-            Ok(_) => return Err(UNEXPECTED),
+            Ok(_) => return Err(UNEXPECTED_RESPONSE),
             Err(CallError::Store(StoreError::LeaseExists)) if id == 0 => (),
             Err(error) => return Err(error),
         }
@@ -166,7 +164,7 @@ impl Lease for LeaseService {
         let mut response =
             grant(&self.backend, &caller.client.identity, request.into_inner(), caller.deadline)
                 .await?;
-        self.backend.fill(&mut response.header);
+        self.backend.fill_header(&mut response.header);
         Ok(Response::new(response))
     }
 
@@ -176,11 +174,11 @@ impl Lease for LeaseService {
     ) -> Result<Response<LeaseRevokeResponse>, Status> {
         let caller = self.backend.admit(&request).await?;
         let revoke = request::Request::Revoke(Revoke::new(request.get_ref().id));
-        let written = self.backend.write(&caller.client.identity, &revoke, caller.deadline).await?;
-        let request::Response::Revoke(mut response) = written else {
-            return Err(UNEXPECTED.into());
+        let result = self.backend.write(&caller.client.identity, &revoke, caller.deadline).await?;
+        let request::Response::Revoke(mut response) = result else {
+            return Err(UNEXPECTED_RESPONSE.into());
         };
-        self.backend.fill(&mut response.header);
+        self.backend.fill_header(&mut response.header);
         Ok(Response::new(response))
     }
 
@@ -236,7 +234,7 @@ impl Lease for LeaseService {
         let caller = self.backend.admit(&request).await?;
         let read = move |store: &Store, mut budget| {
             check_admin(store, &caller.client.identity)?;
-            spend(&mut budget, store.lease_count(), 0)?;
+            charge(&mut budget, store.lease_count(), 0)?;
             let leases = store.leases_after(0).map(|lease| LeaseStatus { id: lease.id });
             Ok((store.revision(), leases.collect()))
         };
@@ -259,17 +257,17 @@ fn readable_keys(
     if !identity.is_listed() && !store.allows_lease(&permissions, id, KeyUse::Read) {
         return Err(StoreError::PermissionDenied);
     }
-    store.lease_keys(id).try_for_each(|key| spend(&mut budget, 1, key.len()))?;
+    store.lease_keys(id).try_for_each(|key| charge(&mut budget, 1, key.len()))?;
     let readable = store
         .lease_keys(id)
         .filter(|key| permissions.allows(KeyRange::new(key, &[]), KeyUse::Read));
     let readable: Vec<&[u8]> = readable.collect();
     // The allocator returns one large block to the OS immediately, unlike many small ones.
-    let mut all = Bytes::from(readable.concat());
-    Ok(readable.iter().map(|key| all.split_to(key.len())).collect())
+    let mut buffer = Bytes::from(readable.concat());
+    Ok(readable.iter().map(|key| buffer.split_to(key.len())).collect())
 }
 
-fn spend(budget: &mut ReadBudget, items: usize, bytes: usize) -> Result<(), StoreError> {
+fn charge(budget: &mut ReadBudget, items: usize, bytes: usize) -> Result<(), StoreError> {
     let items = items as u64;
     let bytes = items * ITEM_OVERHEAD + bytes as u64;
     if budget.steps < items || budget.bytes < bytes {

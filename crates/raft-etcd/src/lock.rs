@@ -26,7 +26,7 @@ use tonic::{Request, Response, Status};
 use self::waiter::{Grant, Waiter};
 use crate::caller::Caller;
 use crate::errors::CallError;
-use crate::lease::{UNEXPECTED, grant};
+use crate::lease::{UNEXPECTED_RESPONSE, grant};
 use crate::watch::Watches;
 use crate::{Backend, Freshness, NodeError};
 
@@ -84,8 +84,9 @@ impl LockService {
         // Truncate a name that the store will reject anyway, because no budget covers the copies
         // below.
         let name = &request.name[..request.name.len().min(KEY_BYTES_MAX)];
-        let enqueuing = request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
-        let is_allowed = |permissions: &Rights| permissions.allows_request(&enqueuing);
+        let enqueue_request =
+            request::Request::Txn(locks::enqueue(name, request.lease.max(1), None));
+        let is_allowed = |permissions: &Rights| permissions.allows_request(&enqueue_request);
         tokio::select! {
             biased;
             () = self.backend.locks_shutdown().cancelled() => Err(NodeError::Stopped.into()),
@@ -130,8 +131,8 @@ impl LockService {
         let (reply, result) = oneshot::channel();
         {
             let mut waiters = self.waiters.lock();
-            while let Some(ended) = waiters.try_join_next() {
-                ended.expect("a waiter does not panic");
+            while let Some(joined) = waiters.try_join_next() {
+                joined.expect("a waiter does not panic");
             }
             waiters.spawn(self.backend.lock_waiters().track_future(waiter.run(reply)));
         }
@@ -141,11 +142,11 @@ impl LockService {
     /// Grants the implicit lease for a call that specifies none.
     async fn new_lease(&self, identity: &Identity, name: &[u8]) -> Result<i64, CallError> {
         // A rejected call must not leave a lease behind.
-        let enqueuing = request::Request::Txn(locks::enqueue(name, 1, None));
-        enqueuing.check(request::OPERATIONS_MAX)?;
+        let enqueue_request = request::Request::Txn(locks::enqueue(name, 1, None));
+        enqueue_request.check(request::OPERATIONS_MAX)?;
         let auth =
             read_with_retries(&self.backend, |store, _| Ok(Arc::clone(store.auth()))).await?;
-        if !auth.rights(identity)?.allows_request(&enqueuing) {
+        if !auth.rights(identity)?.allows_request(&enqueue_request) {
             return Err(StoreError::PermissionDenied.into());
         }
         let request = LeaseGrantRequest { ttl: DEFAULT_TTL, id: 0 };
@@ -162,10 +163,10 @@ pub(crate) async fn write_txn(
 ) -> Result<TxnResponse, CallError> {
     match backend.write(identity, &request::Request::Txn(txn), deadline).await? {
         request::Response::Txn(mut response) => {
-            backend.fill(&mut response.header);
+            backend.fill_header(&mut response.header);
             Ok(response)
         }
-        _ => Err(UNEXPECTED),
+        _ => Err(UNEXPECTED_RESPONSE),
     }
 }
 
@@ -178,7 +179,7 @@ pub(crate) async fn read_with_retries<R: Send + 'static>(
         let deadline = Instant::now() + WAITER_TIMEOUT;
         match backend.read(Freshness::Linearizable, deadline, read.clone()).await {
             Err(CallError::Node(error)) if error.is_temporary() => (),
-            ended => return ended,
+            result => return result,
         }
         sleep(RETRY_DELAY).await;
     }
@@ -200,11 +201,11 @@ impl Lock for LockService {
         let caller = self.backend.admit(&request).await?;
         let delete = DeleteRangeRequest { key: request.into_inner().key, ..Default::default() };
         let delete = request::Request::DeleteRange(delete);
-        let written = self.backend.write(&caller.client.identity, &delete, caller.deadline).await?;
-        let request::Response::DeleteRange(mut response) = written else {
-            return Err(UNEXPECTED.into());
+        let result = self.backend.write(&caller.client.identity, &delete, caller.deadline).await?;
+        let request::Response::DeleteRange(mut response) = result else {
+            return Err(UNEXPECTED_RESPONSE.into());
         };
-        self.backend.fill(&mut response.header);
+        self.backend.fill_header(&mut response.header);
         Ok(Response::new(UnlockResponse { header: response.header }))
     }
 }

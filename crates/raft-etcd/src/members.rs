@@ -13,7 +13,7 @@ use raft_api::etcd::{
 };
 use tonic::{Code, Request, Response, Status};
 
-use crate::errors::known;
+use crate::errors::etcd_error;
 use crate::{Backend, Freshness, NodeError};
 
 /// A membership change, as forwarded to the leader.
@@ -139,30 +139,30 @@ impl MemberChange {
 
 impl From<MemberError> for Status {
     fn from(error: MemberError) -> Self {
-        let unmet = |text| known(Code::FailedPrecondition, text);
+        let failed_precondition = |text| etcd_error(Code::FailedPrecondition, text);
         match error {
             MemberError::TimedOut => NodeError::TimedOut.into(),
             MemberError::NoLeader => NodeError::NoLeader.into(),
             MemberError::Stopped => NodeError::Stopped.into(),
             MemberError::InvalidUrls => {
-                known(Code::InvalidArgument, "given member URLs are invalid")
+                etcd_error(Code::InvalidArgument, "given member URLs are invalid")
             }
-            MemberError::WrongScheme => known(
+            MemberError::WrongScheme => etcd_error(
                 Code::InvalidArgument,
                 "given member URLs are invalid: peer URLs need https if the members use TLS, and \
                  http if they do not",
             ),
-            MemberError::UrlExists => unmet("Peer URLs already exists"),
-            MemberError::NotFound => known(Code::NotFound, "member not found"),
-            MemberError::NotLearner => unmet("can only promote a learner member"),
-            MemberError::NotInSync => {
-                unmet("can only promote a learner member which is in sync with leader")
-            }
-            MemberError::TooMany => unmet("too many learner members in cluster"),
+            MemberError::UrlExists => failed_precondition("Peer URLs already exists"),
+            MemberError::NotFound => etcd_error(Code::NotFound, "member not found"),
+            MemberError::NotLearner => failed_precondition("can only promote a learner member"),
+            MemberError::NotInSync => failed_precondition(
+                "can only promote a learner member which is in sync with leader",
+            ),
+            MemberError::TooMany => failed_precondition("too many learner members in cluster"),
             MemberError::LastVoter => {
-                unmet("re-configuration failed due to not enough started members")
+                failed_precondition("re-configuration failed due to not enough started members")
             }
-            MemberError::Unhealthy => known(Code::Unavailable, "unhealthy cluster"),
+            MemberError::Unhealthy => etcd_error(Code::Unavailable, "unhealthy cluster"),
         }
     }
 }

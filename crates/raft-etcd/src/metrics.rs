@@ -43,7 +43,7 @@ const CODES: [&str; 17] = [
 
 /// Histogram bucket upper bounds, in microseconds. The threshold of etcd's slow-request alert is
 /// 150 ms.
-const LIMITS_MICROS: [u64; 12] = [
+const BUCKET_BOUNDS_MICROS: [u64; 12] = [
     1000, 5000, 10_000, 25_000, 50_000, 100_000, 150_000, 250_000, 500_000, 1_000_000, 2_500_000,
     10_000_000,
 ];
@@ -63,7 +63,7 @@ struct MethodCounters {
     /// Always 0 for `KV` methods, which are only counted on completion.
     started: AtomicU64,
     codes: [AtomicU64; CODES.len()],
-    buckets: [AtomicU64; LIMITS_MICROS.len() + 1],
+    buckets: [AtomicU64; BUCKET_BOUNDS_MICROS.len() + 1],
     sum_micros: AtomicU64,
 }
 
@@ -85,9 +85,11 @@ impl CallCounters {
     pub(crate) fn new() -> Self {
         let methods = SCHEMA.methods.iter().map(|_| MethodCounters::default()).collect();
         let kv = KvMethod::ALL.map(|method| {
-            let found =
-                SCHEMA.methods.iter().position(|entry| KvMethod::of(&entry.path) == Some(method));
-            found.expect("the schema includes the KV service")
+            let index = SCHEMA
+                .methods
+                .iter()
+                .position(|entry| KvMethod::from_path(&entry.path) == Some(method));
+            index.expect("the schema includes the KV service")
         });
         Self { methods, kv, failed_writes: AtomicU64::new(0) }
     }
@@ -96,7 +98,7 @@ impl CallCounters {
         let counters = &self.methods[self.kv[method as usize]];
         let micros = u64::try_from(time.as_micros()).unwrap_or(u64::MAX);
         add(&counters.codes[code as usize], 1);
-        add(&counters.buckets[LIMITS_MICROS.partition_point(|limit| *limit < micros)], 1);
+        add(&counters.buckets[BUCKET_BOUNDS_MICROS.partition_point(|bound| *bound < micros)], 1);
         add(&counters.sum_micros, micros);
     }
 
@@ -121,11 +123,11 @@ impl CallCounters {
             let (service, name) = method.path[1..].split_once('/').unwrap_or_default();
             let codes = CODES.into_iter().zip(counters.codes.iter().map(read));
             let codes: Vec<_> = codes.filter(|&(code, count)| count > 0 || code == "OK").collect();
-            let ended = codes.iter().map(|(_, count)| count).sum();
-            let started = read(&counters.started).max(ended);
-            let times = KvMethod::of(&method.path).map(|_| {
-                let limits = LIMITS_MICROS.into_iter().map(Duration::from_micros);
-                let buckets = limits.chain([Duration::MAX]).zip(counters.buckets.iter().map(read));
+            let completed = codes.iter().map(|(_, count)| count).sum();
+            let started = read(&counters.started).max(completed);
+            let times = KvMethod::from_path(&method.path).map(|_| {
+                let bounds = BUCKET_BOUNDS_MICROS.into_iter().map(Duration::from_micros);
+                let buckets = bounds.chain([Duration::MAX]).zip(counters.buckets.iter().map(read));
                 (buckets.collect(), Duration::from_micros(read(&counters.sum_micros)))
             });
             MethodCounts { labels: [kind, service, name], started, codes, times }
@@ -183,7 +185,7 @@ where
         let response = self.service.call(request);
         Box::pin(async move {
             let response = response.await?;
-            call.note(response.headers());
+            call.record_status(response.headers());
             Ok(response.map(|body| {
                 call.body = body;
                 Body::new(call)
@@ -193,7 +195,7 @@ where
 }
 
 impl CountedCall {
-    fn note(&mut self, headers: &HeaderMap) {
+    fn record_status(&mut self, headers: &HeaderMap) {
         if let Some(code) = raft_rpc::header(headers, "grpc-status") {
             self.code = Code::from_bytes(code.as_bytes());
         }
@@ -210,7 +212,7 @@ impl http_body::Body for CountedCall {
     ) -> Poll<Option<Result<Frame<Bytes>, Status>>> {
         let frame = ready!(Pin::new(&mut self.body).poll_frame(context)?);
         if let Some(trailers) = frame.as_ref().and_then(Frame::trailers_ref) {
-            self.note(trailers);
+            self.record_status(trailers);
         }
         Poll::Ready(frame.map(Ok))
     }

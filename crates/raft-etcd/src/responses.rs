@@ -41,7 +41,7 @@ impl<T: Send + 'static> Responses<T> {
         capacity: usize,
         produce: impl FnOnce(ResponseSender<T>) -> F,
     ) -> Result<Self, Status> {
-        let memory = backend.take_stream_memory(STREAM_BYTES)?;
+        let memory = backend.try_reserve_stream_memory(STREAM_BYTES)?;
         let (sender, receiver) = mpsc::channel(capacity);
         let mut task = JoinSet::new();
         let producing = Box::pin(produce(sender.clone()));

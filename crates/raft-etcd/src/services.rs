@@ -41,7 +41,7 @@ pub fn add_services(
             let server = $server
                 .max_decoding_message_size($message_max)
                 .accept_compressed(tonic::codec::CompressionEncoding::Gzip);
-            names.push(name_of(&server));
+            names.push(service_name(&server));
             routes.add_service(CountedService { service: server, backend: backend.clone() });
         }};
     }
@@ -71,6 +71,6 @@ pub fn add_services(
     names
 }
 
-fn name_of<S: NamedService>(_server: &S) -> &'static str {
+fn service_name<S: NamedService>(_server: &S) -> &'static str {
     S::NAME
 }

@@ -27,11 +27,11 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep};
 use tonic::{Code, Status};
 
 pub(crate) use self::service::WatchService;
-use crate::errors::known;
+use crate::errors::etcd_error;
 use crate::{Backend, NodeError, Settings};
 
 /// The watchers' time slice on the driver thread.
-const SLICE: Duration = Duration::from_millis(1);
+const TIME_SLICE: Duration = Duration::from_millis(1);
 
 /// The delay before retrying a failed store inspection.
 const RETRY_DELAY: Duration = Duration::from_millis(5);
@@ -64,7 +64,7 @@ struct StreamReader {
     waker: Option<Waker>,
     /// The rest of a partially sent response. It is kept here so that the task can drop it along
     /// with a stalled stream.
-    sending: Option<EncodedResponse>,
+    partial_response: Option<EncodedResponse>,
     /// Whether backpressure is holding the client's next request until responses have been sent.
     is_throttled: bool,
 }
@@ -113,7 +113,7 @@ impl Watches {
     pub(crate) fn subscribe(&self, request: WatchCreateRequest) -> Result<Subscription, Status> {
         let stream = self.open()?;
         let request = WatchRequest { request_union: Some(RequestUnion::CreateRequest(request)) };
-        self.change(|state| state.watchers.request(stream.id, request));
+        self.update(|state| state.watchers.request(stream.id, request));
         Ok(Subscription(stream))
     }
 
@@ -165,7 +165,7 @@ impl Watches {
         let mut state = self.state();
         let start = std::time::Instant::now();
         let mut has_work = true;
-        while has_work && start.elapsed() < SLICE {
+        while has_work && start.elapsed() < TIME_SLICE {
             has_work = state.watchers.advance(store, WORK);
         }
         self.publish(&mut state);
@@ -201,9 +201,9 @@ impl Watches {
     }
 
     /// Modifies the state, and wakes the task if there is work to do.
-    fn change<R>(&self, change: impl FnOnce(&mut WatchState) -> R) -> R {
+    fn update<R>(&self, update: impl FnOnce(&mut WatchState) -> R) -> R {
         let mut state = self.state();
-        let result = change(&mut state);
+        let result = update(&mut state);
         if state.watchers.has_work() {
             self.0.work.notify_one();
         }
@@ -229,14 +229,15 @@ impl WatchState {
 
     /// Wakes this task when the stream has a response or is closed.
     fn register(&mut self, id: StreamId, context: &Context<'_>) -> Result<(), Status> {
-        let reader = self.readers.get_mut(&id).ok_or_else(stalled)?;
+        let reader = self.readers.get_mut(&id).ok_or_else(stalled_error)?;
         reader.waker = Some(context.waker().clone());
         Ok(())
     }
 
     fn close(&mut self, id: StreamId) {
         self.watchers.close(id);
-        if let Some(response) = self.readers.remove(&id).and_then(|reader| reader.sending) {
+        if let Some(response) = self.readers.remove(&id).and_then(|reader| reader.partial_response)
+        {
             self.watchers.sent(id, response.cost());
         }
     }
@@ -257,7 +258,7 @@ impl WatchState {
 
 impl Drop for OpenStream {
     fn drop(&mut self) {
-        self.watches.change(|state| state.close(self.id));
+        self.watches.update(|state| state.close(self.id));
     }
 }
 
@@ -268,7 +269,7 @@ impl Subscription {
         let OpenStream { watches, id } = &self.0;
         poll_fn(|context| {
             loop {
-                let response = ready!(watches.change(|state| state.poll_response(*id, context)));
+                let response = ready!(watches.update(|state| state.poll_response(*id, context)));
                 let response = response.map_err(SubscriptionEnd::Failed)?.decode();
                 if response.compact_revision > 0 {
                     return Poll::Ready(Err(SubscriptionEnd::Compacted));
@@ -287,6 +288,6 @@ impl Subscription {
 }
 
 /// The status of a stream closed by [`Watchers::tick`]. Clients resume their watches on this code.
-fn stalled() -> Status {
-    known(Code::Unavailable, "the client is not reading watch responses, and memory is low")
+fn stalled_error() -> Status {
+    etcd_error(Code::Unavailable, "the client is not reading watch responses, and memory is low")
 }

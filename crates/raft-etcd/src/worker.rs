@@ -57,11 +57,11 @@ impl Worker {
     /// Waits until all earlier jobs have started and a thread is free.
     pub(crate) async fn permit(&self, deadline: Instant) -> Result<JobPermit, NodeError> {
         let _memory = self.admit(0)?;
-        timeout_at(deadline, self.turn()).await.or(Err(NodeError::TimedOut))
+        timeout_at(deadline, self.next_permit()).await.or(Err(NodeError::TimedOut))
     }
 
     /// Like [`Worker::permit`] without a deadline, for a caller that is [admitted](Worker::admit).
-    pub(crate) async fn turn(&self) -> JobPermit {
+    pub(crate) async fn next_permit(&self) -> JobPermit {
         let permit = Arc::clone(&self.running).acquire_owned().await;
         JobPermit(permit.expect("the semaphore is never closed"))
     }

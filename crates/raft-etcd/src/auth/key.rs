@@ -96,8 +96,8 @@ impl SigningKey {
             KeyKind::Pair(signer, _) => {
                 let signature = signer.as_ref()?.sign(message).ok()?;
                 match &*self.method {
-                    "ES256" => fixed_width(&signature, 32),
-                    "ES384" => fixed_width(&signature, 48),
+                    "ES256" => to_fixed_width(&signature, 32),
+                    "ES384" => to_fixed_width(&signature, 48),
                     _ => Some(signature),
                 }
             }
@@ -133,21 +133,22 @@ fn read_pair(
     public: Option<&Path>,
 ) -> Result<KeyKind, String> {
     let Some(&(_, scheme, algorithm)) = METHODS.iter().find(|(name, ..)| *name == method) else {
-        let others = METHODS.map(|(name, ..)| name).join(", ");
+        let asymmetric_methods = METHODS.map(|(name, ..)| name).join(", ");
         return Err(format!(
-            "unsupported signing method `{method}`: expected one of HS256, HS384, HS512, {others}"
+            "unsupported signing method `{method}`: expected one of HS256, HS384, HS512, \
+             {asymmetric_methods}"
         ));
     };
     let load = |bytes: &[u8]| {
         let key = signing_key(Blocks::read(bytes)?.key()?)?;
         let signer =
             key.choose_scheme(&[scheme]).ok_or(format!("the key cannot be used with {method}"))?;
-        Ok((signer, key.public_key().and_then(|info| key_in_info(&info))))
+        Ok((signer, key.public_key().and_then(|info| public_key_from_spki(&info))))
     };
     let (signer, derived_public) = private.map(|path| read(path, load)).transpose()?.unzip();
     let no_key = || "the file contains no public key or certificate in PEM format".to_owned();
     let public_key = match public {
-        Some(path) => read(path, |bytes| key_in_file(bytes).ok_or_else(no_key))?,
+        Some(path) => read(path, |bytes| public_key_from_pem(bytes).ok_or_else(no_key))?,
         None => {
             derived_public.flatten().ok_or(format!("{method} requires a private or public key"))?
         }
@@ -158,26 +159,26 @@ fn read_pair(
 fn read<T>(path: &Path, parse: impl FnOnce(&[u8]) -> Result<T, String>) -> Result<T, String> {
     let content = std::fs::read(path).map_err(|error| name_owner(path, error).to_string());
     let parsed = content.and_then(|bytes| parse(&bytes));
-    parsed.map_err(|why| format!("{}: {why}", path.display()))
+    parsed.map_err(|reason| format!("{}: {reason}", path.display()))
 }
 
-fn key_in_file(bytes: &[u8]) -> Option<Vec<u8>> {
+fn public_key_from_pem(bytes: &[u8]) -> Option<Vec<u8>> {
     let (_, block) = parse_x509_pem(bytes).ok()?;
     match &*block.label {
-        "CERTIFICATE" => key_in_info(block.parse_x509().ok()?.public_key().raw),
+        "CERTIFICATE" => public_key_from_spki(block.parse_x509().ok()?.public_key().raw),
         "RSA PUBLIC KEY" => Some(block.contents),
-        _ => key_in_info(&block.contents),
+        _ => public_key_from_spki(&block.contents),
     }
 }
 
-fn key_in_info(der: &[u8]) -> Option<Vec<u8>> {
+fn public_key_from_spki(der: &[u8]) -> Option<Vec<u8>> {
     let (_rest, info) = SubjectPublicKeyInfo::from_der(der).ok()?;
     Some(info.subject_public_key.data.to_vec())
 }
 
 /// Converts an ECDSA signature from the TLS format, a DER sequence of two integers, to the JWT
 /// format, in which each integer is exactly `width` bytes long.
-fn fixed_width(der: &[u8], width: usize) -> Option<Vec<u8>> {
+fn to_fixed_width(der: &[u8], width: usize) -> Option<Vec<u8>> {
     // Skip the tag and the length of the sequence.
     let mut rest = der.get(2..)?;
     let mut fixed = Vec::new();

@@ -56,8 +56,9 @@ type Check = Shared<BoxFuture<'static, Result<bool, NodeError>>>;
 
 #[derive(Default)]
 struct UserQueue {
-    /// Only the check that holds this lock waits for the thread.
-    turn: Arc<tokio::sync::Mutex<()>>,
+    /// A check must hold this lock to queue for the thread, so each user has at most one check
+    /// queued.
+    worker_lock: Arc<tokio::sync::Mutex<()>>,
     checks: BTreeMap<Attempt, PendingCheck>,
 }
 
@@ -86,9 +87,9 @@ impl Passwords {
     /// Hashes a new password.
     pub(super) async fn hash(&self, password: &str) -> Result<Bytes, NodeError> {
         let _memory = self.worker.admit(password.len())?;
-        let password = significant(password);
+        let password = truncate_password(password);
         let cost = self.cost;
-        self.worker.run(self.worker.turn().await, move || hash(&password, cost)).await
+        self.worker.run(self.worker.next_permit().await, move || hash(&password, cost)).await
     }
 
     /// Whether the password matches the `stored` hash of this user. Without a hash, bcrypt runs
@@ -99,13 +100,13 @@ impl Passwords {
         password: &str,
         stored: Option<Bytes>,
     ) -> Result<bool, NodeError> {
-        let fingerprint = hmac::sign(&self.key, &significant(password));
+        let fingerprint = hmac::sign(&self.key, &truncate_password(password));
         let attempt = Attempt {
             stored: stored.unwrap_or_default(),
             fingerprint: fingerprint.as_ref().try_into().expect("a SHA-256 digest is 32 bytes"),
         };
         // A login that joins a pending check repeats a guess, so `accepts` must not count it again.
-        if !self.is_waiting(name, &attempt) && self.cache.lock().accepts(&attempt, Instant::now()) {
+        if !self.is_pending(name, &attempt) && self.cache.lock().accepts(&attempt, Instant::now()) {
             return Ok(true);
         }
         let _memory = self.worker.admit(2 * name.len() + password.len())?;
@@ -113,16 +114,20 @@ impl Passwords {
         (&mut login.check).await
     }
 
-    fn is_waiting(&self, name: &str, attempt: &Attempt) -> bool {
+    fn is_pending(&self, name: &str, attempt: &Attempt) -> bool {
         self.queues.lock().get(name).is_some_and(|queue| queue.checks.contains_key(attempt))
     }
 
     /// Adds a login to the pending check for this attempt, creating the check if necessary.
     fn join<'a>(&'a self, name: &'a str, password: &str, attempt: Attempt) -> WaitingLogin<'a> {
         let mut queues = self.queues.lock();
-        let UserQueue { turn, checks } = queues.entry(name.to_owned()).or_default();
+        let UserQueue { worker_lock, checks } = queues.entry(name.to_owned()).or_default();
         let pending = checks.entry(attempt.clone()).or_insert_with(|| PendingCheck {
-            check: self.check(Arc::clone(turn), significant(password), attempt.clone()),
+            check: self.check(
+                Arc::clone(worker_lock),
+                truncate_password(password),
+                attempt.clone(),
+            ),
             logins: 0,
         });
         pending.logins += 1;
@@ -131,7 +136,7 @@ impl Passwords {
 
     fn check(
         &self,
-        turn: Arc<tokio::sync::Mutex<()>>,
+        worker_lock: Arc<tokio::sync::Mutex<()>>,
         password: Vec<u8>,
         attempt: Attempt,
     ) -> Check {
@@ -146,8 +151,8 @@ impl Passwords {
             is_match
         };
         let check = async move {
-            let _turn = turn.lock().await;
-            worker.run(worker.turn().await, job).await
+            let _guard = worker_lock.lock().await;
+            worker.run(worker.next_permit().await, job).await
         };
         check.boxed().shared()
     }
@@ -155,10 +160,10 @@ impl Passwords {
 
 impl Drop for WaitingLogin<'_> {
     fn drop(&mut self) {
-        const JOINED: &str = "a check outlives all its logins";
+        const INVARIANT: &str = "a check outlives all its logins";
         let mut queues = self.passwords.queues.lock();
-        let checks = &mut queues.get_mut(self.name).expect(JOINED).checks;
-        let pending = checks.get_mut(&self.attempt).expect(JOINED);
+        let checks = &mut queues.get_mut(self.name).expect(INVARIANT).checks;
+        let pending = checks.get_mut(&self.attempt).expect(INVARIANT);
         pending.logins -= 1;
         if pending.logins == 0 {
             checks.remove(&self.attempt);
@@ -177,7 +182,7 @@ impl fmt::Debug for Passwords {
 
 /// The bytes of a password that bcrypt uses. Older versions of etcd accepted longer passwords, and
 /// hashed only these bytes.
-fn significant(password: &str) -> Vec<u8> {
+fn truncate_password(password: &str) -> Vec<u8> {
     password.bytes().take(PASSWORD_BYTES_MAX).collect()
 }
 

@@ -12,13 +12,13 @@ use crate::errors::CallError;
 
 /// The timeout for appending the key. An attempt only fails earlier if there is no leader or the
 /// leader rejects the entry.
-const PUBLISH_TIME: Duration = Duration::from_hours(1);
+const PUBLISH_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Coordinates logins with the task that appends the key.
 #[derive(Debug, Default)]
 pub(crate) struct KeyPublication {
     /// Asks [`Backend::publish_keys`] to append the node's key.
-    is_needed: Notify,
+    trigger: Notify,
     /// Whether the last attempt failed, for example because of quorum loss or full disks.
     has_failed: watch::Sender<bool>,
 }
@@ -32,7 +32,7 @@ impl Backend {
     }
 
     /// This process's ephemeral public key, if the store does not have it yet.
-    fn missing_key(&self) -> Option<TokenKey> {
+    fn unpublished_key(&self) -> Option<TokenKey> {
         let public_key = self.settings().token_key.ephemeral_public_key()?;
         let key = TokenKey { member: self.settings().member_id, public_key };
         (!self.auth().token_keys().contains(&key)).then_some(key)
@@ -45,13 +45,13 @@ impl Backend {
     /// half the remaining time, and to one election timeout if the last attempt failed.
     pub(super) async fn await_key(&self, deadline: Instant) {
         let mut attempts = self.key_publication().has_failed.subscribe();
-        if self.missing_key().is_some() {
-            let mut wait = deadline.saturating_duration_since(Instant::now()) / 2;
+        if self.unpublished_key().is_some() {
+            let mut wait_time = deadline.saturating_duration_since(Instant::now()) / 2;
             if *attempts.borrow() {
-                wait = wait.min(self.settings().election_timeout);
+                wait_time = wait_time.min(self.settings().election_timeout);
             }
-            self.key_publication().is_needed.notify_one();
-            drop(timeout(wait, attempts.changed()).await);
+            self.key_publication().trigger.notify_one();
+            drop(timeout(wait_time, attempts.changed()).await);
         }
     }
 
@@ -59,7 +59,7 @@ impl Backend {
     /// an attempt continues if the client gives up.
     pub(crate) async fn publish_keys(self) {
         loop {
-            self.key_publication().is_needed.notified().await;
+            self.key_publication().trigger.notified().await;
             let is_published = tokio::select! {
                 biased;
                 _error = self.leader_lost() => false,
@@ -70,8 +70,8 @@ impl Backend {
     }
 
     async fn append_key(&self) -> Result<(), CallError> {
-        let Some(key) = self.missing_key() else { return Ok(()) };
-        let deadline = Instant::now() + PUBLISH_TIME;
+        let Some(key) = self.unpublished_key() else { return Ok(()) };
+        let deadline = Instant::now() + PUBLISH_TIMEOUT;
         let change = AuthChange::new(ChangeKind::AddTokenKey, "", "");
         self.change_auth(&Identity::Node, &AuthChange { token_key: Some(key), ..change }, deadline)
             .await?;

@@ -12,12 +12,12 @@ use tonic::{Code, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::DEFAULT_TIMEOUT;
-use crate::errors::{CallError, known};
+use crate::errors::{CallError, etcd_error};
 use crate::kv::CALL_BYTES;
 use crate::{Backend, Freshness};
 
 /// The polling interval.
-const INTERVAL: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Whether the node has applied its root password file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -46,14 +46,14 @@ pub fn read_root_password(path: &Path) -> Result<String, String> {
 /// two nodes with different files do not keep overwriting each other.
 pub(crate) async fn run(backend: Backend, file: PathBuf) {
     let mut applied_password = String::new();
-    let mut reported_problem = String::new();
+    let mut last_failure = String::new();
     let mut without_access = Vec::new();
     loop {
         let path = file.clone();
         let Ok(read) = spawn_blocking(move || read_root_password(&path)).await else { return };
-        let problem = match read {
+        let failure = match read {
             Ok(password) if password == applied_password => None,
-            Ok(password) => match set_up(&backend, &password, &mut without_access).await {
+            Ok(password) => match set_up_root(&backend, &password, &mut without_access).await {
                 Ok(RootState::Postponed) => None,
                 Ok(_) => {
                     if let Some(warning) = raft_api::password::warning(&file, &password) {
@@ -63,8 +63,8 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
                     backend.root_state().send_replace(RootState::Settled);
                     None
                 }
-                // The auth state has changed since `set_up` read it, for example through another
-                // node.
+                // The auth state has changed since `set_up_root` read it, for example through
+                // another node.
                 Err(CallError::Auth(AuthError::OldRevision)) => continue,
                 Err(CallError::Node(error)) if error.is_temporary() => None,
                 Err(error) => {
@@ -76,13 +76,13 @@ pub(crate) async fn run(backend: Backend, file: PathBuf) {
                     Some(Status::from(error).message().to_owned())
                 }
             },
-            Err(why) => Some(why),
+            Err(reason) => Some(reason),
         };
-        if let Some(why) = problem.filter(|why| *why != reported_problem) {
-            tracing::warn!("could not set the root password: {why}");
-            reported_problem = why;
+        if let Some(reason) = failure.filter(|reason| *reason != last_failure) {
+            tracing::warn!("could not set the root password: {reason}");
+            last_failure = reason;
         }
-        sleep(INTERVAL).await;
+        sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -95,19 +95,19 @@ impl Backend {
     /// Waits until authentication is enabled, or the node no longer [awaits
     /// root](RootState::Awaited).
     pub async fn require_root(&self, deadline: Instant) -> Result<(), Status> {
-        let _memory = self.take_memory(CALL_BYTES)?;
-        let mut awaited = self.root_state().subscribe();
+        let _memory = self.try_reserve_memory(CALL_BYTES)?;
+        let mut root_state = self.root_state().subscribe();
         let mut auth = self.node().auth().clone();
         let waiting = async {
             tokio::select! {
-                Ok(_) = awaited.wait_for(|state| *state != RootState::Awaited) => (),
+                Ok(_) = root_state.wait_for(|state| *state != RootState::Awaited) => (),
                 Ok(_) = auth.wait_for(|auth| auth.is_enabled()) => (),
             }
         };
         if timeout_at(deadline, waiting).await.is_ok() {
             return Ok(());
         }
-        Err(known(Code::Unavailable, "the node has not set the root password yet"))
+        Err(etcd_error(Code::Unavailable, "the node has not set the root password yet"))
     }
 }
 
@@ -116,7 +116,7 @@ impl Backend {
 ///
 /// `without_access` tracks, across calls, the members that had no `access` section when they last
 /// responded.
-async fn set_up(
+async fn set_up_root(
     backend: &Backend,
     password: &str,
     without_access: &mut Vec<u64>,

@@ -29,7 +29,7 @@ use tonic::{Code, Request, Response, Status};
 
 use super::passwords::PASSWORD_BYTES_MAX;
 use crate::caller::{Caller, DEFAULT_TIMEOUT};
-use crate::errors::{CallError, known, status_of, wrong_password};
+use crate::errors::{CallError, auth_failed_error, etcd_error, status_of};
 use crate::{Backend, Freshness, NodeError};
 
 /// Serves logins and user and role management.
@@ -107,10 +107,13 @@ impl AuthService {
         if password.is_empty() && !hashed.is_empty() {
             let is_hash = |text: &String| text.parse::<bcrypt::HashParts>().is_ok();
             let text = BASE64.decode(hashed).ok().and_then(|bytes| String::from_utf8(bytes).ok());
-            let wrong = || {
-                known(Code::InvalidArgument, "hashedPassword is not a Base64-encoded bcrypt hash")
+            let invalid_hash = || {
+                etcd_error(
+                    Code::InvalidArgument,
+                    "hashedPassword is not a Base64-encoded bcrypt hash",
+                )
             };
-            return text.filter(is_hash).map(Bytes::from).ok_or_else(wrong);
+            return text.filter(is_hash).map(Bytes::from).ok_or_else(invalid_hash);
         }
         if password.len() > PASSWORD_BYTES_MAX {
             let text = format!("bcrypt: password length exceeds {PASSWORD_BYTES_MAX} bytes");
@@ -162,13 +165,13 @@ impl auth_server::Auth for AuthService {
         let auth = Arc::clone(&self.0.auth());
         if !auth.is_enabled() {
             // After this error, etcd's clients continue without their password.
-            return Err(known(Code::FailedPrecondition, "authentication is not enabled"));
+            return Err(etcd_error(Code::FailedPrecondition, "authentication is not enabled"));
         }
         let hash = auth.user(&name).and_then(|user| user.hash.clone());
         if !self.0.passwords().matches(&name, &password, hash).await? {
             let user = auth.user(&name).map(|user| user.name.as_str());
             self.0.node().report_failed_login(user, client.address);
-            return Err(wrong_password());
+            return Err(auth_failed_error());
         }
 
         // The wait for bcrypt is unbounded. If the client set no timeout, restart the default
@@ -177,7 +180,10 @@ impl auth_server::Auth for AuthService {
         self.0.await_key(deadline).await;
         let token =
             self.0.tokens().issue(name, auth.revision(), deadline).await?.ok_or_else(|| {
-                known(Code::FailedPrecondition, "this member has no private key for signing tokens")
+                etcd_error(
+                    Code::FailedPrecondition,
+                    "this member has no private key for signing tokens",
+                )
             })?;
         Ok(Response::new(AuthenticateResponse { header: Some(self.0.header(0)), token }))
     }
@@ -193,7 +199,7 @@ impl auth_server::Auth for AuthService {
 
     async fn user_get(&self, request: Request<AuthUserGetRequest>) -> Reply<AuthUserGetResponse> {
         let name = &request.get_ref().name;
-        let (header, auth) = self.read(&request, |own| own.name == *name).await?;
+        let (header, auth) = self.read(&request, |user| user.name == *name).await?;
         let roles = auth.user(name).ok_or(CallError::Auth(AuthError::UserNotFound))?.roles.clone();
         Ok(Response::new(AuthUserGetResponse { header, roles }))
     }
@@ -266,7 +272,7 @@ impl auth_server::Auth for AuthService {
 
     async fn role_get(&self, request: Request<AuthRoleGetRequest>) -> Reply<AuthRoleGetResponse> {
         let role = &request.get_ref().role;
-        let (header, auth) = self.read(&request, |own| own.roles.contains(role)).await?;
+        let (header, auth) = self.read(&request, |user| user.roles.contains(role)).await?;
         let perm = auth.role(role).ok_or(CallError::Auth(AuthError::RoleNotFound))?.to_vec();
         Ok(Response::new(AuthRoleGetResponse { header, perm }))
     }

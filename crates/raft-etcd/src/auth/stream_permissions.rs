@@ -1,8 +1,9 @@
 //! Tracks a client's permissions for the lifetime of a stream or a blocking call.
 //!
 //! Another thread can change the permissions at any time. A stream only sees the latest state, so
-//! it can miss intermediate changes. It therefore counts as allowed as soon as it passes one check.
-//! From then on, it must close if the latest permissions do not cover what it uses.
+//! it can miss intermediate changes. It is therefore considered authorized as soon as it passes one
+//! check. From then on, it must close if the latest permissions no longer cover the keys it
+//! accesses.
 
 #[cfg(test)]
 mod tests;
@@ -39,7 +40,7 @@ enum Access {
     /// each request is checked individually.
     Undecided,
     Allowed,
-    Lost,
+    Revoked,
 }
 
 impl Backend {
@@ -47,11 +48,11 @@ impl Backend {
     /// disabled.
     pub fn identity_ends(&self, client: Client) -> impl Future<Output = ()> + Send + use<> {
         let mut auth = self.node().auth().clone();
-        let has_ended = move |auth: &Arc<Auth>| {
+        let is_invalidated = move |auth: &Arc<Auth>| {
             *client.identity_in(auth) != client.identity || auth.rights(&client.identity).is_err()
         };
         async move {
-            if auth.wait_for(has_ended).await.is_err() {
+            if auth.wait_for(is_invalidated).await.is_err() {
                 pending::<()>().await;
             }
         }
@@ -72,9 +73,9 @@ impl StreamPermissions {
     }
 
     /// Fails unless the client may currently read the whole range. On success, the stream counts as
-    /// allowed, so [`StreamPermissions::has_lost`] reports a later revocation.
+    /// allowed, so [`StreamPermissions::is_revoked`] reports a later revocation.
     pub(crate) fn check_read(&self, range: KeyRange<'_>) -> Result<(), StoreError> {
-        let mut state = self.updated();
+        let mut state = self.lock_and_refresh();
         state.permissions.as_ref().map_err(|error| *error)?.check(range, KeyUse::Read)?;
         if state.access == Access::Undecided {
             state.access = Access::Allowed;
@@ -87,23 +88,23 @@ impl StreamPermissions {
     ///
     /// `is_allowed` tests whether the permissions cover everything the stream uses. It only runs
     /// again when this client's permissions change.
-    pub(crate) fn has_lost(&self, is_allowed: impl FnOnce(&Rights) -> bool) -> bool {
-        let mut state = self.updated();
+    pub(crate) fn is_revoked(&self, is_allowed: impl FnOnce(&Rights) -> bool) -> bool {
+        let mut state = self.lock_and_refresh();
         if !state.is_checked {
             state.is_checked = true;
             state.access = match (state.access, state.permissions.as_ref().is_ok_and(is_allowed)) {
                 (Access::Undecided, false) => Access::Undecided,
                 (Access::Undecided | Access::Allowed, true) => Access::Allowed,
-                (Access::Allowed, false) | (Access::Lost, _) => Access::Lost,
+                (Access::Allowed, false) | (Access::Revoked, _) => Access::Revoked,
             };
         }
-        state.access == Access::Lost
+        state.access == Access::Revoked
     }
 
     /// Waits until the permissions are no longer sufficient.
-    pub(crate) async fn loss(self, is_allowed: impl Fn(&Rights) -> bool) {
+    pub(crate) async fn revoked(self, is_allowed: impl Fn(&Rights) -> bool) {
         let mut auth = self.0.lock().auth.clone();
-        while !self.has_lost(&is_allowed) {
+        while !self.is_revoked(&is_allowed) {
             if auth.changed().await.is_err() {
                 pending::<()>().await;
             }
@@ -111,7 +112,7 @@ impl StreamPermissions {
     }
 
     /// Locks the state, and reloads the client's permissions if the auth state has changed.
-    fn updated(&self) -> MutexGuard<'_, State> {
+    fn lock_and_refresh(&self) -> MutexGuard<'_, State> {
         let mut state = self.0.lock();
         if state.auth.has_changed().unwrap_or(true) {
             let auth = Arc::clone(&state.auth.borrow_and_update());

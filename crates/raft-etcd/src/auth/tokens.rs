@@ -30,7 +30,7 @@ use crate::{NodeError, Settings};
 /// The cache capacity, in tokens. An evicted token expires according to its claims.
 const CACHED_TOKENS_MAX: usize = 16_384;
 
-/// Even a token with the longest user name and the longest signature is shorter than this limit.
+/// An upper bound on the token size, allowing for the longest user name and signature.
 const TOKEN_BYTES_MAX: usize = 4 << 10;
 
 /// The verification state of a call's token. `revision` is the auth revision at login.
@@ -97,7 +97,7 @@ struct Claims {
 impl Claims {
     /// The token's remaining lifetime. `None` before `nbf`, and at or after `exp` (RFC 7519, 4.1.4
     /// and 4.1.5).
-    fn time_left(&self) -> Option<Duration> {
+    fn remaining_ttl(&self) -> Option<Duration> {
         let now = unix_time().as_secs_f64();
         let not_before = self.nbf.as_ref().map_or(Some(now), Number::as_f64)?;
         let expiry = self.exp.as_ref().map_or(Some(f64::INFINITY), Number::as_f64)?;
@@ -149,10 +149,10 @@ impl Tokens {
     /// Looks up a token in the cache, without verifying its signature. With an ephemeral key, the
     /// lookup extends the token, because many clients never log in again.
     pub fn state_of(&self, token: &HeaderValue) -> TokenState {
-        if let Some(signed) = self.use_verified(&hash_of(without_bearer(token))) {
+        if let Some(signed) = self.touch_cached(&hash_token(strip_bearer(token))) {
             return signed;
         }
-        match UnverifiedToken::of(token) {
+        match UnverifiedToken::parse(token) {
             Some(unverified) => TokenState::Unchecked { revision: unverified.claims.revision },
             None => TokenState::Invalid,
         }
@@ -161,21 +161,21 @@ impl Tokens {
     /// Counts a message on a stream as a use of the stream's token.
     pub fn prolong(&self, hash: Option<&TokenHash>) {
         if let Some(hash) = hash {
-            self.use_verified(hash);
+            self.touch_cached(hash);
         }
     }
 
     /// Looks up an unexpired token in the cache, and extends it if the node's key is ephemeral.
-    fn use_verified(&self, hash: &TokenHash) -> Option<TokenState> {
+    fn touch_cached(&self, hash: &TokenHash) -> Option<TokenState> {
         let now = Instant::now();
         let mut verified = self.verified.lock();
-        let known = verified.get_mut(hash).filter(|known| now < known.expiry)?;
+        let cached = verified.get_mut(hash).filter(|cached| now < cached.expiry)?;
         if self.key.is_ephemeral() {
-            known.expiry = now + self.ttl;
+            cached.expiry = now + self.ttl;
         }
         Some(TokenState::Signed {
-            user: Arc::clone(&known.user),
-            revision: known.revision,
+            user: Arc::clone(&cached.user),
+            revision: cached.revision,
             hash: *hash,
         })
     }
@@ -189,30 +189,30 @@ impl Tokens {
         is_published: impl FnOnce(&[u8]) -> bool,
     ) -> Result<TokenState, NodeError> {
         let Some(UnverifiedToken { header, claims, signed, signature }) =
-            UnverifiedToken::of(token)
+            UnverifiedToken::parse(token)
         else {
             return Ok(TokenState::Invalid);
         };
-        let hash = hash_of(without_bearer(token));
+        let hash = hash_token(strip_bearer(token));
         let permit = self.worker.permit(deadline).await?;
         // Another call may have verified the same token while this one was queued.
-        if let Some(state) = self.use_verified(&hash) {
+        if let Some(state) = self.touch_cached(&hash) {
             return Ok(state);
         }
 
         // Only trust the key in the token's header if a member has published it.
-        let own_key = Arc::clone(&self.key);
-        let named_key = BASE64.decode(header.kid).ok();
-        let named_key = named_key.filter(|key| own_key.is_ephemeral() && is_published(key));
-        let check = move || match named_key {
+        let local_key = Arc::clone(&self.key);
+        let header_key = BASE64.decode(header.kid).ok();
+        let header_key = header_key.filter(|key| local_key.is_ephemeral() && is_published(key));
+        let check = move || match header_key {
             Some(key) => verify_ephemeral(&key, signed.as_bytes(), &signature),
-            None => own_key.verify(signed.as_bytes(), &signature),
+            None => local_key.verify(signed.as_bytes(), &signature),
         };
         if !self.worker.run(permit, check).await? {
             return Ok(TokenState::Unsigned { revision: claims.revision });
         }
         self.cache(hash, claims);
-        Ok(self.use_verified(&hash).unwrap_or(TokenState::Invalid))
+        Ok(self.touch_cached(&hash).unwrap_or(TokenState::Invalid))
     }
 
     /// Issues a token for a user whose password was correct at this revision. `None` if the node
@@ -232,7 +232,7 @@ impl Tokens {
         let sign =
             move || Some(format!("{signed}.{}", BASE64.encode(key.sign(signed.as_bytes())?)));
         let token = self.worker.run(self.worker.permit(deadline).await?, sign).await?;
-        Ok(token.inspect(|token| self.cache(hash_of(token.as_bytes()), claims)))
+        Ok(token.inspect(|token| self.cache(hash_token(token.as_bytes()), claims)))
     }
 
     fn cache(&self, token: TokenHash, claims: Claims) {
@@ -246,16 +246,18 @@ impl Tokens {
         }
         // The cap keeps a huge `exp` from overflowing `Instant`. When the entry expires, the node
         // verifies the token again.
-        let left = claims.time_left().unwrap_or_default().min(self.ttl);
+        let remaining = claims.remaining_ttl().unwrap_or_default().min(self.ttl);
         let Claims { username, revision, .. } = claims;
-        verified
-            .insert(token, VerifiedToken { user: username.into(), revision, expiry: now + left });
+        verified.insert(
+            token,
+            VerifiedToken { user: username.into(), revision, expiry: now + remaining },
+        );
     }
 }
 
 impl UnverifiedToken {
-    fn of(token: &HeaderValue) -> Option<Self> {
-        let token = str::from_utf8(without_bearer(token))
+    fn parse(token: &HeaderValue) -> Option<Self> {
+        let token = str::from_utf8(strip_bearer(token))
             .ok()
             .filter(|token| token.len() <= TOKEN_BYTES_MAX)?;
         let (signed, signature) = token.rsplit_once('.')?;
@@ -264,7 +266,7 @@ impl UnverifiedToken {
         let header = serde_json::from_slice(&BASE64.decode(header).ok()?).ok()?;
         let signed = signed.to_owned();
         let signature = BASE64.decode(signature).ok()?;
-        claims.time_left().is_some().then_some(Self { header, claims, signed, signature })
+        claims.remaining_ttl().is_some().then_some(Self { header, claims, signed, signature })
     }
 }
 
@@ -273,11 +275,11 @@ fn number<'de, D: Deserializer<'de>>(claim: D) -> Result<Option<Number>, D::Erro
     Number::deserialize(claim).map(Some)
 }
 
-fn without_bearer(token: &HeaderValue) -> &[u8] {
+fn strip_bearer(token: &HeaderValue) -> &[u8] {
     token.as_bytes().strip_prefix(b"Bearer ").unwrap_or(token.as_bytes())
 }
 
-fn hash_of(token: &[u8]) -> TokenHash {
+fn hash_token(token: &[u8]) -> TokenHash {
     digest(&SHA256, token).as_ref().try_into().expect("a SHA-256 digest is 32 bytes")
 }
 
@@ -316,7 +318,7 @@ mod tests {
         let tokens = fixture.backend.tokens();
         for number in 0..CACHED_TOKENS_MAX {
             let claims = Claims { username: String::new(), revision: 1, exp: None, nbf: None };
-            tokens.cache(hash_of(&number.to_le_bytes()), claims);
+            tokens.cache(hash_token(&number.to_le_bytes()), claims);
         }
         assert!(tokens.verified.lock().len() <= CACHED_TOKENS_MAX);
         assert!(matches!(tokens.state_of(&first.parse().unwrap()), TokenState::Unchecked { .. }));

@@ -7,9 +7,9 @@ use raft_console::exit::Failure;
 use raft_console::units::{Count, HumanDuration, parse_duration};
 use serde_yaml::Mapping;
 
-use super::table::integer;
+use super::table::parse_int;
 use super::tls::absolute;
-use super::{Flags, invalid};
+use super::{Flags, invalid_value};
 
 const TOKEN: &str = "auth-token";
 const TTL: &str = "auth-token-ttl";
@@ -35,25 +35,25 @@ impl Flags {
     /// Warns about invalid numbers. Like etcd, the member falls back to the defaults.
     pub(super) fn warn_about_auth(&mut self) {
         if self.value(COST).is_some() && self.bcrypt_cost().is_none() {
-            let why =
+            let reason =
                 format!("the cost must be between {} and {}", BCRYPT_COST.min, BCRYPT_COST.max);
-            self.warn(&format!("--{COST}"), &why);
+            self.warn(&format!("--{COST}"), &reason);
         }
         if self.value(TTL).is_some() && self.token_seconds().is_none() {
             let min = TOKEN_TTL.min.0.as_secs();
             let max = TOKEN_TTL.max.0.as_secs();
-            let why = format!("the TTL must be a number of seconds between {min} and {max}");
-            self.warn(&format!("--{TTL}"), &why);
+            let reason = format!("the TTL must be a number of seconds between {min} and {max}");
+            self.warn(&format!("--{TTL}"), &reason);
         }
     }
 
     fn bcrypt_cost(&self) -> Option<u64> {
-        let cost = u64::try_from(integer(self.value(COST)?)?).ok()?;
+        let cost = u64::try_from(parse_int(self.value(COST)?)?).ok()?;
         BCRYPT_COST.allows(Count(cost)).then_some(cost)
     }
 
     fn token_seconds(&self) -> Option<u64> {
-        let seconds = u64::try_from(integer(self.value(TTL)?)?).ok()?;
+        let seconds = u64::try_from(parse_int(self.value(TTL)?)?).ok()?;
         TOKEN_TTL.allows(HumanDuration(Duration::from_secs(seconds))).then_some(seconds)
     }
 
@@ -80,7 +80,7 @@ impl Flags {
                 }
                 Some(("pub-key", path)) => jwt.insert("public_key".into(), absolute(TOKEN, path)?),
                 Some(("ttl", time)) => {
-                    let ttl = parse_duration(time).or(Err(invalid(
+                    let ttl = parse_duration(time).or(Err(invalid_value(
                         TOKEN,
                         time,
                         "a duration such as 10m",

@@ -17,10 +17,10 @@ use serde_json::json;
 
 use super::data_dir::{NODE_DIR, is_node_dir, reject_other_stores};
 use super::urls::{
-    CLIENT_PORT, LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, PEER_PORT, address_of, is_secure,
-    items, may_be_same,
+    CLIENT_PORT, LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, PEER_PORT, is_secure, may_be_equal,
+    split_list, url_to_address,
 };
-use super::{Flags, invalid};
+use super::{Flags, invalid_value};
 use crate::ClusterMembers;
 
 const FILE: &str = "cluster.yaml";
@@ -60,15 +60,15 @@ impl Flags {
                 let names = self.known_names(&stored);
                 (stored, names)
             }
-            None => self.new_member()?,
+            None => self.initial_member()?,
         };
-        let (config, text) = self.new_file(&member, &names)?;
+        let (config, text) = self.render_file(&member, &names)?;
         match self.replace_file(&text) {
             // An existing member can run without the file, so it starts even on a full disk.
             Err(Failure { error, .. }) if is_member => {
                 tracing::warn!(error, "could not update the cluster file");
             }
-            written => written?,
+            result => result?,
         }
         Ok((config, member.id))
     }
@@ -77,44 +77,46 @@ impl Flags {
     /// directory.
     pub fn refuse_misplaced_data(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
-        let own = self.node_dir();
-        let Some(working) = former_base_directory(&dir).filter(|_| !is_node_dir(&own)) else {
+        let node_dir = self.node_dir();
+        let Some(working_dir) = former_base_directory(&dir).filter(|_| !is_node_dir(&node_dir))
+        else {
             return Ok(());
         };
-        let former = working.join(NODE_DIR);
+        let former = working_dir.join(NODE_DIR);
         let file = dir.join(FILE);
-        let is_older = |text: String| text.starts_with(FIRST_LINE) && !text.contains(SECOND_LINE);
-        let (place, otherwise) = if is_node_dir(&former) {
-            let otherwise =
+        let is_legacy = |text: String| text.starts_with(FIRST_LINE) && !text.contains(SECOND_LINE);
+        let (location, alternative) = if is_node_dir(&former) {
+            let alternative =
                 "If that data belongs to another member, use a different working directory";
-            (former.display().to_string(), otherwise.to_owned())
-        } else if fs::read_to_string(&file).is_ok_and(is_older) {
-            let otherwise = format!("If the member has no data, delete {}", file.display());
-            (format!("`{NODE_DIR}` in its working directory"), otherwise)
+            (former.display().to_string(), alternative.to_owned())
+        } else if fs::read_to_string(&file).is_ok_and(is_legacy) {
+            let alternative = format!("If the member has no data, delete {}", file.display());
+            (format!("`{NODE_DIR}` in its working directory"), alternative)
         } else {
             return Ok(());
         };
-        let own = own.display();
+        let node_dir = node_dir.display();
         let error = format!(
-            "the member has no data in {own}, but an older version may have stored it in {place}"
+            "the member has no data in {node_dir}, but an older version may have stored it in \
+             {location}"
         );
-        Err(Failure::usage(error).hint(format!("move that directory to {own}. {otherwise}")))
+        Err(Failure::usage(error).hint(format!("move that directory to {node_dir}. {alternative}")))
     }
 
     /// Rewrites the cluster file of the running member `id` with the current membership.
     pub fn update_cluster_file(&self, cluster: &ClusterMembers, id: NodeId) -> Result<(), Failure> {
-        let member = StoredMember::of(cluster, id);
+        let member = StoredMember::from_cluster(cluster, id);
         let mut names = self.known_names(&member);
         // A member has an empty name until its first start.
         let started = cluster.members.iter().filter(|member| !member.record.name.is_empty());
         names.extend(started.map(|member| (NodeId(member.id), member.record.name.clone())));
-        let (_, text) = self.new_file(&member, &names)?;
+        let (_, text) = self.render_file(&member, &names)?;
         self.replace_file(&text)
     }
 
     /// Returns the settings and the text of the cluster file. Creates the data directory, but does
     /// not write the file.
-    pub(super) fn new_file(
+    pub(super) fn render_file(
         &self,
         member: &StoredMember,
         names: &BTreeMap<NodeId, String>,
@@ -123,25 +125,25 @@ impl Flags {
         if !self.is_restored {
             reject_other_stores(&dir)?;
         }
-        reject_foreign_file(&dir)?;
+        check_overwritable(&dir)?;
         let settings = self.settings().into_iter().collect::<Result<String, _>>()?;
         let security = self.auth_section()? + &self.tls_section()?;
         let nodes = self.nodes(member, names)?;
         let text = [FIRST_LINE, SECOND_LINE, &nodes, &settings, &security].concat();
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&dir);
-        created.map_err(|error| self.unwritable(error))?;
+        created.map_err(|error| self.write_error(error))?;
         Ok((ClusterSpec::of_text(&dir.join(FILE), &text)?, text))
     }
 
     fn replace_file(&self, text: &str) -> Result<(), Failure> {
         let path = self.data_dir().join(FILE);
-        if fs::read(&path).is_ok_and(|present| present == text.as_bytes()) {
+        if fs::read(&path).is_ok_and(|current| current == text.as_bytes()) {
             return Ok(());
         }
-        write_whole(&path, text.as_bytes()).map_err(|error| self.unwritable(error))
+        write_whole(&path, text.as_bytes()).map_err(|error| self.write_error(error))
     }
 
-    pub(super) fn unwritable(&self, error: io::Error) -> Failure {
+    pub(super) fn write_error(&self, error: io::Error) -> Failure {
         let dir = self.data_dir();
         Failure::usage(format!("could not write to {}: {}", dir.display(), name_owner(&dir, error)))
     }
@@ -149,14 +151,16 @@ impl Flags {
     /// The cluster file in the data directory, if it is valid and belongs to this member.
     fn previous_file(&self, member: &StoredMember) -> Option<ClusterSpec> {
         let config = ClusterSpec::load(&self.data_dir().join(FILE)).ok()?;
-        let is_own = config.node(member.id).is_some_and(|node| !node.client.is_empty());
-        (is_own && config.name == member.cluster).then_some(config)
+        let is_local = config.node(member.id).is_some_and(|node| !node.client.is_empty());
+        (is_local && config.name == member.cluster).then_some(config)
     }
 
     /// Returns this member's identity in a new cluster, and all member names. IDs are assigned in
     /// name order. The cluster name is a hash of all names, their addresses and the token, so
     /// members with different lists reject each other.
-    pub(super) fn new_member(&self) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
+    pub(super) fn initial_member(
+        &self,
+    ) -> Result<(StoredMember, BTreeMap<NodeId, String>), Failure> {
         let listed = self.initial_cluster()?;
         let name = self.name();
         let numbered = || (1..).map(NodeId).zip(&listed);
@@ -165,7 +169,7 @@ impl Flags {
             return Err(Failure::usage(error).hint("set --name to the name of this member"));
         };
         let advertised = self.addresses("initial-advertise-peer-urls", PEER_PORT)?;
-        if !advertised.is_empty() && !advertised.iter().any(|address| may_be_same(address, peer)) {
+        if !advertised.is_empty() && !advertised.iter().any(|address| may_be_equal(address, peer)) {
             return Err(Failure::usage(format!(
                 "--initial-cluster lists {peer} for {name}, but --initial-advertise-peer-urls \
                  does not"
@@ -190,10 +194,11 @@ impl Flags {
             return Ok([(self.name().to_owned(), self.own_peer_address()?)].into());
         };
         let mut members = BTreeMap::new();
-        for item in items(list) {
+        for item in split_list(list) {
             let parts = item.split_once('=');
-            let (name, url) = parts.ok_or_else(|| invalid("initial-cluster", item, "NAME=URL"))?;
-            members.entry(name.to_owned()).or_insert(address_of(
+            let (name, url) =
+                parts.ok_or_else(|| invalid_value("initial-cluster", item, "NAME=URL"))?;
+            members.entry(name.to_owned()).or_insert(url_to_address(
                 "initial-cluster",
                 url,
                 PEER_PORT,
@@ -223,8 +228,8 @@ impl Flags {
     /// This member's peer address when no membership is known.
     fn own_peer_address(&self) -> Result<String, Failure> {
         match self.own_urls().peer_urls.first() {
-            Some(url) => address_of("initial-cluster", url, PEER_PORT),
-            None => self.own_address("initial-advertise-peer-urls", LISTEN_PEERS, PEER_PORT),
+            Some(url) => url_to_address("initial-cluster", url, PEER_PORT),
+            None => self.advertised_address("initial-advertise-peer-urls", LISTEN_PEERS, PEER_PORT),
         }
     }
 
@@ -235,11 +240,11 @@ impl Flags {
         names: &BTreeMap<NodeId, String>,
     ) -> Result<String, Failure> {
         let listen_or_default = |flag, port: u16| {
-            let given = self.listen_addresses(flag, |_| true)?;
-            Ok::<_, Failure>(if given.is_empty() {
+            let addresses = self.listen_addresses(flag, |_| true)?;
+            Ok::<_, Failure>(if addresses.is_empty() {
                 vec![format!("localhost:{port}")]
             } else {
-                given
+                addresses
             })
         };
         let [client_flag, client_http_flag] = LISTEN_CLIENTS;
@@ -249,7 +254,7 @@ impl Flags {
         let peers = listen_or_default(LISTEN_PEERS, PEER_PORT)?;
         let listen = json!({ "peer": peers, "client": clients, "http": plain_metrics });
 
-        let client = self.own_address("advertise-client-urls", client_flag, CLIENT_PORT)?;
+        let client = self.advertised_address("advertise-client-urls", client_flag, CLIENT_PORT)?;
         let mut metrics = self.urls(LISTEN_METRICS).filter_map(|url| url.strip_prefix("http://"));
         let http = metrics.find(|address| !address.ends_with(":0")).unwrap_or("off");
         let peer = match member.peers.get(&member.id) {
@@ -265,10 +270,10 @@ impl Flags {
         ];
 
         // In etcd, a name can be empty, and two members can have the same name.
-        let mut taken = BTreeSet::from(["", self.name()]);
+        let mut used_names = BTreeSet::from(["", self.name()]);
         for (id, peer) in member.peers.iter().filter(|(id, _)| **id != member.id) {
             let name = match names.get(id) {
-                Some(name) if taken.insert(name) => format!(" name: {},", quoted(name)),
+                Some(name) if used_names.insert(name) => format!(" name: {},", quoted(name)),
                 _ => String::new(),
             };
             let id = id.0;
@@ -282,7 +287,7 @@ impl Flags {
 }
 
 /// Rejects a directory whose cluster file must not be overwritten.
-fn reject_foreign_file(dir: &Path) -> Result<(), Failure> {
+fn check_overwritable(dir: &Path) -> Result<(), Failure> {
     // The file is not fsynced, so it can be empty or zeroed after a power loss.
     let text = fs::read(dir.join(FILE)).unwrap_or_default();
     if text.first().is_some_and(|&byte| byte != 0) && !text.starts_with(FIRST_LINE.as_bytes()) {

@@ -26,24 +26,25 @@ pub fn keep_etcd_out(dir: &Path) -> io::Result<()> {
 
 /// Rejects a data directory whose existing data the member would not serve.
 pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
-    let own = dir.join(NODE_DIR);
+    let node_dir = dir.join(NODE_DIR);
     let etcd_dir = dir.join(ETCD_DIR);
-    let shown = dir.display();
-    let has_node = is_node_dir(&own);
+    let dir_display = dir.display();
+    let has_node = is_node_dir(&node_dir);
     // After an interrupted restore, etcd's directory holds the only copy.
-    if etcd_dir.is_dir() && own.join("IDENTITY").exists() {
-        let own = own.display();
+    if etcd_dir.is_dir() && node_dir.join("IDENTITY").exists() {
+        let node_dir = node_dir.display();
         let etcd_dir = etcd_dir.display();
         return Err(Failure::usage(format!(
-            "{shown} contains two stores: raft-server's in {own}, and etcd's in {etcd_dir}"
+            "{dir_display} contains two stores: raft-server's in {node_dir}, and etcd's in \
+             {etcd_dir}"
         ))
         .hint(format!(
-            "etcd was started there without the data in {own}. To continue with that data, move \
-             {etcd_dir} aside"
+            "etcd was started there without the data in {node_dir}. To continue with that data, \
+             move {etcd_dir} aside"
         )));
     }
     if etcd_dir.is_dir() {
-        let error = format!("{shown} contains etcd data, which raft-server cannot read");
+        let error = format!("{dir_display} contains etcd data, which raft-server cannot read");
         return Err(Failure::usage(error).hint(format!(
             "migrate the data to another --data-dir with `etcdctl snapshot save` and `raft-server \
              restore`. If etcd is not running, restore {}/snap/db: see \
@@ -64,7 +65,7 @@ pub(super) fn reject_other_stores(dir: &Path) -> Result<(), Failure> {
         ),
     };
     let error = format!(
-        "--data-dir {shown} would create an empty store inside a node's data directory: {}",
+        "--data-dir {dir_display} would create an empty store inside a node's data directory: {}",
         node.display()
     );
     Err(Failure::usage(error).hint(hint))

@@ -6,12 +6,12 @@ use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 
 use super::table::DISCOVERY;
-use super::urls::{items, unix_path};
+use super::urls::{split_list, unix_path};
 use super::{Flags, StoredMember};
 use crate::{ClusterMember, ClusterMembers, split_url};
 
-const ADD: &str = "run `etcdctl member add NAME --peer-urls URL`, and start the member with the \
-    variables that this command prints";
+const MEMBER_ADD_HINT: &str = "run `etcdctl member add NAME --peer-urls URL`, and start the member with the variables that \
+     this command prints";
 
 /// How a process with an empty directory becomes a member.
 #[derive(Debug, PartialEq, Eq)]
@@ -46,13 +46,13 @@ impl Flags {
     /// The provisional settings and ID used to contact the other nodes before the first start. A
     /// running cluster may use different IDs.
     pub fn draft(&self) -> Result<(ClusterSpec, NodeId), Failure> {
-        let (member, names) = self.new_member()?;
+        let (member, names) = self.initial_member()?;
         if self.expects_cluster()? && member.peers.len() == 1 {
             let error =
                 "--initial-cluster-state is existing, but --initial-cluster has no other member";
-            return Err(Failure::usage(error).hint(ADD));
+            return Err(Failure::usage(error).hint(MEMBER_ADD_HINT));
         }
-        let (config, _) = self.new_file(&member, &names)?;
+        let (config, _) = self.render_file(&member, &names)?;
         Ok((config, member.id))
     }
 
@@ -62,11 +62,11 @@ impl Flags {
         &self,
         response: Result<ClusterMembers, String>,
     ) -> Result<FirstStart, Failure> {
-        let (initial, _names) = self.new_member()?;
+        let (initial, _names) = self.initial_member()?;
         let cluster = match response {
             Ok(cluster) => cluster,
-            Err(why) if self.expects_cluster()? => {
-                let error = format!("no other member of --initial-cluster responded: {why}");
+            Err(reason) if self.expects_cluster()? => {
+                let error = format!("no other member of --initial-cluster responded: {reason}");
                 return Err(Failure::usage(error).hint(
                     "start the other members first. A new cluster needs --initial-cluster-state new",
                 ));
@@ -77,17 +77,17 @@ impl Flags {
         let is_initial_cluster = cluster.cluster == initial.cluster;
         // `member add` may have listed the URLs in a different order.
         let urls = self.own_urls().peer_urls;
-        let is_own = |peer: &str| {
+        let is_local = |peer: &str| {
             peer == address
                 || urls.iter().filter_map(|url| split_url(url)).any(|(_, address)| address == peer)
         };
-        let own = cluster.members.iter().find(|member| is_own(&member.record.peer));
+        let local_member = cluster.members.iter().find(|member| is_local(&member.record.peer));
 
         // A member publishes its name once it is running.
         let has_run = |record: &MemberRecord| !record.name.is_empty();
-        match own {
+        match local_member {
             Some(ClusterMember { id, is_initial: false, record }) if !has_run(record) => {
-                Ok(FirstStart::Join(StoredMember::of(&cluster, NodeId(*id))))
+                Ok(FirstStart::Join(StoredMember::from_cluster(&cluster, NodeId(*id))))
             }
             // Prevent split brain: the running cluster may hold the data, for example from a
             // snapshot.
@@ -95,7 +95,8 @@ impl Flags {
                 let error = "a member of --initial-cluster is already running in a cluster that was not \
                      bootstrapped with this list and token";
                 Err(Failure::usage(error).hint(format!(
-                    "to join it, {ADD}. All members of a new cluster need the same flags"
+                    "to join it, {MEMBER_ADD_HINT}. All members of a new cluster need the same \
+                     flags"
                 )))
             }
             Some(ClusterMember { id, record, .. }) if has_run(record) => {
@@ -104,31 +105,33 @@ impl Flags {
                 let dir = dir.display();
                 let error = format!("member {id:x} ({name}) has run before, but {dir} has no data");
                 Err(Failure::usage(error).hint(format!(
-                    "check --data-dir. If the data is lost, run `etcdctl member remove {id:x}`. Then {ADD}"
+                    "check --data-dir. If the data is lost, run `etcdctl member remove {id:x}`. \
+                     Then {MEMBER_ADD_HINT}"
                 )))
             }
             Some(_) if is_initial_cluster => Ok(FirstStart::Found),
             // Until the process has the log, it treats the current members as the initial ones.
-            Some(own) if cluster.members.iter().all(|member| member.is_initial) => {
-                Ok(FirstStart::Late(StoredMember::of(&cluster, NodeId(own.id))))
+            Some(local_member) if cluster.members.iter().all(|member| member.is_initial) => {
+                Ok(FirstStart::Late(StoredMember::from_cluster(&cluster, NodeId(local_member.id))))
             }
             Some(ClusterMember { id, .. }) => {
                 let error = format!("{address} is an initial member that has never started");
                 Err(Failure::usage(error).hint(format!(
                     "start it with the cluster's original --initial-cluster and \
-                     --initial-cluster-token, or run `etcdctl member remove {id:x}`. Then {ADD}"
+                     --initial-cluster-token, or run `etcdctl member remove {id:x}`. \
+                     Then {MEMBER_ADD_HINT}"
                 )))
             }
             None => {
                 let error = format!("the existing cluster has no member at {address}");
-                Err(Failure::usage(error).hint(ADD))
+                Err(Failure::usage(error).hint(MEMBER_ADD_HINT))
             }
         }
     }
 
     /// This member's peer and client URLs, as specified by the flags.
     pub fn own_urls(&self) -> MemberRecord {
-        let all = |flag| items(self.value(flag).unwrap_or_default()).map(str::to_owned);
+        let all = |flag| split_list(self.value(flag).unwrap_or_default()).map(str::to_owned);
         let prefix = format!("{}=", self.name());
         let listed =
             all("initial-cluster").filter_map(|item| Some(item.strip_prefix(&prefix)?.into()));
@@ -149,9 +152,10 @@ impl Flags {
 
 impl StoredMember {
     /// The member `id` of this cluster.
-    pub(super) fn of(cluster: &ClusterMembers, id: NodeId) -> Self {
-        let known = cluster.members.iter().filter(|member| !member.record.peer.is_empty());
-        let peers = known.map(|member| (NodeId(member.id), member.record.peer.clone())).collect();
+    pub(super) fn from_cluster(cluster: &ClusterMembers, id: NodeId) -> Self {
+        let addressable = cluster.members.iter().filter(|member| !member.record.peer.is_empty());
+        let peers =
+            addressable.map(|member| (NodeId(member.id), member.record.peer.clone())).collect();
         Self { cluster: cluster.cluster.clone(), id, peers }
     }
 }

@@ -12,7 +12,7 @@ use raft_api::{ClusterSpec, NodeId};
 use raft_console::exit::Failure;
 
 use super::data_dir::ETCD_DIR;
-use super::urls::{PEER_PORT, address_of};
+use super::urls::{PEER_PORT, url_to_address};
 use super::{Flags, StoredMember};
 use crate::snapshot::{RestoredMember, index_and_members};
 
@@ -32,30 +32,30 @@ impl Flags {
     /// Whether this start requests a recovery. The flag only takes effect if the previous start did
     /// not use it, so a forgotten flag cannot cause split brain on a later restart.
     pub fn forces_new_cluster(&self) -> bool {
-        let is_on = self.value("force-new-cluster").is_some();
-        let mark = self.data_dir().join(FORCED_START_FILE);
-        let is_repeated = is_on && !matches!(fs::exists(&mark), Ok(false));
+        let is_set = self.value("force-new-cluster").is_some();
+        let marker = self.data_dir().join(FORCED_START_FILE);
+        let is_repeated = is_set && !matches!(fs::exists(&marker), Ok(false));
         if is_repeated {
             tracing::warn!(
                 "--force-new-cluster has no effect, because the previous start also used it: \
                  remove the flag. To recover from another quorum loss, first delete {}",
-                mark.display()
+                marker.display()
             );
         }
-        is_on && !is_repeated
+        is_set && !is_repeated
     }
 
     /// Durably records whether this start uses `--force-new-cluster`. The data directory must
     /// exist.
     pub fn note_forced_start(&self) -> Result<(), Failure> {
         let dir = self.data_dir();
-        let is_on = self.value("force-new-cluster").is_some();
-        let mark = dir.join(FORCED_START_FILE);
-        if mark.exists() == is_on {
+        let is_set = self.value("force-new-cluster").is_some();
+        let marker = dir.join(FORCED_START_FILE);
+        if marker.exists() == is_set {
             return Ok(());
         }
-        let changed = if is_on { File::create(mark).map(drop) } else { fs::remove_file(mark) };
-        changed.and_then(|()| File::open(dir)?.sync_all()).map_err(|error| self.unwritable(error))
+        let result = if is_set { File::create(marker).map(drop) } else { fs::remove_file(marker) };
+        result.and_then(|()| File::open(dir)?.sync_all()).map_err(|error| self.write_error(error))
     }
 
     /// The settings for a new cluster with `id` as its only member. The cluster name is random, so
@@ -63,7 +63,7 @@ impl Flags {
     pub fn recovered_cluster(&self, id: NodeId) -> Result<ClusterSpec, Failure> {
         let cluster = format!("etcd-{:016x}", rand::random::<u64>());
         let member = StoredMember { cluster, id, peers: BTreeMap::new() };
-        let (config, _) = self.new_file(&member, &BTreeMap::new())?;
+        let (config, _) = self.render_file(&member, &BTreeMap::new())?;
         Ok(config)
     }
 
@@ -72,8 +72,8 @@ impl Flags {
     pub fn take_over(&mut self) -> Result<Option<Takeover>, Failure> {
         let Some((database, mut members)) = self.restored_members() else { return Ok(None) };
         members.sort_by(|one, other| one.name.cmp(&other.name));
-        let own = members.iter().position(|member| member.name == self.name());
-        if members.len() > 1 && own.is_none() {
+        let local_index = members.iter().position(|member| member.name == self.name());
+        if members.len() > 1 && local_index.is_none() {
             let dir = self.data_dir();
             let name = self.name();
             let error =
@@ -91,13 +91,13 @@ impl Flags {
             self.values.insert("initial-cluster".to_owned(), list.collect::<Vec<_>>().join(","));
             self.values.insert("initial-cluster-state".to_owned(), "existing".to_owned());
         }
-        if own.is_some_and(|position| position > 0) {
+        if local_index.is_some_and(|position| position > 0) {
             return Ok(None);
         }
 
         let record = |RestoredMember { peer_urls, .. }| {
             let first = peer_urls.first().map_or("", String::as_str);
-            let peer = address_of("initial-cluster", first, PEER_PORT)?;
+            let peer = url_to_address("initial-cluster", first, PEER_PORT)?;
             Ok::<_, Failure>(MemberRecord {
                 peer,
                 peer_urls,

@@ -9,8 +9,8 @@ use raft_console::exit::Failure;
 use raft_console::units::{HumanDuration, parse_duration};
 
 use super::data_dir::NODE_DIR;
-use super::table::integer;
-use super::{Flags, invalid};
+use super::table::parse_int;
+use super::{Flags, invalid_value};
 
 // etcd's defaults, where they differ from those of the cluster file.
 pub(super) const HEARTBEAT_MS: u64 = 100;
@@ -26,10 +26,10 @@ type Lines = Result<String, Failure>;
 impl Flags {
     /// Returns the text in fragments, so that each invalid flag is reported separately.
     pub(super) fn settings(&self) -> [Lines; 6] {
-        let operations = self.positive("max-txn-ops", OPERATIONS_MAX.default.0);
+        let operations = self.positive_int("max-txn-ops", OPERATIONS_MAX.default.0);
         [
-            self.times(),
-            self.sizes(),
+            self.timing_lines(),
+            self.size_lines(),
             operations.map(|count| format!("  operations_max: {count}\n")),
             self.duration(
                 "watch-progress-notify-interval",
@@ -41,23 +41,23 @@ impl Flags {
         ]
     }
 
-    fn times(&self) -> Lines {
-        let heartbeat = self.positive("heartbeat-interval", HEARTBEAT_MS)?;
-        let timeout = self.positive("election-timeout", ELECTION_TIMEOUT_MS)?;
+    fn timing_lines(&self) -> Lines {
+        let heartbeat = self.positive_int("heartbeat-interval", HEARTBEAT_MS)?;
+        let timeout = self.positive_int("election-timeout", ELECTION_TIMEOUT_MS)?;
         if timeout / u64::from(HEARTBEATS_PER_ELECTION_MIN) < heartbeat {
             return Err(Failure::usage(format!(
                 "--election-timeout {timeout} is less than three times --heartbeat-interval {heartbeat}"
             )));
         }
-        let longest = timeout.saturating_mul(2);
+        let timeout_max = timeout.saturating_mul(2);
         Ok(format!(
-            "raft:\n  heartbeat: {heartbeat}ms\n  election_timeout: {timeout}-{longest}ms\n"
+            "raft:\n  heartbeat: {heartbeat}ms\n  election_timeout: {timeout}-{timeout_max}ms\n"
         ))
     }
 
     /// Returns the end of the `raft` section and the start of `etcd`.
-    fn sizes(&self) -> Lines {
-        let request = self.positive("max-request-bytes", REQUEST_BYTES)?.min(REQUEST_BYTES_MAX);
+    fn size_lines(&self) -> Lines {
+        let request = self.positive_int("max-request-bytes", REQUEST_BYTES)?.min(REQUEST_BYTES_MAX);
         let command = (request + COMMAND_OVERHEAD).max(COMMAND_MAX.default.0);
         Ok(format!(
             "  command_max: {command}\n  \
@@ -69,7 +69,7 @@ impl Flags {
     fn storage(&self) -> Lines {
         const FLAG: &str = "quota-backend-bytes";
         let value = self.value(FLAG).unwrap_or("0");
-        let quota = match integer(value).ok_or_else(|| invalid(FLAG, value, "a number"))? {
+        let quota = match parse_int(value).ok_or_else(|| invalid_value(FLAG, value, "a number"))? {
             // In etcd, 0 means the default and a negative number disables the quota. Here, both
             // mean the default.
             ..=0 => String::new(),
@@ -97,18 +97,19 @@ impl Flags {
     /// configuration file, a bare number is in nanoseconds.
     fn duration(&self, flag: &str, key: &str, min: HumanDuration) -> Lines {
         let value = self.value(flag).unwrap_or("0");
-        let nanos = integer(value).and_then(|nanos| u64::try_from(nanos).ok());
+        let nanos = parse_int(value).and_then(|nanos| u64::try_from(nanos).ok());
         let time = nanos.map(Duration::from_nanos).or_else(|| parse_duration(value).ok());
-        let time = time.ok_or_else(|| invalid(flag, value, "a duration such as 30s or 1h30m"))?;
-        let raised = HumanDuration(time).max(min);
-        Ok(if time.is_zero() { String::new() } else { format!("  {key}: {raised}\n") })
+        let time =
+            time.ok_or_else(|| invalid_value(flag, value, "a duration such as 30s or 1h30m"))?;
+        let clamped = HumanDuration(time).max(min);
+        Ok(if time.is_zero() { String::new() } else { format!("  {key}: {clamped}\n") })
     }
 
-    fn positive(&self, flag: &str, default: u64) -> Result<u64, Failure> {
+    fn positive_int(&self, flag: &str, default: u64) -> Result<u64, Failure> {
         let Some(value) = self.value(flag) else { return Ok(default) };
-        let number = integer(value)
+        let number = parse_int(value)
             .and_then(|number| u64::try_from(number).ok())
             .filter(|&number| number > 0);
-        number.ok_or_else(|| invalid(flag, value, "a positive integer"))
+        number.ok_or_else(|| invalid_value(flag, value, "a positive integer"))
     }
 }

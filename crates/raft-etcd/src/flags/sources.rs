@@ -16,7 +16,7 @@ pub(super) type SettingsByName = BTreeMap<String, Setting>;
 #[derive(Debug)]
 pub(super) struct Setting {
     /// The flag, variable or key, as shown in messages.
-    pub(super) shown: String,
+    pub(super) label: String,
     pub(super) value: String,
 }
 
@@ -31,26 +31,27 @@ pub(super) fn split(arg: &str) -> Option<(&str, Option<&str>)> {
 
 /// Parses the arguments after the binary name. If a flag is repeated, the last value wins.
 pub(super) fn command_line(arguments: &[OsString]) -> Result<SettingsByName, Failure> {
-    let args: Result<Vec<_>, _> = arguments.iter().map(|arg| text(arg)).collect();
+    let args: Result<Vec<_>, _> = arguments.iter().map(|arg| to_utf8(arg)).collect();
     let mut args = args?.into_iter();
-    let mut given = SettingsByName::new();
+    let mut settings = SettingsByName::new();
     while let Some(arg) = args.next() {
         let (name, value) = split(arg).ok_or_else(|| {
             Failure::usage(format!("`{}` is not a flag", arg.escape_debug())).hint(
                 "etcd's flags take no subcommands, and a boolean flag is written --name=false",
             )
         })?;
-        let shown = format!("--{}", name.escape_debug());
+        let label = format!("--{}", name.escape_debug());
         let is_switch = ["help", "h", "version"].contains(&name)
-            || table::find(name).ok_or_else(|| unknown(&shown))?.is_switch;
+            || table::find(name).ok_or_else(|| unknown_flag(&label))?.is_switch;
         let value = match value {
             Some(value) => value,
             None if is_switch => "true",
-            None => args.next().ok_or_else(|| Failure::usage(format!("{shown} needs a value")))?,
+            None => args.next().ok_or_else(|| Failure::usage(format!("{label} needs a value")))?,
         };
-        given.insert(table::canonical(name).to_owned(), Setting { shown, value: value.to_owned() });
+        settings
+            .insert(table::canonical(name).to_owned(), Setting { label, value: value.to_owned() });
     }
-    Ok(given)
+    Ok(settings)
 }
 
 /// Lists the name, flag and value of each non-empty `ETCD_` variable.
@@ -67,27 +68,27 @@ pub(super) fn environment(
     environment: &Environment,
     ignored: &mut Vec<String>,
 ) -> Result<SettingsByName, Failure> {
-    let mut given = SettingsByName::new();
+    let mut settings = SettingsByName::new();
     for (variable, name, value) in variables(environment) {
         if table::find(&name).is_some() {
-            let setting = Setting { shown: variable.to_owned(), value: text(value)?.to_owned() };
-            given.insert(table::canonical(&name).to_owned(), setting);
+            let setting = Setting { label: variable.to_owned(), value: to_utf8(value)?.to_owned() };
+            settings.insert(table::canonical(&name).to_owned(), setting);
         } else {
             ignored.push(variable.to_owned());
         }
     }
-    Ok(given)
+    Ok(settings)
 }
 
 /// Reads the `--config-file`. Its keys are flag names.
 pub(super) fn file(path: &Path) -> Result<SettingsByName, Failure> {
     let keys: Option<BTreeMap<String, Value>> = Source::read(path)?.parse()?;
-    let mut given = SettingsByName::new();
+    let mut settings = SettingsByName::new();
     let mut add = |name: &str, key: &str, value: &Value| {
-        let shown = format!("`{}` in {}", key.escape_debug(), path.display());
-        let setting = Setting { shown, value: flag_value(value) };
-        match given.insert(table::canonical(name).to_owned(), setting) {
-            Some(other) => Err(Failure::usage(format!("{} is set twice", other.shown))),
+        let label = format!("`{}` in {}", key.escape_debug(), path.display());
+        let setting = Setting { label, value: flag_value(value) };
+        match settings.insert(table::canonical(name).to_owned(), setting) {
+            Some(other) => Err(Failure::usage(format!("{} is set twice", other.label))),
             None => Ok(()),
         }
     };
@@ -105,7 +106,7 @@ pub(super) fn file(path: &Path) -> Result<SettingsByName, Failure> {
             _ => add(&name, &key, &value)?,
         }
     }
-    Ok(given)
+    Ok(settings)
 }
 
 /// The flag for a key of `client-transport-security` or `peer-transport-security`.
@@ -138,10 +139,10 @@ fn flag_value(value: &Value) -> String {
     }
 }
 
-fn unknown(shown: &str) -> Failure {
-    Failure::usage(format!("unknown etcd flag {shown}")).hint("`etcd --help` lists the flags")
+fn unknown_flag(label: &str) -> Failure {
+    Failure::usage(format!("unknown etcd flag {label}")).hint("`etcd --help` lists the flags")
 }
 
-fn text(arg: &OsStr) -> Result<&str, Failure> {
+fn to_utf8(arg: &OsStr) -> Result<&str, Failure> {
     arg.to_str().ok_or_else(|| Failure::usage(format!("`{}` is not valid UTF-8", arg.display())))
 }

@@ -2,12 +2,12 @@
 
 /// How a flag affects startup.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Treatment {
+pub(super) enum Handling {
     Used,
     /// The flag tunes a component that this server does not have, or requests what it always does.
     Ignored,
     /// The feature is not implemented. The server logs this warning unless the flag is disabled.
-    Missing(&'static str),
+    Unimplemented(&'static str),
     /// Ignoring the flag would lose data or weaken security. Startup fails with this hint unless
     /// the flag is disabled.
     Rejected(&'static str),
@@ -15,7 +15,7 @@ pub(super) enum Treatment {
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Flag {
-    pub(super) treatment: Treatment,
+    pub(super) handling: Handling,
     /// Whether the flag is boolean, and so does not consume the next argument.
     pub(super) is_switch: bool,
 }
@@ -34,9 +34,9 @@ const TLS_SWITCHES: &str = "client-cert-auth peer-client-cert-auth \
 pub(super) const DISCOVERY: &str = "discovery discovery-srv discovery-endpoints discovery-config";
 
 /// Each row lists the flags that take a value, then the switches.
-const FLAGS: &[(Treatment, &str, &str)] = &[
+const FLAGS: &[(Handling, &str, &str)] = &[
     (
-        Treatment::Used,
+        Handling::Used,
         "name data-dir config-file log-level log-format listen-client-urls listen-peer-urls \
          listen-metrics-urls advertise-client-urls initial-advertise-peer-urls initial-cluster \
          initial-cluster-state initial-cluster-token heartbeat-interval election-timeout \
@@ -44,10 +44,10 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          auto-compaction-retention watch-progress-notify-interval listen-client-http-urls",
         "force-new-cluster",
     ),
-    (Treatment::Used, "auth-token auth-token-ttl bcrypt-cost", ""),
-    (Treatment::Used, DISCOVERY, ""),
+    (Handling::Used, "auth-token auth-token-ttl bcrypt-cost", ""),
+    (Handling::Used, DISCOVERY, ""),
     (
-        Treatment::Ignored,
+        Handling::Ignored,
         "snapshot-count snapshot-catchup-entries max-snapshots max-wals max-learners feature-gates \
          backend-bbolt-freelist-type backend-batch-interval backend-batch-limit \
          bootstrap-defrag-threshold-megabytes compaction-batch-limit compaction-sleep-interval \
@@ -70,21 +70,21 @@ const FLAGS: &[(Treatment, &str, &str)] = &[
          txn-mode-write-with-shared-buffer stop-grpc-service-on-defrag unsafe-no-fsync \
          discovery-insecure-transport discovery-insecure-skip-tls-verify",
     ),
-    (Treatment::Used, TLS_WITH_VALUE, TLS_SWITCHES),
+    (Handling::Used, TLS_WITH_VALUE, TLS_SWITCHES),
     // etcd's JSON gateway uses this certificate to connect to its own member.
-    (Treatment::Ignored, "client-cert-file client-key-file", ""),
-    (Treatment::Missing("this server rejects all requests from web pages"), "cors", ""),
-    (Treatment::Missing("this server only supports the v3 API"), "enable-v2v3", "enable-v2"),
-    (Treatment::Missing("the WAL is always in the data directory"), "wal-dir", ""),
+    (Handling::Ignored, "client-cert-file client-key-file", ""),
+    (Handling::Unimplemented("this server rejects all requests from web pages"), "cors", ""),
+    (Handling::Unimplemented("this server only supports the v3 API"), "enable-v2v3", "enable-v2"),
+    (Handling::Unimplemented("the WAL is always in the data directory"), "wal-dir", ""),
     (
-        Treatment::Rejected(
+        Handling::Rejected(
             "remove the list: web pages can read only /metrics and the health checks",
         ),
         "host-whitelist",
         "",
     ),
     (
-        Treatment::Rejected(
+        Handling::Rejected(
             "this server has no proxy mode: connect clients directly to the members",
         ),
         "proxy",
@@ -98,35 +98,35 @@ pub(super) fn canonical(name: &str) -> &str {
 }
 
 pub(super) fn find(name: &str) -> Option<Flag> {
-    let has = |names: &str| names.split_whitespace().any(|known| known == canonical(name));
+    let has = |names: &str| names.split_whitespace().any(|candidate| candidate == canonical(name));
     let row = FLAGS.iter().find(|(_, with_value, switches)| has(with_value) || has(switches));
-    row.map(|&(treatment, _, switches)| Flag { treatment, is_switch: has(switches) })
+    row.map(|&(handling, _, switches)| Flag { handling, is_switch: has(switches) })
 }
 
-pub(super) fn is_for_tls(name: &str) -> bool {
+pub(super) fn is_tls_flag(name: &str) -> bool {
     [TLS_WITH_VALUE, TLS_SWITCHES]
         .into_iter()
         .flat_map(str::split_whitespace)
-        .any(|known| known == name)
+        .any(|candidate| candidate == name)
 }
 
 /// Whether the flag may be security-relevant: a TLS flag, or [`Treatment::Rejected`].
-pub(super) fn may_protect(name: &str) -> bool {
-    is_for_tls(name)
-        || find(name).is_some_and(|flag| matches!(flag.treatment, Treatment::Rejected(_)))
+pub(super) fn is_security_relevant(name: &str) -> bool {
+    is_tls_flag(name)
+        || find(name).is_some_and(|flag| matches!(flag.handling, Handling::Rejected(_)))
 }
 
 /// Whether this value disables the flag.
-pub(super) fn is_off(name: &str, value: &str) -> bool {
+pub(super) fn is_disabled(name: &str, value: &str) -> bool {
     match name {
         "proxy" => value == "off",
         "cors" | "host-whitelist" => value == "*",
-        _ => find(name).is_some_and(|flag| flag.is_switch) && switch(value) == Some(false),
+        _ => find(name).is_some_and(|flag| flag.is_switch) && parse_bool(value) == Some(false),
     }
 }
 
 /// Parses a boolean in Go or YAML 1.1 syntax.
-pub(super) fn switch(value: &str) -> Option<bool> {
+pub(super) fn parse_bool(value: &str) -> Option<bool> {
     match value.to_ascii_lowercase().as_str() {
         "1" | "t" | "true" | "y" | "yes" | "on" => Some(true),
         "0" | "f" | "false" | "n" | "no" | "off" => Some(false),
@@ -135,7 +135,7 @@ pub(super) fn switch(value: &str) -> Option<bool> {
 }
 
 /// Parses an integer in Go syntax, such as `0x400`, `02000` or `1_024`.
-pub(super) fn integer(value: &str) -> Option<i64> {
+pub(super) fn parse_int(value: &str) -> Option<i64> {
     let value = value.replace('_', "").to_ascii_lowercase();
     let bases = [("0x", 16), ("0b", 2), ("0o", 8)];
     let prefixed =

@@ -434,7 +434,7 @@ fn help_lists_only_known_flags() {
     let help = help::text();
     let named = help.lines().filter_map(|line| line.strip_prefix("  --")?.split(' ').next());
     for name in named {
-        assert!(matches!(table::find(name).unwrap().treatment, Treatment::Used), "{name}");
+        assert!(matches!(table::find(name).unwrap().handling, Handling::Used), "{name}");
     }
     let Ok(Invocation::Print(text)) = parse(&args("-version"), &Environment::new()) else {
         panic!("expected the version to be printed");

@@ -7,7 +7,7 @@ use raft_console::exit::Failure;
 use serde_yaml::{Mapping, Value};
 
 use super::urls::{LISTEN_CLIENTS, LISTEN_METRICS, LISTEN_PEERS, is_secure};
-use super::{Flags, invalid};
+use super::{Flags, invalid_value};
 use crate::split_url;
 
 /// The TLS flags for one port.
@@ -24,8 +24,8 @@ struct PortFlags {
     /// The switch that requires client certificates (mTLS). As in etcd, setting a CA implies it.
     auth: &'static str,
     /// The switch for a self-signed certificate. Ignored if `cert` or `key` is set.
-    automatic: &'static str,
-    revocations: &'static str,
+    auto_tls: &'static str,
+    crl: &'static str,
 }
 
 const CLIENTS: PortFlags = PortFlags {
@@ -38,8 +38,8 @@ const CLIENTS: PortFlags = PortFlags {
         ("allowed_hosts", "client-cert-allowed-hostname"),
     ],
     auth: "client-cert-auth",
-    automatic: "auto-tls",
-    revocations: "client-crl-file",
+    auto_tls: "auto-tls",
+    crl: "client-crl-file",
 };
 
 const PEERS: PortFlags = PortFlags {
@@ -58,11 +58,11 @@ const PEERS: PortFlags = PortFlags {
         ("allowed_hosts", "peer-cert-allowed-hostname"),
     ],
     auth: "peer-client-cert-auth",
-    automatic: "peer-auto-tls",
-    revocations: "peer-crl-file",
+    auto_tls: "peer-auto-tls",
+    crl: "peer-crl-file",
 };
 
-const SKIP_HOST: &str = "peer-skip-client-san-verification";
+const SKIP_SAN_VERIFICATION: &str = "peer-skip-client-san-verification";
 
 /// The TLS version flags, with their keys and defaults.
 const VERSIONS: [(&str, &str, &str); 2] =
@@ -88,10 +88,10 @@ impl PortFlags {
         flag
     }
 
-    /// The flags that have no effect on a self-signed certificate.
-    fn for_files(&self) -> impl Iterator<Item = &'static str> {
-        let named = self.files.iter().chain(&self.lists).map(|(_, flag)| *flag);
-        named.chain([self.auth, self.revocations])
+    /// The flags that are ignored when the port uses a self-signed certificate.
+    fn certificate_flags(&self) -> impl Iterator<Item = &'static str> {
+        let flags = self.files.iter().chain(&self.lists).map(|(_, flag)| *flag);
+        flags.chain([self.auth, self.crl])
     }
 }
 
@@ -133,15 +133,16 @@ impl Flags {
     pub(super) fn warn_about_tls(&mut self) {
         let mut warnings = Vec::new();
         for port in [CLIENTS, PEERS] {
-            let given = port.for_files().filter(|flag| self.value(flag).is_some());
-            let why = if !self.is_secure(&port) {
+            let set_flags = port.certificate_flags().filter(|flag| self.value(flag).is_some());
+            let reason = if !self.is_secure(&port) {
                 format!("--{} has no https URL", port.main_listen_flag())
-            } else if self.is_automatic(&port) {
-                format!("--{} overrides it", port.automatic)
+            } else if self.uses_auto_tls(&port) {
+                format!("--{} overrides it", port.auto_tls)
             } else {
                 continue;
             };
-            warnings.extend(given.map(|flag| format!("--{flag} provides no protection: {why}")));
+            warnings
+                .extend(set_flags.map(|flag| format!("--{flag} provides no protection: {reason}")));
         }
         for port in self.secure_ports() {
             let secure = self.listen_list(&port, is_secure).unwrap_or_default();
@@ -154,8 +155,9 @@ impl Flags {
             );
         }
         for url in self.urls(LISTEN_METRICS).filter(|url| is_secure(url)) {
-            let why = "/metrics and /health are served on the client URLs, with their TLS settings";
-            warnings.push(format!("{url} in --{LISTEN_METRICS} has no effect: {why}"));
+            let reason =
+                "/metrics and /health are served on the client URLs, with their TLS settings";
+            warnings.push(format!("{url} in --{LISTEN_METRICS} has no effect: {reason}"));
         }
         self.warnings.extend(warnings);
     }
@@ -169,18 +171,18 @@ impl Flags {
             let addresses = flags.flat_map(|flag| self.urls(flag)).filter_map(split_url);
             let parts = addresses.filter_map(|(_, address)| address.rsplit_once(':'));
             let hosts = parts.map(|(host, _)| host.trim_matches(['[', ']'])).chain(["localhost"]);
-            (self.automatic_file(&port), hosts.map(str::to_owned).collect())
+            (self.auto_tls_file(&port), hosts.map(str::to_owned).collect())
         };
-        self.secure_ports().filter(|port| self.is_automatic(port)).map(certificate).collect()
+        self.secure_ports().filter(|port| self.uses_auto_tls(port)).map(certificate).collect()
     }
 
-    fn automatic_file(&self, port: &PortFlags) -> PathBuf {
+    fn auto_tls_file(&self, port: &PortFlags) -> PathBuf {
         self.data_dir().join(format!("fixtures/{}.pem", port.section))
     }
 
-    fn is_automatic(&self, port: &PortFlags) -> bool {
+    fn uses_auto_tls(&self, port: &PortFlags) -> bool {
         let has_files = ["cert", "key"].iter().any(|key| self.value(port.file_flag(key)).is_some());
-        self.value(port.automatic).is_some() && !has_files
+        self.value(port.auto_tls).is_some() && !has_files
     }
 
     fn is_secure(&self, port: &PortFlags) -> bool {
@@ -199,17 +201,17 @@ impl Flags {
     fn listen_list(
         &self,
         port: &PortFlags,
-        is_wanted: fn(&str) -> bool,
+        predicate: fn(&str) -> bool,
     ) -> Result<Vec<String>, Failure> {
-        let lists = port.listen.iter().map(|flag| self.listen_addresses(flag, is_wanted));
+        let lists = port.listen.iter().map(|flag| self.listen_addresses(flag, predicate));
         Ok(lists.collect::<Result<Vec<_>, _>>()?.concat())
     }
 
     /// The YAML keys for a TLS port.
     fn port_keys(&self, port: &PortFlags) -> Result<Mapping, Failure> {
         let mut keys = Mapping::new();
-        if self.is_automatic(port) {
-            let file = absolute("data-dir", &self.automatic_file(port).to_string_lossy())?;
+        if self.uses_auto_tls(port) {
+            let file = absolute("data-dir", &self.auto_tls_file(port).to_string_lossy())?;
             keys.extend([("cert".into(), file.clone()), ("key".into(), file)]);
             if port.is_for_peers() {
                 keys.insert("verify".into(), false.into());
@@ -229,31 +231,31 @@ impl Flags {
 
     /// The YAML keys for the certificates specified by the flags.
     fn file_keys(&self, port: &PortFlags) -> Result<Mapping, Failure> {
-        let needs = |reason: &str, flag: &str| match self.value(flag) {
+        let require = |reason: &str, flag: &str| match self.value(flag) {
             Some(_) => Ok(()),
             None => Err(Failure::usage(format!("{reason} needs --{flag}"))),
         };
         let ca = port.file_flag("ca");
         let listen = self.secure_listen_flag(port).unwrap_or(port.main_listen_flag());
         let https = format!("an https URL in --{listen}");
-        needs(&https, port.file_flag("cert"))?;
-        needs(&https, port.file_flag("key"))?;
+        require(&https, port.file_flag("cert"))?;
+        require(&https, port.file_flag("key"))?;
         if port.is_for_peers() {
-            needs(&https, ca)?;
+            require(&https, ca)?;
         }
-        if self.value(port.revocations).is_some() {
-            return Err(Failure::usage(format!("--{} is not supported", port.revocations))
+        if self.value(port.crl).is_some() {
+            return Err(Failure::usage(format!("--{} is not supported", port.crl))
                 .hint("this server does not read CRLs: list the allowed names, or rotate the CA"));
         }
         if self.value(port.auth).is_some() {
-            needs(&format!("--{}", port.auth), ca)?;
+            require(&format!("--{}", port.auth), ca)?;
         }
         if port.is_for_peers() {
             let cert = port.file_flag("client_cert");
             let key = port.file_flag("client_key");
             if self.value(cert).is_some() || self.value(key).is_some() {
-                needs(&format!("--{cert}"), key)?;
-                needs(&format!("--{key}"), cert)?;
+                require(&format!("--{cert}"), key)?;
+                require(&format!("--{key}"), cert)?;
             }
         }
 
@@ -264,10 +266,10 @@ impl Flags {
         }
         for (key, flag) in port.lists {
             let Some(names) = self.list(flag)? else { continue };
-            needs(&format!("--{flag}"), ca)?;
+            require(&format!("--{flag}"), ca)?;
             keys.insert(key.into(), names.into());
         }
-        if port.is_for_peers() && self.value(SKIP_HOST).is_some() {
+        if port.is_for_peers() && self.value(SKIP_SAN_VERIFICATION).is_some() {
             keys.insert("check_host".into(), false.into());
         }
         Ok(keys)
@@ -301,7 +303,7 @@ impl Flags {
         let Some(value) = self.value(flag) else { return Ok(None) };
         let items: Vec<_> =
             value.split(',').map(str::trim).filter(|item| !item.is_empty()).collect();
-        if items.is_empty() { Err(invalid(flag, value, "a list")) } else { Ok(Some(items)) }
+        if items.is_empty() { Err(invalid_value(flag, value, "a list")) } else { Ok(Some(items)) }
     }
 }
 
@@ -310,7 +312,7 @@ impl Flags {
 pub(super) fn absolute(flag: &str, path: &str) -> Result<Value, Failure> {
     let absolute =
         std::path::absolute(path).ok().and_then(|path| path.into_os_string().into_string().ok());
-    absolute.map(Value::from).ok_or_else(|| invalid(flag, path, "a usable path"))
+    absolute.map(Value::from).ok_or_else(|| invalid_value(flag, path, "a usable path"))
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv6Addr, UdpSocket};
 use raft_api::address::UNIX;
 use raft_console::exit::Failure;
 
-use super::{Flags, invalid};
+use super::{Flags, invalid_value};
 use crate::split_url;
 
 pub(super) const CLIENT_PORT: u16 = 2379;
@@ -22,36 +22,36 @@ impl Flags {
     /// The URLs in a flag, without the `NAME=` prefixes of `--initial-cluster`.
     pub(super) fn urls(&self, flag: &str) -> impl Iterator<Item = &str> + use<'_> {
         let has_names = flag == "initial-cluster";
-        let items = items(self.value(flag).unwrap_or_default());
+        let items = split_list(self.value(flag).unwrap_or_default());
         items.map(move |item| match item.split_once('=') {
             Some((_name, url)) if has_names => url,
             _ => item,
         })
     }
 
-    /// The listen addresses for a flag's URLs, filtered by `is_wanted`.
+    /// The listen addresses for a flag's URLs, filtered by `predicate`.
     pub(super) fn listen_addresses(
         &self,
         flag: &str,
-        is_wanted: fn(&str) -> bool,
+        predicate: fn(&str) -> bool,
     ) -> Result<Vec<String>, Failure> {
         let address = |url: &str| match unix_path(url) {
             Some(path) if LISTEN_CLIENTS.contains(&flag) => Ok(format!("{UNIX}{path}")),
             _ => tcp_listen_address(flag, url),
         };
-        self.urls(flag).filter(|url| is_wanted(url)).map(address).collect()
+        self.urls(flag).filter(|url| predicate(url)).map(address).collect()
     }
 
     /// The dialable TCP addresses in a flag. Port 0 is replaced with `port`.
     pub(super) fn addresses(&self, flag: &str, port: u16) -> Result<Vec<String>, Failure> {
-        // Skip client Unix sockets. In any other flag, `address_of` rejects them.
+        // Skip client Unix sockets. In any other flag, `url_to_address` rejects them.
         let is_for_clients = flag == "advertise-client-urls" || LISTEN_CLIENTS.contains(&flag);
         let urls = self.urls(flag).filter(|url| !(is_for_clients && unix_path(url).is_some()));
-        urls.map(|url| address_of(flag, url, port)).collect()
+        urls.map(|url| url_to_address(flag, url, port)).collect()
     }
 
     /// The first address in `advertised`, falling back to a listen address.
-    pub(super) fn own_address(
+    pub(super) fn advertised_address(
         &self,
         advertised: &str,
         listen: &str,
@@ -78,7 +78,7 @@ impl Flags {
     }
 }
 
-pub(super) fn items(list: &str) -> impl Iterator<Item = &str> {
+pub(super) fn split_list(list: &str) -> impl Iterator<Item = &str> {
     list.split(',').map(str::trim).filter(|item| !item.is_empty())
 }
 
@@ -92,7 +92,7 @@ pub(super) fn unix_path(url: &str) -> Option<&str> {
 
 /// The address in a URL. Port 0 cannot be dialled, so it is replaced with `port`, just as etcd
 /// substitutes its default.
-pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Failure> {
+pub(super) fn url_to_address(flag: &str, url: &str, port: u16) -> Result<String, Failure> {
     if unix_path(url).is_some() {
         return Err(Failure::usage(format!("--{flag}: a Unix socket is not supported here")).hint(
             format!("Unix sockets are for clients only: use a URL such as http://localhost:{port}"),
@@ -101,26 +101,26 @@ pub(super) fn address_of(flag: &str, url: &str, port: u16) -> Result<String, Fai
     let fixed = url.strip_suffix(":0").map_or(url.to_owned(), |start| format!("{start}:{port}"));
     split_url(&fixed)
         .map(|(_scheme, address)| address.to_owned())
-        .ok_or_else(|| invalid(flag, url, &format!("a URL such as http://10.0.0.1:{port}")))
+        .ok_or_else(|| invalid_value(flag, url, &format!("a URL such as http://10.0.0.1:{port}")))
 }
 
-/// The listen address for a URL. Unlike [`address_of`], keeps port 0, so that the OS picks a free
-/// port.
+/// The listen address for a URL. Unlike [`url_to_address`], keeps port 0, so that the OS picks a
+/// free port.
 fn tcp_listen_address(flag: &str, url: &str) -> Result<String, Failure> {
     let example_port = match flag {
         LISTEN_PEERS => PEER_PORT,
         LISTEN_METRICS => METRICS_PORT,
         _ => CLIENT_PORT,
     };
-    let address = address_of(flag, url, example_port)?;
+    let address = url_to_address(flag, url, example_port)?;
     let (host, _) = address.rsplit_once(':').unwrap_or_default();
-    let host = if is_unspecified(&address) { all_addresses() } else { host };
+    let host = if is_unspecified(&address) { wildcard_host() } else { host };
     let (_, port) = url.rsplit_once(':').unwrap_or_default();
     Ok(format!("{host}:{port}"))
 }
 
 /// The wildcard host. In etcd, both `0.0.0.0` and `[::]` accept all connections.
-fn all_addresses() -> &'static str {
+fn wildcard_host() -> &'static str {
     if UdpSocket::bind((Ipv6Addr::UNSPECIFIED, 0)).is_ok() { "[::]" } else { "0.0.0.0" }
 }
 
@@ -135,7 +135,7 @@ fn is_unspecified(address: &str) -> bool {
 }
 
 /// Whether two addresses could be equal after DNS resolution.
-pub(super) fn may_be_same(one: &str, other: &str) -> bool {
+pub(super) fn may_be_equal(one: &str, other: &str) -> bool {
     let (ip, port) = host_and_port(one);
     let (other_ip, other_port) = host_and_port(other);
     port == other_port && (ip == other_ip || ip.is_none() || other_ip.is_none())

@@ -14,31 +14,31 @@ pub(super) struct Lines {
     kind: MessageType,
     messages: Messages,
     /// The partially sent line.
-    unfinished: Option<JsonWriter>,
+    partial_line: Option<JsonWriter>,
 }
 
 impl Lines {
     pub(super) fn new(kind: MessageType, messages: Messages) -> Self {
-        Self { kind, messages, unfinished: None }
+        Self { kind, messages, partial_line: None }
     }
 
-    pub(super) fn is_inside_line(&self) -> bool {
-        self.unfinished.is_some()
+    pub(super) fn is_mid_line(&self) -> bool {
+        self.partial_line.is_some()
     }
 
     /// Returns the next chunk. It keeps its memory reserved until it is sent.
     pub(super) async fn next_chunk(&mut self) -> Result<Option<Bytes>, Status> {
-        let is_started = self.is_inside_line();
-        let mut writer = if let Some(writer) = self.unfinished.take() {
+        let is_started = self.is_mid_line();
+        let mut writer = if let Some(writer) = self.partial_line.take() {
             writer
-        } else if let Some(length) = self.messages.length().await? {
+        } else if let Some(length) = self.messages.next_length().await? {
             JsonWriter::new("{\"result\":", self.kind, length)
         } else {
             return Ok(None);
         };
-        let (part, reservation) = self.messages.part(writer.missing(), is_started).await?;
-        let (chunk, writer) = convert(part.len(), move || {
-            let mut text = writer.convert(part)?;
+        let (bytes, reservation) = self.messages.read_chunk(writer.remaining(), is_started).await?;
+        let (chunk, writer) = convert(bytes.len(), move || {
+            let mut text = writer.convert(bytes)?;
             if writer.is_done() {
                 text.push_str("}\n");
             }
@@ -46,7 +46,7 @@ impl Lines {
         })
         .await?;
         if !writer.is_done() {
-            self.unfinished = Some(writer);
+            self.partial_line = Some(writer);
         }
         Ok(Some(chunk))
     }

@@ -34,7 +34,7 @@ pub(super) struct Messages {
 }
 
 impl Messages {
-    pub(super) fn of(
+    pub(super) fn from_response(
         response: Response<Body>,
         backend: Backend,
         budget: ResponseBudget,
@@ -46,40 +46,41 @@ impl Messages {
     }
 
     /// Returns the message of a unary call.
-    pub(super) async fn only(mut self) -> Result<Bytes, Status> {
-        let length = self.length().await?.ok_or_else(truncated)?;
+    pub(super) async fn into_single(mut self) -> Result<Bytes, Status> {
+        let length = self.next_length().await?.ok_or_else(truncated_error)?;
         let reservation = self.reservation.take().or_else(|| self.budget.try_take(length));
-        let full = || Status::resource_exhausted("the client has not read its earlier responses");
-        let message = reservation.ok_or_else(full)?.hold(self.read(length).await?);
+        let exhausted =
+            || Status::resource_exhausted("the client has not read its earlier responses");
+        let message = reservation.ok_or_else(exhausted)?.hold(self.read(length).await?);
         self.fill().await?;
         Ok(message)
     }
 
-    /// Returns the remaining `rest` bytes of a streamed message, as soon as the budget allows.
+    /// Returns the `remaining` bytes of a streamed message, as soon as the budget allows.
     /// Returns at most `CHUNK_BYTES` if they do not all fit in memory, or if earlier chunks have
     /// already been returned (`is_started`). The reservation also covers the JSON text.
-    pub(super) async fn part(
+    pub(super) async fn read_chunk(
         &mut self,
-        rest: usize,
+        remaining: usize,
         is_started: bool,
     ) -> Result<(Bytes, Reservation), Status> {
         if !is_started {
-            let bytes = rest.saturating_mul(LINE_FACTOR);
+            let bytes = remaining.saturating_mul(LINE_FACTOR);
             // A line that exceeds the budget reserves all of it.
             let reservation = self.budget.take(bytes).await;
             if bytes <= LARGE_LINE_BYTES || bytes as u64 <= self.backend.node().free_memory() {
                 // Copy, because a slice would keep the chunk alive during the conversion, and the
                 // chunk counts against the service's limits.
-                return Ok((self.copy(rest).await?, reservation));
+                return Ok((self.copy(remaining).await?, reservation));
             }
         }
-        let length = rest.min(CHUNK_BYTES);
+        let length = remaining.min(CHUNK_BYTES);
         let reservation = self.budget.take(length * LINE_FACTOR).await;
         Ok((self.copy(length).await?, reservation))
     }
 
     /// The length of the next message, or `None` at the end of the response.
-    pub(super) async fn length(&mut self) -> Result<Option<usize>, Status> {
+    pub(super) async fn next_length(&mut self) -> Result<Option<usize>, Status> {
         if !self.fill().await? {
             return Ok(None);
         }
@@ -94,16 +95,16 @@ impl Messages {
     }
 
     async fn copy(&mut self, length: usize) -> Result<Bytes, Status> {
-        let mut whole = BytesMut::with_capacity(length);
-        while whole.len() < length {
+        let mut buffer = BytesMut::with_capacity(length);
+        while buffer.len() < length {
             if !self.fill().await? {
-                return Err(truncated());
+                return Err(truncated_error());
             }
-            let count = self.chunk.len().min(length - whole.len());
-            whole.extend_from_slice(&self.chunk.split_to(count));
+            let count = self.chunk.len().min(length - buffer.len());
+            buffer.extend_from_slice(&self.chunk.split_to(count));
             tokio::task::coop::consume_budget().await;
         }
-        Ok(whole.freeze())
+        Ok(buffer.freeze())
     }
 
     /// Waits for data. Returns `false` at the end of a successful response.
@@ -129,6 +130,6 @@ fn check_status(headers: &HeaderMap) -> Result<(), Status> {
     }
 }
 
-fn truncated() -> Status {
+fn truncated_error() -> Status {
     Status::internal("truncated response message")
 }

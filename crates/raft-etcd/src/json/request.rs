@@ -21,7 +21,7 @@ static BASE64: [GeneralPurpose; 2] =
     [GeneralPurpose::new(&STANDARD, LENIENT), GeneralPurpose::new(&URL_SAFE, LENIENT)];
 
 /// Above this value, a number with a fraction or an exponent may have been rounded.
-const EXACT_MAX: f64 = 9e15;
+const SAFE_INTEGER_MAX: f64 = 9e15;
 
 /// Returns the gRPC request body. A request stream is a sequence of objects, and an empty unary
 /// request uses all defaults.
@@ -92,7 +92,7 @@ impl<'de> Visitor<'de> for ObjectSeed<'_> {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
-        let mut given: Vec<&Field> = Vec::new();
+        let mut seen_fields: Vec<&Field> = Vec::new();
         while let Some(field) = map.next_key_seed(NameSeed(self.message.fields()))? {
             let Some(field) = field else {
                 map.next_value::<IgnoredAny>()?;
@@ -105,12 +105,12 @@ impl<'de> Visitor<'de> for ObjectSeed<'_> {
             let conflicts = |other: &&&Field| {
                 other.tag == field.tag || (field.oneof.is_some() && other.oneof == field.oneof)
             };
-            if let Some(other) = given.iter().find(conflicts) {
+            if let Some(other) = seen_fields.iter().find(conflicts) {
                 let name = &field.name;
                 let other = &other.name;
                 return Err(Error::custom(format_args!("`{name}` cannot follow `{other}`")));
             }
-            given.push(field);
+            seen_fields.push(field);
         }
         Ok(())
     }
@@ -223,7 +223,7 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
 
     #[expect(clippy::cast_possible_truncation, reason = "the value is a small integer")]
     fn visit_f64<E: Error>(self, value: f64) -> Result<bool, E> {
-        let is_integer = value.fract() == 0.0 && value.abs() < EXACT_MAX;
+        let is_integer = value.fract() == 0.0 && value.abs() < SAFE_INTEGER_MAX;
         self.put_integer(is_integer.then_some(value as i128))
     }
 

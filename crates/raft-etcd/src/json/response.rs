@@ -16,13 +16,13 @@ use crate::schema::{Field, FieldKind, MessageType};
 #[derive(Debug)]
 pub(super) struct JsonWriter {
     /// The stack of open objects, outermost first.
-    open: Vec<OpenObject>,
+    stack: Vec<OpenObject>,
     /// Bytes received but not yet converted.
     input: Bytes,
     /// The number of bytes that have yet to arrive.
-    missing: usize,
+    remaining: usize,
     /// The remaining bytes of the value being Base64-encoded.
-    value_left: usize,
+    value_remaining: usize,
     text: String,
 }
 
@@ -30,7 +30,7 @@ pub(super) struct JsonWriter {
 struct OpenObject {
     message: MessageType,
     /// The number of bytes after the object.
-    followed_by: usize,
+    trailing_bytes: usize,
     /// The last field written. The services encode list elements consecutively.
     last: Option<&'static Field>,
 }
@@ -39,29 +39,29 @@ impl JsonWriter {
     /// Creates a writer for a message of `length` bytes. `prefix` precedes the object.
     pub(super) fn new(prefix: &str, message: MessageType, length: usize) -> Self {
         Self {
-            open: vec![OpenObject { message, followed_by: 0, last: None }],
+            stack: vec![OpenObject { message, trailing_bytes: 0, last: None }],
             input: Bytes::new(),
-            missing: length,
-            value_left: 0,
+            remaining: length,
+            value_remaining: 0,
             text: format!("{prefix}{{"),
         }
     }
 
-    pub(super) fn missing(&self) -> usize {
-        self.missing
+    pub(super) fn remaining(&self) -> usize {
+        self.remaining
     }
 
     pub(super) fn is_done(&self) -> bool {
-        self.open.is_empty()
+        self.stack.is_empty()
     }
 
     /// Consumes the next bytes of the message, and returns the JSON that they complete.
     pub(super) fn convert(&mut self, bytes: Bytes) -> Result<String, Status> {
-        self.missing -= bytes.len();
+        self.remaining -= bytes.len();
         self.input =
             if self.input.is_empty() { bytes } else { [&self.input[..], &bytes].concat().into() };
         while self.step().is_some() {}
-        if self.missing == 0 && !self.is_done() {
+        if self.remaining == 0 && !self.is_done() {
             return Err(Status::internal("the response cannot be written as JSON"));
         }
         // Copy the few remaining bytes, so that the chunk's buffer is freed.
@@ -72,18 +72,18 @@ impl JsonWriter {
     /// Writes a value, or opens or closes an object. Does nothing if the input is incomplete or
     /// invalid.
     fn step(&mut self) -> Option<()> {
-        if self.value_left > 0 {
+        if self.value_remaining > 0 {
             return self.continue_value();
         }
-        let object = self.open.last_mut()?;
+        let object = self.stack.last_mut()?;
         let text = &mut self.text;
-        if self.input.len() + self.missing == object.followed_by {
+        if self.input.len() + self.remaining == object.trailing_bytes {
             text.push_str(if object.last.is_some_and(|field| field.is_repeated) {
                 "]}"
             } else {
                 "}"
             });
-            self.open.pop();
+            self.stack.pop();
             return Some(());
         }
 
@@ -96,8 +96,8 @@ impl JsonWriter {
             WireType::LengthDelimited => usize::try_from(number).ok()?,
             _ => return None,
         };
-        let followed_by = (rest.len() + self.missing).checked_sub(length);
-        let followed_by = followed_by.filter(|bytes| *bytes >= object.followed_by)?;
+        let trailing_bytes = (rest.len() + self.remaining).checked_sub(length);
+        let trailing_bytes = trailing_bytes.filter(|bytes| *bytes >= object.trailing_bytes)?;
         let string = match field.kind {
             FieldKind::String => rest.split_off(..length)?,
             _ => &[],
@@ -106,7 +106,7 @@ impl JsonWriter {
         // `number` is the value or its length, so 0 is the default for every type.
         let is_default = number == 0;
         if !is_default || field.is_repeated || matches!(field.kind, FieldKind::Message(_)) {
-            object.begin(field, text);
+            object.start_field(field, text);
             match &field.kind {
                 FieldKind::Bool => put(text, number != 0),
                 FieldKind::Int64 => put(text, format_args!("\"{}\"", number.cast_signed())),
@@ -116,28 +116,31 @@ impl JsonWriter {
                 FieldKind::String => put(text, Value::from(String::from_utf8_lossy(string))),
                 FieldKind::Bytes => {
                     text.push_str(if length == 0 { "\"\"" } else { "\"" });
-                    self.value_left = length;
+                    self.value_remaining = length;
                 }
                 &FieldKind::Message(message) => {
                     text.push('{');
-                    self.open.push(OpenObject { message, followed_by, last: None });
+                    self.stack.push(OpenObject { message, trailing_bytes, last: None });
                 }
             }
         }
-        let read = self.input.len() - rest.len();
-        self.input.advance(read);
+        let consumed = self.input.len() - rest.len();
+        self.input.advance(consumed);
         Some(())
     }
 
     /// Base64 encodes three bytes at a time, except at the end of the value.
     fn continue_value(&mut self) -> Option<()> {
-        let arrived = self.input.len();
-        let count =
-            if self.value_left <= arrived { self.value_left } else { arrived - arrived % 3 };
+        let available = self.input.len();
+        let count = if self.value_remaining <= available {
+            self.value_remaining
+        } else {
+            available - available % 3
+        };
         STANDARD.encode_string(&self.input[..count], &mut self.text);
         self.input.advance(count);
-        self.value_left -= count;
-        if self.value_left > 0 {
+        self.value_remaining -= count;
+        if self.value_remaining > 0 {
             return None;
         }
         self.text.push('"');
@@ -147,7 +150,7 @@ impl JsonWriter {
 
 impl OpenObject {
     /// Writes the text between the previous value and a value of this field.
-    fn begin(&mut self, field: &'static Field, text: &mut String) {
+    fn start_field(&mut self, field: &'static Field, text: &mut String) {
         let separator = match self.last.replace(field) {
             Some(last) if last.is_repeated && last.tag == field.tag => {
                 text.push(',');

@@ -109,8 +109,8 @@ fn assert_converts(path: &str, encoded: &[u8], expected: &Value) {
 #[tokio::test]
 async fn long_conversion_leaves_the_node_thread() {
     let thread = || Ok(std::thread::current().id());
-    assert_eq!(convert(SHORT_BYTES, thread).await.unwrap(), thread().unwrap());
-    assert_ne!(convert(SHORT_BYTES + 1, thread).await.unwrap(), thread().unwrap());
+    assert_eq!(convert(INLINE_BYTES_MAX, thread).await.unwrap(), thread().unwrap());
+    assert_ne!(convert(INLINE_BYTES_MAX + 1, thread).await.unwrap(), thread().unwrap());
 }
 
 /// The chunks of the line that reports the deletion of three large values, given this much free

@@ -16,26 +16,26 @@ use crate::{Backend, NodeError};
 #[derive(Debug)]
 pub(crate) struct SharedClock {
     clock: Mutex<LeaseClock>,
-    origin: Instant,
+    epoch: Instant,
 }
 
 impl SharedClock {
     pub(crate) fn new() -> Self {
-        Self { clock: Mutex::default(), origin: Instant::now() }
+        Self { clock: Mutex::default(), epoch: Instant::now() }
     }
 
     /// The time of the next tick. Other periodic tasks align with it, to coalesce wakeups on an
     /// idle node.
     pub(crate) fn next_tick(&self) -> Instant {
-        let elapsed = self.origin.elapsed();
+        let elapsed = self.epoch.elapsed();
         let since_tick = Duration::from_nanos_u128(elapsed.as_nanos() % TICK.as_nanos());
-        self.origin + elapsed + TICK - since_tick
+        self.epoch + elapsed + TICK - since_tick
     }
 
     /// A lease's remaining TTL in whole seconds. As in etcd, even a new lease reports less than its
     /// full TTL.
     pub(crate) fn remaining_seconds(&self, lease: Lease) -> i64 {
-        let remaining = self.clock.lock().remaining(self.origin.elapsed(), lease);
+        let remaining = self.clock.lock().remaining(self.epoch.elapsed(), lease);
         let seconds = remaining.saturating_sub(Duration::from_nanos(1)).as_secs();
         seconds.try_into().expect("the remaining time never exceeds the TTL")
     }
@@ -56,8 +56,8 @@ pub(crate) async fn run(backend: Backend) {
         let term = view.leader.ok().map(|_| view.term);
         // Read the time inside the inspection, so that it is later than all applied renewals.
         let tick = move |store: &Store| {
-            let SharedClock { clock, origin } = shared.lease_clock();
-            clock.lock().tick(origin.elapsed(), store, term, capacity)
+            let SharedClock { clock, epoch } = shared.lease_clock();
+            clock.lock().tick(epoch.elapsed(), store, term, capacity)
         };
         let is_behind = match backend.peek(tick).await {
             Ok(expiries) => {
@@ -76,7 +76,7 @@ pub(crate) async fn run(backend: Backend) {
 
 /// The outcome does not matter, because the clock retries an expiry until the lease is revoked.
 async fn propose(backend: Backend, expiry: Revoke) {
-    let command = backend.own_command(&Request::Revoke(expiry));
+    let command = backend.encode_as_node(&Request::Revoke(expiry));
     let deadline = Instant::now() + RETRY;
     let attempt = || async { Ok(backend.node().propose(command.clone()).await?) };
     retry_on_overload(deadline, attempt).await.unwrap_or_default();

@@ -30,7 +30,7 @@ use tonic::Status;
 
 use super::{HeldLock, RETRY_DELAY, WAITER_TIMEOUT, read_with_retries, write_txn};
 use crate::errors::CallError;
-use crate::lease::UNEXPECTED;
+use crate::lease::UNEXPECTED_RESPONSE;
 use crate::watch::{Subscription, SubscriptionEnd, Watches};
 use crate::{Backend, NodeError};
 
@@ -62,7 +62,7 @@ struct QueueEntry {
 /// The outcome of waiting for the lock.
 enum WaitOutcome {
     /// The call holds the lock. The header is from the response that proved it.
-    Holds(Option<ResponseHeader>),
+    Acquired(Option<ResponseHeader>),
     /// The key is gone. It existed at this revision.
     Lost(i64),
 }
@@ -95,11 +95,11 @@ impl Waiter {
                 outcome = self.acquire(&entry) => outcome,
             };
             let header = match outcome {
-                Ok(WaitOutcome::Lost(seen)) => {
-                    enqueued = self.enqueue_again(&entry.claim, seen).await;
+                Ok(WaitOutcome::Lost(seen_revision)) => {
+                    enqueued = self.requeue(&entry.claim, seen_revision).await;
                     continue;
                 }
-                Ok(WaitOutcome::Holds(header)) => Ok(header),
+                Ok(WaitOutcome::Acquired(header)) => Ok(header),
                 Err(status) => Err(status),
             };
 
@@ -123,16 +123,16 @@ impl Waiter {
         txn.success[0] = put;
         let response = self.write(txn).await?;
         let (claim, is_first) =
-            Claim::from_response(&self.name, self.lease, &response).ok_or(UNEXPECTED)?;
-        let header = response.header.ok_or(UNEXPECTED)?;
+            Claim::from_response(&self.name, self.lease, &response).ok_or(UNEXPECTED_RESPONSE)?;
+        let header = response.header.ok_or(UNEXPECTED_RESPONSE)?;
         Ok(QueueEntry { claim, header, is_first, is_creator: response.succeeded })
     }
 
-    /// Recreates a key that was deleted after revision `seen`. Fails if another call had written
+    /// Recreates a key that was deleted after `seen_revision`. Fails if another call had written
     /// the key: in that case, the client has held and released the lock, and abandoned this call.
-    async fn enqueue_again(&self, claim: &Claim, seen: i64) -> Result<QueueEntry, Status> {
+    async fn requeue(&self, claim: &Claim, seen_revision: i64) -> Result<QueueEntry, Status> {
         let expired = || Status::unknown("mutex: session is expired");
-        let deleted = match self.deletions(claim.key.clone(), seen)?.next().await {
+        let deleted = match self.watch_deletions(claim.key.clone(), seen_revision)?.next().await {
             Ok(events) => events.into_iter().next().and_then(|event| event.prev_kv),
             Err(SubscriptionEnd::Compacted) => None,
             Err(SubscriptionEnd::Failed(status)) => return Err(status),
@@ -150,20 +150,20 @@ impl Waiter {
     /// Waits until the call may report the lock as held, or the key is gone.
     async fn acquire(&self, entry: &QueueEntry) -> Result<WaitOutcome, Status> {
         let outcome = if entry.is_first {
-            WaitOutcome::Holds(Some(entry.header))
+            WaitOutcome::Acquired(Some(entry.header))
         } else {
             self.wait(entry).await?
         };
         match outcome {
-            WaitOutcome::Holds(header) if !entry.is_creator => {
+            WaitOutcome::Acquired(header) if !entry.is_creator => {
                 // After this write, the creator's withdrawal has no effect.
-                let written =
+                let response =
                     self.write(entry.claim.proclaim(self.lease, self.value.clone())).await?;
-                let seen = header.ok_or(UNEXPECTED)?.revision;
-                Ok(if written.succeeded {
-                    WaitOutcome::Holds(written.header)
+                let seen_revision = header.ok_or(UNEXPECTED_RESPONSE)?.revision;
+                Ok(if response.succeeded {
+                    WaitOutcome::Acquired(response.header)
                 } else {
-                    WaitOutcome::Lost(seen)
+                    WaitOutcome::Lost(seen_revision)
                 })
             }
             outcome => Ok(outcome),
@@ -172,26 +172,27 @@ impl Waiter {
 
     /// Waits until the call's key is first in the queue, or is gone.
     async fn wait(&self, entry: &QueueEntry) -> Result<WaitOutcome, Status> {
-        let mut seen = entry.header.revision;
+        let mut seen_revision = entry.header.revision;
         loop {
             let check = entry.claim.check(&self.name);
             let read = move |store: &Store, budget| store.read_txn(&check, budget);
             let mut response = read_with_retries(&self.backend, read).await?;
-            self.backend.fill(&mut response.header);
-            let (key, revision) = match LockState::from_response(&response).ok_or(UNEXPECTED)? {
-                LockState::Holds => return Ok(WaitOutcome::Holds(response.header)),
-                LockState::Lost => return Ok(WaitOutcome::Lost(seen)),
-                LockState::Behind { key, revision } => (key, revision),
-            };
-            seen = revision;
-            let mut predecessor = self.deletions(key, seen)?;
-            let mut own = self.deletions(entry.claim.key.clone(), seen)?;
+            self.backend.fill_header(&mut response.header);
+            let (key, revision) =
+                match LockState::from_response(&response).ok_or(UNEXPECTED_RESPONSE)? {
+                    LockState::Holds => return Ok(WaitOutcome::Acquired(response.header)),
+                    LockState::Lost => return Ok(WaitOutcome::Lost(seen_revision)),
+                    LockState::Behind { key, revision } => (key, revision),
+                };
+            seen_revision = revision;
+            let mut predecessor = self.watch_deletions(key, seen_revision)?;
+            let mut own_key = self.watch_deletions(entry.claim.key.clone(), seen_revision)?;
             let deleted = tokio::select! {
                 biased;
-                deleted = own.next() => {
+                deleted = own_key.next() => {
                     // The history may have been compacted past the last read.
                     let first = deleted.as_ref().ok().and_then(|events| events.first()?.kv.as_ref());
-                    seen = first.map_or(seen, |kv| kv.mod_revision - 1);
+                    seen_revision = first.map_or(seen_revision, |kv| kv.mod_revision - 1);
                     deleted
                 }
                 deleted = predecessor.next() => deleted,
@@ -203,7 +204,7 @@ impl Waiter {
     }
 
     /// Watches the deletions of a key after a revision.
-    fn deletions(&self, key: Bytes, after: i64) -> Result<Subscription, Status> {
+    fn watch_deletions(&self, key: Bytes, after: i64) -> Result<Subscription, Status> {
         self.watches.subscribe(WatchCreateRequest {
             key,
             start_revision: after + 1,

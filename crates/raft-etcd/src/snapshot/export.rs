@@ -29,10 +29,10 @@ struct HashingWriter<'a> {
 }
 
 impl<'a> Export<'a> {
-    pub(super) fn of(store: &'a Store) -> Self {
+    pub(super) fn new(store: &'a Store) -> Self {
         let revision = store.revision();
         let mut keys = Vec::with_capacity(store.len());
-        keys.extend(store.iter().map(|(key, _)| (info_of(store, key).mod_revision, key)));
+        keys.extend(store.iter().map(|(key, _)| (key_info(store, key).mod_revision, key)));
         keys.sort_unstable();
         let changed = store.changes(revision).into_iter().flatten().map(|change| change.key);
         let mut deleted: Vec<_> = changed.filter(|key| store.get(key).is_none()).collect();
@@ -64,17 +64,17 @@ impl<'a> Export<'a> {
 
     fn buckets(&self) -> Vec<Bucket<'_>> {
         // The sub-revision only has to be unique and increasing.
-        let puts = self.keys.iter().enumerate().map(|(at, &(_, key))| {
+        let puts = self.keys.iter().enumerate().map(|(index, &(_, key))| {
             let KeyInfo { create_revision, mod_revision, version, lease } =
-                info_of(self.store, key);
+                key_info(self.store, key);
             let value = self.store.get(key).expect("the key is set").clone();
             let key = Bytes::copy_from_slice(key);
             let put = KeyValue { key, create_revision, mod_revision, version, value, lease };
-            (change_key(mod_revision, at, ""), put.encode_to_vec())
+            (change_key(mod_revision, index, ""), put.encode_to_vec())
         });
-        let deletions = self.deleted.iter().zip(self.keys.len()..).map(|(key, at)| {
+        let deletions = self.deleted.iter().zip(self.keys.len()..).map(|(key, index)| {
             let deletion = KeyValue { key: Bytes::copy_from_slice(key), ..KeyValue::default() };
-            (change_key(self.store.revision(), at, "t"), deletion.encode_to_vec())
+            (change_key(self.store.revision(), index, "t"), deletion.encode_to_vec())
         });
         let leases = self.leases.iter().map(|&Lease { id, ttl, .. }| {
             (id.to_be_bytes().to_vec(), StoredLease { id, ttl }.encode_to_vec())
@@ -95,13 +95,14 @@ impl<'a> Export<'a> {
     }
 }
 
-fn info_of(store: &Store, key: &[u8]) -> KeyInfo {
+fn key_info(store: &Store, key: &[u8]) -> KeyInfo {
     store.key_info(key).expect("the key is set")
 }
 
 /// The key of a change in the database.
-pub(super) fn change_key(revision: i64, number: usize, mark: &str) -> Vec<u8> {
-    [&revision.to_be_bytes()[..], b"_", &(number as u64).to_be_bytes(), mark.as_bytes()].concat()
+pub(super) fn change_key(revision: i64, sub_revision: usize, suffix: &str) -> Vec<u8> {
+    [&revision.to_be_bytes()[..], b"_", &(sub_revision as u64).to_be_bytes(), suffix.as_bytes()]
+        .concat()
 }
 
 impl Write for HashingWriter<'_> {

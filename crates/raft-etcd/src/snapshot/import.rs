@@ -22,13 +22,13 @@ const NUMBER_MAX: i64 = 1 << 62;
 const CHUNK_BYTES: usize = 256 << 10;
 
 /// The memory overhead per tombstone while the history is being read.
-const DELETION_OVERHEAD: u64 = 64;
+const TOMBSTONE_OVERHEAD: u64 = 64;
 
 /// The minimum memory budget for tombstones, even if the data limit is lower.
-const DELETIONS_BYTES_MIN: u64 = 64 << 20;
+const TOMBSTONE_BUDGET_MIN: u64 = 64 << 20;
 
 /// How many bytes of a key an error message shows.
-const SHOWN_BYTES: usize = 100;
+const KEY_EXCERPT_BYTES: usize = 100;
 
 /// The settings for reading a snapshot.
 #[derive(Clone, Copy, Debug)]
@@ -63,7 +63,7 @@ impl Importer {
         }
         let [keys, leases, meta, auth_buckets @ ..] = {
             let [state, users, roles] = users::BUCKETS;
-            buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
+            find_buckets(&mut database, ["key", "lease", "meta", state, users, roles])?
         };
         let (Some(keys), Some(leases), Some(meta)) = (keys, leases, meta) else {
             return Err(Damaged("the `key`, `lease` or `meta` bucket is missing"));
@@ -77,7 +77,7 @@ impl Importer {
         database.visit_backwards(&leases, |item| self.add_lease(&mut store, item))?;
         let last_change = self.add_keys(&mut store, &mut database, &keys)?;
         // A compaction can remove the last changes, if they are deletions.
-        let revision = last_change.max(compacted(&mut database, &meta)?);
+        let revision = last_change.max(compact_revision(&mut database, &meta)?);
         store.skip_revisions(revision - store.revision());
         Ok(Imported { store, auth })
     }
@@ -121,8 +121,8 @@ impl Importer {
                 add_key(store, &change, revision)?;
                 return self.check_size(store);
             }
-            deleted_bytes += key.len() as u64 + DELETION_OVERHEAD;
-            if self.bytes_max.max(DELETIONS_BYTES_MIN) < deleted_bytes {
+            deleted_bytes += key.len() as u64 + TOMBSTONE_OVERHEAD;
+            if self.bytes_max.max(TOMBSTONE_BUDGET_MIN) < deleted_bytes {
                 return Err(SnapshotError::TooManyDeletions);
             }
             deleted.insert(key.to_vec());
@@ -157,7 +157,7 @@ pub(crate) fn index_and_members(
     let mut database = Database::open(read_at)?;
     let mut index = 0;
     let mut members = Vec::new();
-    let [meta, listed] = buckets(&mut database, ["meta", "members"])?;
+    let [meta, members_bucket] = find_buckets(&mut database, ["meta", "members"])?;
     database.visit_backwards(
         &meta.ok_or(Damaged("the `meta` bucket is missing"))?,
         |mut item| {
@@ -167,8 +167,8 @@ pub(crate) fn index_and_members(
             Ok(())
         },
     )?;
-    if let Some(listed) = listed {
-        database.visit_backwards(&listed, |item| {
+    if let Some(members_bucket) = members_bucket {
+        database.visit_backwards(&members_bucket, |item| {
             members.push(serde_json::from_slice(&item.value).or(Err(Damaged("invalid member")))?);
             Ok(())
         })?;
@@ -188,10 +188,10 @@ fn add_key(store: &mut Store, put: &KeyValue, revision: i64) -> Result<(), Snaps
     let lease = store.lease(lease).map_or(0, |lease| lease.id);
     let info = KeyInfo { create_revision, mod_revision, version, lease };
     store.import_key(key, value, info).map_err(|error| {
-        let shown = format!("`{}`", key[..key.len().min(SHOWN_BYTES)].escape_ascii());
+        let excerpt = format!("`{}`", key[..key.len().min(KEY_EXCERPT_BYTES)].escape_ascii());
         match error {
-            StoreError::KeyTooLong => SnapshotError::KeyTooLong(shown, key.len()),
-            StoreError::ValueTooLong => SnapshotError::ValueTooLong(shown, value.len()),
+            StoreError::KeyTooLong => SnapshotError::KeyTooLong(excerpt, key.len()),
+            StoreError::ValueTooLong => SnapshotError::ValueTooLong(excerpt, value.len()),
             _ => Damaged("invalid key"),
         }
     })
@@ -228,7 +228,7 @@ fn verify_checksum(database: &Database<'_>, read_at: ReadAt<'_>) -> Result<(), S
 }
 
 /// Finds the buckets with these names.
-fn buckets<const COUNT: usize>(
+fn find_buckets<const COUNT: usize>(
     database: &mut Database<'_>,
     names: [&str; COUNT],
 ) -> Result<[Option<Bytes>; COUNT], SnapshotError> {
@@ -238,8 +238,8 @@ fn buckets<const COUNT: usize>(
         if !item.is_bucket {
             return Err(Damaged("a key is not in any bucket"));
         }
-        if let Some(at) = names.iter().position(|name| item.key == name.as_bytes()) {
-            found[at] = Some(item.value);
+        if let Some(index) = names.iter().position(|name| item.key == name.as_bytes()) {
+            found[index] = Some(item.value);
         }
         Ok(())
     })?;
@@ -247,7 +247,7 @@ fn buckets<const COUNT: usize>(
 }
 
 /// The revision of the last compaction, even if it is unfinished.
-fn compacted(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, SnapshotError> {
+fn compact_revision(database: &mut Database<'_>, bucket: &Bytes) -> Result<i64, SnapshotError> {
     let mut revision = 0;
     database.visit_backwards(bucket, |item| {
         if [FINISHED_COMPACTION, SCHEDULED_COMPACTION].contains(&&item.key[..]) {
@@ -264,7 +264,7 @@ fn parse_revision(mut change_key: &[u8]) -> Result<(i64, bool), SnapshotError> {
     const INVALID: SnapshotError = Damaged("invalid revision");
     let revision = change_key.try_get_i64().or(Err(INVALID))?;
     let separator = change_key.try_get_u8().or(Err(INVALID))?;
-    let _number = change_key.try_get_u64().or(Err(INVALID))?;
+    let _sub_revision = change_key.try_get_u64().or(Err(INVALID))?;
     let is_deletion = match change_key {
         b"" => false,
         b"t" => true,

@@ -26,17 +26,17 @@ const CHUNK_BYTES: usize = 256 << 10;
 
 /// The pause after each chunk. It throttles the transfer to 64 MiB/s, so that writes handled by the
 /// same thread are not delayed.
-const CHUNK_PAUSE: Duration = Duration::from_millis(4);
+const CHUNK_DELAY: Duration = Duration::from_millis(4);
 
 /// The time allowed per chunk, which requires the client to read 1 MiB/s.
-const CHUNK_TIME: Duration = Duration::from_millis(250);
+const TIME_PER_CHUNK: Duration = Duration::from_millis(250);
 
-/// How far a client may fall behind this rate.
+/// How far a client may fall behind the minimum rate before the transfer is aborted.
 const DELAY_MAX: Duration = Duration::from_mins(1);
 
 /// A client counts as slow once the node has waited this long for it in total. The node then aborts
 /// the transfer if memory is low.
-const SLOW_AFTER: Duration = Duration::from_millis(250);
+const SLOW_CLIENT_THRESHOLD: Duration = Duration::from_millis(250);
 
 /// How often free memory is checked while waiting for the client.
 const MEMORY_CHECK_INTERVAL: Duration = Duration::from_millis(10);
@@ -80,27 +80,27 @@ impl SnapshotSender {
         let caller = backend.admit(request).await?;
         let permit = Arc::clone(&self.running).acquire_owned().await;
         let permit = permit.expect("the semaphore is never closed");
-        let store = Self::state(backend, caller.deadline).await?;
+        let store = Self::clone_store(backend, caller.deadline).await?;
         check_admin(&store, &caller.client.identity).map_err(status_of)?;
         let shared = backend.clone();
         let delay_max = self.delay_max;
         let is_allowed = |permissions: &Rights| permissions.check_all().is_ok();
         Responses::spawn(backend, &caller, is_allowed, 1, |responses| async move {
-            let (chunks, received) = mpsc::channel(1);
+            let (chunks, receiver) = mpsc::channel(1);
             // If the task has exited, the thread exits at its next chunk.
             let writing = spawn_blocking(move || {
-                let written = write(store, chunks);
+                let result = write(store, chunks);
                 drop(permit);
-                written
+                result
             });
-            forward(shared.node(), received, responses, delay_max).await?;
+            forward(shared.node(), receiver, responses, delay_max).await?;
             writing.await.ok().and_then(Result::ok).ok_or_else(|| NodeError::Stopped.into())
         })
     }
 
     /// The state to snapshot. As in etcd, the last member of a broken cluster still serves its
     /// data, but only if it has learnt the commit index from a leader since startup.
-    async fn state(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
+    async fn clone_store(backend: &Backend, deadline: Instant) -> Result<Store, Status> {
         if backend.require_leader(deadline).await.is_ok() {
             let deadline = deadline.max(Instant::now() + crate::caller::DEFAULT_TIMEOUT);
             return Ok(backend.inspect(Freshness::Linearizable, deadline, Store::clone).await?);
@@ -120,7 +120,7 @@ impl SnapshotSender {
 
 fn write(mut store: Store, chunks: mpsc::Sender<SnapshotResponse>) -> io::Result<()> {
     store.drop_older_history();
-    let export = Export::of(&store);
+    let export = Export::new(&store);
     let layout = export.layout();
     let mut out = ChunkWriter { chunks, chunk: Vec::new(), remaining: layout.bytes() };
     let checksum = export.write(layout, &mut out)?;
@@ -133,18 +133,18 @@ async fn forward(
     responses: ResponseSender<SnapshotResponse>,
     delay_max: Duration,
 ) -> Result<(), Status> {
-    let mut delay_left = delay_max;
-    let mut waited = Duration::ZERO;
+    let mut delay_budget = delay_max;
+    let mut total_wait = Duration::ZERO;
     while let Some(chunk) = chunks.recv().await {
         let started_at = Instant::now();
         let slot = loop {
-            let is_slow = SLOW_AFTER <= waited + started_at.elapsed();
+            let is_slow = SLOW_CLIENT_THRESHOLD <= total_wait + started_at.elapsed();
             if node.replaces_store() || (is_slow && node.free_memory() == 0) {
                 return Err(Status::resource_exhausted(NO_MEMORY));
             }
             match timeout(MEMORY_CHECK_INTERVAL, responses.reserve()).await {
                 Ok(Ok(slot)) => break slot,
-                Err(_elapsed) if started_at.elapsed() < delay_left => (),
+                Err(_elapsed) if started_at.elapsed() < delay_budget => (),
                 _ => {
                     return Err(Status::deadline_exceeded(
                         "the client is reading the snapshot too slowly",
@@ -153,9 +153,10 @@ async fn forward(
             }
         };
         slot.send(Ok(chunk));
-        waited += started_at.elapsed();
-        delay_left = (delay_left.saturating_sub(started_at.elapsed()) + CHUNK_TIME).min(delay_max);
-        sleep(CHUNK_PAUSE).await;
+        total_wait += started_at.elapsed();
+        delay_budget =
+            (delay_budget.saturating_sub(started_at.elapsed()) + TIME_PER_CHUNK).min(delay_max);
+        sleep(CHUNK_DELAY).await;
     }
     Ok(())
 }

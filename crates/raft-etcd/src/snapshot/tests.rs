@@ -71,7 +71,7 @@ fn corruption(file: &[u8]) -> &'static str {
 }
 
 fn write(store: &Store) -> Vec<u8> {
-    let export = Export::of(store);
+    let export = Export::new(store);
     let mut file = Vec::new();
     let checksum = export.write(export.layout(), &mut file).unwrap();
     assert_eq!(file.len() as u64, export.layout().bytes());

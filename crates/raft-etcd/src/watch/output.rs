@@ -39,8 +39,8 @@ impl OpenStream {
         let header = self.watches.0.backend.header(0);
         let mut state = self.watches.state();
         // The state stays locked, so no event from after this permission check can enter the chunk.
-        if permissions.has_lost(|permissions| state.is_allowed(self.id, permissions))
-            && !state.is_inside_response(self.id)
+        if permissions.is_revoked(|permissions| state.is_allowed(self.id, permissions))
+            && !state.is_mid_response(self.id)
         {
             return Poll::Ready(Err(NodeError::RightsLost.into()));
         }
@@ -55,8 +55,8 @@ impl OpenStream {
     }
 
     /// Whether the last chunk ended inside a response.
-    pub(super) fn is_inside_response(&self) -> bool {
-        self.watches.state().is_inside_response(self.id)
+    pub(super) fn is_mid_response(&self) -> bool {
+        self.watches.state().is_mid_response(self.id)
     }
 }
 
@@ -66,8 +66,8 @@ impl WatchState {
         self.watchers.ranges(id).all(|range| permissions.allows(range, KeyUse::Read))
     }
 
-    fn is_inside_response(&self, id: StreamId) -> bool {
-        self.readers.get(&id).is_some_and(|reader| reader.sending.is_some())
+    fn is_mid_response(&self, id: StreamId) -> bool {
+        self.readers.get(&id).is_some_and(|reader| reader.partial_response.is_some())
     }
 
     /// Returns a chunk's data and cost. The rest of a large response is sent in separate chunks, so
@@ -76,11 +76,11 @@ impl WatchState {
         let mut data = Vec::new();
         let mut cost = 0;
         let Some(reader) = self.readers.get_mut(&id) else { return (data, cost) };
-        if let Some(response) = &mut reader.sending {
+        if let Some(response) = &mut reader.partial_response {
             data.reserve(CHUNK_BYTES);
             put_events(response, &mut data);
             cost = reader
-                .sending
+                .partial_response
                 .take_if(|response| !response.has_events())
                 .map_or(0, |response| response.cost());
             return (data, cost);
@@ -91,7 +91,7 @@ impl WatchState {
             put_head(&mut response, header, &mut data);
             put_events(&mut response, &mut data);
             if response.has_events() {
-                reader.sending = Some(response);
+                reader.partial_response = Some(response);
             } else {
                 cost += response.cost();
             }
@@ -131,7 +131,7 @@ impl AsRef<[u8]> for Chunk {
 
 impl Drop for Chunk {
     fn drop(&mut self) {
-        self.watches.change(|state| {
+        self.watches.update(|state| {
             state.watchers.sent(self.stream, self.cost);
             let reader = state.readers.get_mut(&self.stream).filter(|reader| reader.is_throttled);
             if let Some(waker) = reader.and_then(|reader| reader.waker.take()) {

@@ -32,7 +32,7 @@ use tonic_prost::ProstCodec;
 use super::{OpenStream, RETRY_DELAY, Watches};
 use crate::auth::StreamPermissions;
 use crate::caller::{Caller, DEFAULT_TIMEOUT};
-use crate::errors::no_memory_for_stream;
+use crate::errors::stream_memory_error;
 use crate::{Freshness, NodeError, count_denial};
 
 const PATH: &str = "/etcdserverpb.Watch/Watch";
@@ -61,8 +61,8 @@ enum BodyState {
     /// The future forwards requests, and returns the error that closes the stream.
     Open(BoxFuture<'static, Status>),
     /// The stream closes after the partially sent response.
-    Ending(Status),
-    Ended,
+    Closing(Status),
+    Closed,
 }
 
 impl NamedService for WatchService {
@@ -79,12 +79,12 @@ impl Service<Request<tonic::body::Body>> for WatchService {
     }
 
     fn call(&mut self, request: Request<tonic::body::Body>) -> Self::Future {
-        let response = begin(self.0.clone(), request);
+        let response = open_watch(self.0.clone(), request);
         Box::pin(response.map(|response| Ok(response.unwrap_or_else(Status::into_http))))
     }
 }
 
-async fn begin(
+async fn open_watch(
     watches: Watches,
     request: Request<tonic::body::Body>,
 ) -> Result<Response<tonic::body::Body>, Status> {
@@ -104,7 +104,7 @@ async fn begin(
     let request = tonic::Request::from_http(Request::from_parts(head, ()));
     let caller = watches.0.backend.admit(&request).await?;
     if watches.0.backend.node().free_memory() == 0 {
-        return Err(no_memory_for_stream());
+        return Err(stream_memory_error());
     }
     let stream = Arc::new(watches.open()?);
 
@@ -157,23 +157,23 @@ impl OpenStream {
             // Boxing keeps an idle stream's footprint small.
             Box::pin(self.await_fresh_store()).await?;
             // This node may not have applied a recent grant yet.
-            if batch.iter().any(|request| check(permissions, request).is_err()) {
+            if batch.iter().any(|request| check_permission(permissions, request).is_err()) {
                 let deadline = Instant::now() + DEFAULT_TIMEOUT;
                 Box::pin(self.watches.0.backend.catch_up(deadline)).await.unwrap_or_default();
             }
             for request in batch {
-                poll_fn(|context| self.poll_space(context)).await?;
-                self.pass_on(permissions, request);
+                poll_fn(|context| self.poll_capacity(context)).await?;
+                self.submit(permissions, request);
             }
         }
         Ok(())
     }
 
-    fn pass_on(&self, permissions: &StreamPermissions, request: WatchRequest) {
+    fn submit(&self, permissions: &StreamPermissions, request: WatchRequest) {
         // Clients match on these exact strings.
-        let reason = match check(permissions, &request) {
+        let reason = match check_permission(permissions, &request) {
             Ok(()) => {
-                self.watches.change(|state| state.watchers.request(self.id, request));
+                self.watches.update(|state| state.watchers.request(self.id, request));
                 return;
             }
             Err(StoreError::NoCredentials) => {
@@ -185,7 +185,7 @@ impl OpenStream {
             Err(_) => "rpc error: code = PermissionDenied desc = etcdserver: permission denied",
         };
         count_denial();
-        self.watches.change(|state| state.watchers.refuse(self.id, reason));
+        self.watches.update(|state| state.watchers.refuse(self.id, reason));
     }
 
     /// Waits until the store has all writes that this node has acknowledged. Otherwise, a new
@@ -205,7 +205,7 @@ impl OpenStream {
     }
 
     /// Ready when the stream can accept a request.
-    fn poll_space(&self, context: &Context<'_>) -> Poll<Result<(), Status>> {
+    fn poll_capacity(&self, context: &Context<'_>) -> Poll<Result<(), Status>> {
         let mut state = self.watches.state();
         let is_throttled = !state.watchers.accepts_requests(self.id);
         if let Some(reader) = state.readers.get_mut(&self.id) {
@@ -221,7 +221,10 @@ impl OpenStream {
 
 /// Checks that the client may read a new watcher's range. Losing this permission later closes the
 /// stream.
-fn check(permissions: &StreamPermissions, request: &WatchRequest) -> Result<(), StoreError> {
+fn check_permission(
+    permissions: &StreamPermissions,
+    request: &WatchRequest,
+) -> Result<(), StoreError> {
     let Some(RequestUnion::CreateRequest(create)) = &request.request_union else { return Ok(()) };
     permissions.check_read(KeyRange::new(&create.key, &create.range_end))
 }
@@ -260,19 +263,19 @@ impl Body for WatchBody {
         if let BodyState::Open(serving) = &mut self.state
             && let Poll::Ready(status) = serving.poll_unpin(context)
         {
-            self.state = BodyState::Ending(status);
+            self.state = BodyState::Closing(status);
         }
         let status = match &self.state {
-            BodyState::Ended => return Poll::Ready(None),
-            BodyState::Ending(status) if !self.stream.is_inside_response() => status.clone(),
-            BodyState::Open(_) | BodyState::Ending(_) => {
+            BodyState::Closed => return Poll::Ready(None),
+            BodyState::Closing(status) if !self.stream.is_mid_response() => status.clone(),
+            BodyState::Open(_) | BodyState::Closing(_) => {
                 match ready!(self.stream.poll_chunk(&self.permissions, context)) {
                     Ok(chunk) => return Poll::Ready(Some(Ok(Frame::data(chunk)))),
                     Err(status) => status,
                 }
             }
         };
-        self.state = BodyState::Ended;
+        self.state = BodyState::Closed;
         let mut trailers = HeaderMap::new();
         Poll::Ready(Some(status.add_header(&mut trailers).map(|()| Frame::trailers(trailers))))
     }

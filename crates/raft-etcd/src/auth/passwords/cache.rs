@@ -34,15 +34,15 @@ impl PasswordCache {
     /// Whether the cache confirms the password. If not, bcrypt must decide. A wrong password adds
     /// to the backlog.
     pub(super) fn accepts(&mut self, attempt: &Attempt, now: Instant) -> bool {
-        let Some(known) = self.0.get_mut(&attempt.stored) else { return false };
+        let Some(cached) = self.0.get_mut(&attempt.stored) else { return false };
         let backlog =
-            known.backlog_drains_at.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
-        if backlog >= known.check_time * GUESSES_MAX {
+            cached.backlog_drains_at.map_or(Duration::ZERO, |at| at.saturating_duration_since(now));
+        if backlog >= cached.check_time * GUESSES_MAX {
             return false;
         }
-        let is_correct = known.fingerprint == attempt.fingerprint;
+        let is_correct = cached.fingerprint == attempt.fingerprint;
         if !is_correct {
-            known.backlog_drains_at = Some(now + backlog + known.check_time);
+            cached.backlog_drains_at = Some(now + backlog + cached.check_time);
         }
         is_correct
     }
@@ -51,8 +51,8 @@ impl PasswordCache {
     /// may come from a different client.
     pub(super) fn record(&mut self, attempt: Attempt, is_match: bool, check_time: Duration) {
         let Attempt { stored, fingerprint } = attempt;
-        if let Some(known) = self.0.get_mut(&stored) {
-            known.check_time = known.check_time.min(check_time);
+        if let Some(cached) = self.0.get_mut(&stored) {
+            cached.check_time = cached.check_time.min(check_time);
         } else if is_match {
             if self.0.len() >= NAMES_MAX {
                 self.0.pop_first();

@@ -48,7 +48,7 @@ impl Users {
 #[tokio::test]
 async fn identical_logins_share_a_check_that_outlives_the_first() {
     let users = Users::new(64 << 20);
-    let busy = users.passwords.worker.turn().await;
+    let busy = users.passwords.worker.next_permit().await;
     let first = users.waiting("app", "pw");
     let crowd: FuturesUnordered<_> = (0..1000).map(|_| users.waiting("app", "pw")).collect();
     drop(first);
@@ -61,12 +61,12 @@ async fn identical_logins_share_a_check_that_outlives_the_first() {
 #[tokio::test]
 async fn check_without_logins_is_dropped_and_frees_its_memory() {
     let users = Users::new(3 * CALL_BYTES);
-    let busy = users.passwords.worker.turn().await;
+    let busy = users.passwords.worker.next_permit().await;
     let logins = [users.waiting("app", "pw"), users.waiting("app", "old")];
     assert_eq!(users.log_in("app", "pw").await, Err(NodeError::Overloaded));
     drop(logins);
     drop(busy);
-    let _idle = users.passwords.worker.turn().now_or_never().unwrap();
+    let _idle = users.passwords.worker.next_permit().now_or_never().unwrap();
     drop(users.waiting("app", "pw"));
 }
 
@@ -83,7 +83,7 @@ async fn wrong_passwords_do_not_delay_the_cached_one() {
     let users = Users::new(64 << 20);
     assert_eq!(users.log_in("app", "pw").await, Ok(true));
     assert_eq!(users.log_in("app", "old").await, Ok(false));
-    let _busy = users.passwords.worker.turn().await;
+    let _busy = users.passwords.worker.next_permit().await;
     let _equal: Vec<_> = (0..2000).map(|_| users.waiting("app", "old")).collect();
     let _different: Vec<_> =
         (0..1000).map(|guess| users.waiting("app", &guess.to_string())).collect();
@@ -93,7 +93,7 @@ async fn wrong_passwords_do_not_delay_the_cached_one() {
 #[tokio::test]
 async fn first_login_waits_for_one_wrong_password_of_another_user() {
     let users = Users::new(64 << 20);
-    let busy = users.passwords.worker.turn().await;
+    let busy = users.passwords.worker.next_permit().await;
     let mut guesses: Vec<_> =
         (0..100).map(|guess| users.waiting("other", &guess.to_string())).collect();
     let login = users.waiting("app", "pw");

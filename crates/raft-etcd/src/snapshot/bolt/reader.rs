@@ -57,28 +57,28 @@ pub fn is_database(read_at: ReadAt<'_>) -> bool {
 
 impl Meta {
     fn read(read_at: ReadAt<'_>, offset: usize) -> Result<Self, SnapshotError> {
-        const PAGE_SIZE_AT: usize = 8;
-        const ROOT_AT: usize = 16;
-        const PAGES_AT: usize = 40;
-        const TRANSACTION_AT: usize = 48;
-        const CHECKSUM_AT: usize = 56;
+        const PAGE_SIZE_OFFSET: usize = 8;
+        const ROOT_OFFSET: usize = 16;
+        const PAGES_OFFSET: usize = 40;
+        const TRANSACTION_OFFSET: usize = 48;
+        const CHECKSUM_OFFSET: usize = 56;
 
-        let mut bytes = [0; CHECKSUM_AT + size_of::<u64>()];
+        let mut bytes = [0; CHECKSUM_OFFSET + size_of::<u64>()];
         read_exact(read_at, (offset + HEADER_BYTES) as u64, &mut bytes)?;
-        let page_bytes = (&bytes[PAGE_SIZE_AT..]).get_u32_le() as usize;
-        let number = |at| u64_at(&bytes, at);
-        let is_size = (PAGE_BYTES..=PAGE_BYTES_MAX).contains(&page_bytes);
+        let page_bytes = (&bytes[PAGE_SIZE_OFFSET..]).get_u32_le() as usize;
+        let number = |index| u64_at(&bytes, index);
+        let is_valid_size = (PAGE_BYTES..=PAGE_BYTES_MAX).contains(&page_bytes);
         if !bytes.starts_with(&MAGIC)
-            || number(CHECKSUM_AT) != fnv(&bytes[..CHECKSUM_AT])
-            || !is_size
+            || number(CHECKSUM_OFFSET) != fnv(&bytes[..CHECKSUM_OFFSET])
+            || !is_valid_size
         {
             return Err(Damaged("invalid header"));
         }
         Ok(Self {
             page_bytes,
-            root: number(ROOT_AT),
-            pages: number(PAGES_AT),
-            transaction: number(TRANSACTION_AT),
+            root: number(ROOT_OFFSET),
+            pages: number(PAGES_OFFSET),
+            transaction: number(TRANSACTION_OFFSET),
         })
     }
 }
@@ -150,7 +150,7 @@ impl<'a> Database<'a> {
         depth: usize,
         visit: Visitor<'_>,
     ) -> Result<(), SnapshotError> {
-        const CHILD_PAGE_AT: usize = 8;
+        const CHILD_PAGE_OFFSET: usize = 8;
         if DEPTH_MAX < depth {
             return Err(Damaged("a tree is too deep"));
         }
@@ -162,7 +162,7 @@ impl<'a> Database<'a> {
         if children.is_empty() {
             return Err(Damaged("a branch is empty"));
         }
-        let mut pages = children.iter().rev().map(|element| u64_at(element, CHILD_PAGE_AT));
+        let mut pages = children.iter().rev().map(|element| u64_at(element, CHILD_PAGE_OFFSET));
         pages.try_for_each(|child| self.visit_tree(child, depth + 1, visit))
     }
 
@@ -176,11 +176,11 @@ impl<'a> Database<'a> {
         let offset = page * page_bytes as u64;
         let mut node = vec![0; page_bytes];
         self.read(offset, &mut node)?;
-        let mut head = &node[..];
-        let number = head.get_u64_le();
-        let kind = head.get_u16_le();
-        let _elements = head.get_u16_le();
-        let overflow_pages = head.get_u32_le();
+        let mut header = &node[..];
+        let number = header.get_u64_le();
+        let kind = header.get_u16_le();
+        let _elements = header.get_u16_le();
+        let overflow_pages = header.get_u32_le();
         if number != page {
             return Err(Damaged("page ID mismatch"));
         }
@@ -213,11 +213,11 @@ fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(),
     let elements = elements(node, LEAF)?;
     let table_end = HEADER_BYTES * (1 + elements.len());
     let mut limit = node.len();
-    for (at, element) in elements.iter().enumerate().rev() {
+    for (index, element) in elements.iter().enumerate().rev() {
         let mut element = &element[..];
         let is_bucket = element.get_u32_le() & IS_BUCKET != 0;
         // The element holds the key offset, key length and value length.
-        let key = (HEADER_BYTES * (1 + at)).saturating_add(element.get_u32_le() as usize);
+        let key = (HEADER_BYTES * (1 + index)).saturating_add(element.get_u32_le() as usize);
         let value = key.saturating_add(element.get_u32_le() as usize);
         let end = value.saturating_add(element.get_u32_le() as usize);
         if key < table_end || limit < end || unused_max < limit - end {
@@ -236,18 +236,18 @@ fn visit_leaf(node: &Bytes, unused_max: usize, visit: Visitor<'_>) -> Result<(),
 fn elements(node: &[u8], kind: u16) -> Result<&[[u8; HEADER_BYTES]], SnapshotError> {
     const INVALID: SnapshotError = Damaged("invalid node header");
     let (chunks, _) = node.as_chunks::<HEADER_BYTES>();
-    let (head, rest) = chunks.split_first().ok_or(INVALID)?;
-    let mut head = &head[..];
-    let _page = head.get_u64_le();
-    if head.get_u16_le() != kind {
+    let (header, rest) = chunks.split_first().ok_or(INVALID)?;
+    let mut header = &header[..];
+    let _page = header.get_u64_le();
+    if header.get_u16_le() != kind {
         return Err(INVALID);
     }
-    let count = usize::from(head.get_u16_le());
+    let count = usize::from(header.get_u16_le());
     rest.get(..count).ok_or(INVALID)
 }
 
-fn u64_at(bytes: &[u8], at: usize) -> u64 {
-    (&bytes[at..]).get_u64_le()
+fn u64_at(bytes: &[u8], index: usize) -> u64 {
+    (&bytes[index..]).get_u64_le()
 }
 
 fn read_exact(read_at: ReadAt<'_>, offset: u64, buffer: &mut [u8]) -> Result<(), SnapshotError> {

@@ -34,7 +34,7 @@ pub(in crate::snapshot) struct Layout {
 struct PageWriter<'a> {
     out: &'a mut dyn Write,
     /// The next page ID.
-    next: u64,
+    next_page: u64,
 }
 
 impl Layout {
@@ -46,7 +46,7 @@ impl Layout {
 
 /// Writes the pages before the trees. The layout comes from a dry run of [`write_trees`].
 pub(in crate::snapshot) fn write_head(layout: Layout, out: &mut dyn Write) -> io::Result<()> {
-    let mut writer = PageWriter { out, next: 0 };
+    let mut writer = PageWriter { out, next_page: 0 };
     for transaction in [0, 1] {
         let mut meta = MAGIC.to_vec();
         // The page size, and the flags after it, which are 0.
@@ -55,9 +55,9 @@ pub(in crate::snapshot) fn write_head(layout: Layout, out: &mut dyn Write) -> io
             meta.put_u64_le(number);
         }
         meta.put_u64_le(fnv(&meta));
-        writer.node(META, 0, &[&meta])?;
+        writer.write_node(META, 0, &[&meta])?;
     }
-    writer.node(FREE_LIST, 0, &[]).map(drop)
+    writer.write_node(FREE_LIST, 0, &[]).map(drop)
 }
 
 /// Writes the buckets, which must be sorted by name.
@@ -65,45 +65,46 @@ pub(in crate::snapshot) fn write_trees(
     buckets: Vec<Bucket<'_>>,
     out: &mut dyn Write,
 ) -> io::Result<Layout> {
-    let mut writer = PageWriter { out, next: FREE_LIST_PAGE + 1 };
+    let mut writer = PageWriter { out, next_page: FREE_LIST_PAGE + 1 };
     let mut roots = Vec::new();
     for (name, pairs) in buckets {
-        let root = writer.tree(pairs, 0)?;
+        let root = writer.write_tree(pairs, 0)?;
         roots.push((name.into(), [root.to_le_bytes(), [0; 8]].concat()));
     }
-    let root = writer.tree(roots.into_iter(), IS_BUCKET)?;
-    Ok(Layout { root, pages: writer.next })
+    let root = writer.write_tree(roots.into_iter(), IS_BUCKET)?;
+    Ok(Layout { root, pages: writer.next_page })
 }
 
 impl PageWriter<'_> {
     /// Writes a tree whose elements have these flags, and returns its root page.
-    fn tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
+    fn write_tree(&mut self, pairs: impl Iterator<Item = Pair>, flags: u32) -> io::Result<u64> {
         let mut level = Vec::new();
         let mut leaf = Vec::new();
         let mut used = HEADER_BYTES;
         for (key, value) in pairs {
             let bytes = HEADER_BYTES + key.len() + value.len();
             if !leaf.is_empty() && used.next_multiple_of(PAGE_BYTES) < used + bytes {
-                level.push(self.leaf(&std::mem::take(&mut leaf), flags)?);
+                level.push(self.write_leaf(&std::mem::take(&mut leaf), flags)?);
                 used = HEADER_BYTES;
             }
             used += bytes;
             leaf.push((key, value));
         }
-        level.push(self.leaf(&leaf, flags)?);
+        level.push(self.write_leaf(&leaf, flags)?);
 
         while level.len() > 1 {
             // Distribute the children evenly, because bbolt requires at least two per branch.
             let children = level.len();
             let branches = level.len().div_ceil(CHILDREN_MAX);
-            let share = |at: usize| at * children / branches..(at + 1) * children / branches;
-            let above = (0..branches).map(|at| self.branch(&level[share(at)]));
-            level = above.collect::<io::Result<_>>()?;
+            let child_range =
+                |index: usize| index * children / branches..(index + 1) * children / branches;
+            let parents = (0..branches).map(|index| self.write_branch(&level[child_range(index)]));
+            level = parents.collect::<io::Result<_>>()?;
         }
         Ok(level[0].page)
     }
 
-    fn leaf(&mut self, pairs: &[Pair], flags: u32) -> io::Result<Child> {
+    fn write_leaf(&mut self, pairs: &[Pair], flags: u32) -> io::Result<Child> {
         let mut table = Vec::new();
         let mut data = Vec::new();
         let mut end = HEADER_BYTES * pairs.len();
@@ -117,10 +118,10 @@ impl PageWriter<'_> {
         }
         data.insert(0, &table);
         let first_key = pairs.first().map(|(key, _)| key.clone()).unwrap_or_default();
-        Ok(Child { first_key, page: self.node(LEAF, pairs.len(), &data)? })
+        Ok(Child { first_key, page: self.write_node(LEAF, pairs.len(), &data)? })
     }
 
-    fn branch(&mut self, children: &[Child]) -> io::Result<Child> {
+    fn write_branch(&mut self, children: &[Child]) -> io::Result<Child> {
         let mut table = Vec::new();
         let mut keys = Vec::new();
         for Child { first_key: key, page } in children {
@@ -130,24 +131,24 @@ impl PageWriter<'_> {
             keys.extend_from_slice(key);
         }
         let first_key = children[0].first_key.clone();
-        Ok(Child { first_key, page: self.node(BRANCH, children.len(), &[&table, &keys])? })
+        Ok(Child { first_key, page: self.write_node(BRANCH, children.len(), &[&table, &keys])? })
     }
 
     /// Writes a node header followed by `content`, and returns the node's first page.
-    fn node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
+    fn write_node(&mut self, kind: u16, elements: usize, content: &[&[u8]]) -> io::Result<u64> {
         let used = HEADER_BYTES + content.iter().map(|part| part.len()).sum::<usize>();
-        let page = self.next;
+        let page = self.next_page;
         let pages = used.div_ceil(PAGE_BYTES);
-        let mut head = page.to_le_bytes().to_vec();
-        head.put_u16_le(kind);
-        head.put_u16_le(
+        let mut header = page.to_le_bytes().to_vec();
+        header.put_u16_le(kind);
+        header.put_u16_le(
             elements.try_into().expect("only the first element can start an overflow page"),
         );
-        head.put_u32_le(to_u32(pages - 1));
-        self.out.write_all(&head)?;
+        header.put_u32_le(to_u32(pages - 1));
+        self.out.write_all(&header)?;
         content.iter().try_for_each(|part| self.out.write_all(part))?;
         self.out.write_all(&[0; PAGE_BYTES][..pages * PAGE_BYTES - used])?;
-        self.next += pages as u64;
+        self.next_page += pages as u64;
         Ok(page)
     }
 }
