@@ -15,41 +15,41 @@ const AUTHORITY: usize = 1;
 /// Returns the header block with an `:authority` that h2 accepts. Returns `None` if the block must
 /// stay unchanged, because its `:authority` is valid or because it is not a header block.
 pub(crate) fn repair(block: &[u8]) -> Option<Vec<u8>> {
-    let mut reader = Reader { block, at: 0 };
+    let mut reader = Reader { block, position: 0 };
     let mut repaired = Vec::new();
     let mut copied = 0;
-    while let Some(&first) = block.get(reader.at) {
-        let field = reader.at;
+    while let Some(&first) = block.get(reader.position) {
+        let field = reader.position;
         // The leading bits encode the field's representation, and the rest start an integer (§6).
         let is_indexed = first & 0x80 != 0;
         if is_indexed {
-            if reader.number(7)? == AUTHORITY {
+            if reader.read_integer(7)? == AUTHORITY {
                 repaired.extend_from_slice(&block[copied..field]);
                 // A literal field without indexing, with the name of the static entry.
                 repaired.push(0x01);
                 put_literal(b"-", &mut repaired);
-                copied = reader.at;
+                copied = reader.position;
             }
             continue;
         }
         let is_table_size_update = first & 0xe0 == 0x20;
         if is_table_size_update {
-            reader.number(5)?;
+            reader.read_integer(5)?;
             continue;
         }
         let is_added_to_table = first & 0x40 != 0;
-        let name_index = reader.number(if is_added_to_table { 6 } else { 4 })?;
+        let name_index = reader.read_integer(if is_added_to_table { 6 } else { 4 })?;
         let is_authority = match name_index {
             // Without an index, the name follows as a string.
-            0 => reader.literal()?.is(b":authority"),
+            0 => reader.read_literal()?.matches(b":authority"),
             index => index == AUTHORITY,
         };
-        let value_at = reader.at;
-        let value = reader.literal()?;
+        let value_start = reader.position;
+        let value = reader.read_literal()?;
         if is_authority && let Some(valid) = replacement_for(&value.decode()?) {
-            repaired.extend_from_slice(&block[copied..value_at]);
+            repaired.extend_from_slice(&block[copied..value_start]);
             put_literal(&valid, &mut repaired);
-            copied = reader.at;
+            copied = reader.position;
         }
     }
     let is_unchanged = copied == 0;
@@ -67,8 +67,8 @@ fn replacement_for(authority: &[u8]) -> Option<Vec<u8>> {
     if Authority::try_from(authority).is_ok() {
         return None;
     }
-    let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'.';
-    let host = authority.iter().map(|byte| if is_plain(byte) { *byte } else { b'-' });
+    let is_allowed = |byte: &u8| byte.is_ascii_alphanumeric() || *byte == b'.';
+    let host = authority.iter().map(|byte| if is_allowed(byte) { *byte } else { b'-' });
     Some(if authority.is_empty() { b"-".to_vec() } else { host.collect() })
 }
 
@@ -92,7 +92,7 @@ fn put_literal(literal: &[u8], out: &mut Vec<u8>) {
 
 struct Reader<'a> {
     block: &'a [u8],
-    at: usize,
+    position: usize,
 }
 
 /// A string as it is encoded in the block.
@@ -103,14 +103,14 @@ struct Literal<'a> {
 
 impl<'a> Reader<'a> {
     /// Reads an integer with a `bits`-bit prefix (RFC 7541 §5.1).
-    fn number(&mut self, bits: u32) -> Option<usize> {
+    fn read_integer(&mut self, bits: u32) -> Option<usize> {
         let max = (1_usize << bits) - 1;
-        let mut number = usize::from(self.byte()?) & max;
+        let mut number = usize::from(self.read_byte()?) & max;
         if number < max {
             return Some(number);
         }
         for shift in [0, 7, 14, 21] {
-            let byte = usize::from(self.byte()?);
+            let byte = usize::from(self.read_byte()?);
             number += (byte & 0x7f) << shift;
             if byte & 0x80 == 0 {
                 return Some(number);
@@ -119,23 +119,23 @@ impl<'a> Reader<'a> {
         None
     }
 
-    fn literal(&mut self) -> Option<Literal<'a>> {
-        let is_compressed = self.block.get(self.at)? & 0x80 != 0;
-        let length = self.number(7)?;
-        let bytes = self.block.get(self.at..self.at.checked_add(length)?)?;
-        self.at += length;
+    fn read_literal(&mut self) -> Option<Literal<'a>> {
+        let is_compressed = self.block.get(self.position)? & 0x80 != 0;
+        let length = self.read_integer(7)?;
+        let bytes = self.block.get(self.position..self.position.checked_add(length)?)?;
+        self.position += length;
         Some(Literal { bytes, is_compressed })
     }
 
-    fn byte(&mut self) -> Option<u8> {
-        let byte = *self.block.get(self.at)?;
-        self.at += 1;
+    fn read_byte(&mut self) -> Option<u8> {
+        let byte = *self.block.get(self.position)?;
+        self.position += 1;
         Some(byte)
     }
 }
 
 impl Literal<'_> {
-    fn is(&self, literal: &[u8]) -> bool {
+    fn matches(&self, literal: &[u8]) -> bool {
         if self.is_compressed {
             self.decode().is_some_and(|decoded| decoded == literal)
         } else {
@@ -219,9 +219,9 @@ mod tests {
         let block = [&[0x83][..], &field(NEW_ENTRY, value), &[0x86]].concat();
         let repaired = repair(&block)?;
         assert_eq!((repaired[0], repaired[1], repaired.last()), (0x83, NEW_ENTRY, Some(&0x86)));
-        let mut reader = Reader { block: &repaired, at: 2 };
-        let value = reader.literal().unwrap().decode().unwrap();
-        assert_eq!(reader.at, repaired.len() - 1);
+        let mut reader = Reader { block: &repaired, position: 2 };
+        let value = reader.read_literal().unwrap().decode().unwrap();
+        assert_eq!(reader.position, repaired.len() - 1);
         Some(value)
     }
 

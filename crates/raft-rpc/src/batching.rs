@@ -1,4 +1,5 @@
-//! Write coalescing: everything that a connection writes in one turn is sent with one system call.
+//! Write coalescing: everything that a connection writes in one turn of its event loop is sent with
+//! a single system call.
 //!
 //! h2 writes the header and the data of each frame of 1 KiB or more separately, and flushes after
 //! it. Each write costs a system call, a TCP segment, and often a wake-up of the receiver.
@@ -21,23 +22,23 @@ pub(crate) struct BatchingSocket<T>(Arc<Mutex<WriteBatch<T>>>);
 #[derive(Debug)]
 struct WriteBatch<T> {
     socket: T,
-    /// At most [`BATCH_MAX`] bytes. When the buffer is full, writes wait for the socket.
+    /// At most [`BATCH_BYTES_MAX`] bytes. When the buffer is full, writes wait for the socket.
     unsent: BytesMut,
     /// Whether flushes are deferred until the end of the turn.
     is_in_turn: bool,
     /// Whether the unsent bytes are held until the next turn.
-    is_kept: bool,
-    /// The error at the end of the last turn. The next flush returns it.
+    is_held: bool,
+    /// An error from the flush at the end of the last turn. The next flush returns it.
     error: Option<io::Error>,
     progress: Progress,
     /// Whether the last write would have blocked.
     is_full: bool,
 }
 
-const BATCH_MAX: usize = 64 << 10;
+const BATCH_BYTES_MAX: usize = 64 << 10;
 
 /// Longer writes go directly to the socket, because a copy would cost more than it saves.
-const COPIED_MAX: usize = 32 << 10;
+const COPY_BYTES_MAX: usize = 32 << 10;
 
 impl<T> Clone for BatchingSocket<T> {
     fn clone(&self) -> Self {
@@ -51,7 +52,7 @@ impl<T> BatchingSocket<T> {
             socket,
             unsent: BytesMut::new(),
             is_in_turn: false,
-            is_kept: false,
+            is_held: false,
             error: None,
             progress: Progress::default(),
             is_full: false,
@@ -64,10 +65,10 @@ impl<T> BatchingSocket<T> {
         self.batch().progress.clone()
     }
 
-    /// Holds this turn's writes until the next turn if `keep` returns `true`.
-    pub(crate) fn keep_unsent_if(&self, keep: impl FnOnce(&[u8]) -> bool) {
+    /// Holds this turn's writes until the next turn if `should_hold` returns `true`.
+    pub(crate) fn hold_unsent_if(&self, should_hold: impl FnOnce(&[u8]) -> bool) {
         let mut batch = self.batch();
-        batch.is_kept = keep(&batch.unsent);
+        batch.is_held = should_hold(&batch.unsent);
     }
 
     fn batch(&self) -> MutexGuard<'_, WriteBatch<T>> {
@@ -101,7 +102,7 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
     fn poll_send(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         while !self.unsent.is_empty() {
             let written = Pin::new(&mut self.socket).poll_write(context, &self.unsent);
-            self.note_write(written.is_pending());
+            self.record_write(written.is_pending());
             match ready!(written)? {
                 0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
                 written => self.unsent.advance(written),
@@ -112,15 +113,15 @@ impl<T: AsyncWrite + Unpin> WriteBatch<T> {
 
     /// Counts a write as progress only if the socket was full before. The send buffer accepts data
     /// even on a dead connection, but only the peer can drain it.
-    fn note_write(&mut self, is_full: bool) {
+    fn record_write(&mut self, is_full: bool) {
         let was_full = std::mem::replace(&mut self.is_full, is_full);
         if was_full && !is_full {
-            self.progress.note();
+            self.progress.record();
         }
     }
 
     fn poll_flush(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        if !std::mem::take(&mut self.is_kept) {
+        if !std::mem::take(&mut self.is_held) {
             ready!(self.poll_send(context))?;
         }
         Pin::new(&mut self.socket).poll_flush(context)
@@ -137,7 +138,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for BatchingSocket<T> {
         let before = buffer.filled().len();
         let read = Pin::new(&mut batch.socket).poll_read(context, buffer);
         if before < buffer.filled().len() {
-            batch.progress.note();
+            batch.progress.record();
         }
         read
     }
@@ -150,13 +151,13 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for BatchingSocket<T> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let mut batch = self.batch();
-        let is_long = bytes.len() > COPIED_MAX;
-        if is_long || batch.unsent.len() + bytes.len() > BATCH_MAX {
+        let is_large = bytes.len() > COPY_BYTES_MAX;
+        if is_large || batch.unsent.len() + bytes.len() > BATCH_BYTES_MAX {
             ready!(batch.poll_send(context))?;
         }
-        if is_long {
+        if is_large {
             let written = Pin::new(&mut batch.socket).poll_write(context, bytes);
-            batch.note_write(written.is_pending());
+            batch.record_write(written.is_pending());
             return written;
         }
         batch.unsent.extend_from_slice(bytes);
@@ -211,7 +212,8 @@ mod tests {
 
     #[tokio::test]
     async fn slow_reader_receives_all_bytes_in_order() {
-        let lengths = [1, COPIED_MAX, COPIED_MAX, 9, COPIED_MAX + 1, 3 * BATCH_MAX, 5000];
+        let lengths =
+            [1, COPY_BYTES_MAX, COPY_BYTES_MAX, 9, COPY_BYTES_MAX + 1, 3 * BATCH_BYTES_MAX, 5000];
         let chunks: Vec<Vec<u8>> =
             (0..).zip(lengths).map(|(byte, length)| vec![byte; length]).collect();
         let (near, mut far) = duplex(1000);
@@ -220,7 +222,7 @@ mod tests {
             for chunk in &chunks {
                 socket.write_all(chunk).await.unwrap();
                 socket.flush().await.unwrap();
-                assert!(socket.batch().unsent.len() <= BATCH_MAX);
+                assert!(socket.batch().unsent.len() <= BATCH_BYTES_MAX);
             }
             socket.shutdown().await.unwrap();
         });

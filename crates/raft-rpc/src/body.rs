@@ -24,22 +24,22 @@ pub struct Incoming {
     /// Whether all data has arrived, so that only trailers can follow.
     is_data_done: bool,
     /// Data that was already read from the stream.
-    read: Option<Bytes>,
+    buffered: Option<Bytes>,
 }
 
 impl Incoming {
     /// The body of this stream. Internal.
     #[doc(hidden)]
     pub fn new(stream: RecvStream) -> Self {
-        Self { stream, is_data_done: false, read: None }
+        Self { stream, is_data_done: false, buffered: None }
     }
 
     /// The body of a stream whose only message was already read. Internal.
     #[doc(hidden)]
     pub fn of_message(stream: RecvStream, message: &[u8]) -> Self {
-        let mut read = BytesMut::new();
-        frame::put_with(message.len(), &mut read, |out| out.extend_from_slice(message));
-        Self { stream, is_data_done: true, read: Some(read.freeze()) }
+        let mut buffered = BytesMut::new();
+        frame::put_with(message.len(), &mut buffered, |out| out.extend_from_slice(message));
+        Self { stream, is_data_done: true, buffered: Some(buffered.freeze()) }
     }
 }
 
@@ -51,8 +51,8 @@ impl Body for Incoming {
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, h2::Error>>> {
-        if let Some(read) = self.read.take() {
-            return Poll::Ready(Some(Ok(Frame::data(read))));
+        if let Some(buffered) = self.buffered.take() {
+            return Poll::Ready(Some(Ok(Frame::data(buffered))));
         }
         if !self.is_data_done {
             if let Some(data) = ready!(poll_data(&mut self.stream, context)) {
@@ -65,7 +65,7 @@ impl Body for Incoming {
     }
 
     fn is_end_stream(&self) -> bool {
-        self.read.is_none() && self.stream.is_end_stream()
+        self.buffered.is_none() && self.stream.is_end_stream()
     }
 }
 
@@ -107,8 +107,8 @@ pub(crate) async fn pump<B>(
             }
             Some(Ok(Ok(data))) => {
                 let Some(data) = with_reservation(data, response_budget) else {
-                    let full = "the client has not read its earlier responses";
-                    let trailers = frame::end(Err(Status::resource_exhausted(full)));
+                    let message = "the client has not read its earlier responses";
+                    let trailers = frame::trailers(Err(Status::resource_exhausted(message)));
                     drop(stream.send_trailers(trailers));
                     return;
                 };

@@ -16,7 +16,7 @@ pub(crate) struct Budget(Arc<Pool>);
 
 #[derive(Debug)]
 struct Pool {
-    held: AtomicUsize,
+    reserved: AtomicUsize,
     max: Limit,
 }
 
@@ -25,16 +25,16 @@ struct Pool {
 pub struct Share {
     /// `None` means that there is no limit.
     pool: Option<Arc<Pool>>,
-    held: usize,
+    reserved: usize,
 }
 
 impl Budget {
     pub(crate) fn new(max: Limit) -> Self {
-        Self(Arc::new(Pool { held: AtomicUsize::new(0), max }))
+        Self(Arc::new(Pool { reserved: AtomicUsize::new(0), max }))
     }
 
     pub(crate) fn share(&self) -> Share {
-        Share { pool: Some(Arc::clone(&self.0)), held: 0 }
+        Share { pool: Some(Arc::clone(&self.0)), reserved: 0 }
     }
 }
 
@@ -42,18 +42,18 @@ impl Share {
     /// Resizes this message's share to `bytes`.
     pub fn hold(&mut self, bytes: usize) -> Result<(), Status> {
         let Some(pool) = &self.pool else { return Ok(()) };
-        if bytes == self.held {
+        if bytes == self.reserved {
             return Ok(());
         }
-        let shrinks = bytes < self.held;
+        let is_shrinking = bytes < self.reserved;
         let update = |total: usize| {
-            let new_total = total.checked_sub(self.held)?.checked_add(bytes)?;
-            (shrinks || new_total <= pool.max.get()).then_some(new_total)
+            let new_total = total.checked_sub(self.reserved)?.checked_add(bytes)?;
+            (is_shrinking || new_total <= pool.max.get()).then_some(new_total)
         };
-        pool.held
+        pool.reserved
             .fetch_update(Ordering::Relaxed, Ordering::Relaxed, update)
             .map_err(|_full| Status::resource_exhausted("too many large messages at a time"))?;
-        self.held = bytes;
+        self.reserved = bytes;
         Ok(())
     }
 }
@@ -61,7 +61,7 @@ impl Share {
 impl Drop for Share {
     fn drop(&mut self) {
         if let Some(pool) = &self.pool {
-            pool.held.fetch_sub(self.held, Ordering::Relaxed);
+            pool.reserved.fetch_sub(self.reserved, Ordering::Relaxed);
         }
     }
 }
@@ -84,7 +84,7 @@ mod tests {
         drop(one);
         other.hold(100).unwrap();
         other.hold(0).unwrap();
-        assert_eq!(budget.0.held.load(Ordering::Relaxed), 0);
+        assert_eq!(budget.0.reserved.load(Ordering::Relaxed), 0);
         Share::default().hold(usize::MAX).unwrap();
     }
 }

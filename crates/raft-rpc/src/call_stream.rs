@@ -22,13 +22,13 @@ use crate::client::Channel;
 use crate::{BidiStream, Disconnected};
 
 /// The limit on request bytes blocked by flow control. Additional requests stay in the queue.
-const UNSENT_MAX: usize = 64 << 10;
+const UNSENT_BYTES_MAX: usize = 64 << 10;
 
 /// When many responses arrive together, the task delivers them in groups. The server can then
 /// process one group's next requests while the client is still handling the other responses. Each
 /// group costs the server an fsync.
-const GROUPS: usize = 3;
-const GROUP_MIN: usize = 64;
+const DELIVERY_GROUPS: usize = 3;
+const GROUP_SIZE_MIN: usize = 64;
 
 /// Pipelines calls to one method over a stream, and reopens the stream when needed. Internal.
 #[derive(Debug)]
@@ -43,7 +43,7 @@ pub struct CallStream<M> {
 #[derive(Debug)]
 pub struct StreamedCall<M> {
     queue: Arc<Queue<M>>,
-    notice: oneshot::Receiver<Notice>,
+    receiver: oneshot::Receiver<CallEvent>,
 }
 
 /// Why a call received no response.
@@ -57,16 +57,16 @@ pub enum Loss {
 
 /// A notification from the stream's task to a caller.
 #[derive(Debug)]
-enum Notice {
+enum CallEvent {
     Response(Result<Bytes, Loss>),
     /// The deadline has passed. The response will arrive on this channel.
-    Late(oneshot::Receiver<Notice>),
+    TimedOut(oneshot::Receiver<CallEvent>),
 }
 
 /// The stream task's handle to a call.
 #[derive(Debug)]
 struct Caller {
-    notices: oneshot::Sender<Notice>,
+    sender: oneshot::Sender<CallEvent>,
     deadline: Option<Instant>,
 }
 
@@ -84,7 +84,7 @@ struct QueueState<M> {
     /// size.
     unsent: VecDeque<(M, Caller)>,
     /// A lower bound on the deadlines of all calls.
-    first_deadline: Option<Instant>,
+    earliest_deadline: Option<Instant>,
     /// The number of callers still waiting.
     callers: usize,
     /// Whether the stream is closed to new calls. It terminates with its last caller.
@@ -93,11 +93,11 @@ struct QueueState<M> {
 }
 
 /// The task of a stream.
-struct Sender<M> {
+struct StreamTask<M> {
     queue: Arc<Queue<M>>,
     /// The callers of in-flight requests, in request order.
-    waiting: VecDeque<Caller>,
-    /// Fires at [`QueueState::first_deadline`].
+    in_flight: VecDeque<Caller>,
+    /// Fires at [`QueueState::earliest_deadline`].
     timer: Pin<Box<Sleep>>,
 }
 
@@ -125,7 +125,7 @@ impl<M: Message + 'static> CallStream<M> {
     ) -> Result<Result<Bytes, Loss>, StreamedCall<M>> {
         let mut call = self.start(request, Some(deadline));
         let response = if call.queue.runtime == Handle::current().id() {
-            poll_fn(|context| call.poll_notice(context)).await
+            poll_fn(|context| call.poll_event(context)).await
         } else {
             // The stream's timer belongs to another runtime, which may not be running.
             Box::pin(timeout_at(deadline, &mut call)).await.ok()
@@ -134,23 +134,23 @@ impl<M: Message + 'static> CallStream<M> {
     }
 
     fn start(&self, request: M, deadline: Option<Instant>) -> StreamedCall<M> {
-        let (notices, notice) = oneshot::channel();
-        let caller = Caller { notices, deadline };
+        let (sender, receiver) = oneshot::channel();
+        let caller = Caller { sender, deadline };
         let mut current = self.current.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(queue) = &*current
             && let mut state = queue.lock()
             && !state.is_closed
         {
             state.unsent.push_back((request, caller));
-            state.first_deadline = state.first_deadline.into_iter().chain(deadline).min();
+            state.earliest_deadline = state.earliest_deadline.into_iter().chain(deadline).min();
             state.callers += 1;
             state.wake();
-            return StreamedCall { queue: Arc::clone(queue), notice };
+            return StreamedCall { queue: Arc::clone(queue), receiver };
         }
 
         let state = QueueState {
             unsent: VecDeque::from([(request, caller)]),
-            first_deadline: deadline,
+            earliest_deadline: deadline,
             callers: 1,
             is_closed: false,
             task: None,
@@ -158,9 +158,9 @@ impl<M: Message + 'static> CallStream<M> {
         let queue = Arc::new(Queue { state: Mutex::new(state), runtime: Handle::current().id() });
         *current = Some(Arc::clone(&queue));
         let timer = Box::pin(sleep_until(Instant::now()));
-        let task = Sender { queue: Arc::clone(&queue), waiting: VecDeque::new(), timer };
+        let task = StreamTask { queue: Arc::clone(&queue), in_flight: VecDeque::new(), timer };
         self.channel.spawn(task.run(self.channel.clone(), self.path.clone(), self.bytes_max));
-        StreamedCall { queue, notice }
+        StreamedCall { queue, receiver }
     }
 }
 
@@ -176,11 +176,11 @@ impl<M> Drop for CallStream<M> {
 
 impl<M> StreamedCall<M> {
     /// Returns the response, or `None` when the deadline has passed.
-    fn poll_notice(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Loss>>> {
-        Poll::Ready(match ready!(Pin::new(&mut self.notice).poll(context)) {
-            Ok(Notice::Response(response)) => Some(response),
-            Ok(Notice::Late(next)) => {
-                self.notice = next;
+    fn poll_event(&mut self, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Loss>>> {
+        Poll::Ready(match ready!(Pin::new(&mut self.receiver).poll(context)) {
+            Ok(CallEvent::Response(response)) => Some(response),
+            Ok(CallEvent::TimedOut(next)) => {
+                self.receiver = next;
                 None
             }
             // The task completes every request that it has sent.
@@ -194,7 +194,7 @@ impl<M> Future for StreamedCall<M> {
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
         loop {
-            if let Some(response) = ready!(self.poll_notice(context)) {
+            if let Some(response) = ready!(self.poll_event(context)) {
                 return Poll::Ready(response);
             }
         }
@@ -203,8 +203,10 @@ impl<M> Future for StreamedCall<M> {
 
 impl<M> Drop for StreamedCall<M> {
     fn drop(&mut self) {
-        let is_pending =
-            matches!(self.notice.try_recv(), Ok(Notice::Late(_)) | Err(TryRecvError::Empty));
+        let is_pending = matches!(
+            self.receiver.try_recv(),
+            Ok(CallEvent::TimedOut(_)) | Err(TryRecvError::Empty)
+        );
         let mut state = self.queue.lock();
         state.callers -= 1;
         // Later calls must not wait behind a cancelled call, so they get a new stream.
@@ -220,14 +222,14 @@ impl<M> Drop for StreamedCall<M> {
 impl Caller {
     fn deliver(self, response: Result<Bytes, Loss>) {
         // A caller that has given up does not receive its response.
-        drop(self.notices.send(Notice::Response(response)));
+        drop(self.sender.send(CallEvent::Response(response)));
     }
 
     /// Notifies the caller if its deadline has passed. Otherwise returns the deadline.
     fn check_deadline(&mut self, now: Instant) -> Option<Instant> {
         if self.deadline.take_if(|deadline| *deadline <= now).is_some() {
-            let (notices, next) = oneshot::channel();
-            drop(std::mem::replace(&mut self.notices, notices).send(Notice::Late(next)));
+            let (sender, next) = oneshot::channel();
+            drop(std::mem::replace(&mut self.sender, sender).send(CallEvent::TimedOut(next)));
         }
         self.deadline
     }
@@ -251,23 +253,23 @@ impl<M> QueueState<M> {
     }
 }
 
-impl<M: Message> Sender<M> {
+impl<M: Message> StreamTask<M> {
     async fn run(mut self, channel: Channel, path: PathAndQuery, bytes_max: usize) {
         let mut opening = pin!(channel.open_stream(path, bytes_max));
         let opened = poll_fn(|context| {
             self.check_deadlines(context);
             opening.as_mut().poll(context)
         });
-        let loss = match opened.await {
+        let error = match opened.await {
             Ok(mut stream) => poll_fn(|context| self.poll(&mut stream, context)).await,
             Err(status) => {
                 let mut state = self.queue.lock();
                 state.is_closed = true;
-                self.waiting.extend(state.unsent.drain(..).map(|(_, caller)| caller));
+                self.in_flight.extend(state.unsent.drain(..).map(|(_, caller)| caller));
                 Loss::Broken(status)
             }
         };
-        self.fail_all(&loss);
+        self.fail_all(&error);
     }
 
     /// Notifies the callers whose deadlines have passed. The task wakes at the next deadline, and
@@ -275,7 +277,7 @@ impl<M: Message> Sender<M> {
     fn check_deadlines(&mut self, context: &mut Context<'_>) {
         let mut state = self.queue.lock();
         state.task = Some(context.waker().clone());
-        while let Some(deadline) = state.first_deadline {
+        while let Some(deadline) = state.earliest_deadline {
             if self.timer.deadline() != deadline {
                 self.timer.as_mut().reset(deadline);
             }
@@ -284,8 +286,8 @@ impl<M: Message> Sender<M> {
             }
             let now = Instant::now();
             let unsent = state.unsent.iter_mut().map(|(_, caller)| caller);
-            let callers = unsent.chain(&mut self.waiting);
-            state.first_deadline = callers.filter_map(|caller| caller.check_deadline(now)).min();
+            let callers = unsent.chain(&mut self.in_flight);
+            state.earliest_deadline = callers.filter_map(|caller| caller.check_deadline(now)).min();
         }
     }
 
@@ -293,12 +295,12 @@ impl<M: Message> Sender<M> {
     /// requests that are still in flight.
     fn poll(&mut self, stream: &mut BidiStream, context: &mut Context<'_>) -> Poll<Loss> {
         self.check_deadlines(context);
-        for _ in 0..(self.waiting.len() / GROUPS).max(GROUP_MIN) {
+        for _ in 0..(self.in_flight.len() / DELIVERY_GROUPS).max(GROUP_SIZE_MIN) {
             let Poll::Ready(message) = stream.poll_message(context) else {
                 return self.send(stream, context);
             };
-            if let Err(loss) = self.deliver(message) {
-                return Poll::Ready(loss);
+            if let Err(error) = self.deliver(message) {
+                return Poll::Ready(error);
             }
         }
         // The task runs again after the callers that it has woken.
@@ -313,12 +315,12 @@ impl<M: Message> Sender<M> {
             if state.is_finished() {
                 return Poll::Ready(Loss::Broken(Status::cancelled("no caller is left")));
             }
-            while stream.unsent() < UNSENT_MAX
+            while stream.unsent() < UNSENT_BYTES_MAX
                 && let Some((request, caller)) = state.unsent.pop_front()
             {
-                if !caller.notices.is_closed() {
+                if !caller.sender.is_closed() {
                     stream.put(&request);
-                    self.waiting.push_back(caller);
+                    self.in_flight.push_back(caller);
                 }
             }
             let has_more = !state.unsent.is_empty();
@@ -333,7 +335,7 @@ impl<M: Message> Sender<M> {
 
     /// Delivers a response to the oldest in-flight call.
     fn deliver(&mut self, message: Option<Result<Bytes, Status>>) -> Result<(), Loss> {
-        let broken = |why: &str| Loss::Broken(Status::internal(why));
+        let broken = |reason: &str| Loss::Broken(Status::internal(reason));
         let message = message.ok_or(Loss::NotSent)?.map_err(|status| match status.code() {
             // One response is too large. All in-flight calls receive this error, and `OutOfRange`
             // would wrongly imply that they had no effect.
@@ -341,7 +343,7 @@ impl<M: Message> Sender<M> {
             _ => Loss::Broken(status),
         })?;
         let next = self
-            .waiting
+            .in_flight
             .pop_front()
             .ok_or_else(|| broken("received a response without a request"))?;
         next.deliver(Ok(message));
@@ -349,20 +351,20 @@ impl<M: Message> Sender<M> {
     }
 }
 
-impl<M> Sender<M> {
+impl<M> StreamTask<M> {
     /// Fails all calls. Queued calls were never sent, which dropping their channels signals.
-    fn fail_all(&mut self, loss: &Loss) {
+    fn fail_all(&mut self, error: &Loss) {
         let mut state = self.queue.lock();
         state.is_closed = true;
         state.unsent.clear();
-        for caller in self.waiting.drain(..) {
-            caller.deliver(Err(loss.clone()));
+        for caller in self.in_flight.drain(..) {
+            caller.deliver(Err(error.clone()));
         }
     }
 }
 
 /// Runtime shutdown drops the task, and a caller may be waiting on another runtime.
-impl<M> Drop for Sender<M> {
+impl<M> Drop for StreamTask<M> {
     fn drop(&mut self) {
         self.fail_all(&Loss::Broken(Status::cancelled("the stream's task has terminated")));
     }

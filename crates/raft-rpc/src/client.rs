@@ -20,7 +20,7 @@ use tonic::Status;
 use crate::KeepAlive;
 use crate::batching::BatchingSocket;
 use crate::body::{Incoming, poll_data, pump};
-use crate::frame::{self, Assembly};
+use crate::frame::{self, UnaryDecoder};
 use crate::keepalive::Pinger;
 use crate::read_ahead::ReadAhead;
 use crate::stream::BidiStream;
@@ -182,19 +182,20 @@ impl Channel {
         let mut requests = self.ready().await?;
         let request = self.request(path);
         let (response, mut stream) =
-            requests.send_request(request, false).map_err(|error| self.lost(error))?;
-        stream.send_data(body.freeze(), true).map_err(|error| self.lost(error))?;
+            requests.send_request(request, false).map_err(|error| self.classify_error(error))?;
+        stream.send_data(body.freeze(), true).map_err(|error| self.classify_error(error))?;
 
-        let (head, mut body) = response.await.map_err(|error| self.lost(error))?.into_parts();
+        let (head, mut body) =
+            response.await.map_err(|error| self.classify_error(error))?.into_parts();
         check_head(&head)?;
-        let mut assembly = Assembly::default();
+        let mut decoder = UnaryDecoder::default();
         while let Some(chunk) = poll_fn(|context| poll_data(&mut body, context)).await {
-            assembly.add(chunk.map_err(|error| self.lost(error))?, bytes_max)?;
+            decoder.add(chunk.map_err(|error| self.classify_error(error))?, bytes_max)?;
         }
-        let trailers = body.trailers().await.map_err(|error| self.lost(error))?;
-        check_end(trailers.as_ref())?;
+        let trailers = body.trailers().await.map_err(|error| self.classify_error(error))?;
+        check_trailers(trailers.as_ref())?;
         let message =
-            assembly.finish(bytes_max)?.ok_or_else(|| Status::internal("empty response"))?;
+            decoder.finish(bytes_max)?.ok_or_else(|| Status::internal("empty response"))?;
         A::decode(message).map_err(|error| Status::internal(error.to_string()))
     }
 
@@ -212,8 +213,8 @@ impl Channel {
     ) -> Result<BidiStream, Status> {
         let mut requests = self.ready().await?;
         let sent = requests.send_request(self.request(path), false);
-        let (response, outbound) = sent.map_err(|error| self.lost(error))?;
-        Ok(BidiStream::calling(self.clone(), response, outbound, bytes_max))
+        let (response, outbound) = sent.map_err(|error| self.classify_error(error))?;
+        Ok(BidiStream::new_client(self.clone(), response, outbound, bytes_max))
     }
 
     /// Attaches this token to all subsequent calls, whenever it is set. Internal.
@@ -255,7 +256,7 @@ impl Channel {
         }
     }
 
-    pub(crate) fn lost(&self, error: h2::Error) -> Broken {
+    pub(crate) fn classify_error(&self, error: h2::Error) -> Broken {
         if error.reason() == Some(h2::Reason::REFUSED_STREAM) {
             return Broken::NotSent(error);
         }
@@ -294,11 +295,11 @@ impl Channel {
         let mut requests = self.ready().await?;
         let is_finished = http_body::Body::is_end_stream(&body);
         let sent = requests.send_request(Request::from_parts(head, ()), is_finished);
-        let (response, mut stream) = sent.map_err(|error| self.lost(error))?;
+        let (response, mut stream) = sent.map_err(|error| self.classify_error(error))?;
         if !is_finished {
             self.spawn(async move { pump(body, &mut stream, None).await });
         }
-        let response = response.await.map_err(|error| self.lost(error))?;
+        let response = response.await.map_err(|error| self.classify_error(error))?;
         Ok(response.map(Incoming::new))
     }
 }
@@ -348,13 +349,13 @@ pub(crate) fn check_head(head: &http::response::Parts) -> Result<(), Status> {
         return Err(Status::unknown(format!("unexpected HTTP status {}", head.status)));
     }
     match crate::header(&head.headers, "grpc-status") {
-        Some(_) => check_end(Some(&head.headers)),
+        Some(_) => check_trailers(Some(&head.headers)),
         None => Ok(()),
     }
 }
 
 /// Checks the status at the end of a response.
-pub(crate) fn check_end(trailers: Option<&HeaderMap>) -> Result<(), Status> {
+pub(crate) fn check_trailers(trailers: Option<&HeaderMap>) -> Result<(), Status> {
     // Decoding a status copies all headers.
     if trailers
         .and_then(|trailers| crate::header(trailers, "grpc-status"))

@@ -8,7 +8,7 @@ use tonic::{Code, Status};
 use crate::budget::Share;
 
 /// The size of the flag and the length before a message.
-pub(crate) const PREFIX: usize = 5;
+pub(crate) const PREFIX_BYTES: usize = 5;
 
 /// The values of the flag.
 const UNCOMPRESSED: u8 = 0;
@@ -28,8 +28,8 @@ pub fn put(message: &impl Message, out: &mut BytesMut) {
 /// Like [`put`], for a message of `length` bytes that `encode` appends. Internal.
 #[doc(hidden)]
 pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut BytesMut)) {
-    let end = out.len() + PREFIX + length;
-    out.reserve(PREFIX + length);
+    let end = out.len() + PREFIX_BYTES + length;
+    out.reserve(PREFIX_BYTES + length);
     out.put_u8(UNCOMPRESSED);
     out.put_u32(u32::try_from(length).expect("a message is smaller than 4 GiB"));
     encode(out);
@@ -38,7 +38,7 @@ pub fn put_with(length: usize, out: &mut BytesMut, encode: impl FnOnce(&mut Byte
 
 /// Assembles a body that must consist of a single message.
 #[derive(Debug, Default)]
-pub(crate) struct Assembly {
+pub(crate) struct UnaryDecoder {
     first: Bytes,
     /// All chunks in one buffer, if there is more than one chunk.
     rest: BytesMut,
@@ -48,7 +48,7 @@ pub(crate) struct Assembly {
     decompress: Option<Decompress>,
 }
 
-impl Assembly {
+impl UnaryDecoder {
     pub(crate) fn new(share: Share, decompress: Option<Decompress>) -> Self {
         Self { share, decompress, ..Self::default() }
     }
@@ -81,7 +81,7 @@ impl Assembly {
         if body.is_empty() {
             return Ok(None);
         }
-        if body.len() < PREFIX {
+        if body.len() < PREFIX_BYTES {
             return Err(truncated());
         }
         let is_compressed = body.get_u8() == COMPRESSED;
@@ -100,9 +100,9 @@ impl Assembly {
 #[derive(Debug, Default)]
 pub(crate) struct StreamDecoder {
     /// The buffered data, if it arrived in one chunk.
-    one: Bytes,
+    single: Bytes,
     /// The buffered data, if it arrived in several chunks.
-    several: BytesMut,
+    merged: BytesMut,
     /// The memory budget for the incomplete message.
     share: Share,
     /// `None` if messages must not be compressed.
@@ -117,19 +117,19 @@ impl StreamDecoder {
     /// Adds the next chunk.
     pub(crate) fn add(&mut self, chunk: Bytes) {
         if self.is_empty() {
-            self.one = chunk;
+            self.single = chunk;
             return;
         }
-        if self.several.is_empty() {
-            self.several = message_buffer(&std::mem::take(&mut self.one), chunk.len());
+        if self.merged.is_empty() {
+            self.merged = message_buffer(&std::mem::take(&mut self.single), chunk.len());
         }
-        self.several.extend_from_slice(&chunk);
+        self.merged.extend_from_slice(&chunk);
     }
 
     /// Returns the next message, or `None` if it is incomplete. Returns an error as soon as the
     /// message is known to be invalid or too large.
     pub(crate) fn next(&mut self, max: usize) -> Result<Option<Bytes>, Status> {
-        let head = if self.several.is_empty() { &self.one[..] } else { &self.several[..] };
+        let head = if self.merged.is_empty() { &self.single[..] } else { &self.merged[..] };
         let length = framed_len(head, max, self.decompress.is_some())?
             .filter(|length| *length <= head.len());
         let Some(length) = length else {
@@ -137,12 +137,12 @@ impl StreamDecoder {
             return Ok(None);
         };
         self.share.hold(0)?;
-        if !self.several.is_empty() {
-            self.one = std::mem::take(&mut self.several).freeze();
+        if !self.merged.is_empty() {
+            self.single = std::mem::take(&mut self.merged).freeze();
         }
-        let mut message = self.one.split_to(length);
+        let mut message = self.single.split_to(length);
         let is_compressed = message[0] == COMPRESSED;
-        message.advance(PREFIX);
+        message.advance(PREFIX_BYTES);
         match self.decompress {
             Some(decompress) if is_compressed => decompress(&message, max).map(Some),
             _ => Ok(Some(message)),
@@ -151,17 +151,17 @@ impl StreamDecoder {
 
     /// Whether the buffer is empty, so that the body does not end within a message.
     pub(crate) fn is_empty(&self) -> bool {
-        self.one.is_empty() && self.several.is_empty()
+        self.single.is_empty() && self.merged.is_empty()
     }
 }
 
 /// Copies the first chunk of a message into a buffer. If a quarter of the message has arrived, the
 /// buffer is sized for all of it, so later chunks cause no reallocation. A sender cannot reserve
 /// much memory for data that it never sends.
-fn message_buffer(first: &[u8], more: usize) -> BytesMut {
-    let length = first.get(1..PREFIX).map_or(0, |mut length| length.get_u32() as usize);
-    let arrived = first.len() + more;
-    let capacity = (PREFIX + length).clamp(arrived, 4 * arrived);
+fn message_buffer(first: &[u8], next_len: usize) -> BytesMut {
+    let length = first.get(1..PREFIX_BYTES).map_or(0, |mut length| length.get_u32() as usize);
+    let received = first.len() + next_len;
+    let capacity = (PREFIX_BYTES + length).clamp(received, 4 * received);
     let mut buffer = BytesMut::with_capacity(capacity);
     buffer.extend_from_slice(first);
     buffer
@@ -170,7 +170,7 @@ fn message_buffer(first: &[u8], more: usize) -> BytesMut {
 /// Returns the length of the next message including its prefix, or `None` if the prefix is
 /// incomplete.
 fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option<usize>, Status> {
-    let Some(prefix) = head.get(..PREFIX) else { return Ok(None) };
+    let Some(prefix) = head.get(..PREFIX_BYTES) else { return Ok(None) };
     match prefix[0] {
         UNCOMPRESSED => (),
         COMPRESSED if may_be_compressed => (),
@@ -183,7 +183,7 @@ fn framed_len(head: &[u8], max: usize, may_be_compressed: bool) -> Result<Option
     if max < length {
         return Err(too_large(&format!("found {length} bytes"), max));
     }
-    Ok(Some(PREFIX + length))
+    Ok(Some(PREFIX_BYTES + length))
 }
 
 /// The error for a message that is too large. It has the same code as in tonic.
@@ -207,15 +207,15 @@ pub(crate) fn truncated() -> Status {
 }
 
 /// Returns the trailers with the status of a call.
-pub(crate) fn end(outcome: Result<(), Status>) -> HeaderMap {
+pub(crate) fn trailers(outcome: Result<(), Status>) -> HeaderMap {
     let mut trailers = HeaderMap::with_capacity(1);
     match outcome {
         Ok(()) => drop(trailers.insert(GRPC_STATUS, OK)),
         // If the status message is not a valid header value, send only the code.
         Err(status) => {
             if status.add_header(&mut trailers).is_err() {
-                let plain = Status::new(status.code(), "");
-                plain.add_header(&mut trailers).expect("a status code is a valid header value");
+                let code_only = Status::new(status.code(), "");
+                code_only.add_header(&mut trailers).expect("a status code is a valid header value");
             }
         }
     }
@@ -227,11 +227,11 @@ mod tests {
     use super::*;
 
     fn assembled(chunks: &[&[u8]], max: usize) -> Result<Option<Bytes>, Code> {
-        let mut assembly = Assembly::default();
+        let mut decoder = UnaryDecoder::default();
         for chunk in chunks {
-            assembly.add(Bytes::copy_from_slice(chunk), max).map_err(|status| status.code())?;
+            decoder.add(Bytes::copy_from_slice(chunk), max).map_err(|status| status.code())?;
         }
-        assembly.finish(max).map_err(|status| status.code())
+        decoder.finish(max).map_err(|status| status.code())
     }
 
     /// A message stays the same however it is divided into chunks, and any other body is rejected.
@@ -245,7 +245,7 @@ mod tests {
             assert_eq!(assembled(&[&body[..cut]], 3), Err(Code::Internal), "ends at {cut}");
         }
         assert_eq!(assembled(&[], 3), Ok(None));
-        assert_eq!(assembled(&[&[0; PREFIX]], 3), Ok(Some(Bytes::new())));
+        assert_eq!(assembled(&[&[0; PREFIX_BYTES]], 3), Ok(Some(Bytes::new())));
         assert_eq!(assembled(&[&body], 2), Err(Code::OutOfRange));
         assert_eq!(assembled(&[&body, b"d"], 9), Err(Code::Unimplemented));
         assert_eq!(assembled(&[&[1, 0, 0, 0, 0]], 9), Err(Code::Internal));

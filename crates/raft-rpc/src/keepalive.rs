@@ -27,7 +27,7 @@ pub struct KeepAlive {
 pub(crate) struct Progress(Arc<AtomicBool>);
 
 impl Progress {
-    pub(crate) fn note(&self) {
+    pub(crate) fn record(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
@@ -42,51 +42,51 @@ pub(crate) struct Pinger {
     pings: PingPong,
     settings: KeepAlive,
     /// When the next ping is due, or the deadline for the pending ack.
-    next: Pin<Box<Sleep>>,
-    awaits_pong: bool,
+    timer: Pin<Box<Sleep>>,
+    is_pong_pending: bool,
     progress: Progress,
 }
 
 impl Pinger {
     pub(crate) fn new(pings: PingPong, settings: KeepAlive, progress: Progress) -> Self {
-        let next = Box::pin(tokio::time::sleep(settings.interval));
-        Self { pings, settings, next, awaits_pong: false, progress }
+        let timer = Box::pin(tokio::time::sleep(settings.interval));
+        Self { pings, settings, timer, is_pong_pending: false, progress }
     }
 
     /// Ready when a ping times out or the connection has closed.
     pub(crate) fn poll_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
-            if self.awaits_pong {
+            if self.is_pong_pending {
                 match self.pings.poll_pong(context) {
                     Poll::Ready(Ok(_pong)) => {
-                        self.awaits_pong = false;
-                        self.next.as_mut().reset(Instant::now() + self.settings.interval);
+                        self.is_pong_pending = false;
+                        self.timer.as_mut().reset(Instant::now() + self.settings.interval);
                     }
                     Poll::Ready(Err(_)) => return Poll::Ready(()),
                     Poll::Pending => return self.poll_pong_timeout(context),
                 }
             }
-            if self.next.as_mut().poll(context).is_pending() {
+            if self.timer.as_mut().poll(context).is_pending() {
                 return Poll::Pending;
             }
             if self.pings.send_ping(Ping::opaque()).is_err() {
                 return Poll::Ready(());
             }
-            self.awaits_pong = true;
+            self.is_pong_pending = true;
             // Earlier progress says nothing about the time after this ping.
             self.progress.take();
-            self.next.as_mut().reset(Instant::now() + self.settings.patience);
+            self.timer.as_mut().reset(Instant::now() + self.settings.patience);
         }
     }
 
     /// Ready once the timeout elapses without progress.
     fn poll_pong_timeout(&mut self, context: &mut Context<'_>) -> Poll<()> {
         loop {
-            ready!(self.next.as_mut().poll(context));
+            ready!(self.timer.as_mut().poll(context));
             if !self.progress.take() {
                 return Poll::Ready(());
             }
-            self.next.as_mut().reset(Instant::now() + self.settings.patience);
+            self.timer.as_mut().reset(Instant::now() + self.settings.patience);
         }
     }
 }
@@ -99,8 +99,8 @@ mod tests {
 
     /// Fires the current timer, and returns whether the connection has then timed out.
     async fn times_out_when_fired(pinger: &mut Pinger) -> bool {
-        pinger.next.as_mut().reset(Instant::now());
-        pinger.next.as_mut().await;
+        pinger.timer.as_mut().reset(Instant::now());
+        pinger.timer.as_mut().await;
         pinger.poll_timeout(&mut Context::from_waker(Waker::noop())).is_ready()
     }
 
@@ -114,7 +114,7 @@ mod tests {
         let mut pinger = Pinger::new(connection.ping_pong().unwrap(), settings, progress.clone());
         assert!(!times_out_when_fired(&mut pinger).await, "the first timer only sends a ping");
         for _ in 0..3 {
-            progress.note();
+            progress.record();
             assert!(!times_out_when_fired(&mut pinger).await);
         }
         assert!(times_out_when_fired(&mut pinger).await);

@@ -13,22 +13,22 @@ use tokio_util::io::poll_read_buf;
 pub(crate) struct ReadAhead<T> {
     pub(crate) stream: T,
     /// Buffered data that has not been consumed.
-    ahead: BytesMut,
+    buffered: BytesMut,
     /// Whether the last read filled its buffer, so that there is probably more data.
-    more: bool,
+    has_more: bool,
 }
 
-/// The size of a chunk.
-const CHUNK: usize = 64 << 10;
+/// How many bytes to read ahead.
+const CHUNK_BYTES: usize = 64 << 10;
 
 impl<T> ReadAhead<T> {
     pub(crate) fn new(stream: T) -> Self {
-        Self::after(BytesMut::new(), stream)
+        Self::with_buffered(BytesMut::new(), stream)
     }
 
-    /// Continues a stream from which `ahead` has been read.
-    pub(crate) fn after(ahead: BytesMut, stream: T) -> Self {
-        Self { stream, ahead, more: false }
+    /// Wraps a stream, replaying the `buffered` bytes that were already read from it.
+    pub(crate) fn with_buffered(buffered: BytesMut, stream: T) -> Self {
+        Self { stream, buffered, has_more: false }
     }
 }
 
@@ -38,29 +38,29 @@ impl<T: AsyncRead + Unpin> AsyncRead for ReadAhead<T> {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        let Self { stream, ahead, more } = &mut *self;
-        if ahead.is_empty() {
-            if !*more || buffer.remaining() >= CHUNK {
+        let Self { stream, buffered, has_more } = &mut *self;
+        if buffered.is_empty() {
+            if !*has_more || buffer.remaining() >= CHUNK_BYTES {
                 let read = Pin::new(stream).poll_read(context, buffer);
-                *more = read.is_ready() && buffer.remaining() == 0;
-                if !*more {
-                    *ahead = BytesMut::new();
+                *has_more = read.is_ready() && buffer.remaining() == 0;
+                if !*has_more {
+                    *buffered = BytesMut::new();
                 }
                 return read;
             }
-            ahead.reserve(CHUNK);
-            let read = poll_read_buf(Pin::new(stream), context, ahead);
-            *more = matches!(read, Poll::Ready(Ok(CHUNK..)));
+            buffered.reserve(CHUNK_BYTES);
+            let read = poll_read_buf(Pin::new(stream), context, buffered);
+            *has_more = matches!(read, Poll::Ready(Ok(CHUNK_BYTES..)));
             if !matches!(read, Poll::Ready(Ok(1..))) {
-                *ahead = BytesMut::new();
+                *buffered = BytesMut::new();
             }
             ready!(read)?;
         }
-        let length = ahead.len().min(buffer.remaining());
-        buffer.put_slice(&ahead[..length]);
-        ahead.advance(length);
-        if ahead.is_empty() && !*more {
-            *ahead = BytesMut::new();
+        let length = buffered.len().min(buffer.remaining());
+        buffer.put_slice(&buffered[..length]);
+        buffered.advance(length);
+        if buffered.is_empty() && !*has_more {
+            *buffered = BytesMut::new();
         }
         Poll::Ready(Ok(()))
     }

@@ -15,9 +15,9 @@ use crate::Limit;
 /// extension.
 #[derive(Clone, Debug)]
 pub struct ResponseBudget {
-    own: Arc<Semaphore>,
-    all: Arc<Semaphore>,
-    all_max: Limit,
+    local: Arc<Semaphore>,
+    global: Arc<Semaphore>,
+    global_max: Limit,
 }
 
 /// Memory reserved for a response, released on drop. If a tonic service adds it to the response
@@ -28,38 +28,42 @@ pub struct Reservation(Arc<Permits>);
 #[derive(Debug)]
 struct Permits {
     bytes: usize,
-    _own: OwnedSemaphorePermit,
-    _all: OwnedSemaphorePermit,
+    _local: OwnedSemaphorePermit,
+    _global: OwnedSemaphorePermit,
 }
 
 /// Responses up to this size reserve no memory, because the number of calls on a connection is
 /// limited anyway.
-const SMALL_MAX: usize = 1 << 10;
+const SMALL_RESPONSE_BYTES_MAX: usize = 1 << 10;
 
 /// The number of connections that it takes to exhaust the global budget.
-const CONNECTIONS: usize = 8;
+const CONNECTION_SHARES: usize = 8;
 
 /// The total number of permits. The semaphores count fractions of the global limit rather than
 /// bytes, so a waiting response is not starved if the limit drops below its size.
-const PARTS: usize = 1 << 30;
+const TOTAL_PERMITS: usize = 1 << 30;
 
 /// The global budget, from which per-connection budgets are derived.
 #[derive(Clone, Debug)]
 pub(crate) struct ResponseBudgets {
-    all: Arc<Semaphore>,
-    all_max: Limit,
+    global: Arc<Semaphore>,
+    global_max: Limit,
 }
 
 impl ResponseBudgets {
     /// Creates a global budget of `bytes`. A connection may use a fraction of it, or hold a single
     /// larger response.
     pub(crate) fn new(bytes: Limit) -> Self {
-        Self { all: Arc::new(Semaphore::new(PARTS)), all_max: bytes }
+        Self { global: Arc::new(Semaphore::new(TOTAL_PERMITS)), global_max: bytes }
     }
 
     pub(crate) fn connection(&self) -> ResponseBudget {
-        let own = Arc::new(Semaphore::new(PARTS / CONNECTIONS));
-        ResponseBudget { own, all: Arc::clone(&self.all), all_max: self.all_max.clone() }
+        let local = Arc::new(Semaphore::new(TOTAL_PERMITS / CONNECTION_SHARES));
+        ResponseBudget {
+            local,
+            global: Arc::clone(&self.global),
+            global_max: self.global_max.clone(),
+        }
     }
 }
 
@@ -67,25 +71,25 @@ impl ResponseBudget {
     /// Creates a budget of `bytes` without a per-connection limit. Internal.
     #[doc(hidden)]
     pub fn shared(bytes: impl Into<Limit>) -> Self {
-        let own = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
-        Self { own, ..ResponseBudgets::new(bytes.into()).connection() }
+        let local = Arc::new(Semaphore::new(Semaphore::MAX_PERMITS));
+        Self { local, ..ResponseBudgets::new(bytes.into()).connection() }
     }
 
     /// Reserves memory for a response of this size, if it is available immediately.
     pub fn try_take(&self, bytes: usize) -> Option<Reservation> {
-        let [own, all] = self.costs(bytes);
-        let own = Arc::clone(&self.own).try_acquire_many_owned(own).ok()?;
-        let all = Arc::clone(&self.all).try_acquire_many_owned(all).ok()?;
-        Some(Reservation::new(bytes, own, all))
+        let [local, global] = self.costs(bytes);
+        let local = Arc::clone(&self.local).try_acquire_many_owned(local).ok()?;
+        let global = Arc::clone(&self.global).try_acquire_many_owned(global).ok()?;
+        Some(Reservation::new(bytes, local, global))
     }
 
     /// Waits until enough memory is available, and reserves it. Waiters are served in FIFO order.
     pub async fn take(&self, bytes: usize) -> Reservation {
-        const OPEN: &str = "the semaphore is never closed";
-        let [own, all] = self.costs(bytes);
-        let own = Arc::clone(&self.own).acquire_many_owned(own).await.expect(OPEN);
-        let all = Arc::clone(&self.all).acquire_many_owned(all).await.expect(OPEN);
-        Reservation::new(bytes, own, all)
+        const NEVER_CLOSED: &str = "the semaphore is never closed";
+        let [local, global] = self.costs(bytes);
+        let local = Arc::clone(&self.local).acquire_many_owned(local).await.expect(NEVER_CLOSED);
+        let global = Arc::clone(&self.global).acquire_many_owned(global).await.expect(NEVER_CLOSED);
+        Reservation::new(bytes, local, global)
     }
 
     /// A response's cost against the per-connection and the global budget. A response that exceeds
@@ -94,15 +98,17 @@ impl ResponseBudget {
         if !Reservation::is_needed(bytes) {
             return [0; 2];
         }
-        let parts = (bytes as u64).saturating_mul(PARTS as u64) / self.all_max.get().max(1) as u64;
-        let cost = |max: usize| u32::try_from(parts.min(max as u64)).expect("`PARTS` fits");
-        [cost(PARTS / CONNECTIONS), cost(PARTS)]
+        let permits = (bytes as u64).saturating_mul(TOTAL_PERMITS as u64)
+            / self.global_max.get().max(1) as u64;
+        let cost =
+            |max: usize| u32::try_from(permits.min(max as u64)).expect("`TOTAL_PERMITS` fits");
+        [cost(TOTAL_PERMITS / CONNECTION_SHARES), cost(TOTAL_PERMITS)]
     }
 }
 
 impl Reservation {
-    fn new(bytes: usize, own: OwnedSemaphorePermit, all: OwnedSemaphorePermit) -> Self {
-        Self(Arc::new(Permits { bytes, _own: own, _all: all }))
+    fn new(bytes: usize, local: OwnedSemaphorePermit, global: OwnedSemaphorePermit) -> Self {
+        Self(Arc::new(Permits { bytes, _local: local, _global: global }))
     }
 
     /// Whether this reservation covers a response of this size.
@@ -113,7 +119,7 @@ impl Reservation {
     /// Whether a response of this size needs to reserve memory. Internal.
     #[doc(hidden)]
     pub fn is_needed(bytes: usize) -> bool {
-        bytes > SMALL_MAX
+        bytes > SMALL_RESPONSE_BYTES_MAX
     }
 
     /// Ties the reservation to `bytes`, so that it is released when their last slice is dropped.
@@ -151,7 +157,7 @@ mod tests {
         let reservation = one.try_take(60_000).unwrap();
         assert!(reservation.fits(60_000) && !reservation.fits(60_001));
         assert!(one.try_take(60_000).is_none());
-        assert!(one.try_take(SMALL_MAX).is_some(), "small ones always fit");
+        assert!(one.try_take(SMALL_RESPONSE_BYTES_MAX).is_some(), "small ones always fit");
         let second = other.try_take(60_000);
         assert!(second.is_some());
 
@@ -163,7 +169,10 @@ mod tests {
         assert!(one.take(60_000).now_or_never().is_some());
 
         let whole = one.try_take(200_000).unwrap();
-        assert!(one.try_take(SMALL_MAX + 1).is_none(), "the connection's budget is exhausted");
+        assert!(
+            one.try_take(SMALL_RESPONSE_BYTES_MAX + 1).is_none(),
+            "the connection's budget is exhausted"
+        );
         let connections: Vec<_> = (0..9).map(|_| response_budgets.connection()).collect();
         let reservations =
             connections.iter().filter_map(|response_budget| response_budget.try_take(100_000));

@@ -168,14 +168,14 @@ pub trait Handler: Send + Unpin + 'static {
     }
 }
 
-/// The handler of a call. Internal.
+/// Selects the handler that serves a call. Internal.
 #[doc(hidden)]
 pub enum Admission<D> {
-    /// The handler of the connection.
+    /// Use the connection's handler.
     Usual,
-    /// This handler.
+    /// Use the given handler.
     With(D),
-    /// The handler that this future resolves to. An error is returned to the client.
+    /// Use the handler that this future resolves to. An error is returned to the client.
     Later(BoxFuture<'static, Result<D, Status>>),
     /// The call is rejected with this status.
     Refused(Status),
@@ -186,7 +186,7 @@ impl<D> Admission<D> {
     pub async fn handler(self) -> Result<Option<D>, Status> {
         match self {
             Self::Usual => Ok(None),
-            Self::With(own) => Ok(Some(own)),
+            Self::With(handler) => Ok(Some(handler)),
             Self::Later(admitting) => admitting.await.map(Some),
             Self::Refused(status) => Err(status),
         }

@@ -85,7 +85,7 @@ impl StreamHandler {
 }
 
 impl BidiStream {
-    pub(crate) fn calling(
+    pub(crate) fn new_client(
         channel: Channel,
         response: ResponseFuture,
         outbound: SendStream<Bytes>,
@@ -181,7 +181,7 @@ impl BidiStream {
                         Err(error) => return self.abort(error),
                     };
                     self.inbound = Inbound::Finished;
-                    if let Err(status) = client::check_end(trailers.as_ref()) {
+                    if let Err(status) = client::check_trailers(trailers.as_ref()) {
                         return self.fail(status);
                     }
                 }
@@ -206,7 +206,7 @@ impl BidiStream {
 
     fn abort<T>(&mut self, error: h2::Error) -> Poll<Option<Result<T, Status>>> {
         let status = match &self.channel {
-            Some(channel) => channel.lost(error).into(),
+            Some(channel) => channel.classify_error(error).into(),
             None => Status::from_error(Box::new(error)),
         };
         self.fail(status)
@@ -283,7 +283,7 @@ impl BidiStream {
     /// Server only: sends the buffered messages and then the final status.
     pub async fn finish(mut self, outcome: Result<(), Status>) {
         if self.flush().await.is_ok() {
-            drop(self.outbound.send_trailers(frame::end(outcome)));
+            drop(self.outbound.send_trailers(frame::trailers(outcome)));
         }
     }
 }

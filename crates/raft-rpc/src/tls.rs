@@ -101,41 +101,42 @@ impl Credentials {
         roots: Option<&[u8]>,
         protocols: &Protocols,
     ) -> Result<Self, CredentialsError> {
-        let Parts { chain, key, roots } = Parts::read(chain, key, roots)?;
-        let (own, intermediates) = chain.split_first().expect("a chain is not empty");
-        let names = dns_names(own).map_err(CredentialsError::Certificate)?;
-        let expires_at = expiry_of(own);
-        let trusted = trust(&roots)?;
+        let ParsedCredentials { chain, key, roots } = ParsedCredentials::read(chain, key, roots)?;
+        let (leaf, intermediates) = chain.split_first().expect("a chain is not empty");
+        let names = dns_names(leaf).map_err(CredentialsError::Certificate)?;
+        let expires_at = certificate_expiry(leaf);
+        let trusted = root_store(&roots)?;
         let provider = Arc::clone(&protocols.provider);
         let client = client_config(&trusted, Some((&chain, &key)), protocols)?;
 
         let verifier = if roots.is_empty() {
             WebPkiClientVerifier::no_client_auth()
         } else {
-            let built = WebPkiClientVerifier::builder_with_provider(trusted, Arc::clone(&provider));
-            built.build().map_err(|error| CredentialsError::Authorities(error.to_string()))?
+            let builder =
+                WebPkiClientVerifier::builder_with_provider(trusted, Arc::clone(&provider));
+            builder.build().map_err(|error| CredentialsError::Authorities(error.to_string()))?
         };
         let checked = verifier
             .offer_client_auth()
-            .then(|| verifier.verify_client_cert(own, intermediates, UnixTime::now()));
+            .then(|| verifier.verify_client_cert(leaf, intermediates, UnixTime::now()));
         let flaw = match checked {
             None | Some(Ok(_)) => None,
             Some(Err(rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer)))
-                if roots.iter().all(|root| root == own) =>
+                if roots.iter().all(|root| root == leaf) =>
             {
-                let why = "the file contains no CA certificate, so no node would be trusted";
-                return Err(CredentialsError::Authorities(why.to_owned()));
+                let reason = "the file contains no CA certificate, so no node would be trusted";
+                return Err(CredentialsError::Authorities(reason.to_owned()));
             }
             Some(Err(error)) => Some(messages::handshake_error(&error).cause().into()),
         };
 
-        let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
+        let key_error = |error: rustls::Error| CredentialsError::Key(error.to_string());
         let mut server = ServerConfig::builder_with_provider(provider)
             .with_protocol_versions(&protocols.versions)
-            .map_err(unusable)?
+            .map_err(key_error)?
             .with_client_cert_verifier(verifier)
             .with_single_cert(chain, key)
-            .map_err(unusable)?;
+            .map_err(key_error)?;
         server.alpn_protocols = vec![HTTP2.to_vec()];
         server.session_storage = Arc::new(NoServerSessionStorage {});
         server.send_tls13_tickets = 0;
@@ -145,12 +146,12 @@ impl Credentials {
     /// Creates credentials for a client that trusts these CAs and has no certificate. Internal.
     #[doc(hidden)]
     pub fn anonymous(roots: &[u8], protocols: &Protocols) -> Result<Self, CredentialsError> {
-        let roots = with_certificates(roots).map_err(CredentialsError::Authorities)?;
+        let roots = parse_certificates(roots).map_err(CredentialsError::Authorities)?;
         if dns_names(&roots.certificates[0]).is_ok_and(|names| !names.is_empty()) {
             // DNS names suggest a client certificate with a missing key, not a CA.
             roots.key().map_err(CredentialsError::Key)?;
         }
-        let client = client_config(&trust(&roots.certificates)?, None, protocols)?;
+        let client = client_config(&root_store(&roots.certificates)?, None, protocols)?;
         Ok(Self { flaw: None, client, server: None, names: Arc::default(), expires_at: None })
     }
 
@@ -261,7 +262,7 @@ impl Credentials {
     }
 }
 
-fn trust(roots: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, CredentialsError> {
+fn root_store(roots: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, CredentialsError> {
     let mut trusted = RootCertStore::empty();
     for root in roots {
         let added = trusted.add(root.clone());
@@ -272,17 +273,17 @@ fn trust(roots: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, Creden
 
 fn client_config(
     trusted: &Arc<RootCertStore>,
-    own: Option<(&[CertificateDer<'static>], &PrivateKeyDer<'static>)>,
+    leaf: Option<(&[CertificateDer<'static>], &PrivateKeyDer<'static>)>,
     protocols: &Protocols,
 ) -> Result<Arc<ClientConfig>, CredentialsError> {
-    let unusable = |error: rustls::Error| CredentialsError::Key(error.to_string());
+    let key_error = |error: rustls::Error| CredentialsError::Key(error.to_string());
     let builder = ClientConfig::builder_with_provider(Arc::clone(&protocols.provider))
         .with_protocol_versions(&protocols.versions)
-        .map_err(unusable)?
+        .map_err(key_error)?
         .with_root_certificates(Arc::clone(trusted));
-    let mut client = match own {
+    let mut client = match leaf {
         Some((chain, key)) => {
-            builder.with_client_auth_cert(chain.to_vec(), key.clone_key()).map_err(unusable)?
+            builder.with_client_auth_cert(chain.to_vec(), key.clone_key()).map_err(key_error)?
         }
         None => builder.with_no_client_auth(),
     };
@@ -293,7 +294,7 @@ fn client_config(
 }
 
 /// Reads a file that must contain a certificate.
-fn with_certificates(pem: &[u8]) -> Result<Blocks, String> {
+fn parse_certificates(pem: &[u8]) -> Result<Blocks, String> {
     let blocks = Blocks::read(pem)?;
     if blocks.certificates.is_empty() {
         return Err("the file contains no certificate in PEM format".to_owned());
@@ -323,40 +324,40 @@ fn provider() -> CryptoProvider {
 }
 
 /// The parsed credential files.
-struct Parts {
+struct ParsedCredentials {
     /// Starts with the leaf certificate, which matches the key.
     chain: Vec<CertificateDer<'static>>,
     key: PrivateKeyDer<'static>,
     roots: Vec<CertificateDer<'static>>,
 }
 
-impl Parts {
+impl ParsedCredentials {
     /// Parses the files, and checks that they are consistent and that every block is used.
     fn read(chain: &[u8], key: &[u8], roots: Option<&[u8]>) -> Result<Self, CredentialsError> {
         use CredentialsError::{Authorities, Certificate, Key, Mismatch};
-        let chain = with_certificates(chain).map_err(Certificate)?;
+        let chain = parse_certificates(chain).map_err(Certificate)?;
         let key_file = Blocks::read(key).map_err(Key)?;
         let key = key_file.key().map_err(Key)?.clone_key();
         let signing_key = pem::signing_key(&key).map_err(Key)?;
-        let roots = roots.map(with_certificates).transpose().map_err(Authorities)?;
+        let roots = roots.map(parse_certificates).transpose().map_err(Authorities)?;
         let roots = roots.unwrap_or_default();
 
-        let fits = |certificate: &CertificateDer<'static>| {
+        let matches_key = |certificate: &CertificateDer<'static>| {
             let pair = CertifiedKey::new(vec![certificate.clone()], Arc::clone(&signing_key));
             pair.keys_match().is_ok()
         };
-        match chain.certificates.iter().position(fits) {
+        match chain.certificates.iter().position(matches_key) {
             Some(0) => (),
-            Some(at) => {
+            Some(index) => {
                 return Err(Certificate(format!(
                     "wrong order: certificate {} matches the private key and must come first",
-                    at + 1
+                    index + 1
                 )));
             }
             None => {
                 // No key matches an unreadable certificate, so report that error first.
-                let own_certificate = &chain.certificates[0];
-                dns_names(own_certificate).map_err(Certificate)?;
+                let leaf = &chain.certificates[0];
+                dns_names(leaf).map_err(Certificate)?;
                 return Err(Mismatch);
             }
         }
@@ -364,8 +365,9 @@ impl Parts {
         // process could read the reason.
         let sizes = chain.certificates.iter().map(|cert| cert.len() + CERTIFICATE_OVERHEAD);
         if sizes.sum::<usize>() > CHAIN_BYTES_MAX {
-            let why = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed ones";
-            return Err(Certificate(why.to_owned()));
+            let reason = "a handshake cannot carry more than 64 KiB of certificates: keep only the needed \
+                 ones";
+            return Err(Certificate(reason.to_owned()));
         }
 
         let check_keys = |file: &Blocks| match file.keys.iter().find(|other| **other != key) {
@@ -391,7 +393,7 @@ fn dns_names(certificate: &CertificateDer<'_>) -> Result<Vec<String>, String> {
 /// The Unix time at which a certificate expires. webpki reveals this time only in an error, so the
 /// function verifies the certificate for a time in the far future. A parser for X.509 would be a
 /// large dependency for every client.
-fn expiry_of(certificate: &CertificateDer<'_>) -> Option<i64> {
+fn certificate_expiry(certificate: &CertificateDer<'_>) -> Option<i64> {
     let parsed = webpki::EndEntityCert::try_from(certificate).ok()?;
     let far_future = UnixTime::since_unix_epoch(Duration::MAX);
     let usage = webpki::KeyUsage::client_auth();

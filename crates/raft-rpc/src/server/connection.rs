@@ -33,7 +33,7 @@ use super::http_handler::HttpService;
 use super::ping_ack::PingAckDelay;
 use super::read_limit::{MeteredSocket, ReadLimit, yield_task};
 use super::unary_handler::ReadyResponse;
-use super::wakeups::{FutureSet, PartWaker};
+use super::wakeups::{FutureSet, MutingWaker};
 use super::{Handler, Options, http1};
 use crate::batching::BatchingSocket;
 use crate::body::send;
@@ -46,7 +46,7 @@ use crate::response_budget::{Reservation, ResponseBudget};
 /// A connection that has completed its handshake.
 pub(super) struct Connection<T, D: Handler> {
     http: h2::server::Connection<MeteredSocket<BatchingSocket<ReadAhead<T>>>, Bytes>,
-    http_waker: PartWaker,
+    http_waker: MutingWaker,
     read_limit: ReadLimit,
     cancelled: CancelledStreams,
     budget: Budget,
@@ -60,11 +60,11 @@ pub(super) struct Connection<T, D: Handler> {
     /// The calls in progress.
     calls: Slab<Call<D>>,
     /// Work that cannot be finished in one step.
-    slow: FutureSet<Option<Step<D>>>,
-    slow_waker: PartWaker,
-    /// The calls of [`super::UnaryHandler`]s.
+    deferred: FutureSet<Option<Step<D>>>,
+    deferred_waker: MutingWaker,
+    /// In-flight calls served by a [`super::UnaryHandler`].
     in_flight: FutureSet<Option<ReadyResponse>>,
-    /// Their responses that have not been sent yet.
+    /// Unary handler responses that have not been sent yet.
     completed: VecDeque<ReadyResponse>,
     pinger: Option<Pinger>,
     /// When the server sent GOAWAY.
@@ -83,7 +83,7 @@ struct Call<D: Handler> {
     /// See [`ArrivedCall::handler`].
     handler: Option<D>,
     /// Dropped together with the call.
-    held: Option<D::Held>,
+    guard: Option<D::Held>,
     deadline: Option<Instant>,
     /// A read's request, kept so that the read can be re-executed if the response budget is
     /// exhausted.
@@ -94,16 +94,16 @@ struct Call<D: Handler> {
 
 /// Work that can take several turns. It returns a [`Step`] if the connection must continue the
 /// call.
-type SlowWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
+type DeferredWork<D> = Pin<Box<dyn Future<Output = Option<Step<D>>> + Send>>;
 
 /// The stage that a call has reached.
 enum Step<D: Handler> {
     Admitted(D, Box<Request<RecvStream>>, SendResponse<Bytes>, Option<Instant>),
-    Arrived(ArrivedCall<D>),
+    Received(ReceivedCall<D>),
 }
 
-/// A call whose message has arrived or failed.
-struct ArrivedCall<D: Handler> {
+/// A call whose request message has been received, or could not be read.
+struct ReceivedCall<D: Handler> {
     method: D::Method,
     /// The call's own handler, if it has one.
     handler: Option<D>,
@@ -115,17 +115,17 @@ struct ArrivedCall<D: Handler> {
 }
 
 /// The maximum number of calls that are accepted in one turn.
-const ACCEPTED_MAX: usize = 128;
+const ACCEPTS_PER_TURN: usize = 128;
 
 /// The soft limit on responses per turn. The client can process the first responses while the
 /// server encodes the rest. With a single batch, each side would wait for the other.
-const RESPONSES_MAX: usize = 48;
+const RESPONSES_PER_TURN: usize = 48;
 
 /// A response up to this size is sent immediately. A larger one waits for flow control.
 const SMALL_RESPONSE_BYTES_MAX: usize = 16 << 10;
 
 /// The size of the memory blocks in which responses are encoded.
-const OUT_BYTES: usize = 8 << 10;
+const BUFFER_BYTES: usize = 8 << 10;
 
 /// The maximum size of a call's headers.
 pub(super) const HEADERS_MAX: u32 = 16 << 10;
@@ -170,7 +170,7 @@ where
 
         let read_limit = ReadLimit::default();
         let cancelled = CancelledStreams::default();
-        read_limit.begin();
+        read_limit.reset();
         let batching = BatchingSocket::new(socket);
         let socket = FrameFilter::new(batching.clone(), cancelled.clone());
         let handshake =
@@ -186,7 +186,7 @@ where
             .map(|pings| Pinger::new(pings, options.keepalive, batching.progress()));
         let mut connection = Self {
             http,
-            http_waker: PartWaker::new(),
+            http_waker: MutingWaker::new(),
             read_limit,
             cancelled,
             budget,
@@ -197,8 +197,8 @@ where
             message_bytes_max: options.message_bytes_max,
             queue,
             calls: Slab::new(),
-            slow: FutureSet::new(),
-            slow_waker: PartWaker::new(),
+            deferred: FutureSet::new(),
+            deferred_waker: MutingWaker::new(),
             in_flight: FutureSet::new(),
             completed: VecDeque::new(),
             pinger,
@@ -220,7 +220,7 @@ where
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<()> {
         self.queue.register(context.waker());
         self.http_waker.mute(context.waker());
-        self.slow_waker.mute(context.waker());
+        self.deferred_waker.mute(context.waker());
         if self.draining_since.is_none() && self.queue.is_draining() {
             self.draining_since = Some(Instant::now());
             self.http.graceful_shutdown();
@@ -228,17 +228,17 @@ where
 
         self.send_results();
         self.poll_in_flight(context);
-        for completed in self.completed.drain(..RESPONSES_MAX.min(self.completed.len())) {
+        for completed in self.completed.drain(..RESPONSES_PER_TURN.min(self.completed.len())) {
             if let Some(sending) = completed.send() {
                 let sending = until_evicted(sending, self.handler.answer_eviction());
-                self.slow.push(Box::pin(sending.map(|()| None)));
+                self.deferred.push(Box::pin(sending.map(|()| None)));
             }
         }
 
         // This call also reads the available data, up to a limit, and writes the responses.
-        self.read_limit.begin();
+        self.read_limit.reset();
         let mut accepted = 0;
-        while accepted < ACCEPTED_MAX {
+        while accepted < ACCEPTS_PER_TURN {
             match self.http.poll_accept(&mut self.http_waker.unmute()) {
                 Poll::Ready(Some(Ok((request, respond)))) => self.accept(context, request, respond),
                 Poll::Ready(Some(Err(_)) | None) => return Poll::Ready(()),
@@ -249,20 +249,20 @@ where
         // Start new calls immediately, so that their writes reach the disk while more responses are
         // being sent.
         self.poll_in_flight(context);
-        let has_more_calls = accepted == ACCEPTED_MAX || self.read_limit.is_exhausted();
+        let has_more_calls = accepted == ACCEPTS_PER_TURN || self.read_limit.is_exhausted();
         if has_more_calls || !self.completed.is_empty() || !self.results.is_empty() {
             yield_task(context);
         }
 
-        self.note_cancelled();
-        while let Poll::Ready(done) = self.slow.poll_next(&mut self.slow_waker.unmute()) {
-            match done {
+        self.propagate_cancellations();
+        while let Poll::Ready(step) = self.deferred.poll_next(&mut self.deferred_waker.unmute()) {
+            match step {
                 Some(Step::Admitted(handler, request, respond, deadline)) => {
-                    self.begin(context, Some(handler), *request, respond, deadline);
+                    self.dispatch(context, Some(handler), *request, respond, deadline);
                     // The call may have added work to a set that this turn has already polled.
                     context.waker().wake_by_ref();
                 }
-                Some(Step::Arrived(arrived)) => self.pass_to_handler(arrived),
+                Some(Step::Received(received)) => self.pass_to_handler(received),
                 None => (),
             }
         }
@@ -290,12 +290,16 @@ where
     /// Sends responses for some of the completed calls.
     fn send_results(&mut self) {
         let mut results = std::mem::take(&mut self.results);
-        let earlier = results.len();
+        let backlog = results.len();
         self.queue.take(&mut results);
         // If new results have arrived, send at least all earlier ones. Results must not pile up
         // here, because no budget accounts for their memory.
-        let due = if earlier < results.len() { earlier.max(RESPONSES_MAX) } else { RESPONSES_MAX };
-        for (slot, outcome) in results.drain(..due.min(results.len())) {
+        let count = if backlog < results.len() {
+            backlog.max(RESPONSES_PER_TURN)
+        } else {
+            RESPONSES_PER_TURN
+        };
+        for (slot, outcome) in results.drain(..count.min(results.len())) {
             let call = self.calls.remove(slot);
             self.queue.free(slot);
             self.send_result(call, outcome);
@@ -304,8 +308,9 @@ where
     }
 
     fn send_result(&mut self, call: Call<D>, outcome: Option<D::Ended>) {
-        let Call { respond, method, handler, held, deadline, message: request, reservation } = call;
-        drop(held);
+        let Call { respond, method, handler, guard, deadline, message: request, reservation } =
+            call;
+        drop(guard);
         let Some(respond) = respond else { return };
         if outcome.is_none() && deadline.is_some_and(|deadline| deadline <= Instant::now()) {
             reject(respond, deadline_exceeded());
@@ -326,7 +331,7 @@ where
             {
                 (Some(reservation), _) => reservation.hold(message),
                 (None, Some(request)) => {
-                    let read = ArrivedCall {
+                    let read = ReceivedCall {
                         method,
                         handler,
                         message: Ok(request),
@@ -335,7 +340,7 @@ where
                         reservation: None,
                     };
                     let budget = self.response_budget.clone();
-                    self.slow.push(Box::pin(retry_read(read, budget, length)));
+                    self.deferred.push(Box::pin(retry_read(read, budget, length)));
                     return;
                 }
                 // A write cannot be re-executed, so report an unknown result.
@@ -349,7 +354,7 @@ where
             };
         }
         if let Some(rest) = respond_with(respond, message) {
-            self.slow.push(finish_response(rest));
+            self.deferred.push(finish_response(rest));
         }
     }
 
@@ -359,16 +364,16 @@ where
         method: D::Method,
         outcome: Option<D::Ended>,
     ) -> Result<Bytes, Status> {
-        if self.out.capacity() < OUT_BYTES / 16 {
-            self.out.reserve(OUT_BYTES);
+        if self.out.capacity() < BUFFER_BYTES / 16 {
+            self.out.reserve(BUFFER_BYTES);
         }
-        let put = self.handler.answer(method, outcome, &mut self.out);
+        let result = self.handler.answer(method, outcome, &mut self.out);
         let message = self.out.split().freeze();
-        put.map(|()| message)
+        result.map(|()| message)
     }
 
     /// Reports cancelled calls to the tasks that work on them.
-    fn note_cancelled(&self) {
+    fn propagate_cancellations(&self) {
         let streams = self.cancelled.take();
         if streams.is_empty() {
             return;
@@ -382,8 +387,8 @@ where
     }
 
     /// Passes a call whose message has arrived to its handler.
-    fn pass_to_handler(&mut self, arrived: ArrivedCall<D>) {
-        let ArrivedCall { method, handler, message, respond, deadline, reservation } = arrived;
+    fn pass_to_handler(&mut self, received: ReceivedCall<D>) {
+        let ReceivedCall { method, handler, message, respond, deadline, reservation } = received;
         let message = match message {
             Ok(_) if deadline.is_some_and(|deadline| deadline <= Instant::now()) => {
                 reject(respond, deadline_exceeded());
@@ -395,21 +400,21 @@ where
                 return;
             }
         };
-        let kept_message = self.handler.is_read(method).then(|| message.clone());
+        let retry_message = self.handler.is_read(method).then(|| message.clone());
         let respond = Some(respond);
         let call = Call {
             respond,
             method,
             handler,
-            held: None,
+            guard: None,
             deadline,
-            message: kept_message,
+            message: retry_message,
             reservation,
         };
         let slot = self.calls.insert(call);
         let handler = self.calls[slot].handler.as_ref().unwrap_or(&self.handler);
         match handler.take_up(method, message, self.queue.responder(slot, deadline)) {
-            Ok(held) => self.calls[slot].held = Some(held),
+            Ok(guard) => self.calls[slot].guard = Some(guard),
             // The responder was dropped, which is reported in the next turn. Until then, the slot
             // stays in use.
             Err(status) => {
@@ -475,7 +480,7 @@ pub(super) async fn until_evicted(
 /// Re-executes a read once the budget allows a response of this size, if the client is still
 /// waiting.
 async fn retry_read<D: Handler>(
-    mut read: ArrivedCall<D>,
+    mut read: ReceivedCall<D>,
     response_budget: ResponseBudget,
     length: usize,
 ) -> Option<Step<D>> {
@@ -483,7 +488,7 @@ async fn retry_read<D: Handler>(
         biased;
         _reset = poll_fn(|context| read.respond.poll_reset(context)) => None,
         reservation = response_budget.take(length) => {
-            Some(Step::Arrived(ArrivedCall { reservation: Some(reservation), ..read }))
+            Some(Step::Received(ReceivedCall { reservation: Some(reservation), ..read }))
         }
         () = fallback::expired(read.deadline) => {
             reject(read.respond, deadline_exceeded());
@@ -505,17 +510,17 @@ pub(super) fn respond_with(
     message: Bytes,
 ) -> Option<LargeResponse> {
     // Ignore errors: the client has cancelled the call.
-    let mut stream = respond.send_response(head(), false).ok()?;
+    let mut stream = respond.send_response(response_head(), false).ok()?;
     if message.len() > SMALL_RESPONSE_BYTES_MAX {
         return Some(LargeResponse { stream, message });
     }
     stream.send_data(message, false).ok()?;
-    stream.send_trailers(frame::end(Ok(()))).ok()?;
+    stream.send_trailers(frame::trailers(Ok(()))).ok()?;
     None
 }
 
 /// Returns the headers of a successful response.
-fn head() -> Response<()> {
+fn response_head() -> Response<()> {
     let mut head = Response::new(());
     head.headers_mut().insert(CONTENT_TYPE, GRPC);
     head
@@ -523,10 +528,10 @@ fn head() -> Response<()> {
 
 fn finish_response<D: Handler>(
     LargeResponse { mut stream, message }: LargeResponse,
-) -> SlowWork<D> {
+) -> DeferredWork<D> {
     Box::pin(async move {
         send(message, &mut stream).await.ok()?;
-        stream.send_trailers(frame::end(Ok(()))).ok()?;
+        stream.send_trailers(frame::trailers(Ok(()))).ok()?;
         None
     })
 }

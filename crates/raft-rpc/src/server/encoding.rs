@@ -19,7 +19,7 @@ pub(super) enum Encoding {
 }
 
 impl Encoding {
-    pub(super) fn of(headers: &HeaderMap) -> Self {
+    pub(super) fn from_headers(headers: &HeaderMap) -> Self {
         match crate::header(headers, "grpc-encoding").map(HeaderValue::as_bytes) {
             None | Some(b"identity") => Self::Identity,
             Some(b"gzip") => Self::Gzip,
@@ -29,12 +29,12 @@ impl Encoding {
 
     /// The decompressor for this encoding, if the server has one.
     pub(super) fn decompress(self) -> Option<Decompress> {
-        (self == Self::Gzip).then_some(unzip)
+        (self == Self::Gzip).then_some(gunzip)
     }
 }
 
 /// Decompresses a message of at most `max` bytes.
-fn unzip(compressed: &[u8], max: usize) -> Result<Bytes, Status> {
+fn gunzip(compressed: &[u8], max: usize) -> Result<Bytes, Status> {
     let mut message = Vec::new();
     let limit = u64::try_from(max).unwrap_or(u64::MAX).saturating_add(1);
     let read = GzDecoder::new(compressed).take(limit).read_to_end(&mut message);
@@ -54,7 +54,7 @@ mod tests {
 
     use super::*;
     use crate::budget::Share;
-    use crate::frame::{Assembly, PREFIX, StreamDecoder};
+    use crate::frame::{PREFIX_BYTES, StreamDecoder, UnaryDecoder};
 
     /// Compressed messages are accepted if the call declares its encoding. The size limit applies
     /// to the decompressed message.
@@ -84,9 +84,9 @@ mod tests {
         assert_eq!(first(Encoding::Identity, 100_000).0, broken);
 
         let only = |encoding: Encoding, max| {
-            let mut assembly = Assembly::new(Share::default(), encoding.decompress());
-            assembly.add(body.clone().split_to(PREFIX + zipped.len()).freeze(), max)?;
-            assembly.finish(max)
+            let mut decoder = UnaryDecoder::new(Share::default(), encoding.decompress());
+            decoder.add(body.clone().split_to(PREFIX_BYTES + zipped.len()).freeze(), max)?;
+            decoder.finish(max)
         };
         assert_eq!(only(Encoding::Gzip, 100_000).unwrap(), Some(vec![7; 100_000].into()));
         assert_eq!(only(Encoding::Gzip, 99_999).unwrap_err().code(), Code::OutOfRange);

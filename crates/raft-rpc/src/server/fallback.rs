@@ -28,9 +28,9 @@ pub(super) fn rejection_if_not_grpc(request: &Request<RecvStream>) -> Option<Res
         response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
         return Some(response);
     }
-    let kind = crate::header(request.headers(), CONTENT_TYPE.as_str())
+    let content_type = crate::header(request.headers(), CONTENT_TYPE.as_str())
         .map_or(&b""[..], HeaderValue::as_bytes);
-    let rest = kind.strip_prefix(b"application/grpc");
+    let rest = content_type.strip_prefix(b"application/grpc");
     if rest.is_some_and(|rest| matches!(rest.first(), None | Some(b'+' | b';'))) {
         return None;
     }
@@ -47,7 +47,7 @@ pub(super) async fn serve(
     response_budget: ResponseBudget,
     deadline: Option<Instant>,
 ) {
-    if Encoding::of(&head.headers) == Encoding::Identity {
+    if Encoding::from_headers(&head.headers) == Encoding::Identity {
         // Most clients accept compressed responses without needing them. A client that wants them
         // also compresses its requests.
         head.headers.remove("grpc-accept-encoding");
@@ -77,7 +77,7 @@ pub(super) async fn serve(
     // If the service reserved memory for the response, it stays reserved until the response is
     // sent.
     let reservation = head.extensions.remove::<Reservation>();
-    correct_code(&mut head.headers);
+    fix_status_code(&mut head.headers);
     let is_finished = http_body::Body::is_end_stream(&body);
     let stream = respond.send_response(Response::from_parts(head, ()), is_finished);
     // If this fails, the client has cancelled the call.
@@ -94,7 +94,7 @@ pub(super) async fn serve(
 
 /// Corrects the status of a message that is too large. tonic sends `OUT_OF_RANGE`, but gRPC's
 /// documentation requires `RESOURCE_EXHAUSTED`, and clients expect that code.
-fn correct_code(headers: &mut HeaderMap) {
+fn fix_status_code(headers: &mut HeaderMap) {
     const OUT_OF_RANGE: &[u8] = b"11";
     const RESOURCE_EXHAUSTED: &str = "8";
     let header_matches = |name, test: fn(&[u8]) -> bool| {

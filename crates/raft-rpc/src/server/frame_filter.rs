@@ -22,7 +22,7 @@ pub(super) struct FrameFilter<T> {
     /// Number of bytes to pass through before the next frame starts.
     bytes_to_pass: usize,
     /// An incomplete frame, or a call with incomplete headers.
-    held: BytesMut,
+    pending: BytesMut,
     /// Processed data that h2 has not read yet.
     ready: BytesMut,
     cancelled: CancelledStreams,
@@ -34,14 +34,14 @@ pub(super) struct FrameFilter<T> {
 pub(super) struct CancelledStreams(Arc<Mutex<Vec<u32>>>);
 
 /// The length of the preface that a client sends before its first frame.
-const PREFACE: usize = 24;
+const PREFACE_BYTES: usize = 24;
 
 /// The length of a frame's header.
-const FRAME_HEAD: usize = 9;
+const FRAME_HEADER_BYTES: usize = 9;
 
 /// The maximum size of the headers that are checked. Longer headers pass unchanged, and h2 rejects
 /// them.
-const HEAD_MAX: usize = 16 << 10;
+const HEADER_BLOCK_BYTES_MAX: usize = 16 << 10;
 
 /// The length of the priority in a HEADERS frame.
 const PRIORITY_BYTES: usize = 5;
@@ -60,7 +60,7 @@ const PRIORITY: u8 = 0x20;
 
 /// The header of a frame.
 #[derive(Clone, Copy)]
-struct FrameHead {
+struct FrameHeader {
     length: usize,
     kind: u8,
     flags: u8,
@@ -68,7 +68,7 @@ struct FrameHead {
 }
 
 /// The headers of a call, in one frame or several frames.
-enum Head<'a> {
+enum HeaderBlock<'a> {
     /// Some of the data is missing.
     Incomplete,
     /// The frames are invalid. They pass unchanged, so that h2 reports the error.
@@ -81,8 +81,8 @@ impl<T> FrameFilter<T> {
     pub(super) fn new(socket: T, cancelled: CancelledStreams) -> Self {
         Self {
             socket,
-            bytes_to_pass: PREFACE,
-            held: BytesMut::new(),
+            bytes_to_pass: PREFACE_BYTES,
+            pending: BytesMut::new(),
             ready: BytesMut::new(),
             cancelled,
             frame_count: 0,
@@ -101,56 +101,59 @@ impl<T> FrameFilter<T> {
 
     /// Returns how many of the newly read bytes can pass through unchanged. The rest start with a
     /// frame header.
-    fn pass(&mut self, bytes: &[u8]) -> usize {
-        let mut at = 0;
+    fn pass_through(&mut self, bytes: &[u8]) -> usize {
+        let mut offset = 0;
         loop {
-            let step = self.bytes_to_pass.min(bytes.len() - at);
-            at += step;
+            let step = self.bytes_to_pass.min(bytes.len() - offset);
+            offset += step;
             self.bytes_to_pass -= step;
-            let Some(frame) = FrameHead::read(&bytes[at..]) else { return at };
+            let Some(frame) = FrameHeader::read(&bytes[offset..]) else { return offset };
             self.frame_count += 1;
             if frame.kind == HEADERS {
-                let Head::Complete { length, block } = read_head(&bytes[at..]) else { return at };
+                let HeaderBlock::Complete { length, block } = read_header_block(&bytes[offset..])
+                else {
+                    return offset;
+                };
                 if repair(&block).is_some() {
-                    return at;
+                    return offset;
                 }
                 self.bytes_to_pass = length;
             } else {
-                self.cancelled.note(frame);
-                self.bytes_to_pass = FRAME_HEAD + frame.length;
+                self.cancelled.record(frame);
+                self.bytes_to_pass = FRAME_HEADER_BYTES + frame.length;
             }
         }
     }
 
     /// Processes as much of the held data as is complete.
-    fn release(&mut self) {
-        while let Some(frame) = FrameHead::read(&self.held) {
+    fn process_pending(&mut self) {
+        while let Some(frame) = FrameHeader::read(&self.pending) {
             self.frame_count += 1;
             let (length, repaired) = if frame.kind == HEADERS {
-                match read_head(&self.held) {
-                    Head::Incomplete => return,
-                    Head::Invalid => (FRAME_HEAD + frame.length, None),
-                    Head::Complete { length, block } => (length, repair(&block)),
+                match read_header_block(&self.pending) {
+                    HeaderBlock::Incomplete => return,
+                    HeaderBlock::Invalid => (FRAME_HEADER_BYTES + frame.length, None),
+                    HeaderBlock::Complete { length, block } => (length, repair(&block)),
                 }
             } else {
-                self.cancelled.note(frame);
-                (FRAME_HEAD + frame.length, None)
+                self.cancelled.record(frame);
+                (FRAME_HEADER_BYTES + frame.length, None)
             };
             if let Some(block) = repaired {
-                self.held.advance(length);
+                self.pending.advance(length);
                 frame.put(&block, &mut self.ready);
                 continue;
             }
-            let arrived = length.min(self.held.len());
-            self.ready.extend_from_slice(&self.held.split_to(arrived));
-            self.bytes_to_pass = length - arrived;
+            let available = length.min(self.pending.len());
+            self.ready.extend_from_slice(&self.pending.split_to(available));
+            self.bytes_to_pass = length - available;
         }
     }
 }
 
-impl FrameHead {
+impl FrameHeader {
     fn read(bytes: &[u8]) -> Option<Self> {
-        let &[a, b, c, kind, flags, s0, s1, s2, s3] = bytes.first_chunk::<FRAME_HEAD>()?;
+        let &[a, b, c, kind, flags, s0, s1, s2, s3] = bytes.first_chunk::<FRAME_HEADER_BYTES>()?;
         let length = usize::from(a) << 16 | usize::from(b) << 8 | usize::from(c);
         Some(Self { length, kind, flags, stream: [s0, s1, s2, s3] })
     }
@@ -167,35 +170,39 @@ impl FrameHead {
 }
 
 /// Reads the header block at the start of `bytes`.
-fn read_head(bytes: &[u8]) -> Head<'_> {
+fn read_header_block(bytes: &[u8]) -> HeaderBlock<'_> {
     let mut length = 0;
     let mut block = Vec::new();
     let mut first = None;
     loop {
-        let Some(frame) = FrameHead::read(&bytes[length..]) else { return Head::Incomplete };
+        let Some(frame) = FrameHeader::read(&bytes[length..]) else {
+            return HeaderBlock::Incomplete;
+        };
         let stream = *first.get_or_insert(frame.stream);
         let is_first = length == 0;
         let is_next = is_first || (frame.kind == CONTINUATION && frame.stream == stream);
-        if !is_next || length + frame.length > HEAD_MAX {
-            return Head::Invalid;
+        if !is_next || length + frame.length > HEADER_BLOCK_BYTES_MAX {
+            return HeaderBlock::Invalid;
         }
-        let begin = length + FRAME_HEAD;
-        let Some(payload) = bytes.get(begin..begin + frame.length) else { return Head::Incomplete };
-        let part = if is_first { unpadded(payload, frame.flags) } else { Some(payload) };
-        let Some(part) = part else { return Head::Invalid };
-        length = begin + frame.length;
+        let start = length + FRAME_HEADER_BYTES;
+        let Some(payload) = bytes.get(start..start + frame.length) else {
+            return HeaderBlock::Incomplete;
+        };
+        let fragment = if is_first { strip_padding(payload, frame.flags) } else { Some(payload) };
+        let Some(fragment) = fragment else { return HeaderBlock::Invalid };
+        length = start + frame.length;
         if is_first && frame.flags & END_HEADERS != 0 {
-            return Head::Complete { length, block: Cow::Borrowed(part) };
+            return HeaderBlock::Complete { length, block: Cow::Borrowed(fragment) };
         }
-        block.extend_from_slice(part);
+        block.extend_from_slice(fragment);
         if frame.flags & END_HEADERS != 0 {
-            return Head::Complete { length, block: Cow::Owned(block) };
+            return HeaderBlock::Complete { length, block: Cow::Owned(block) };
         }
     }
 }
 
 /// Returns the header block of a HEADERS frame without padding and priority.
-fn unpadded(payload: &[u8], flags: u8) -> Option<&[u8]> {
+fn strip_padding(payload: &[u8], flags: u8) -> Option<&[u8]> {
     let (padding, payload) = match payload.split_first() {
         Some((padding, payload)) if flags & PADDED != 0 => (usize::from(*padding), payload),
         None if flags & PADDED != 0 => return None,
@@ -206,7 +213,7 @@ fn unpadded(payload: &[u8], flags: u8) -> Option<&[u8]> {
 }
 
 impl CancelledStreams {
-    fn note(&self, frame: FrameHead) {
+    fn record(&self, frame: FrameHeader) {
         if frame.kind == RST_STREAM {
             let stream = u32::from_be_bytes(frame.stream) & STREAM_ID_MASK;
             self.0.lock().unwrap_or_else(PoisonError::into_inner).push(stream);
@@ -235,27 +242,27 @@ impl<T: AsyncRead + Unpin> AsyncRead for FrameFilter<T> {
                 buffer.put_slice(&this.ready.split_to(length));
                 return Poll::Ready(Ok(()));
             }
-            if this.held.is_empty() {
+            if this.pending.is_empty() {
                 let before = buffer.filled().len();
                 ready!(Pin::new(&mut this.socket).poll_read(context, buffer))?;
-                let passed = before + this.pass(&buffer.filled()[before..]);
-                this.held.extend_from_slice(&buffer.filled()[passed..]);
+                let passed = before + this.pass_through(&buffer.filled()[before..]);
+                this.pending.extend_from_slice(&buffer.filled()[passed..]);
                 buffer.set_filled(passed);
-                this.release();
-                if before < passed || (this.held.is_empty() && this.ready.is_empty()) {
+                this.process_pending();
+                if before < passed || (this.pending.is_empty() && this.ready.is_empty()) {
                     return Poll::Ready(Ok(()));
                 }
             } else {
                 let mut chunk = [0; 4 << 10];
                 let mut chunk = ReadBuf::new(&mut chunk);
                 ready!(Pin::new(&mut this.socket).poll_read(context, &mut chunk))?;
-                this.held.extend_from_slice(chunk.filled());
+                this.pending.extend_from_slice(chunk.filled());
                 if chunk.filled().is_empty() {
                     // The client disconnected mid-frame. Pass the partial frame to h2, which
                     // detects that.
-                    std::mem::swap(&mut this.ready, &mut this.held);
+                    std::mem::swap(&mut this.ready, &mut this.pending);
                 } else {
-                    this.release();
+                    this.process_pending();
                 }
             }
         }
@@ -285,11 +292,11 @@ mod tests {
         };
         let reading = async {
             let mut all = Vec::new();
-            let mut part = vec![0; buffer];
+            let mut fragment = vec![0; buffer];
             loop {
-                match filter.read(&mut part).await.unwrap() {
+                match filter.read(&mut fragment).await.unwrap() {
                     0 => return all,
-                    read => all.extend_from_slice(&part[..read]),
+                    read => all.extend_from_slice(&fragment[..read]),
                 }
             }
         };
@@ -316,7 +323,7 @@ mod tests {
             frame(CONTINUATION, END_HEADERS, &bad[4..]),
             frame(RST_STREAM, 0, &[0; 4]),
             frame(HEADERS, END_HEADERS | PADDED | PRIORITY, &padded),
-            frame(HEADERS, END_HEADERS, &vec![0x81; HEAD_MAX + 1]),
+            frame(HEADERS, END_HEADERS, &vec![0x81; HEADER_BLOCK_BYTES_MAX + 1]),
             frame(0, 0, b"cut short")[..12].to_vec(),
         ];
         let mut expected = sent.clone();

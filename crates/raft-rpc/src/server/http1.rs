@@ -44,21 +44,21 @@ pub(super) async fn detect<T: AsyncRead + Unpin>(
     if let Some(version) = version {
         return Ok((ReadAhead::new(socket), version < Version::HTTP_2));
     }
-    let mut first = [0; PREFACE.len()];
+    let mut prefix = [0; PREFACE.len()];
     let mut length = 0;
-    while length < PREFACE.len() && PREFACE.starts_with(&first[..length]) {
-        let Ok(read) = timeout(DETECT_TIMEOUT, socket.read(&mut first[length..])).await else {
+    while length < PREFACE.len() && PREFACE.starts_with(&prefix[..length]) {
+        let Ok(read) = timeout(DETECT_TIMEOUT, socket.read(&mut prefix[length..])).await else {
             break;
         };
         match read? {
             0 => break,
-            more => length += more,
+            count => length += count,
         }
     }
     // A request starts with its method. Anything else, such as a TLS handshake, is left for HTTP/2
     // to reject.
-    let is_http1 = first[0].is_ascii_uppercase() && !PREFACE.starts_with(&first[..length]);
-    Ok((ReadAhead::after(BytesMut::from(&first[..length]), socket), is_http1))
+    let is_http1 = prefix[0].is_ascii_uppercase() && !PREFACE.starts_with(&prefix[..length]);
+    Ok((ReadAhead::with_buffered(BytesMut::from(&prefix[..length]), socket), is_http1))
 }
 
 /// Serves a connection until it closes. If `queue` requests a graceful shutdown, it closes after
@@ -86,7 +86,7 @@ where
         }
         connection.as_mut().poll(context)
     });
-    // Ignore errors, because the client notices it too.
+    // Ignore errors: the client sees the connection fail too.
     drop(serving.await);
 }
 
@@ -95,31 +95,31 @@ where
 struct TimedSocket<T> {
     socket: T,
     /// How long a client may take to read a given number of bytes. 0 bytes yields the minimum.
-    time_for: fn(usize) -> Duration,
+    timeout_for: fn(usize) -> Duration,
     /// The number of blocked bytes, and the client's deadline for reading them.
     backlog: Option<(usize, Instant)>,
     /// The deadline for hyper's next read. It stops reading if the next request arrives before a
     /// response is complete, and then cannot detect that the client has disconnected.
-    read_due: Option<Instant>,
+    read_deadline: Option<Instant>,
     timer: Pin<Box<Sleep>>,
 }
 
 impl<T> TimedSocket<T> {
-    fn new(socket: T, time_for: fn(usize) -> Duration) -> Self {
-        let timer = Box::pin(sleep(time_for(0)));
-        Self { socket, time_for, backlog: None, read_due: None, timer }
+    fn new(socket: T, timeout_for: fn(usize) -> Duration) -> Self {
+        let timer = Box::pin(sleep(timeout_for(0)));
+        Self { socket, timeout_for, backlog: None, read_deadline: None, timer }
     }
 
     /// Waits until the socket can accept `bytes`.
-    fn block<R>(&mut self, context: &mut Context<'_>, bytes: usize) -> Poll<io::Result<R>> {
-        self.backlog.get_or_insert((bytes, Instant::now() + (self.time_for)(bytes)));
-        self.check(context)?;
+    fn poll_blocked<R>(&mut self, context: &mut Context<'_>, bytes: usize) -> Poll<io::Result<R>> {
+        self.backlog.get_or_insert((bytes, Instant::now() + (self.timeout_for)(bytes)));
+        self.check_deadlines(context)?;
         Poll::Pending
     }
 
     /// Fails if the earliest deadline has passed, and otherwise schedules a wake-up for it.
-    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
-        let deadlines = [self.backlog.map(|(_, deadline)| deadline), self.read_due];
+    fn check_deadlines(&mut self, context: &mut Context<'_>) -> io::Result<()> {
+        let deadlines = [self.backlog.map(|(_, deadline)| deadline), self.read_deadline];
         let Some(deadline) = deadlines.into_iter().flatten().min() else { return Ok(()) };
         if self.timer.deadline() != deadline {
             self.timer.as_mut().reset(deadline);
@@ -138,7 +138,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for TimedSocket<T> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let polled = Pin::new(&mut self.socket).poll_read(context, buffer);
-        self.read_due = polled.is_ready().then(|| Instant::now() + (self.time_for)(0));
+        self.read_deadline = polled.is_ready().then(|| Instant::now() + (self.timeout_for)(0));
         polled
     }
 }
@@ -160,7 +160,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for TimedSocket<T> {
         let Poll::Ready(written) =
             Pin::new(&mut self.socket).poll_write_vectored(context, slices)?
         else {
-            return self.block(context, slices.iter().map(|slice| slice.len()).sum());
+            return self.poll_blocked(context, slices.iter().map(|slice| slice.len()).sum());
         };
         let backlog = self.backlog.filter(|(bytes, _)| *bytes > written);
         self.backlog = backlog.map(|(bytes, deadline)| (bytes - written, deadline));
@@ -169,15 +169,15 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for TimedSocket<T> {
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         if Pin::new(&mut self.socket).poll_flush(context)?.is_pending() {
-            return self.block(context, 0);
+            return self.poll_blocked(context, 0);
         }
         self.backlog = None;
-        Poll::Ready(self.check(context))
+        Poll::Ready(self.check_deadlines(context))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
         match Pin::new(&mut self.socket).poll_shutdown(context) {
-            Poll::Pending => self.block(context, 0),
+            Poll::Pending => self.poll_blocked(context, 0),
             outcome @ Poll::Ready(_) => outcome,
         }
     }

@@ -90,7 +90,7 @@ impl HttpBody {
     /// they are sending.
     pub async fn read(self, bytes_max: usize, deadline: Instant) -> Result<Bytes, Status> {
         let Self { mut body, share } = self;
-        let mut whole = Ok(CountedBody { data: Vec::new(), share });
+        let mut collected = Ok(CountedBody { data: Vec::new(), share });
         let reading = async {
             while let Some(frame) = poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await
             {
@@ -98,19 +98,19 @@ impl HttpBody {
                     Status::invalid_argument("the request body is malformed or incomplete")
                 })?;
                 if let Some(data) = frame.data_ref()
-                    && let Ok(counted) = &mut whole
+                    && let Ok(counted) = &mut collected
                     && let Err(status) = counted.add(data, bytes_max)
                 {
-                    whole = Err(status);
+                    collected = Err(status);
                 }
             }
             Ok(())
         };
-        let late = || Status::deadline_exceeded("timed out reading the request body");
+        let timed_out = || Status::deadline_exceeded("timed out reading the request body");
         let outcome =
-            timeout_at(deadline.into(), reading).await.unwrap_or_else(|_elapsed| Err(late()));
-        let whole = whole?;
-        outcome.map(|()| Bytes::from_owner(whole))
+            timeout_at(deadline.into(), reading).await.unwrap_or_else(|_elapsed| Err(timed_out()));
+        let collected = collected?;
+        outcome.map(|()| Bytes::from_owner(collected))
     }
 }
 
@@ -118,8 +118,8 @@ impl CountedBody {
     fn add(&mut self, data: &[u8], bytes_max: usize) -> Result<(), Status> {
         let length = self.data.len() + data.len();
         if length > bytes_max {
-            let why = format!("the request body exceeds {bytes_max} bytes");
-            return Err(Status::resource_exhausted(why));
+            let reason = format!("the request body exceeds {bytes_max} bytes");
+            return Err(Status::resource_exhausted(reason));
         }
         self.share.hold(length)?;
         self.data.extend_from_slice(data);

@@ -16,8 +16,8 @@ use crate::batching::BatchingSocket;
 const DELAY_MAX: Duration = Duration::from_millis(100);
 
 /// The header and the total length of a ping ack frame (RFC 9113 §6.7).
-const HEAD: [u8; 9] = [0, 0, 8, 6, 1, 0, 0, 0, 0];
-const LENGTH: usize = HEAD.len() + 8;
+const ACK_HEADER: [u8; 9] = [0, 0, 8, 6, 1, 0, 0, 0, 0];
+const ACK_BYTES: usize = ACK_HEADER.len() + 8;
 
 /// Delays a ping ack while a call is in flight.
 #[derive(Debug)]
@@ -42,8 +42,8 @@ impl PingAckDelay {
         if !has_calls {
             return;
         }
-        socket.keep_unsent_if(|unsent| {
-            if unsent.len() != LENGTH || !unsent.starts_with(&HEAD) {
+        socket.hold_unsent_if(|unsent| {
+            if unsent.len() != ACK_BYTES || !unsent.starts_with(&ACK_HEADER) {
                 return false;
             }
             if !was_delaying {

@@ -25,7 +25,7 @@ pub(super) struct MeteredSocket<T> {
 pub(super) struct ReadLimit(Arc<AtomicUsize>);
 
 /// The approximate number of bytes per turn.
-const READ_MAX: usize = 128 << 10;
+const BYTES_PER_TURN: usize = 128 << 10;
 
 /// Each frame is charged this many extra bytes, so that even a turn full of the smallest frames
 /// that cause work takes only a few milliseconds.
@@ -39,8 +39,8 @@ impl<T> MeteredSocket<T> {
 
 impl ReadLimit {
     /// Starts a new turn.
-    pub(super) fn begin(&self) {
-        self.0.store(READ_MAX, Ordering::Relaxed);
+    pub(super) fn reset(&self) {
+        self.0.store(BYTES_PER_TURN, Ordering::Relaxed);
     }
 
     /// Whether the budget is exhausted. If so, there may be more data to read, and the task must
@@ -68,8 +68,8 @@ impl<T: AsyncRead + Unpin> AsyncRead for MeteredSocket<T> {
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.socket).poll_read(context, buffer);
         let read = buffer.filled().len() - before + FRAME_COST * self.socket.take_frame_count();
-        let left = self.read_limit.0.load(Ordering::Relaxed);
-        self.read_limit.0.store(left.saturating_sub(read), Ordering::Relaxed);
+        let remaining = self.read_limit.0.load(Ordering::Relaxed);
+        self.read_limit.0.store(remaining.saturating_sub(read), Ordering::Relaxed);
         polled
     }
 }

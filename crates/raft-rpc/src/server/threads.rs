@@ -33,9 +33,9 @@ pub struct ConnectionThread(Arc<Handle>);
 /// A connection thread's pending wake-ups.
 #[derive(Debug, Default)]
 struct Wakeups {
-    /// For the tasks of this thread, from other threads.
+    /// Wake-ups that other threads have queued for this thread's tasks.
     incoming: WakeBatch,
-    /// From this thread, for the tasks of other threads.
+    /// Wake-ups that this thread has queued for other threads' tasks.
     outgoing: WakeBatch,
 }
 
@@ -58,23 +58,23 @@ thread_local! {
 }
 
 impl ConnectionThreads {
-    /// Starts threads, each with a task from `own_task`. A thread drops the value from `guard`
-    /// after all its tasks.
+    /// Starts threads, each with a task from `background_task`. A thread drops the value from
+    /// `guard` after all its tasks.
     pub fn start<F, G>(
         count: usize,
-        own_task: impl Fn() -> F,
+        background_task: impl Fn() -> F,
         guard: impl Fn() -> G,
     ) -> io::Result<Self>
     where
         F: Future<Output = ()> + Send + 'static,
         G: Send + 'static,
     {
-        let mut all = Self::default();
-        let from_others = Arc::new(WakeBatch::default());
+        let mut pool = Self::default();
+        let external = Arc::new(WakeBatch::default());
         for _ in 0..count {
             let (stop, stopped) = oneshot::channel();
             let (report, started) = sync_channel(1);
-            let work = run(Arc::clone(&from_others), own_task(), stopped);
+            let work = run(Arc::clone(&external), background_task(), stopped);
             let guard = guard();
             std::thread::Builder::new().name("connections".to_owned()).spawn(move || {
                 let runtime = match Builder::new_current_thread().enable_all().build() {
@@ -90,10 +90,10 @@ impl ConnectionThreads {
                 drop(guard);
             })?;
             let runtime = started.recv().map_err(io::Error::other)??;
-            all.threads.push((ConnectionThread(Arc::new(runtime)), stop));
+            pool.threads.push((ConnectionThread(Arc::new(runtime)), stop));
         }
-        all.task.spawn(async move { from_others.run().await });
-        Ok(all)
+        pool.task.spawn(async move { external.run().await });
+        Ok(pool)
     }
 
     /// The thread with the fewest connections, if there is any thread.
@@ -112,17 +112,17 @@ impl ConnectionThread {
 
 /// Runs a thread's background tasks.
 async fn run(
-    from_others: Arc<WakeBatch>,
-    own_task: impl Future<Output = ()> + Send + 'static,
+    external: Arc<WakeBatch>,
+    background_task: impl Future<Output = ()> + Send + 'static,
     stopped: oneshot::Receiver<()>,
 ) {
     let wakeups = WAKEUPS.with(|cell| Arc::clone(cell.get_or_init(Arc::default)));
-    let own = Arc::clone(&wakeups);
+    let local = Arc::clone(&wakeups);
     let mut tasks = JoinSet::new();
-    tasks.spawn(own_task);
-    tasks.spawn(async move { own.outgoing.run().await });
-    tasks.spawn(redirected(async move { wakeups.incoming.run().await }, move |task| {
-        with_own(|own| own.map_or(&*from_others, |own| &own.outgoing).push(task));
+    tasks.spawn(background_task);
+    tasks.spawn(async move { local.outgoing.run().await });
+    tasks.spawn(redirect_wakeups(async move { wakeups.incoming.run().await }, move |task| {
+        with_local_wakeups(|local| local.map_or(&*external, |local| &local.outgoing).push(task));
     }));
     stopped.await.unwrap_or_default();
 }
@@ -130,24 +130,24 @@ async fn run(
 /// Runs a task's future, and batches its wake-ups from other threads. Use this for tasks that run
 /// on a connection thread, or are often woken by one.
 pub async fn with_batched_wakeups<F: Future>(future: F) -> F::Output {
-    let home = WAKEUPS.with(|own| own.get().cloned());
+    let owner = WAKEUPS.with(|local| local.get().cloned());
     let redirect = move |task: &Waker| {
-        with_own(|own| match (own, &home) {
-            (Some(own), Some(home)) if Arc::ptr_eq(own, home) => task.wake_by_ref(),
-            (_, Some(home)) => home.incoming.push(task),
-            (Some(own), None) => own.outgoing.push(task),
+        with_local_wakeups(|local| match (local, &owner) {
+            (Some(local), Some(owner)) if Arc::ptr_eq(local, owner) => task.wake_by_ref(),
+            (_, Some(owner)) => owner.incoming.push(task),
+            (Some(local), None) => local.outgoing.push(task),
             (None, None) => task.wake_by_ref(),
         });
     };
-    redirected(future, redirect).await
+    redirect_wakeups(future, redirect).await
 }
 
 /// Calls the function with the current thread's wake-ups, if it is a connection thread.
-fn with_own<R>(function: impl Fn(Option<&Arc<Wakeups>>) -> R) -> R {
-    WAKEUPS.try_with(|own| function(own.get())).unwrap_or_else(|_thread_ends| function(None))
+fn with_local_wakeups<R>(function: impl Fn(Option<&Arc<Wakeups>>) -> R) -> R {
+    WAKEUPS.try_with(|local| function(local.get())).unwrap_or_else(|_thread_exiting| function(None))
 }
 
-async fn redirected<F: Future>(
+async fn redirect_wakeups<F: Future>(
     future: F,
     redirect: impl Fn(&Waker) + Send + Sync + 'static,
 ) -> F::Output {
@@ -156,7 +156,7 @@ async fn redirected<F: Future>(
     let mut wakers: Option<(Waker, Waker)> = None;
     poll_fn(|context| {
         let task = context.waker();
-        wakers.take_if(|(known, _)| !known.will_wake(task));
+        wakers.take_if(|(cached, _)| !cached.will_wake(task));
         let (_, waker) = wakers.get_or_insert_with(|| {
             let waker = RedirectingWaker { task: task.clone(), redirect: Arc::clone(&redirect) };
             (task.clone(), Arc::new(waker).into())

@@ -12,12 +12,12 @@ use super::MessageCheck;
 use super::encoding::Encoding;
 use crate::body::{Incoming, poll_data};
 use crate::budget::Share;
-use crate::frame::{self, Assembly};
+use crate::frame::{self, UnaryDecoder};
 
 /// The body of a unary call.
 pub(super) struct Unary {
     body: RecvStream,
-    assembly: Assembly,
+    decoder: UnaryDecoder,
     bytes_max: usize,
     is_ours: bool,
     check: Option<MessageCheck>,
@@ -31,8 +31,8 @@ impl Unary {
         share: Share,
         check: Option<MessageCheck>,
     ) -> Self {
-        let assembly = Assembly::new(share, Encoding::of(headers).decompress());
-        Self { body, assembly, bytes_max, is_ours: is_ours(headers), check }
+        let decoder = UnaryDecoder::new(share, Encoding::from_headers(headers).decompress());
+        Self { body, decoder, bytes_max, is_ours: is_ours(headers), check }
     }
 
     /// Returns the message when it is complete and has passed the check.
@@ -56,12 +56,12 @@ impl Unary {
     fn poll_unchecked(&mut self, context: &mut Context<'_>) -> Poll<Result<Bytes, Status>> {
         while let Some(chunk) = ready!(poll_data(&mut self.body, context)) {
             let chunk = chunk.map_err(|error| Status::from_error(Box::new(error)))?;
-            self.assembly.add(chunk, self.bytes_max)?;
+            self.decoder.add(chunk, self.bytes_max)?;
             if self.body.is_end_stream() {
                 break;
             }
         }
-        let message = std::mem::take(&mut self.assembly).finish(self.bytes_max)?;
+        let message = std::mem::take(&mut self.decoder).finish(self.bytes_max)?;
         Poll::Ready(message.ok_or_else(|| Status::internal("Missing request message.")))
     }
 }

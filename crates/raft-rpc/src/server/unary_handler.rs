@@ -24,7 +24,7 @@ pub(super) type PendingCall = BoxFuture<'static, Option<ReadyResponse>>;
 #[doc(hidden)]
 pub struct UnaryHandler {
     pub(super) message_bytes_max: usize,
-    pub(super) begin: Box<dyn FnOnce(UnaryCall) -> PendingCall + Send>,
+    pub(super) start: Box<dyn FnOnce(UnaryCall) -> PendingCall + Send>,
 }
 
 /// A call whose headers have arrived.
@@ -60,8 +60,8 @@ impl UnaryHandler {
     where
         F: Future<Output = Result<Bytes, Status>> + Send + 'static,
     {
-        let begin = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as PendingCall);
-        Self { message_bytes_max, begin }
+        let start = Box::new(|call: UnaryCall| Box::pin(call.serve(handler)) as PendingCall);
+        Self { message_bytes_max, start }
     }
 }
 
@@ -95,7 +95,7 @@ impl ReadyResponse {
     /// Sends the response. For a large one, returns a future that sends it subject to flow control.
     pub(super) fn send(self) -> Option<impl Future<Output = ()>> {
         match self.response {
-            Ok(message) => Some(send_rest(respond_with(self.respond, message)?, self.deadline)),
+            Ok(message) => Some(send_large(respond_with(self.respond, message)?, self.deadline)),
             Err(status) => {
                 reject(self.respond, status);
                 None
@@ -110,18 +110,18 @@ impl fmt::Debug for UnaryHandler {
     }
 }
 
-async fn send_rest(
+async fn send_large(
     LargeResponse { mut stream, message }: LargeResponse,
     deadline: Option<Instant>,
 ) {
-    let latest = Instant::now() + read_timeout(message.len());
+    let cutoff = Instant::now() + read_timeout(message.len());
     tokio::select! {
         biased;
         sent = send(message, &mut stream) => if sent.is_ok() {
             // Ignore errors: the client has cancelled the call.
-            drop(stream.send_trailers(frame::end(Ok(()))));
+            drop(stream.send_trailers(frame::trailers(Ok(()))));
         },
-        () = expired(Some(deadline.map_or(latest, |deadline| deadline.min(latest)))) => {
+        () = expired(Some(deadline.map_or(cutoff, |deadline| deadline.min(cutoff)))) => {
             stream.send_reset(Reason::CANCEL);
         }
     }

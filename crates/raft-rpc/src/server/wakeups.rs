@@ -12,10 +12,10 @@ use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::task::AtomicWaker;
 
-/// The waker for one part of a task. It ignores wake-ups while the task is about to poll this part
-/// anyway.
+/// A waker for one of the futures that a task polls. While muted, it ignores wake-ups, because the
+/// task is about to poll that future anyway.
 #[derive(Debug)]
-pub(super) struct PartWaker {
+pub(super) struct MutingWaker {
     shared: Arc<WakerState>,
     waker: Waker,
 }
@@ -26,19 +26,20 @@ struct WakerState {
     task: AtomicWaker,
 }
 
-impl PartWaker {
+impl MutingWaker {
     pub(super) fn new() -> Self {
         let shared = Arc::new(WakerState::default());
         Self { waker: Waker::from(Arc::clone(&shared)), shared }
     }
 
-    /// Starts a turn. The task must poll this part later in the same turn.
+    /// Mutes the waker at the start of a turn. The task must poll the future later in the same
+    /// turn.
     pub(super) fn mute(&self, task: &Waker) {
         self.shared.task.register(task);
         self.shared.is_muted.store(true, Ordering::Release);
     }
 
-    /// Returns the context with which the task must poll the part now.
+    /// Unmutes the waker. The task must immediately poll the future with the returned context.
     pub(super) fn unmute(&self) -> Context<'_> {
         self.shared.is_muted.store(false, Ordering::Release);
         Context::from_waker(&self.waker)
@@ -112,7 +113,7 @@ mod tests {
     fn part_wakes_its_task_only_after_its_poll_has_begun() {
         let counter = Arc::new(Counter::default());
         let task = Waker::from(Arc::clone(&counter));
-        let part = PartWaker::new();
+        let part = MutingWaker::new();
         part.mute(&task);
         let registered = part.unmute().waker().clone();
         registered.wake_by_ref();

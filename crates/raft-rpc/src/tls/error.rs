@@ -46,7 +46,7 @@ impl TlsError {
     /// The reason alone, without stating which side rejected the certificate.
     pub(super) fn cause(self) -> String {
         match self {
-            Self::Refused(why) | Self::Untrusted(why) => why,
+            Self::Refused(reason) | Self::Untrusted(reason) => reason,
             other => other.to_string(),
         }
     }

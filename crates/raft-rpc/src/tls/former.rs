@@ -16,16 +16,18 @@ impl FormerAuthorities {
     /// Keeps trusting the certificates in a replaced file for `overlap` from now.
     pub fn keep(&mut self, replaced: &[u8], now: Instant, overlap: Duration) {
         let replaced = blocks(replaced);
-        self.0.retain(|(kept, deadline)| now < *deadline && !replaced.contains(kept));
+        self.0.retain(|(block, deadline)| now < *deadline && !replaced.contains(block));
         self.0.extend(replaced.into_iter().map(|block| (block, now + overlap)));
     }
 
     /// Returns the current file, followed by the removed certificates that are still trusted at
     /// `now`.
     pub fn added_to(&self, current: &[u8], now: Instant) -> Vec<u8> {
-        let named = blocks(current);
-        let removed =
-            self.0.iter().filter(|(block, deadline)| now < *deadline && !named.contains(block));
+        let current_blocks = blocks(current);
+        let removed = self
+            .0
+            .iter()
+            .filter(|(block, deadline)| now < *deadline && !current_blocks.contains(block));
         current.iter().copied().chain(removed.flat_map(|(block, _)| block.bytes())).collect()
     }
 }

@@ -24,7 +24,7 @@ pub(super) struct AnyServer(pub(super) WebPkiSupportedAlgorithms);
 impl ServerCertVerifier for AnyServer {
     fn verify_server_cert(
         &self,
-        _own: &CertificateDer<'_>,
+        _end_entity: &CertificateDer<'_>,
         _intermediates: &[CertificateDer<'_>],
         _name: &ServerName<'_>,
         _ocsp: &[u8],
@@ -76,16 +76,16 @@ impl Protocols {
                 .ok_or_else(|| format!("`{}` is not a supported cipher suite", name.escape_debug()))
         });
         let listed: Vec<_> = listed.collect::<Result<_, _>>()?;
-        let is_newest = |suite: &SupportedCipherSuite| suite.tls13().is_some();
+        let is_tls13 = |suite: &SupportedCipherSuite| suite.tls13().is_some();
         let has_version =
-            |suite: &SupportedCipherSuite| if is_newest(suite) { has_1_3 } else { has_1_2 };
+            |suite: &SupportedCipherSuite| if is_tls13(suite) { has_1_3 } else { has_1_2 };
         if !listed.is_empty() && !listed.iter().any(has_version) {
             return Err("none of the cipher suites match an allowed TLS version".to_owned());
         }
         let is_listed = |suite: &SupportedCipherSuite| {
             listed.is_empty()
                 || listed.contains(suite)
-                || (is_newest(suite) && !listed.iter().any(is_newest))
+                || (is_tls13(suite) && !listed.iter().any(is_tls13))
         };
         let cipher_suites: Vec<_> =
             suites().into_iter().filter(has_version).filter(is_listed).collect();
@@ -99,14 +99,15 @@ impl Protocols {
 }
 
 fn suites() -> Vec<SupportedCipherSuite> {
-    let older = ring::ALL_CIPHER_SUITES.iter().filter(|suite| suite.tls13().is_none());
-    super::provider().cipher_suites.into_iter().chain(older.copied()).collect()
+    let tls12_suites = ring::ALL_CIPHER_SUITES.iter().filter(|suite| suite.tls13().is_none());
+    super::provider().cipher_suites.into_iter().chain(tls12_suites.copied()).collect()
 }
 
 /// Whether this is the suite's IANA name, or its legacy name in Go.
 fn has_name(suite: SupportedCipherSuite, name: &str) -> bool {
-    let own = suite.suite().as_str().unwrap_or_default().replacen("TLS13_", "TLS_", 1);
-    own == name || (name.ends_with("_POLY1305") && own.strip_suffix("_SHA256") == Some(name))
+    let iana_name = suite.suite().as_str().unwrap_or_default().replacen("TLS13_", "TLS_", 1);
+    iana_name == name
+        || (name.ends_with("_POLY1305") && iana_name.strip_suffix("_SHA256") == Some(name))
 }
 
 /// The host in `host:port`, as it appears in a certificate.

@@ -15,18 +15,18 @@ const GROUPS: &str = "X25519 or P-256 key exchange";
 
 /// Why a handshake failed, and which side rejected it.
 pub(super) fn handshake_error(error: &Error) -> TlsError {
-    let not_offered = |what: &str| format!("the other end does not offer {what}");
-    let why = match error {
+    let not_offered = |feature: &str| format!("the other end does not offer {feature}");
+    let reason = match error {
         Error::InvalidMessage(InvalidMessage::InvalidContentType) => return TlsError::Plain,
         Error::AlertReceived(alert) => return alert_error(*alert),
-        Error::InvalidCertificate(why) => {
-            return TlsError::Untrusted(describe_certificate_error(why));
+        Error::InvalidCertificate(reason) => {
+            return TlsError::Untrusted(describe_certificate_error(reason));
         }
         Error::NoCertificatesPresented => {
             return TlsError::Untrusted("none was presented".to_owned());
         }
         Error::NoApplicationProtocol => not_offered("HTTP/2 (h2)"),
-        Error::PeerIncompatible(what) => match what {
+        Error::PeerIncompatible(feature) => match feature {
             PeerIncompatible::NoKxGroupsInCommon => not_offered(GROUPS),
             PeerIncompatible::NoCipherSuitesInCommon => not_offered("an allowed cipher suite"),
             PeerIncompatible::Tls12NotOffered
@@ -45,14 +45,15 @@ pub(super) fn handshake_error(error: &Error) -> TlsError {
         ) => "the remote certificate chain is larger than 64 KiB".to_owned(),
         _ => "the other end sent an invalid TLS message".to_owned(),
     };
-    TlsError::Handshake(format!("this process rejected the TLS handshake: {why}"))
+    TlsError::Handshake(format!("this process rejected the TLS handshake: {reason}"))
 }
 
 /// An alert is only a code, so it is less informative than the peer's logs.
 fn alert_error(alert: AlertDescription) -> TlsError {
-    let handshake =
-        |why: &str| TlsError::Handshake(format!("the other end rejected the TLS handshake: {why}"));
-    let why = match alert {
+    let handshake = |reason: &str| {
+        TlsError::Handshake(format!("the other end rejected the TLS handshake: {reason}"))
+    };
+    let reason = match alert {
         AlertDescription::UnknownCA => {
             "its CA is not trusted there, or an intermediate certificate is missing"
         }
@@ -81,12 +82,12 @@ fn alert_error(alert: AlertDescription) -> TlsError {
             return handshake(&format!("no reason was given (alert {})", u8::from(other)));
         }
     };
-    TlsError::Refused(why.to_owned())
+    TlsError::Refused(reason.to_owned())
 }
 
 /// Why a certificate was rejected. "It" refers to the certificate.
-fn describe_certificate_error(why: &CertificateError) -> String {
-    match why {
+fn describe_certificate_error(reason: &CertificateError) -> String {
+    match reason {
         CertificateError::UnknownIssuer => {
             "it is signed by an unknown CA, or an intermediate certificate is missing".into()
         }
@@ -150,9 +151,9 @@ pub(super) fn describe_path_error(error: &webpki::Error) -> &'static str {
 
 /// Describes a mismatch between a certificate's DNS names and the expected name. Internal.
 #[doc(hidden)]
-pub fn of_names(names: &[impl std::borrow::Borrow<str>], wanted: &str) -> String {
+pub fn of_names(names: &[impl std::borrow::Borrow<str>], expected: &str) -> String {
     if names.is_empty() {
-        return format!("it has no DNS name in subjectAltName, but needs one for {wanted}");
+        return format!("it has no DNS name in subjectAltName, but needs one for {expected}");
     }
-    format!("it is valid for {}, not for {wanted}", names.join(", "))
+    format!("it is valid for {}, not for {expected}", names.join(", "))
 }

@@ -38,7 +38,7 @@ impl Blocks {
             match line.strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")) {
                 Some(label) => blocks
                     .add(label, lines.by_ref().map(|(_, line)| line))
-                    .map_err(|why| format!("the {label} block on line {number} {why}"))?,
+                    .map_err(|reason| format!("the {label} block on line {number} {reason}"))?,
                 None if is_part_of_block(line) => {
                     return Err(format!(
                         "line {number} is part of a block without a valid BEGIN line"
@@ -110,8 +110,8 @@ fn is_part_of_block(line: &str) -> bool {
     let is_fingerprint = line.bytes().all(|byte| byte.is_ascii_hexdigit());
     let is_data = line.len() >= 64 && line.bytes().all(is_base64) && !is_fingerprint;
     let is_comment = line.starts_with('#');
-    let is_frame = !is_comment && (line.contains("--BEGIN") || line.contains("--END"));
-    is_data || is_frame
+    let is_boundary = !is_comment && (line.contains("--BEGIN") || line.contains("--END"));
+    is_data || is_boundary
 }
 
 /// Loads a private key for signing.

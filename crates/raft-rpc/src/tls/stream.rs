@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::{dns_names, expiry_of};
+use super::{certificate_expiry, dns_names};
 use crate::read_ahead::ReadAhead;
 
 /// A TLS connection. It does not support vectored writes, because h2 only coalesces small frames
@@ -41,7 +41,7 @@ impl<T> TlsStream<T> {
     /// The Unix time at which the peer's certificate expires. Internal.
     #[doc(hidden)]
     pub fn remote_expires_at(&self) -> Option<i64> {
-        expiry_of(self.tls_state().peer_certificates()?.first()?)
+        certificate_expiry(self.tls_state().peer_certificates()?.first()?)
     }
 
     /// The underlying stream.

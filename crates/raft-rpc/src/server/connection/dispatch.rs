@@ -11,7 +11,7 @@ use h2::server::SendResponse;
 use http::{HeaderMap, Request};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use super::{ArrivedCall, Connection, DRAIN_TIMEOUT, Step, head};
+use super::{Connection, DRAIN_TIMEOUT, ReceivedCall, Step, response_head};
 use crate::body::Incoming;
 use crate::server::encoding::Encoding;
 use crate::server::fallback::{self, reject, rejection_if_not_grpc, unknown_encoding};
@@ -41,7 +41,7 @@ where
         if let Some(response) = rejection_if_not_grpc(&request) {
             if let Some(service) = &self.http_service {
                 let serving = service.serve_stream(request, respond);
-                self.slow.push(Box::pin(serving.map(|()| None)));
+                self.deferred.push(Box::pin(serving.map(|()| None)));
                 return;
             }
             // Ignore errors: the client has cancelled the request.
@@ -52,18 +52,25 @@ where
         let timeout = timeout_of(request.headers());
         let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         match self.handler.admit(request.uri().path(), request.headers()) {
-            Admission::Usual => self.begin(context, None, request, respond, deadline),
-            Admission::With(own) => self.begin(context, Some(own), request, respond, deadline),
+            Admission::Usual => self.dispatch(context, None, request, respond, deadline),
+            Admission::With(call_handler) => {
+                self.dispatch(context, Some(call_handler), request, respond, deadline);
+            }
             Admission::Refused(status) => reject(respond, status),
-            Admission::Later(admitting) => self.slow.push(Box::pin(async move {
+            Admission::Later(admitting) => self.deferred.push(Box::pin(async move {
                 let admitted = tokio::select! {
                     biased;
                     admitted = admitting => admitted,
                     _reset = poll_fn(|context| respond.poll_reset(context)) => return None,
                 };
                 match admitted {
-                    Ok(own) => {
-                        return Some(Step::Admitted(own, Box::new(request), respond, deadline));
+                    Ok(call_handler) => {
+                        return Some(Step::Admitted(
+                            call_handler,
+                            Box::new(request),
+                            respond,
+                            deadline,
+                        ));
                     }
                     Err(status) => reject(respond, status),
                 }
@@ -75,38 +82,38 @@ where
     /// Starts a call with its own handler, or else the connection's. A call is served in one of
     /// four ways: as a stream, by a unary handler, by a tonic service, or by a handler method. In
     /// every case, its messages must pass the handler's check.
-    pub(super) fn begin(
+    pub(super) fn dispatch(
         &mut self,
         context: &mut Context<'_>,
-        own: Option<D>,
+        call_handler: Option<D>,
         mut request: Request<RecvStream>,
         respond: SendResponse<Bytes>,
         deadline: Option<Instant>,
     ) {
-        let chosen = own.as_ref().unwrap_or(&self.handler);
+        let active_handler = call_handler.as_ref().unwrap_or(&self.handler);
         let path = request.uri().path();
-        if let Err(status) = chosen.permit(path) {
+        if let Err(status) = active_handler.permit(path) {
             reject(respond, status);
             return;
         }
-        let check = chosen.message_check(path);
+        let check = active_handler.message_check(path);
         let headers = request.headers();
-        let encoding = Encoding::of(headers);
+        let encoding = Encoding::from_headers(headers);
         if encoding == Encoding::Other && check.is_some() {
             reject(respond, unknown_encoding());
             return;
         }
 
         if encoding != Encoding::Other
-            && let Some(handler) = chosen.talker(path)
+            && let Some(handler) = active_handler.talker(path)
         {
             let caller =
                 Caller { decompress: encoding.decompress(), is_ours: is_ours(headers), check };
-            self.stream(handler, request, respond, caller, deadline);
+            self.start_stream(handler, request, respond, caller, deadline);
             return;
         }
 
-        if let Some(handler) = chosen.unary_handler(path, headers) {
+        if let Some(handler) = active_handler.unary_handler(path, headers) {
             if encoding == Encoding::Other {
                 reject(respond, unknown_encoding());
                 return;
@@ -115,16 +122,18 @@ where
             let bytes_max = handler.message_bytes_max;
             let unary = Unary::new(&head.headers, body, bytes_max, self.budget.share(), check);
             let call = UnaryCall { unary, respond, budget: self.response_budget.clone(), deadline };
-            self.in_flight.push((handler.begin)(call));
+            self.in_flight.push((handler.start)(call));
             return;
         }
 
-        let method = match chosen.method(path) {
-            Some(method) if !chosen.leaves_to_routes(headers) && encoding != Encoding::Other => {
+        let method = match active_handler.method(path) {
+            Some(method)
+                if !active_handler.leaves_to_routes(headers) && encoding != Encoding::Other =>
+            {
                 method
             }
             _ => {
-                chosen.describe(request.extensions_mut());
+                active_handler.describe(request.extensions_mut());
                 self.route(request, respond, check, deadline);
                 return;
             }
@@ -132,18 +141,18 @@ where
 
         let (head, body) = request.into_parts();
         let mut unary = self.unary(&head.headers, body, check);
-        let arrived = move |message| ArrivedCall {
+        let received = move |message| ReceivedCall {
             method,
-            handler: own,
+            handler: call_handler,
             message,
             respond,
             deadline,
             reservation: None,
         };
         match unary.poll_message(context) {
-            Poll::Ready(message) => self.pass_to_handler(arrived(message)),
-            Poll::Pending => self.slow.push(Box::pin(async move {
-                Some(Step::Arrived(arrived(poll_fn(|context| unary.poll_message(context)).await)))
+            Poll::Ready(message) => self.pass_to_handler(received(message)),
+            Poll::Pending => self.deferred.push(Box::pin(async move {
+                Some(Step::Received(received(poll_fn(|context| unary.poll_message(context)).await)))
             })),
         }
     }
@@ -168,11 +177,11 @@ where
         let routes = self.routes.clone();
         let budget = self.response_budget.clone();
         let serving = fallback::serve(routes, head, body, respond, budget, deadline);
-        self.slow.push(Box::pin(serving.map(|()| None)));
+        self.deferred.push(Box::pin(serving.map(|()| None)));
     }
 
     /// Passes a bidirectional stream to its handler.
-    fn stream(
+    fn start_stream(
         &mut self,
         handler: StreamHandler,
         request: Request<RecvStream>,
@@ -181,7 +190,7 @@ where
         deadline: Option<Instant>,
     ) {
         // If this fails, the client has cancelled the call.
-        let Ok(outbound) = respond.send_response(head(), false) else { return };
+        let Ok(outbound) = respond.send_response(response_head(), false) else { return };
         let stream = BidiStream::serving(
             request.into_body(),
             outbound,
@@ -191,7 +200,7 @@ where
             caller,
         );
         let serving = handler.begin(stream);
-        self.slow.push(Box::pin(async move {
+        self.deferred.push(Box::pin(async move {
             tokio::select! {
                 biased;
                 () = serving => (),
