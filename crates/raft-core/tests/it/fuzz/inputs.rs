@@ -340,7 +340,9 @@ fn with_plain_tokens(mut input: Input) -> Input {
     let plain = Token(1);
     match &mut input {
         Input::Propose(proposals) => {
-            proposals.iter_mut().for_each(|proposal| proposal.token = plain)
+            for proposal in proposals {
+                proposal.token = plain;
+            }
         }
         Input::Read(token) | Input::Transfer { token, .. } => *token = plain,
         Input::ChangeMembership(change) => change.token = plain,
