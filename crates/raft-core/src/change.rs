@@ -62,8 +62,8 @@ const REMOVAL_TRUSTED_TIMEOUTS: u32 = 10;
 impl Node {
     pub(crate) fn on_change_membership(&mut self, change: MembershipChange) {
         let MembershipChange { token, target, from, force } = change;
-        if let Err(refusal) = self.may_change(&target, from.as_ref()) {
-            self.refuse(token, refusal);
+        if let Err(refusal) = self.check_change(&target, from.as_ref()) {
+            self.reject(token, refusal);
             return;
         }
         let rounds = BTreeMap::new();
@@ -71,32 +71,32 @@ impl Node {
         leader.change = Some(Change { token, target, force, rounds });
     }
 
-    fn may_change(&self, target: &Membership, from: Option<&Membership>) -> Result<(), Refusal> {
+    fn check_change(&self, target: &Membership, from: Option<&Membership>) -> Result<(), Refusal> {
         let Role::Leader(leader) = &self.role else {
             return Err(Refusal::NotLeader { leader: self.leader() });
         };
-        let refused = |refusal| Err(Refusal::Membership(refusal));
+        let rejected = |refusal| Err(Refusal::Membership(refusal));
         if let Some(transfer) = &leader.transfer {
             return Err(Refusal::Transferring { to: transfer.to });
         }
-        if !target.is_plain() {
-            return refused(MembershipRefusal::Senseless);
+        if !target.is_valid_target() {
+            return rejected(MembershipRefusal::Senseless);
         }
         if target.len() > MEMBERS_MAX {
-            return refused(MembershipRefusal::TooMany);
+            return rejected(MembershipRefusal::TooMany);
         }
         // If two leaders each change the membership before committing an entry in their own term,
         // their quorums may not overlap (raft-dev, Ongaro 2015).
         if self.commit < leader.term_start_index {
-            return refused(MembershipRefusal::TooEarly);
+            return rejected(MembershipRefusal::TooEarly);
         }
-        let settled =
+        let is_committed =
             self.members.since().index <= self.commit && !self.members.active().is_joint();
-        if leader.change.is_some() || !settled {
-            return refused(MembershipRefusal::InProgress);
+        if leader.change.is_some() || !is_committed {
+            return rejected(MembershipRefusal::InProgress);
         }
         if from.is_some_and(|from| !from.has_roles_of(self.members.active())) {
-            return refused(MembershipRefusal::Changed);
+            return rejected(MembershipRefusal::Changed);
         }
         Ok(())
     }
@@ -108,20 +108,20 @@ impl Node {
     pub(crate) fn drive_change(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
         let has_committed_in_term = leader.term_start_index <= self.commit;
-        let settled = self.members.since().index <= self.commit;
-        if !has_committed_in_term || !settled {
+        let is_committed = self.members.since().index <= self.commit;
+        if !has_committed_in_term || !is_committed {
             return;
         }
         let active = self.members.active();
         if active.is_joint() {
-            let plain = active.leave_joint();
-            self.append_own(Payload::Config(plain.into()));
+            let new_config = active.leave_joint();
+            self.append_as_leader(Payload::Config(new_config.into()));
             return;
         }
         self.notify_removed();
         let next_entry = LogId { term: self.hard_state.term, index: self.log.last().index.next() };
         self.advance_change(next_entry);
-        self.step_down_if_no_voter();
+        self.step_down_if_not_voter();
     }
 
     fn advance_change(&mut self, entry: LogId) {
@@ -133,7 +133,7 @@ impl Node {
             self.effects.done.push(change.token);
             return;
         }
-        let staged = active.with_newcomers(&change.target, entry);
+        let staged = active.with_new_learners(&change.target, entry);
         // New members, and members with a new address, must be reachable before they vote.
         let reachable =
             next.voters.iter().all(|&id| active.contains(id)) && staged.has_members_of(active);
@@ -150,10 +150,10 @@ impl Node {
                     leader.change = Some(change);
                 }
                 if let Some(next) = next {
-                    self.append_own(Payload::Config(next.into()));
+                    self.append_as_leader(Payload::Config(next.into()));
                 }
             }
-            Err(refusal) => self.refuse(change.token, Refusal::Membership(refusal)),
+            Err(refusal) => self.reject(change.token, Refusal::Membership(refusal)),
         }
     }
 
@@ -232,7 +232,7 @@ impl Node {
     }
 
     /// Switches the leader to a newly appended configuration, for both replication and quorums.
-    pub(crate) fn on_new_members(&mut self) {
+    pub(crate) fn on_membership_changed(&mut self) {
         let members = self.members.active().members();
         let next = self.log.last().index;
         let now = self.now;
@@ -240,8 +240,8 @@ impl Node {
         let mut others = members.clone();
         others.remove(&self.config.id);
         let round = leader.round;
-        let gone = leader.peers.set_members(&others, || Peer::new(next, now, round));
-        leader.removed_peers.extend(gone);
+        let removed = leader.peers.set_members(&others, || Peer::new(next, now, round));
+        leader.removed_peers.extend(removed);
         leader.removed_peers.retain(|id| !members.contains(id));
         // New members need to know the leader and the incarnations of the other members.
         leader.heartbeat_due = now;
@@ -266,11 +266,11 @@ impl Node {
 
     /// Transfers leadership if this leader is no longer a voter. It has replicated the change
     /// without counting itself, and now another node takes over (dissertation §4.2.2).
-    fn step_down_if_no_voter(&mut self) {
+    fn step_down_if_not_voter(&mut self) {
         let Role::Leader(leader) = &self.role else { return };
         let committed = self.members.since().index <= self.commit;
-        let votes = self.members.active().is_voter(self.config.id);
-        if votes || !committed || leader.transfer.is_some() {
+        let is_voter = self.members.active().is_voter(self.config.id);
+        if is_voter || !committed || leader.transfer.is_some() {
             return;
         }
         if !self.members.active().contains(self.config.id) {
@@ -301,7 +301,7 @@ impl Node {
 
     /// The time until which a removal notice keeps this node from campaigning. The notice expires,
     /// because bogus messages could otherwise silence the remaining nodes when the leader fails.
-    pub(crate) fn quiet_until(&self) -> Instant {
+    pub(crate) fn removal_notice_expiry(&self) -> Instant {
         self.removed.map_or(Instant(0), |(_, until)| until)
     }
 
@@ -310,20 +310,20 @@ impl Node {
         // The node's own log may contain the removal, and the node may not know yet that it is
         // committed.
         let is_in_own_log = self.members.since() == as_of && !active.contains(self.config.id);
-        let is_news = self.members.since() < as_of || is_in_own_log;
-        if active.contains(from) && is_news {
-            let is_known = self.removed.is_some();
-            let quiet_until = self
+        let is_newer = self.members.since() < as_of || is_in_own_log;
+        if active.contains(from) && is_newer {
+            let was_notified = self.removed.is_some();
+            let removal_notice_expiry = self
                 .now
                 .after(self.config.election_timeout.saturating_mul(REMOVAL_TRUSTED_TIMEOUTS));
-            self.removed = Some((as_of, quiet_until));
-            if !is_known {
+            self.removed = Some((as_of, removal_notice_expiry));
+            if !was_notified {
                 self.effects.events.push(Event::Removed { by: from, as_of });
             }
             // Campaigning is pointless now.
             if matches!(self.role, Role::PreCandidate(_) | Role::Candidate(..)) {
                 self.follow(None);
-                self.announce_role();
+                self.emit_role_change();
             }
         }
     }

@@ -60,7 +60,7 @@ impl ChunkFlow {
     /// Returns the offset of the next chunk of a `size`-byte snapshot, if the leader may read it
     /// now. If nothing is in flight, the leader always sends a chunk, because the peer cannot
     /// finish without one.
-    pub(crate) fn begin_read(&mut self, size: u64, config: &Config) -> Option<u64> {
+    pub(crate) fn start_read(&mut self, size: u64, config: &Config) -> Option<u64> {
         let offset = self.next_offset();
         let in_flight = offset.saturating_sub(self.confirmed);
         let has_capacity = in_flight <= self.window
@@ -112,10 +112,10 @@ impl ChunkFlow {
         {
             let bytes = end.saturating_sub(self.confirmed);
             self.confirmed = end;
-            let took = now.since(departure.at);
+            let elapsed = now.since(departure.at);
             // Cap the latency, so that an outage during this chunk does not delay the next probe.
-            self.latency = took.min(config.election_timeout);
-            self.window = if config.election_timeout < took {
+            self.latency = elapsed.min(config.election_timeout);
+            self.window = if config.election_timeout < elapsed {
                 self.window.saturating_sub(bytes)
             } else {
                 let growth = if self.has_lost { bytes / GROWTH_AFTER_LOSS_DIVISOR } else { bytes };

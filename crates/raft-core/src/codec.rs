@@ -40,7 +40,7 @@ const KIND_DATA: u8 = 1;
 const KIND_CONFIG: u8 = 2;
 
 /// Kind, term and index.
-const ENTRY_HEAD: usize = 17;
+const ENTRY_HEADER_BYTES: usize = 17;
 
 /// Appends an entry.
 ///
@@ -80,7 +80,7 @@ pub fn put_entry_head<'a>(out: &mut Vec<u8>, entry: &'a Entry) -> &'a [u8] {
 /// Decodes the next entry without copying its data.
 pub fn take_entry(input: &mut Bytes) -> Option<Entry> {
     let len = usize::try_from(take_u32(input)?).ok()?;
-    if len < ENTRY_HEAD || input.len() < len {
+    if len < ENTRY_HEADER_BYTES || input.len() < len {
         return None;
     }
     let mut body = input.split_to(len);
@@ -218,8 +218,8 @@ fn put_u64(out: &mut Vec<u8>, number: u64) {
     out.extend_from_slice(&number.to_le_bytes());
 }
 
-fn put_bool(out: &mut Vec<u8>, yes: bool) {
-    out.push(u8::from(yes));
+fn put_bool(out: &mut Vec<u8>, value: bool) {
+    out.push(u8::from(value));
 }
 
 /// Appends a presence flag, followed by the value.

@@ -9,7 +9,7 @@ use crate::message::{Append, AppendReply, Body, HeartbeatReply, Message};
 use crate::types::{Entry, HardState, Payload};
 
 /// The maximum number of command bytes to display.
-const DATA_SHOWN: usize = 48;
+const DISPLAYED_BYTES_MAX: usize = 48;
 
 impl Display for Message {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -20,28 +20,28 @@ impl Display for Message {
 
 impl Display for Body {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let word = |granted| if granted { "granted" } else { "refused" };
+        let outcome = |granted| if granted { "granted" } else { "refused" };
         match self {
             Self::PreVote(request) => write!(f, "PreVote last={}", request.last),
             Self::PreVoteReply(reply) => {
-                write!(f, "PreVoteReply {} {}", reply.asked, word(reply.granted))
+                write!(f, "PreVoteReply {} {}", reply.asked, outcome(reply.granted))
             }
             Self::Vote(request) => {
                 let handed_over = if request.handed_over { " handed over" } else { "" };
                 write!(f, "Vote last={}{handed_over}", request.last)
             }
             Self::VoteReply(reply) => {
-                write!(f, "VoteReply {} {}", reply.asked, word(reply.granted))
+                write!(f, "VoteReply {} {}", reply.asked, outcome(reply.granted))
             }
             Self::Append(Append { prev, entries, commit, met: _ }) => {
-                write!(f, "Append prev={prev} commit={commit} [{}]", Spaced(entries))
+                write!(f, "Append prev={prev} commit={commit} [{}]", SpaceSeparated(entries))
             }
             Self::AppendReply(AppendReply::Matched { index }) => write!(f, "Matched {index}"),
             Self::AppendReply(AppendReply::Conflict { rejected, hint }) => {
                 write!(f, "Conflict rejected={rejected} hint={hint}")
             }
-            Self::Heartbeat(beat) => {
-                write!(f, "Heartbeat round={} commit={}", beat.round, beat.commit)
+            Self::Heartbeat(heartbeat) => {
+                write!(f, "Heartbeat round={} commit={}", heartbeat.round, heartbeat.commit)
             }
             Self::HeartbeatReply(reply) => {
                 let HeartbeatReply { round, received, matched, .. } = reply;
@@ -82,9 +82,9 @@ impl Display for Entry {
             Payload::Noop => write!(f, "{id}"),
             Payload::Config(membership) => write!(f, "{id}:config({membership})"),
             Payload::Data(data) => {
-                let shown = data.get(..DATA_SHOWN).unwrap_or(data);
-                write!(f, "{id}:{}", shown.escape_ascii())?;
-                if shown.len() < data.len() {
+                let prefix = data.get(..DISPLAYED_BYTES_MAX).unwrap_or(data);
+                write!(f, "{id}:{}", prefix.escape_ascii())?;
+                if prefix.len() < data.len() {
                     write!(f, "… ({} bytes)", data.len())?;
                 }
                 Ok(())
@@ -116,9 +116,9 @@ impl Display for Persist {
             }
         }
         if !entries.is_empty() {
-            write!(f, " [{}]", Spaced(entries))?;
+            write!(f, " [{}]", SpaceSeparated(entries))?;
         }
-        if self.is_bare() {
+        if self.writes_nothing() {
             f.write_str(" nothing, but what waits for earlier writes")?;
         }
         Ok(())
@@ -127,7 +127,7 @@ impl Display for Persist {
 
 impl Persist {
     /// Whether there is nothing to write.
-    fn is_bare(&self) -> bool {
+    fn writes_nothing(&self) -> bool {
         let Self { seq: _, install, compact, truncate_from, hard_state, entries, then_send: _ } =
             self;
         install.is_none()
@@ -258,9 +258,9 @@ impl Display for Input {
 }
 
 /// Displays entries separated by spaces.
-struct Spaced<'a>(&'a [Entry]);
+struct SpaceSeparated<'a>(&'a [Entry]);
 
-impl Display for Spaced<'_> {
+impl Display for SpaceSeparated<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         for (position, entry) in self.0.iter().enumerate() {
             write!(f, "{}{entry}", if position == 0 { "" } else { " " })?;

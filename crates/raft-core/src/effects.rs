@@ -41,21 +41,21 @@ impl Effects {
     /// buffers.
     pub(crate) fn move_to(&mut self, other: &mut Self) {
         let Self { send, persist, apply, reads, done, refused, snapshots, events } = self;
-        exchange(send, &mut other.send);
+        move_vec(send, &mut other.send);
         if persist.is_some() || other.persist.is_some() {
             other.persist = persist.take();
         }
-        exchange(apply, &mut other.apply);
-        exchange(reads, &mut other.reads);
-        exchange(done, &mut other.done);
-        exchange(refused, &mut other.refused);
-        exchange(snapshots, &mut other.snapshots);
-        exchange(events, &mut other.events);
+        move_vec(apply, &mut other.apply);
+        move_vec(reads, &mut other.reads);
+        move_vec(done, &mut other.done);
+        move_vec(refused, &mut other.refused);
+        move_vec(snapshots, &mut other.snapshots);
+        move_vec(events, &mut other.events);
     }
 }
 
 /// Moves `from` into `to`, reusing the allocation. Usually both are empty.
-fn exchange<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
+fn move_vec<T>(from: &mut Vec<T>, to: &mut Vec<T>) {
     if !to.is_empty() {
         to.clear();
     }
@@ -140,8 +140,8 @@ impl Committed {
     pub fn iter(&self) -> impl Iterator<Item = (&Entry, Option<Token>)> {
         let mut tokens = self.tokens.iter().peekable();
         self.entries.iter().map(move |entry| {
-            let asked = tokens.next_if(|(index, _)| *index == entry.id.index);
-            (entry, asked.map(|(_, token)| *token))
+            let request = tokens.next_if(|(index, _)| *index == entry.id.index);
+            (entry, request.map(|(_, token)| *token))
         })
     }
 }

@@ -27,7 +27,7 @@ use crate::effects::{ElectionCause, Event};
 use crate::message::{Body, Message, VoteReply, VoteRequest};
 use crate::node::Node;
 use crate::progress::Peer;
-use crate::quorum::{self, Tally};
+use crate::quorum::{self, VoteResult};
 use crate::role::{Campaign, Follower, Leader, Role};
 use crate::types::{Instant, LogId, NodeId, Payload, Term};
 
@@ -42,7 +42,7 @@ pub(crate) const SYNCS_PER_ELECTION: u32 = 3;
 
 /// Caps the exponential backoff: the time allowed for an election doubles after each election
 /// without a winner.
-const DOUBLINGS_MAX: u32 = 4;
+const BACKOFF_EXPONENT_MAX: u32 = 4;
 
 /// The maximum extra time for a first election, in election timeouts. A single disk stall must not
 /// delay elections for long. But every fsync may be that slow, so this limit also doubles after
@@ -58,18 +58,18 @@ impl Node {
         if matches!(self.role, Role::Candidate(..)) {
             self.undecided = self.undecided.saturating_add(1);
         }
-        let asked = self.next_term();
+        let request_term = self.next_term();
         let cause = match self.removed {
             Some(_) => ElectionCause::Doubt,
-            None if self.leader_is_lost() => ElectionCause::LeaderLost,
+            None if self.is_leader_lost() => ElectionCause::LeaderLost,
             None => ElectionCause::Timeout,
         };
-        self.effects.events.push(Event::Campaigning { cause, term: asked });
+        self.effects.events.push(Event::Campaigning { cause, term: request_term });
         self.role = Role::PreCandidate(self.new_campaign());
-        self.announce_role();
+        self.emit_role_change();
         for to in self.other_voters() {
             let vote_request = self.vote_request(to, false);
-            self.send_in(to, asked, Body::PreVote(vote_request));
+            self.send_with_term(to, request_term, Body::PreVote(vote_request));
         }
         self.campaign_if_pre_vote_won();
     }
@@ -78,17 +78,17 @@ impl Node {
     /// Otherwise, a crash could roll them back. The node could then campaign again in the same term
     /// with a shorter log, and win with votes cast for the longer log, while missing entries
     /// committed since.
-    pub(crate) fn campaign(&mut self, handed_over: bool) {
+    pub(crate) fn campaign(&mut self, is_transfer: bool) {
         self.hard_state.term = self.next_term();
         self.hard_state.vote = Some(self.config.id);
         self.voted_at = Some(self.now);
         self.persist_hard_state();
         let vote_seq = self.next_persist().seq;
-        let deadline = self.draw_decision_deadline();
+        let deadline = self.random_vote_deadline();
         self.role = Role::Candidate(Campaign { votes: self.own_vote(), deadline }, vote_seq);
-        self.announce_role();
+        self.emit_role_change();
         for to in self.other_voters() {
-            let vote_request = Body::Vote(self.vote_request(to, handed_over));
+            let vote_request = Body::Vote(self.vote_request(to, is_transfer));
             self.send_after_persist(to, vote_request);
         }
     }
@@ -101,26 +101,26 @@ impl Node {
     /// Restarts PreVote, because another node has reached a higher term. This node does not wait
     /// for its next timeout, and does not persist the term, which would delay its vote on a slow
     /// disk.
-    pub(crate) fn retry_in_higher_term(&mut self, reached: Term) {
-        self.heard_term = reached;
+    pub(crate) fn retry_in_higher_term(&mut self, term: Term) {
+        self.heard_term = term;
         self.start_pre_vote();
     }
 
     /// Handles PreVote. It is granted only if the term is higher, the sender's log is at least as
     /// up to date, and this node has not heard from a leader either.
-    pub(crate) fn on_pre_vote(&mut self, from: NodeId, asked: Term, request: &VoteRequest) {
-        let later = self.hard_state.term < asked;
-        let complete = self.is_up_to_date(request.last);
-        let wanted = later
-            && self.is_meant_for_this_disk(request.yours)
+    pub(crate) fn on_pre_vote(&mut self, from: NodeId, request_term: Term, request: &VoteRequest) {
+        let is_higher_term = self.hard_state.term < request_term;
+        let log_ok = self.is_up_to_date(request.last);
+        let is_eligible = is_higher_term
+            && self.matches_incarnation(request.yours)
             && !self.has_other_live_leader(from)
-            && !self.awaits_other_winner(from);
-        if wanted && complete {
-            self.send_pre_vote_reply(from, VoteReply { granted: true, asked });
+            && !self.has_pending_vote_for_other(from);
+        if is_eligible && log_ok {
+            self.send_pre_vote_reply(from, VoteReply { granted: true, asked: request_term });
             return;
         }
-        self.reject_pre_vote(from, asked);
-        if wanted {
+        self.reject_pre_vote(from, request_term);
+        if is_eligible {
             self.allow_campaign();
             self.campaign_soon(from);
         }
@@ -128,21 +128,21 @@ impl Node {
 
     /// Whether this node has voted for a candidate other than `id` (possibly itself), and the votes
     /// are probably still being persisted. Another campaign would only depose the winner.
-    fn awaits_other_winner(&self, id: NodeId) -> bool {
+    fn has_pending_vote_for_other(&self, id: NodeId) -> bool {
         self.hard_state.vote.is_some_and(|vote| vote != id)
-            && self.voted_at.is_some_and(|at| self.now < at.after(self.time_for_writes()))
+            && self.voted_at.is_some_and(|at| self.now < at.after(self.expected_persist_time()))
     }
 
     /// Brings the next campaign forward, because a node with a less up-to-date log is trying to
     /// start an election.
-    fn campaign_soon(&mut self, asker: NodeId) {
-        let soon = self.in_turn(self.now, asker);
+    fn campaign_soon(&mut self, candidate: NodeId) {
+        let earlier_deadline = self.staggered_deadline(self.now, candidate);
         if let Role::Follower(Follower { deadline, .. })
         | Role::PreCandidate(Campaign { deadline, .. }) = &self.role
             && (self.leader().is_none() || self.config.fast_failover)
-            && soon < *deadline
+            && earlier_deadline < *deadline
         {
-            self.role.set_deadline(soon);
+            self.role.set_deadline(earlier_deadline);
         }
     }
 
@@ -157,30 +157,30 @@ impl Node {
         }
         let timeout = self.config.election_timeout;
         self.promotable_until = self.now.after(timeout.saturating_mul(NON_VOTER_CAMPAIGN_TIMEOUTS));
-        let deadline = self.draw_campaign_deadline();
+        let deadline = self.random_campaign_deadline();
         self.role.set_deadline(deadline);
     }
 
-    pub(crate) fn reject_pre_vote(&mut self, to: NodeId, asked: Term) {
-        self.send_pre_vote_reply(to, VoteReply { granted: false, asked });
+    pub(crate) fn reject_pre_vote(&mut self, to: NodeId, request_term: Term) {
+        self.send_pre_vote_reply(to, VoteReply { granted: false, asked: request_term });
     }
 
     /// Responds to PreVote. The response is not binding, so it does not wait for pending writes. It
     /// does wait if the disk is hung, because a real vote would not arrive either. It always
     /// carries a durable term.
     fn send_pre_vote_reply(&mut self, to: NodeId, reply: VoteReply) {
-        let hangs = self.disk.hangs(self.now, self.config.election_timeout);
-        if hangs {
+        let is_hung = self.disk.is_hung(self.now, self.config.election_timeout);
+        if is_hung {
             self.send_after_persist(to, Body::PreVoteReply(reply));
         } else {
-            self.send_in(to, self.disk.term(), Body::PreVoteReply(reply));
+            self.send_with_term(to, self.disk.term(), Body::PreVoteReply(reply));
         }
     }
 
     pub(crate) fn on_pre_vote_reply(&mut self, from: NodeId, reply: &VoteReply) {
-        let asked = self.next_term();
+        let request_term = self.next_term();
         let Role::PreCandidate(campaign) = &mut self.role else { return };
-        if reply.asked == asked {
+        if reply.asked == request_term {
             campaign.votes.insert(from, reply.granted);
             self.campaign_if_pre_vote_won();
         }
@@ -190,13 +190,13 @@ impl Node {
     /// log is at least as up to date as this node's (§5.4.1). These rules ensure Election Safety
     /// and Leader Completeness.
     pub(crate) fn on_vote(&mut self, from: NodeId, request: &VoteRequest) {
-        let asked = self.hard_state.term;
+        let request_term = self.hard_state.term;
         let can_vote = self.hard_state.vote.is_none_or(|vote| vote == from);
-        let complete = self.is_up_to_date(request.last);
+        let log_ok = self.is_up_to_date(request.last);
         // Only a leaderless follower can still vote, because a candidate has voted for itself.
         let leaderless = matches!(&self.role, Role::Follower(Follower { leader: None, .. }));
-        if !(can_vote && complete && leaderless && self.is_meant_for_this_disk(request.yours)) {
-            self.reject_vote(from, asked);
+        if !(can_vote && log_ok && leaderless && self.matches_incarnation(request.yours)) {
+            self.reject_vote(from, request_term);
             return;
         }
         if self.hard_state.vote.is_none() {
@@ -205,9 +205,12 @@ impl Node {
             self.persist_hard_state();
         }
         // The candidate may soon be leader, so this node gives it time.
-        let deadline = self.draw_decision_deadline();
+        let deadline = self.random_vote_deadline();
         self.role.set_deadline(deadline);
-        self.send_after_persist(from, Body::VoteReply(VoteReply { granted: true, asked }));
+        self.send_after_persist(
+            from,
+            Body::VoteReply(VoteReply { granted: true, asked: request_term }),
+        );
     }
 
     /// Internal, for traces. Returns the main reason why this node rejects a RequestVote or PreVote
@@ -219,9 +222,9 @@ impl Node {
         let term = self.hard_state.term;
         let vote = self.hard_state.vote;
         let is_own_term = !is_pre_vote && message.term == term;
-        let is_late = if is_pre_vote { message.term <= term } else { message.term < term };
+        let is_stale_term = if is_pre_vote { message.term <= term } else { message.term < term };
         let has_voted = if is_pre_vote {
-            self.awaits_other_winner(message.from)
+            self.has_pending_vote_for_other(message.from)
         } else {
             is_own_term && vote.is_some_and(|candidate| candidate != message.from)
         };
@@ -233,8 +236,8 @@ impl Node {
             ("voted_for_itself", has_voted && vote == Some(self.id())),
             ("voted_for_other", has_voted),
             ("campaigns", is_own_term && matches!(self.role, Role::PreCandidate(_))),
-            ("later_term", is_late),
-            ("other_member", !self.is_meant_for_this_disk(request.yours)),
+            ("later_term", is_stale_term),
+            ("other_member", !self.matches_incarnation(request.yours)),
         ];
         reasons.into_iter().find(|(_, applies)| *applies).map(|(name, _)| name)
     }
@@ -245,14 +248,17 @@ impl Node {
         self.log.last() <= last && self.lost_commit <= last.index
     }
 
-    pub(crate) fn reject_vote(&mut self, to: NodeId, asked: Term) {
-        self.send_after_persist(to, Body::VoteReply(VoteReply { granted: false, asked }));
+    pub(crate) fn reject_vote(&mut self, to: NodeId, request_term: Term) {
+        self.send_after_persist(
+            to,
+            Body::VoteReply(VoteReply { granted: false, asked: request_term }),
+        );
     }
 
     pub(crate) fn on_vote_reply(&mut self, from: NodeId, reply: &VoteReply) {
-        let asked = self.hard_state.term;
+        let request_term = self.hard_state.term;
         let Role::Candidate(campaign, _) = &mut self.role else { return };
-        if reply.asked == asked {
+        if reply.asked == request_term {
             campaign.votes.insert(from, reply.granted);
             self.become_leader_if_elected();
         }
@@ -261,20 +267,20 @@ impl Node {
     fn campaign_if_pre_vote_won(&mut self) {
         let Role::PreCandidate(campaign) = &self.role else { return };
         match quorum::tally(self.members.active(), &campaign.votes) {
-            Tally::Won => self.campaign(false),
-            // Too many rejections. Wait for the others' leader, or for the next timeout.
-            Tally::Lost => self.lose_election(),
-            Tally::Open => (),
+            VoteResult::Won => self.campaign(false),
+            // Too many rejections. Wait to hear from a leader, or for the next timeout.
+            VoteResult::Lost => self.lose_election(),
+            VoteResult::Pending => (),
         }
     }
 
     fn lose_election(&mut self) {
         self.follow(None);
-        if self.leader_is_lost() {
-            let deadline = self.draw_campaign_deadline();
+        if self.is_leader_lost() {
+            let deadline = self.random_campaign_deadline();
             self.role.set_deadline(deadline);
         }
-        self.announce_role();
+        self.emit_role_change();
     }
 
     /// Becomes leader once a quorum has voted for this node, and its own term and vote are durable.
@@ -283,11 +289,11 @@ impl Node {
     pub(crate) fn become_leader_if_elected(&mut self) {
         let Role::Candidate(campaign, vote_seq) = &self.role else { return };
         match quorum::tally(self.members.active(), &campaign.votes) {
-            Tally::Won if self.disk.is_durable(*vote_seq) => {
+            VoteResult::Won if self.disk.is_durable(*vote_seq) => {
                 self.become_leader();
             }
-            Tally::Lost => self.lose_election(),
-            Tally::Won | Tally::Open => (),
+            VoteResult::Lost => self.lose_election(),
+            VoteResult::Won | VoteResult::Pending => (),
         }
     }
 
@@ -310,33 +316,33 @@ impl Node {
         });
         self.failed_leader = None;
         self.undecided = 0;
-        self.note_successor(self.config.id);
-        self.announce_role();
+        self.complete_transfer(self.config.id);
+        self.emit_role_change();
         let event =
             Event::LeaderChanged { leader: Some(self.config.id), term: self.hard_state.term };
         self.effects.events.push(event);
         // A leader can commit only entries from its own term by counting replicas (§5.4.2, Figure
         // 8), and reads must wait for such an entry (§8). It therefore appends a no-op immediately.
-        self.append_own(Payload::Noop);
+        self.append_as_leader(Payload::Noop);
         self.advance_commit();
     }
 
-    /// Draws the election deadline. The candidate must persist its vote, and then the other nodes
-    /// must persist theirs, probably on similar disks. If theirs are slower, nobody wins, and the
-    /// next election is given more time. Without this backoff, nodes with slow disks would depose
-    /// each other's candidates indefinitely.
-    fn draw_decision_deadline(&mut self) -> Instant {
+    /// Picks a randomised deadline for the vote. The candidate must persist its vote, and then the
+    /// other nodes must persist theirs, probably on similar disks. If theirs are slower, nobody
+    /// wins, and the next election is given more time. Without this backoff, nodes with slow disks
+    /// would depose each other's candidates indefinitely.
+    fn random_vote_deadline(&mut self) -> Instant {
         let timeout = self.config.election_timeout;
-        let extra_timeouts = (1 << self.undecided.min(DOUBLINGS_MAX)) - 1;
+        let extra_timeouts = (1 << self.undecided.min(BACKOFF_EXPONENT_MAX)) - 1;
         let backoff = timeout.saturating_mul(extra_timeouts);
-        let slack = self.time_for_writes().max(backoff).max(self.vote_round_trip_allowance());
-        self.draw_campaign_deadline().after(slack)
+        let slack = self.expected_persist_time().max(backoff).max(self.vote_round_trip_allowance());
+        self.random_campaign_deadline().after(slack)
     }
 
     /// The expected duration of an election's disk writes.
-    fn time_for_writes(&self) -> Duration {
+    fn expected_persist_time(&self) -> Duration {
         let writes = self.disk.expected_latency(self.now).saturating_mul(SYNCS_PER_ELECTION);
-        let timeouts_max = SLACK_TIMEOUTS_MAX << self.undecided.min(DOUBLINGS_MAX);
+        let timeouts_max = SLACK_TIMEOUTS_MAX << self.undecided.min(BACKOFF_EXPONENT_MAX);
         writes.min(self.config.election_timeout.saturating_mul(timeouts_max))
     }
 
@@ -352,17 +358,22 @@ impl Node {
             }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Leader(_) => return,
         };
-        self.role.set_deadline(deadline.after(self.time_for_writes()));
+        self.role.set_deadline(deadline.after(self.expected_persist_time()));
     }
 
-    fn vote_request(&self, to: NodeId, handed_over: bool) -> VoteRequest {
+    fn vote_request(&self, to: NodeId, is_transfer: bool) -> VoteRequest {
         let yours =
             self.members.active().member_id(to).map(|member| member.since).unwrap_or_default();
-        VoteRequest { last: self.log.last(), since: self.own_since(), yours, handed_over }
+        VoteRequest {
+            last: self.log.last(),
+            since: self.own_membership_entry(),
+            yours,
+            handed_over: is_transfer,
+        }
     }
 
     fn new_campaign(&mut self) -> Campaign {
-        Campaign { votes: self.own_vote(), deadline: self.draw_campaign_deadline() }
+        Campaign { votes: self.own_vote(), deadline: self.random_campaign_deadline() }
     }
 
     fn other_voters(&self) -> alloc::vec::Vec<NodeId> {

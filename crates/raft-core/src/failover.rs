@@ -29,21 +29,21 @@ impl Node {
             Role::Follower(Follower { leader: Some(leader), .. })
                 if *leader == peer && self.config.fast_failover =>
             {
-                self.forget_leader(peer);
+                self.start_fast_failover(peer);
             }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => (),
         }
     }
 
-    fn forget_leader(&mut self, leader: NodeId) {
+    fn start_fast_failover(&mut self, leader: NodeId) {
         self.fail_pending_requests();
         self.follow(None);
         self.failed_leader = Some((leader, self.now));
-        let mut deadline = self.in_turn(self.now, leader);
+        let mut deadline = self.staggered_deadline(self.now, leader);
         // The jitter gives the other followers time to notice the exit, because their rejections
         // would defeat the campaign. A single rejection does not, so the first of two remaining
         // voters need not wait.
-        if self.members.active().voters.len() <= 3 && self.turn(leader) == 0 {
+        if self.members.active().voters.len() <= 3 && self.slot(leader) == 0 {
             let delay = deadline.since(self.now).checked_div(NO_WAIT_DIVISOR).unwrap_or_default();
             deadline = self.now.after(delay);
         }
@@ -54,40 +54,40 @@ impl Node {
     }
 
     /// Whether the leader's exit was detected recently, and no leader has been heard from since.
-    pub(crate) fn leader_is_lost(&self) -> bool {
+    pub(crate) fn is_leader_lost(&self) -> bool {
         self.failed_leader.is_some_and(|(_, at)| self.now < at.after(self.config.election_timeout))
     }
 
-    /// Draws the time at which this node campaigns if it hears nothing more from `leader`. The
+    /// Picks the time at which this node campaigns if it hears nothing more from `leader`. The
     /// other voters divide the jitter range into equal slots, in ID order. The first thus starts
     /// earlier than with a random timeout, and wins before the second starts.
-    pub(crate) fn draw_silence_deadline(&mut self, leader: NodeId) -> Instant {
+    pub(crate) fn random_follower_deadline(&mut self, leader: NodeId) -> Instant {
         let voters = &self.members.active().voters;
         if !self.config.fast_failover || !voters.contains(&self.config.id) {
-            return self.draw_deadline();
+            return self.random_election_deadline();
         }
-        let turns = voters.iter().filter(|id| **id != leader).count();
+        let slots = voters.iter().filter(|id| **id != leader).count();
         let range = self.config.election_jitter;
-        let length =
-            range.checked_div(u32::try_from(turns).unwrap_or(u32::MAX)).unwrap_or_default();
+        let slot_duration =
+            range.checked_div(u32::try_from(slots).unwrap_or(u32::MAX)).unwrap_or_default();
         let start = self.now.after(self.config.election_timeout);
-        let turn = start.after(length.saturating_mul(self.turn(leader)));
+        let slot = start.after(slot_duration.saturating_mul(self.slot(leader)));
         // The other followers may have heard from the leader slightly later, and reject candidates
         // until their own timeouts expire.
-        let margin = micros((range / MARGIN_DIVISOR).min(length / 2));
-        Instant(turn.0.saturating_add(margin).saturating_add(self.rng.up_to(margin)))
+        let margin = micros((range / MARGIN_DIVISOR).min(slot_duration / 2));
+        Instant(slot.0.saturating_add(margin).saturating_add(self.rng.up_to(margin)))
     }
 
-    /// Draws the time at which this node abandons a campaign or starts the next. This is usually an
+    /// Picks the time at which this node abandons a campaign or starts the next. This is usually an
     /// election timeout away, but much sooner while the other nodes are still detecting the
     /// leader's exit.
-    pub(crate) fn draw_campaign_deadline(&mut self) -> Instant {
+    pub(crate) fn random_campaign_deadline(&mut self) -> Instant {
         match self.failed_leader {
-            Some((leader, _)) if self.leader_is_lost() => {
+            Some((leader, _)) if self.is_leader_lost() => {
                 let timeout = self.stagger().saturating_mul(STAGGERS_MAX);
-                self.in_turn(self.now.after(timeout), leader)
+                self.staggered_deadline(self.now.after(timeout), leader)
             }
-            Some(_) | None => self.draw_deadline(),
+            Some(_) | None => self.random_election_deadline(),
         }
     }
 
@@ -96,7 +96,7 @@ impl Node {
     /// discard votes still in flight over WAN links.
     pub(crate) fn vote_round_trip_allowance(&self) -> Duration {
         match self.failed_leader {
-            Some((_, at)) if self.leader_is_lost() => self.now.since(at).saturating_mul(2),
+            Some((_, at)) if self.is_leader_lost() => self.now.since(at).saturating_mul(2),
             Some(_) | None => Duration::ZERO,
         }
     }
@@ -104,30 +104,31 @@ impl Node {
     /// The interval between slots. A split vote delays the next election by several writes, so the
     /// slots are further apart on a slow disk.
     fn stagger(&self) -> Duration {
-        let part = self.disk.latency().checked_div(LATENCY_DIVISOR).unwrap_or_default();
-        self.config.failover_stagger.max(part)
+        let latency_share = self.disk.latency().checked_div(LATENCY_DIVISOR).unwrap_or_default();
+        self.config.failover_stagger.max(latency_share)
     }
 
-    /// Draws the start time of this node's campaign. The remaining voters campaign in ID order,
+    /// Picks the start time of this node's campaign. The remaining voters campaign in ID order,
     /// with a little jitter. Usually the first wins before the second starts.
-    pub(crate) fn in_turn(&mut self, from: Instant, lost: NodeId) -> Instant {
-        let turn = self.turn(lost);
+    pub(crate) fn staggered_deadline(&mut self, from: Instant, excluded: NodeId) -> Instant {
+        let slot = self.slot(excluded);
         let stagger = self.stagger();
         let jitter = micros(stagger.checked_div(JITTER_DIVISOR).unwrap_or_default());
-        let late = self.rng.up_to(jitter);
-        Instant(from.after(stagger.saturating_mul(turn)).0.saturating_add(late))
+        let delay = self.rng.up_to(jitter);
+        Instant(from.after(stagger.saturating_mul(slot)).0.saturating_add(delay))
     }
 
-    /// The number of voters that campaign before this node. This excludes `lost`, and a leader that
-    /// is unresponsive or has just exited.
-    fn turn(&self, lost: NodeId) -> u32 {
+    /// The number of voters that campaign before this node. It ignores `excluded` and any leader
+    /// that is unresponsive or has just exited.
+    fn slot(&self, excluded: NodeId) -> u32 {
         let leader = match self.failed_leader {
-            Some((exited, _)) if self.leader_is_lost() => Some(exited),
+            Some((exited, _)) if self.is_leader_lost() => Some(exited),
             Some(_) | None => self.leader(),
         };
-        let before = |id: &&NodeId| **id < self.config.id && **id != lost && Some(**id) != leader;
-        let turn = self.members.active().voters.iter().filter(before).count();
-        u32::try_from(turn).unwrap_or(u32::MAX)
+        let precedes =
+            |id: &&NodeId| **id < self.config.id && **id != excluded && Some(**id) != leader;
+        let slot = self.members.active().voters.iter().filter(precedes).count();
+        u32::try_from(slot).unwrap_or(u32::MAX)
     }
 }
 

@@ -80,7 +80,7 @@ impl Node {
                 self.verify_readded_member(message)
             }
             (Some(_), None) => {
-                self.notify_stranger(message, member);
+                self.report_incarnation_mismatch(message, member);
                 Err(DropReason::WrongIncarnation)
             }
             (None, None) => self.verify_new_member(message, member),
@@ -98,11 +98,16 @@ impl Node {
     /// neither lead nor change the term. It may only send PreVote, which changes nothing. A removed
     /// node learns of its removal from the response.
     fn verify_non_member(&self, message: &Message) -> Result<(), DropReason> {
-        let names_membership_entry =
+        let has_membership_entry =
             claimed_member_id(message).is_some_and(|member| !member.is_initial());
-        let followed = self.leader() == Some(message.from) && message.term == self.hard_state.term;
-        let asks = matches!(message.body, Body::PreVote(_));
-        if asks || names_membership_entry || followed || !self.is_stranger(message.from) {
+        let is_current_leader =
+            self.leader() == Some(message.from) && message.term == self.hard_state.term;
+        let is_pre_vote = matches!(message.body, Body::PreVote(_));
+        if is_pre_vote
+            || has_membership_entry
+            || is_current_leader
+            || !self.is_unknown_node(message.from)
+        {
             Ok(())
         } else {
             Err(DropReason::NotAMember)
@@ -124,15 +129,15 @@ impl Node {
             return Ok(());
         }
         let conflict = matches!(message.body, Body::AppendReply(AppendReply::Conflict { .. }));
-        let refuses = matches!(
+        let is_rejection = matches!(
             message.body,
             Body::PreVoteReply(VoteReply { granted: false, .. })
                 | Body::VoteReply(VoteReply { granted: false, .. })
                 | Body::Stranger { .. }
                 | Body::Removed { .. }
         );
-        let promises_nothing = conflict || (refuses && member.is_initial());
-        if promises_nothing { Ok(()) } else { Err(DropReason::NotAMember) }
+        let is_non_binding = conflict || (is_rejection && member.is_initial());
+        if is_non_binding { Ok(()) } else { Err(DropReason::NotAMember) }
     }
 
     /// Whether a message proves that its sender is the member with this membership entry. This
@@ -218,7 +223,7 @@ impl Node {
     /// Reports an incarnation mismatch to the sender. While this node's log is empty, the cluster
     /// has not been bootstrapped. Nothing is sent then, because the bootstrap may still need the
     /// sender.
-    fn notify_stranger(&mut self, message: &Message, member: MemberId) {
+    fn report_incarnation_mismatch(&mut self, message: &Message, member: MemberId) {
         let known = self.hard_state.peers.get(&member).copied();
         if let Some(known) = known.filter(|known| *known != message.incarnation)
             && self.log.last() != LogId::ZERO
@@ -282,11 +287,11 @@ impl Node {
     /// leaders may record different incarnations for one, if the first fails before propagating it.
     /// If that leader also promoted the learner, the change was never committed.
     fn relies_on_incarnation(&self, member: &MemberId) -> bool {
-        let settled = self.members.at(self.commit);
+        let committed = self.members.at(self.commit);
         if member.is_initial() {
             return true;
         }
-        settled.is_voter(member.node) && settled.member_id(member.node) == Some(*member)
+        committed.is_voter(member.node) && committed.member_id(member.node) == Some(*member)
     }
 
     /// Records the incarnations that a leader reports. If the same message adds members, the caller
@@ -301,33 +306,33 @@ impl Node {
         let is_own_initial_disk = |member: &MemberId, met: Incarnation| {
             self.is_bootstrap_member && member.is_initial() && met == self.config.incarnation
         };
-        let holds =
+        let includes =
             |config: &Membership, member: &MemberId| config.member_id(member.node) == Some(*member);
         let votes = |member: &MemberId| {
             let votes_in =
-                |config: &Membership| config.is_voter(member.node) && holds(config, member);
+                |config: &Membership| config.is_voter(member.node) && includes(config, member);
             member.is_initial() || members.all().any(votes_in)
         };
         // A report about this node's ID matters even before the corresponding configuration
         // arrives.
-        let concerns = |member: &MemberId, met: Incarnation| {
+        let is_relevant = |member: &MemberId, met: Incarnation| {
             if member.node == own {
                 !is_own_initial_disk(member, met)
             } else {
-                members.all().any(|config| holds(config, member))
+                members.all().any(|config| includes(config, member))
             }
         };
-        let is_news = |member: &MemberId, met: Incarnation| match peers.get(member) {
+        let is_update = |member: &MemberId, met: Incarnation| match peers.get(member) {
             Some(known) => *known != met && member.node != own && !votes(member),
-            None => concerns(member, met),
+            None => is_relevant(member, met),
         };
-        let news: Vec<(MemberId, Incarnation)> = met
+        let updates: Vec<(MemberId, Incarnation)> = met
             .iter()
-            .filter(|(member, met)| is_news(member, **met))
+            .filter(|(member, met)| is_update(member, **met))
             .map(|(&member, &met)| (member, met))
             .collect();
-        if !news.is_empty() {
-            self.hard_state.peers.extend(news);
+        if !updates.is_empty() {
+            self.hard_state.peers.extend(updates);
             self.persist_hard_state();
         }
     }
@@ -336,7 +341,7 @@ impl Node {
     /// cluster.
     pub(crate) fn known_incarnations(&self) -> BTreeMap<MemberId, Incarnation> {
         let active = self.members.active();
-        let own = MemberId { node: self.config.id, since: self.own_since() };
+        let own = MemberId { node: self.config.id, since: self.own_membership_entry() };
         let current =
             |member: &MemberId| *member == own || active.member_id(member.node) == Some(*member);
         let known = self.hard_state.peers.iter().filter(|(member, _)| current(member));
@@ -346,7 +351,7 @@ impl Node {
     /// Prunes the incarnations of members that have left all known configurations, because they can
     /// never return with the same membership entry. Keeps those from configurations that have not
     /// arrived yet.
-    pub(crate) fn forget_removed_members(&mut self) {
+    pub(crate) fn prune_removed_members(&mut self) {
         let members = &self.members;
         let last = self.log.last();
         let is_configured = |member: &MemberId| {
@@ -365,7 +370,7 @@ impl Node {
     /// Whether this node may campaign now: [`Node::is_eligible`] allows it, and there was no recent
     /// removal notice.
     pub(crate) fn is_promotable(&self) -> bool {
-        self.is_eligible() && self.quiet_until() <= self.now
+        self.is_eligible() && self.removal_notice_expiry() <= self.now
     }
 
     /// Whether this node may be elected, as far as it knows. It must be a voter, or must have
@@ -378,8 +383,8 @@ impl Node {
     ///
     /// A node that has lost acknowledged entries must not be elected until it has recovered them.
     pub(crate) fn is_eligible(&self) -> bool {
-        let mut unsettled = self.members.unsettled(self.commit);
-        let may_campaign = unsettled
+        let mut configs = self.members.possibly_active(self.commit);
+        let may_campaign = configs
             .any(|config| config.is_voter(self.config.id) && self.is_member_in(config))
             || self.now < self.promotable_until;
         may_campaign && !self.has_lost_entries()
@@ -400,11 +405,11 @@ impl Node {
     /// entry, as far as the candidate knows. A new member must not respond on behalf of an earlier
     /// member with the same ID, which may have made other promises. However, this node may have
     /// been added by a later membership entry that it has not seen yet.
-    pub(crate) fn is_meant_for_this_disk(&self, since: LogId) -> bool {
+    pub(crate) fn matches_incarnation(&self, since: LogId) -> bool {
         match self.hard_state.peers.get(&MemberId { node: self.config.id, since }) {
             Some(incarnation) => *incarnation == self.config.incarnation,
             None if since == LogId::ZERO => self.is_bootstrap_member,
-            None => self.own_since() < since,
+            None => self.own_membership_entry() < since,
         }
     }
 
@@ -418,7 +423,7 @@ impl Node {
     }
 
     /// This node's latest membership entry, or zero if it has none.
-    pub(crate) fn own_since(&self) -> LogId {
+    pub(crate) fn own_membership_entry(&self) -> LogId {
         let own = |(member, incarnation): &(&MemberId, &Incarnation)| {
             member.node == self.config.id && **incarnation == self.config.incarnation
         };
@@ -445,7 +450,7 @@ pub(crate) fn is_bootstrap_member(disk: &Restored, own: &Config) -> bool {
 /// Whether a message comes from an initial member's disk. No earlier disk can have had this
 /// identity. But after the initial member has left, an empty node with the same ID may be waiting
 /// to be re-added, and may respond to a node that is unaware of the removal. Such a node never
-/// votes (see [`Node::is_meant_for_this_disk`]) or leads, and its heartbeat responses state that it
+/// votes (see [`Node::matches_incarnation`]) or leads, and its heartbeat responses state that it
 /// is not an initial member.
 fn is_from_bootstrap_member(member: MemberId, message: &Message) -> bool {
     match &message.body {
@@ -468,7 +473,7 @@ fn is_from_bootstrap_member(member: MemberId, message: &Message) -> bool {
 /// The member ID that the sender claims, if the message includes one.
 fn claimed_member_id(message: &Message) -> Option<MemberId> {
     let node = message.from;
-    let own_in = |met: &BTreeMap<MemberId, Incarnation>| {
+    let find_sender = |met: &BTreeMap<MemberId, Incarnation>| {
         let own = |(member, incarnation): &(&MemberId, &Incarnation)| {
             member.node == node && **incarnation == message.incarnation
         };
@@ -478,8 +483,10 @@ fn claimed_member_id(message: &Message) -> Option<MemberId> {
         Body::PreVote(vote_request) | Body::Vote(vote_request) => {
             Some(MemberId { node, since: vote_request.since })
         }
-        Body::Append(Append { met, .. }) | Body::Heartbeat(Heartbeat { met, .. }) => own_in(met),
-        Body::SnapshotChunk(chunk) => own_in(&chunk.met),
+        Body::Append(Append { met, .. }) | Body::Heartbeat(Heartbeat { met, .. }) => {
+            find_sender(met)
+        }
+        Body::SnapshotChunk(chunk) => find_sender(&chunk.met),
         Body::PreVoteReply(_)
         | Body::VoteReply(_)
         | Body::AppendReply(_)

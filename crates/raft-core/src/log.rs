@@ -98,8 +98,8 @@ impl Log {
 
     /// The entry at `index`, if it is in memory.
     pub(crate) fn get(&self, index: Index) -> Option<&Entry> {
-        let batch = self.batches.get(self.batch_of(index)?)?;
-        batch.entries.get(batch.place(index))
+        let batch = self.batches.get(self.batch_position(index)?)?;
+        batch.entries.get(batch.offset_of(index))
     }
 
     /// The entries starting at `from`, within both limits. Returns at least one entry if any
@@ -108,10 +108,10 @@ impl Log {
         let Some(start) = self.position(from) else { return Entries::default() };
         let bytes_max = u64::try_from(bytes_max).unwrap_or(u64::MAX);
         let bound = self.end_bytes(from.prev()).saturating_add(bytes_max);
-        let most = start.saturating_add(entries_max).min(self.marks.len());
+        let limit = start.saturating_add(entries_max).min(self.marks.len());
         // The cumulative size never decreases, so the entries that fit are a prefix.
         let mut low = start.saturating_add(1);
-        let mut high = most;
+        let mut high = limit;
         while low < high {
             let middle = low.midpoint(high).saturating_add(1).min(high);
             let fits = middle.checked_sub(1).and_then(|last| self.marks.get(last));
@@ -121,8 +121,8 @@ impl Log {
                 high = middle.saturating_sub(1);
             }
         }
-        let more = u64::try_from(low.saturating_sub(start)).unwrap_or(0);
-        let last = Index(from.0.saturating_add(more)).prev();
+        let count = u64::try_from(low.saturating_sub(start)).unwrap_or(0);
+        let last = Index(from.0.saturating_add(count)).prev();
         let first = self.first_batch_between(from.prev(), last);
         match first.last() {
             Some(entry) if entry.id.index < last => {
@@ -136,12 +136,12 @@ impl Log {
     /// The entries in memory with an index in `(after, upto]`.
     pub(crate) fn between(&self, after: Index, upto: Index) -> impl Iterator<Item = &Entry> {
         let first = after.max(self.base.index).next();
-        let start = self.batch_of(first).unwrap_or(self.batches.len());
-        let wanted = move |entry: &&Entry| first <= entry.id.index;
+        let start = self.batch_position(first).unwrap_or(self.batches.len());
+        let is_in_range = move |entry: &&Entry| first <= entry.id.index;
         self.batches
             .range(start..)
             .flat_map(|batch| batch.entries.iter())
-            .skip_while(move |entry| !wanted(entry))
+            .skip_while(move |entry| !is_in_range(entry))
             .take_while(move |entry| entry.id.index <= upto)
     }
 
@@ -162,11 +162,11 @@ impl Log {
     /// The first batch of the entries in memory with an index in `(after, upto]`.
     pub(crate) fn first_batch_between(&self, after: Index, upto: Index) -> Entries {
         let first = after.max(self.base.index).next();
-        let place = if first <= upto { self.batch_of(first) } else { None };
-        let Some(batch) = place.and_then(|place| self.batches.get(place)) else {
+        let position = if first <= upto { self.batch_position(first) } else { None };
+        let Some(batch) = position.and_then(|position| self.batches.get(position)) else {
             return Entries::default();
         };
-        let part = batch.place(first)..batch.place(upto.next());
+        let part = batch.offset_of(first)..batch.offset_of(upto.next());
         // Fast path: the whole batch.
         if part.start == 0 && batch.entries.count() <= part.end {
             batch.entries.clone()
@@ -278,7 +278,7 @@ impl Log {
             self.marks.truncate(position);
             while self.batches.pop_back_if(|batch| index <= batch.first).is_some() {}
             if let Some(batch) = self.batches.back_mut() {
-                batch.entries = batch.entries.part(0..batch.place(index));
+                batch.entries = batch.entries.part(0..batch.offset_of(index));
             }
         }
     }
@@ -328,7 +328,7 @@ impl Log {
     }
 
     /// The position of the batch with the entry at `index`, if the entry is in memory.
-    fn batch_of(&self, index: Index) -> Option<usize> {
+    fn batch_position(&self, index: Index) -> Option<usize> {
         let before = self.position(index)?;
         // No batch is empty, so from either end of the log, there are at most as many batches as
         // entries before the target. This usually finds the batch without a search, because the
@@ -359,7 +359,7 @@ impl Log {
 
 impl Batch {
     /// The offset of `index` within this batch. It may exceed the batch length.
-    fn place(&self, index: Index) -> usize {
+    fn offset_of(&self, index: Index) -> usize {
         usize::try_from(index.0.saturating_sub(self.first.0)).unwrap_or(usize::MAX)
     }
 }

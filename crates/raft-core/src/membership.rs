@@ -142,13 +142,13 @@ impl Membership {
 
     /// Whether this is a valid target for a change: it is not joint, has a voter, and no member has
     /// two roles.
-    pub(crate) fn is_plain(&self) -> bool {
+    pub(crate) fn is_valid_target(&self) -> bool {
         !self.voters.is_empty() && !self.is_joint() && self.voters.is_disjoint(&self.learners)
     }
 
     /// This configuration with the new members of `target` as learners, so that they can catch up
     /// before they vote. `entry` is the log entry that will contain the result.
-    pub(crate) fn with_newcomers(&self, target: &Self, entry: LogId) -> Self {
+    pub(crate) fn with_new_learners(&self, target: &Self, entry: LogId) -> Self {
         let mut staged = self.clone();
         staged.learners.extend(target.members().difference(&self.members()));
         staged.with_members_of(target, self, entry)
@@ -169,11 +169,11 @@ impl Membership {
     /// The successor of this joint configuration. Outgoing voters are dropped, unless they remain
     /// as learners.
     pub(crate) fn leave_joint(&self) -> Self {
-        let mut plain = self.clone();
-        plain.outgoing.clear();
-        let members = plain.members();
-        plain.seats.retain(|id, _| members.contains(id));
-        plain
+        let mut new_config = self.clone();
+        new_config.outgoing.clear();
+        let members = new_config.members();
+        new_config.seats.retain(|id, _| members.contains(id));
+        new_config
     }
 
     /// Fills in the member metadata. Addresses come from `target`, falling back to `before` if
@@ -203,18 +203,18 @@ impl fmt::Display for MemberId {
 
 impl fmt::Display for Membership {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        list(f, "", &self.voters)?;
+        write_ids(f, "", &self.voters)?;
         if !self.outgoing.is_empty() {
-            list(f, " leaving ", &self.outgoing)?;
+            write_ids(f, " leaving ", &self.outgoing)?;
         }
         if !self.learners.is_empty() {
-            list(f, " learners ", &self.learners)?;
+            write_ids(f, " learners ", &self.learners)?;
         }
         Ok(())
     }
 }
 
-fn list(f: &mut fmt::Formatter<'_>, title: &str, ids: &BTreeSet<NodeId>) -> fmt::Result {
+fn write_ids(f: &mut fmt::Formatter<'_>, title: &str, ids: &BTreeSet<NodeId>) -> fmt::Result {
     f.write_str(title)?;
     for (position, id) in ids.iter().enumerate() {
         write!(f, "{}{id}", if position == 0 { "" } else { "," })?;

@@ -36,9 +36,9 @@ impl MembershipHistory {
     }
 
     /// The configuration as of `commit`, and all later ones. Any of them may end up in effect.
-    pub(crate) fn unsettled(&self, commit: Index) -> impl Iterator<Item = &Membership> {
-        let settled = self.history.iter().rposition(|(since, _)| since.index <= commit);
-        self.history.iter().skip(settled.unwrap_or(0)).map(|(_, membership)| membership)
+    pub(crate) fn possibly_active(&self, commit: Index) -> impl Iterator<Item = &Membership> {
+        let committed = self.history.iter().rposition(|(since, _)| since.index <= commit);
+        self.history.iter().skip(committed.unwrap_or(0)).map(|(_, membership)| membership)
     }
 
     /// The configuration as of `index`.

@@ -191,12 +191,12 @@ impl Node {
     pub fn step(&mut self, now: Instant, input: Input) {
         self.now = self.now.max(now);
         if self.failed {
-            self.refuse_all(input);
+            self.reject_input(input);
             return;
         }
         // Handle deadlines first. A node that was paused must check the time before it trusts
         // queued messages.
-        self.on_time();
+        self.handle_timeouts();
         match input {
             Input::Tick => (),
             Input::Message(message) => self.on_message(message),
@@ -273,20 +273,22 @@ impl Node {
         if self.applying < self.commit && self.may_deliver() {
             return self.now; // There are more committed entries to deliver.
         }
-        let by_role = match &self.role {
+        let role_deadline = match &self.role {
             Role::Leader(leader) => leader.heartbeat_due,
             Role::Follower(follower) if follower.leader.is_some() => follower.deadline,
             _ if !self.is_eligible() => Instant(u64::MAX),
-            Role::Follower(follower) => follower.deadline.max(self.quiet_until()),
+            Role::Follower(follower) => follower.deadline.max(self.removal_notice_expiry()),
             Role::PreCandidate(campaign) | Role::Candidate(campaign, _) => campaign.deadline,
         };
-        self.awaited_successor.as_ref().map_or(by_role, |awaited| by_role.min(awaited.until))
+        self.awaited_successor
+            .as_ref()
+            .map_or(role_deadline, |awaited| role_deadline.min(awaited.until))
     }
 
-    fn on_time(&mut self) {
+    fn handle_timeouts(&mut self) {
         let now = self.now;
         if self.awaited_successor.as_ref().is_some_and(|awaited| awaited.until <= now) {
-            self.give_up_successor();
+            self.fail_pending_transfer();
         }
         match &self.role {
             Role::Leader(leader) => {
@@ -304,22 +306,22 @@ impl Node {
             Role::PreCandidate(campaign) | Role::Candidate(campaign, _)
                 if now < campaign.deadline => {}
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
-                if self.disk.hangs(now, self.config.election_timeout) {
+                if self.disk.is_hung(now, self.config.election_timeout) {
                     // This node could not lead before its vote is durable, so it lets others try.
-                    self.give_up_leader();
-                    let later = self.draw_deadline();
-                    self.role.set_deadline(later);
+                    self.clear_leader();
+                    let deadline = self.random_election_deadline();
+                    self.role.set_deadline(deadline);
                 } else if self.is_promotable() {
                     self.start_pre_vote();
                 } else {
-                    self.give_up_leader();
+                    self.clear_leader();
                 }
             }
         }
     }
 
     /// Forgets an unresponsive leader, for a node that must not campaign.
-    fn give_up_leader(&mut self) {
+    fn clear_leader(&mut self) {
         if self.leader().is_some() {
             self.fail_pending_requests();
             self.follow(None);
@@ -453,7 +455,7 @@ impl Node {
     }
 
     /// Whether `id` is absent from all known configurations.
-    pub(crate) fn is_stranger(&self, id: NodeId) -> bool {
+    pub(crate) fn is_unknown_node(&self, id: NodeId) -> bool {
         !self.members.active().is_empty() && !self.members.all().any(|known| known.contains(id))
     }
 
@@ -469,7 +471,7 @@ impl Node {
 
     fn on_persist_failed(&mut self) {
         self.become_follower(self.hard_state.term, None);
-        self.give_up_successor();
+        self.fail_pending_transfer();
         self.failed = true;
         // Nothing that depends on the lost write may be sent. The rejections are still valid, so
         // they are kept.
@@ -496,25 +498,25 @@ impl Node {
         let deadline = match &self.role {
             Role::Follower(Follower { deadline, .. }) => *deadline,
             Role::PreCandidate(campaign) | Role::Candidate(campaign, _) => campaign.deadline,
-            Role::Leader(_) => self.draw_deadline(),
+            Role::Leader(_) => self.random_election_deadline(),
         };
         self.follow(leader);
         if let Role::Follower(follower) = &mut self.role {
             follower.deadline = deadline;
         }
-        self.announce_role();
+        self.emit_role_change();
     }
 
     /// Follows `leader`, or waits for any leader.
     pub(crate) fn follow(&mut self, leader: Option<NodeId>) {
         let deadline = match leader {
-            Some(leader) => self.draw_silence_deadline(leader),
-            None => self.draw_deadline(),
+            Some(leader) => self.random_follower_deadline(leader),
+            None => self.random_election_deadline(),
         };
         self.role = Role::Follower(Follower::new(leader, self.now, deadline));
     }
 
-    pub(crate) fn announce_role(&mut self) {
+    pub(crate) fn emit_role_change(&mut self) {
         let event = Event::Became { role: self.role.name(), term: self.hard_state.term };
         self.effects.events.push(event);
     }
@@ -523,8 +525,8 @@ impl Node {
         self.effects.events.push(Event::Dropped { from, reason });
     }
 
-    /// Draws a randomised election deadline (§5.2).
-    pub(crate) fn draw_deadline(&mut self) -> Instant {
+    /// Picks a randomised election deadline (§5.2).
+    pub(crate) fn random_election_deadline(&mut self) -> Instant {
         let jitter = u64::try_from(self.config.election_jitter.as_micros()).unwrap_or(u64::MAX);
         let jitter = core::time::Duration::from_micros(self.rng.up_to(jitter));
         self.now.after(self.config.election_timeout).after(jitter)
@@ -533,11 +535,11 @@ impl Node {
     /// Sends a message immediately. Only for messages that do not depend on persistent state.
     pub(crate) fn send(&mut self, to: NodeId, body: Body) {
         let term = self.hard_state.term;
-        self.send_in(to, term, body);
+        self.send_with_term(to, term, body);
     }
 
     /// Like [`Node::send`], but with an explicit term.
-    pub(crate) fn send_in(&mut self, to: NodeId, term: Term, body: Body) {
+    pub(crate) fn send_with_term(&mut self, to: NodeId, term: Term, body: Body) {
         let message = self.message(to, term, body);
         self.effects.send.push(message);
     }
@@ -574,8 +576,8 @@ impl Node {
     }
 
     fn is_only_voter(&self) -> bool {
-        let alone = crate::quorum::tally(self.members.active(), &self.own_vote());
-        self.is_promotable() && alone == crate::quorum::Tally::Won
+        let result = crate::quorum::tally(self.members.active(), &self.own_vote());
+        self.is_promotable() && result == crate::quorum::VoteResult::Won
     }
 
     /// Whether this node has recently heard from a leader other than `id`, or is the leader itself.

@@ -40,15 +40,16 @@ impl Peers {
     pub(crate) fn set_members(
         &mut self,
         ids: &BTreeSet<NodeId>,
-        fresh: impl Fn() -> Peer,
+        new_peer: impl Fn() -> Peer,
     ) -> Vec<NodeId> {
-        let gone = self.0.extract_if(.., |(id, _)| !ids.contains(id)).map(|(id, _)| id).collect();
+        let removed =
+            self.0.extract_if(.., |(id, _)| !ids.contains(id)).map(|(id, _)| id).collect();
         for &id in ids {
             if let Err(position) = self.0.binary_search_by_key(&id, |(peer_id, _)| *peer_id) {
-                self.0.insert(position, (id, fresh()));
+                self.0.insert(position, (id, new_peer()));
             }
         }
-        gone
+        removed
     }
 }
 

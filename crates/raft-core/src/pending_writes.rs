@@ -76,9 +76,9 @@ impl PendingWrites {
 
     /// Whether a current or recent write has taken longer than `timeout`.
     pub(crate) fn is_slow(&self, now: Instant, timeout: Duration) -> bool {
-        let lately = timeout.saturating_mul(STALL_COOLDOWN_TIMEOUTS);
+        let cooldown = timeout.saturating_mul(STALL_COOLDOWN_TIMEOUTS);
         self.is_stalled(now, timeout)
-            || self.stalled_until.is_some_and(|until| now < until.after(lately))
+            || self.stalled_until.is_some_and(|until| now < until.after(cooldown))
     }
 
     /// The typical write latency, estimated from the last completed write.
@@ -95,7 +95,7 @@ impl PendingWrites {
     }
 
     /// Whether a write has been pending for longer than `timeout`, and for much longer than usual.
-    pub(crate) fn hangs(&self, now: Instant, timeout: Duration) -> bool {
+    pub(crate) fn is_hung(&self, now: Instant, timeout: Duration) -> bool {
         self.is_stalled(now, timeout.max(self.latency.saturating_mul(2)))
     }
 

@@ -82,8 +82,8 @@ impl ProcessFence {
     /// Checks a process that opens a stream. If the result is [`Opening::Heard`], the driver must
     /// call [`ProcessFence::end`] when the stream closes.
     pub fn begin(&mut self, peer: Speaker, place: Place) -> Opening {
-        let free = self.process_of(peer).is_none_or(|process| process == peer.process);
-        if free && place == Place::Expected {
+        let is_unclaimed = self.process_of(peer).is_none_or(|process| process == peer.process);
+        if is_unclaimed && place == Place::Expected {
             self.register_stream(peer);
             Opening::Heard
         } else {
@@ -97,8 +97,8 @@ impl ProcessFence {
     /// closes.
     pub fn settle(&mut self, peer: Speaker, place: Place, answers: Option<ProcessId>) -> Verdict {
         // If the probe failed, an open stream shows that the other process is alive.
-        let present = answers.or_else(|| self.process_of(peer));
-        match (present, place) {
+        let active = answers.or_else(|| self.process_of(peer));
+        match (active, place) {
             (Some(process), _) if process != peer.process => Verdict::InUse,
             (None, Place::Elsewhere) => Verdict::Misplaced,
             (Some(_), _) | (None, Place::Expected) => {

@@ -9,13 +9,13 @@ use crate::types::NodeId;
 
 /// The state of an election.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Tally {
+pub(crate) enum VoteResult {
     /// A quorum has voted for the candidate.
     Won,
     /// The candidate can no longer reach a quorum.
     Lost,
     /// The election is not decided.
-    Open,
+    Pending,
 }
 
 /// The greatest value that a quorum has reached. Each voter has reached `value(voter)`.
@@ -32,7 +32,7 @@ pub(crate) fn reached<T: Ord + Copy + Default>(
 }
 
 /// Counts votes.
-pub(crate) fn tally(membership: &Membership, votes: &BTreeMap<NodeId, bool>) -> Tally {
+pub(crate) fn tally(membership: &Membership, votes: &BTreeMap<NodeId, bool>) -> VoteResult {
     // Map each voter to 2 if it granted its vote, 1 if it has not responded, and 0 if it rejected.
     // If a quorum has reached 2, the election is won. If no quorum has reached 1, it is lost.
     let score = reached(membership, |id| match votes.get(&id) {
@@ -41,9 +41,9 @@ pub(crate) fn tally(membership: &Membership, votes: &BTreeMap<NodeId, bool>) -> 
         Some(false) => 0,
     });
     match score {
-        2 => Tally::Won,
-        1 => Tally::Open,
-        _ => Tally::Lost,
+        2 => VoteResult::Won,
+        1 => VoteResult::Pending,
+        _ => VoteResult::Lost,
     }
 }
 
@@ -53,13 +53,13 @@ fn reached_by_majority<T: Ord + Copy + Default>(
 ) -> T {
     // A leader calls this on every step, so it must not allocate for typical cluster sizes.
     const USUAL_VOTERS_MAX: usize = 9;
-    let mut few = [T::default(); USUAL_VOTERS_MAX];
-    let mut many = Vec::new();
-    let values = if let Some(values) = few.get_mut(..voters.len()) {
+    let mut inline = [T::default(); USUAL_VOTERS_MAX];
+    let mut spilled = Vec::new();
+    let values = if let Some(values) = inline.get_mut(..voters.len()) {
         values
     } else {
-        many.resize(voters.len(), T::default());
-        many.as_mut_slice()
+        spilled.resize(voters.len(), T::default());
+        spilled.as_mut_slice()
     };
     for (slot, &id) in values.iter_mut().zip(voters) {
         *slot = value(id);
@@ -119,11 +119,11 @@ mod tests {
                 membership.members().into_iter().filter(|id| wanted(votes.get(id))).collect()
             };
             let expected = if is_quorum(&membership, &with(&|vote| vote == Some(&true))) {
-                Tally::Won
+                VoteResult::Won
             } else if is_quorum(&membership, &with(&|vote| vote != Some(&false))) {
-                Tally::Open
+                VoteResult::Pending
             } else {
-                Tally::Lost
+                VoteResult::Lost
             };
             prop_assert_eq!(tally(&membership, &votes), expected);
         }

@@ -34,7 +34,7 @@ impl Node {
             Role::Leader(_) => self.queue_read(Reader::Here(token)),
             Role::Follower(follower) if follower.leader.is_some() => follower.reads.push(token),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
-                self.refuse(token, Refusal::NotLeader { leader: None });
+                self.reject(token, Refusal::NotLeader { leader: None });
             }
         }
     }
@@ -126,7 +126,7 @@ impl Node {
         if !follower.reads.is_empty() {
             let tokens = core::mem::take(&mut follower.reads);
             follower.asked.push_back(Asked { number, at: self.now, tokens });
-            self.ask(leader);
+            self.send_read_index(leader);
         }
     }
 
@@ -139,11 +139,11 @@ impl Node {
             && last.at.after(self.config.heartbeat) <= self.now
         {
             last.at = self.now;
-            self.ask(leader);
+            self.send_read_index(leader);
         }
     }
 
-    fn ask(&mut self, leader: NodeId) {
+    fn send_read_index(&mut self, leader: NodeId) {
         self.questions = self.questions.saturating_add(1);
         self.send(leader, Body::ReadIndex(ReadId { start: self.start, number: self.questions }));
     }

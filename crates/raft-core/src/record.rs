@@ -126,10 +126,10 @@ impl<S: Sink> Recorder<S> {
     /// Records the effects that were taken from the node.
     pub fn turn(&mut self, node: &Node, effects: &Effects) {
         let effects = self.digest.hash_effects(effects);
-        let outline = Digest::hash_summary(node);
+        let summary = Digest::hash_summary(node);
         self.write(frame::TURN, |out| {
             out.extend_from_slice(&effects.to_le_bytes());
-            out.extend_from_slice(&outline.to_le_bytes());
+            out.extend_from_slice(&summary.to_le_bytes());
         });
         self.turns = self.turns.wrapping_add(1);
         if self.turns.is_multiple_of(TURNS_BETWEEN_STATES) {

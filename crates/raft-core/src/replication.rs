@@ -42,20 +42,20 @@ use crate::types::{Entry, Index, LogId, NodeId, Payload};
 /// The leader side.
 impl Node {
     pub(crate) fn on_propose(&mut self, mut proposals: Vec<Proposal>) {
-        let leader_known = self.leader();
-        let taken = self.admissible_count(&proposals);
+        let leader_hint = self.leader();
+        let admitted = self.admissible_count(&proposals);
         let Role::Leader(leader) = &mut self.role else {
-            self.refuse_all_of(proposals, Refusal::NotLeader { leader: leader_known });
+            self.reject_proposals(proposals, Refusal::NotLeader { leader: leader_hint });
             return;
         };
         if let Some(transfer) = &leader.transfer {
             let to = transfer.to;
-            self.refuse_all_of(proposals, Refusal::Transferring { to });
+            self.reject_proposals(proposals, Refusal::Transferring { to });
             return;
         }
 
-        let rest = (taken < proposals.len()).then(|| proposals.split_off(taken));
-        leader.tokens.reserve(taken);
+        let rest = (admitted < proposals.len()).then(|| proposals.split_off(admitted));
+        leader.tokens.reserve(admitted);
         let mut id = LogId { term: self.hard_state.term, index: self.log.last().index };
         // A batch stays together in the log, in the disk write, and in peer messages.
         let entries: Entries = proposals
@@ -68,7 +68,7 @@ impl Node {
             .collect();
         self.append_batch(entries);
         if let Some(rest) = rest {
-            self.refuse_all_of(rest, Refusal::Overloaded);
+            self.reject_proposals(rest, Refusal::Overloaded);
         }
     }
 
@@ -77,9 +77,9 @@ impl Node {
     /// the uncommitted entries reach their limit; the last one may exceed it.
     fn admissible_count(&self, proposals: &[Proposal]) -> usize {
         let bound = u64::try_from(self.config.uncommitted_bytes_max).unwrap_or(u64::MAX);
-        let behind = self.log.bytes_between(self.applied, self.commit);
-        let behind_max = u64::try_from(self.config.apply_lag_bytes_max).unwrap_or(u64::MAX);
-        if behind_max <= behind {
+        let apply_lag = self.log.bytes_between(self.applied, self.commit);
+        let apply_lag_max = u64::try_from(self.config.apply_lag_bytes_max).unwrap_or(u64::MAX);
+        if apply_lag_max <= apply_lag {
             return 0;
         }
         let mut waiting = self.log.bytes_between(self.commit, self.log.last().index);
@@ -92,14 +92,14 @@ impl Node {
         proposals.iter().take_while(fits).count()
     }
 
-    fn refuse_all_of(&mut self, proposals: Vec<Proposal>, refusal: Refusal) {
+    fn reject_proposals(&mut self, proposals: Vec<Proposal>, refusal: Refusal) {
         for proposal in proposals {
-            self.refuse(proposal.token, refusal);
+            self.reject(proposal.token, refusal);
         }
     }
 
     /// Appends an entry in the leader's term.
-    pub(crate) fn append_own(&mut self, payload: Payload) {
+    pub(crate) fn append_as_leader(&mut self, payload: Payload) {
         let id = LogId { term: self.hard_state.term, index: self.log.last().index.next() };
         self.append_batch(core::iter::once(Entry { id, payload }).collect());
     }
@@ -152,12 +152,12 @@ impl Node {
             is_probe || entries.iter().any(|entry| matches!(entry.payload, Payload::Config(_)));
         let met = if sends_incarnations { self.known_incarnations() } else { BTreeMap::new() };
         let sent = entries.last().map_or(prev.index, |entry| entry.id.index);
-        self.note_sent(to, prev.index, sent);
+        self.record_sent(to, prev.index, sent);
         self.send(to, Body::Append(Append { prev, entries, commit: self.commit, met }));
         !is_probe && sent < last
     }
 
-    fn note_sent(&mut self, to: NodeId, prev: Index, last: Index) {
+    fn record_sent(&mut self, to: NodeId, prev: Index, last: Index) {
         let Role::Leader(leader) = &mut self.role else { return };
         let append = Inflight { start_bytes: self.log.end_bytes(prev), last, round: leader.round };
         match leader.peers.get_mut(to).map(|peer| &mut peer.progress) {
@@ -171,7 +171,7 @@ impl Node {
     }
 
     pub(crate) fn on_append_reply(&mut self, from: NodeId, reply: &AppendReply) {
-        if !self.has_forgotten(from, reply) && !self.note_heard(from) {
+        if !self.reports_lost_entries(from, reply) && !self.record_contact(from) {
             return;
         }
         match *reply {
@@ -186,7 +186,7 @@ impl Node {
     /// more with this peer. If it kept the leader from stepping down, entries might stay
     /// uncommitted indefinitely. The next leader finds out how much the peer has. A stale,
     /// reordered reply looks the same, but then the newer reply has already been counted.
-    fn has_forgotten(&self, from: NodeId, reply: &AppendReply) -> bool {
+    fn reports_lost_entries(&self, from: NodeId, reply: &AppendReply) -> bool {
         let AppendReply::Conflict { hint, .. } = reply else { return false };
         let Role::Leader(leader) = &self.role else { return false };
         leader.peers.get(from).is_some_and(|peer| hint.index < peer.matched)
@@ -215,7 +215,7 @@ impl Node {
     /// the rejected term. The leader resumes after its own last entry with at most the hint's term
     /// (§5.3, last paragraph; etcd's refinement on both sides).
     fn on_conflict(&mut self, from: NodeId, rejected: LogId, hint: LogId) {
-        let agreed = self.log.last_at_most(hint.term, hint.index);
+        let last_match = self.log.last_at_most(hint.term, hint.index);
         let base = self.log.base().index;
         let Role::Leader(leader) = &mut self.role else { return };
         let Some(peer) = leader.peers.get_mut(from) else { return };
@@ -238,13 +238,13 @@ impl Node {
         }
         // If nothing in the leader's log matches, the next append needs a compacted entry, which
         // triggers a snapshot.
-        let next = agreed.map_or(base, |id| id.index.next()).min(rejected.index);
+        let next = last_match.map_or(base, |id| id.index.next()).min(rejected.index);
         peer.probe(next);
     }
 
     /// Records that a peer is alive, because it responded in this term. Returns false if this node
     /// is not the leader, or if the sender is not its peer.
-    pub(crate) fn note_heard(&mut self, from: NodeId) -> bool {
+    pub(crate) fn record_contact(&mut self, from: NodeId) -> bool {
         let now = self.now;
         let Role::Leader(leader) = &mut self.role else { return false };
         let Some(peer) = leader.peers.get_mut(from) else {
@@ -267,8 +267,8 @@ impl Node {
         }
         // Fast path. Usually the leader's own disk finishes first, and then no follower holds a new
         // entry yet. With two or more voters, the leader alone cannot commit.
-        let by_others = leader.peers.iter().any(|(_, peer)| self.commit < peer.matched);
-        if !by_others && self.members.active().voters.len() > 1 {
+        let is_any_peer_ahead = leader.peers.iter().any(|(_, peer)| self.commit < peer.matched);
+        if !is_any_peer_ahead && self.members.active().voters.len() > 1 {
             return;
         }
         let quorum_index = quorum::reached(self.members.active(), |id| {
@@ -296,9 +296,9 @@ impl Node {
         leader.heartbeat_due = due;
         let round = leader.round;
         let commit_for = |peer: &Peer| peer.matched.min(commit);
-        let beats: Vec<(NodeId, Index)> =
+        let heartbeats: Vec<(NodeId, Index)> =
             leader.peers.iter().map(|(id, peer)| (id, commit_for(peer))).collect();
-        for (to, commit) in beats {
+        for (to, commit) in heartbeats {
             let met = self.known_incarnations();
             self.send(to, Body::Heartbeat(Heartbeat { round, commit, met }));
         }
@@ -307,8 +307,8 @@ impl Node {
 
     pub(crate) fn on_heartbeat_reply(&mut self, from: NodeId, reply: &HeartbeatReply) {
         // A reply without a round confirms nothing: the peer has lost entries, see
-        // [`Node::has_forgotten`].
-        if reply.round == NO_ROUND || !self.note_heard(from) {
+        // [`Node::reports_lost_entries`].
+        if reply.round == NO_ROUND || !self.record_contact(from) {
             return;
         }
         let Role::Leader(leader) = &mut self.role else { return };
@@ -362,7 +362,7 @@ impl Node {
                 self.members.push(*id, membership.clone());
                 self.verified_senders = self.compute_verified_senders();
                 self.effects.events.push(Event::MembershipChanged { membership });
-                self.on_new_members();
+                self.on_membership_changed();
             }
         }
         self.entries_to_persist.push(entries);

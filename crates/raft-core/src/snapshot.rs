@@ -45,7 +45,7 @@ impl Node {
         let first_kept = trailing.min(self.first_pinned(&meta));
         let first_kept = first_kept.max(self.log.base().index.next());
         self.members.compact(meta.last.index);
-        self.forget_removed_members();
+        self.prune_removed_members();
         self.log.compact(first_kept);
         self.drop_stale_transfers();
         self.snapshot = Some(meta.clone());
@@ -109,9 +109,9 @@ impl Node {
             newest.size.saturating_mul(PINNED_SNAPSHOTS).max(self.config.trailing_bytes_max);
         let upto = newest.last.index;
         let needed = needed.filter(|first| {
-            let is_there = self.log.base().index < *first;
+            let is_in_log = self.log.base().index < *first;
             let bytes =
-                if is_there { self.log.bytes_between(first.prev(), upto) } else { u64::MAX };
+                if is_in_log { self.log.bytes_between(first.prev(), upto) } else { u64::MAX };
             bytes <= self.kept_bytes_max
         });
         let Some(first) = needed.min() else { return Index(u64::MAX) };
@@ -128,9 +128,9 @@ impl Node {
     /// newer one right afterwards, so it is sent that one instead.
     fn drop_stale_transfers(&mut self) {
         let base = self.log.base().index;
-        let outdated = self.transfers().filter(|(_, meta, _)| meta.last.index < base);
+        let superseded = self.transfers().filter(|(_, meta, _)| meta.last.index < base);
         let stale: Vec<NodeId> =
-            outdated.map(|(id, ..)| id).filter(|id| !self.is_alive(*id)).collect();
+            superseded.map(|(id, ..)| id).filter(|id| !self.is_alive(*id)).collect();
         let Role::Leader(leader) = &mut self.role else { return };
         for (id, peer) in leader.peers.iter_mut() {
             if stale.contains(&id) {
@@ -174,7 +174,7 @@ impl Node {
         let Role::Leader(leader) = &mut self.role else { return };
         if let Some(peer) = leader.peers.get_mut(to)
             && let Progress::Snapshot { meta, flow } = &mut peer.progress
-            && let Some(offset) = flow.begin_read(meta.size, &self.config)
+            && let Some(offset) = flow.start_read(meta.size, &self.config)
         {
             let meta = meta.clone();
             let len = self.config.snapshot_chunk_bytes;
@@ -198,7 +198,7 @@ impl Node {
     }
 
     pub(crate) fn on_snapshot_reply(&mut self, from: NodeId, reply: &SnapshotReply) {
-        if !self.note_heard(from) {
+        if !self.record_contact(from) {
             return;
         }
         if reply.installed {
@@ -280,8 +280,8 @@ impl Node {
         let fits = end.is_some_and(|end| end <= meta.size);
         // No log grows this long. Such a snapshot could exhaust the index space.
         let is_index_too_high = meta.last.index > INDEX_MAX;
-        let is_of_later_term = self.hard_state.term < meta.last.term;
-        if !fits || is_index_too_high || is_of_later_term || meta.membership.voters.is_empty() {
+        let has_future_term = self.hard_state.term < meta.last.term;
+        if !fits || is_index_too_high || has_future_term || meta.membership.voters.is_empty() {
             self.drop_message(from, DropReason::Malformed);
             return;
         }
@@ -375,14 +375,14 @@ impl Node {
         self.snapshot = Some(meta.clone());
         self.commit = meta.last.index;
         self.applying = meta.last.index;
-        self.note_received(meta.last.index);
+        self.record_received(meta.last.index);
         self.effects.apply.push(Apply::Install(meta.clone()));
         self.effects.events.push(Event::SnapshotInstalled { last: meta.last });
     }
 
     /// Tells the leader that this node has everything up to `last`.
     fn confirm_installed(&mut self, to: NodeId, last: LogId) {
-        self.note_received(last.index);
+        self.record_received(last.index);
         let reply = SnapshotReply { last, next_offset: 0, installed: true };
         self.send_after_persist(to, Body::SnapshotReply(reply));
     }

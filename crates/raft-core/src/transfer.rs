@@ -60,7 +60,7 @@ impl Node {
                 self.start_transfer(Some(TransferRequest { token, to }), successor);
             }
             Ok(None) => self.effects.done.push(token),
-            Err(refusal) => self.refuse(token, refusal),
+            Err(refusal) => self.reject(token, refusal),
         }
     }
 
@@ -78,13 +78,15 @@ impl Node {
     pub fn transfer_readiness(&self) -> TransferReadiness {
         let Role::Leader(leader) = &self.role else { return TransferReadiness::Nobody };
         let active = self.members.active();
-        let fit = |id| leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok());
+        let eligible =
+            |id| leader.peers.get(id).is_some_and(|peer| self.check_target(id, peer).is_ok());
         // An outgoing voter still counts towards the quorum.
-        let follows = |id| leader.peers.get(id).is_some_and(|peer| self.keeps_up(peer).is_ok());
+        let is_following =
+            |id| leader.peers.get(id).is_some_and(|peer| self.check_caught_up(peer).is_ok());
         let is_other = |id| id != self.config.id;
-        if !active.voters.iter().copied().any(fit) {
+        if !active.voters.iter().copied().any(eligible) {
             TransferReadiness::Nobody
-        } else if quorum::reached(active, follows) || !quorum::reached(active, is_other) {
+        } else if quorum::reached(active, is_following) || !quorum::reached(active, is_other) {
             TransferReadiness::Ready
         } else {
             TransferReadiness::NoQuorum
@@ -147,8 +149,8 @@ impl Node {
         condition: impl Fn(&Peer) -> bool,
     ) -> Option<NodeId> {
         let peers = leader.peers.iter().filter(|(_, peer)| condition(peer));
-        let fit = peers.filter(|(id, peer)| self.check_target(*id, peer).is_ok());
-        fit.max_by_key(|(_, peer)| peer.matched).map(|(id, _)| id)
+        let eligible = peers.filter(|(id, peer)| self.check_target(*id, peer).is_ok());
+        eligible.max_by_key(|(_, peer)| peer.matched).map(|(id, _)| id)
     }
 
     fn check_target(&self, id: NodeId, peer: &Peer) -> Result<(), TransferRefusal> {
@@ -156,11 +158,11 @@ impl Node {
         if !self.members.active().voters.contains(&id) {
             return Err(TransferRefusal::NotAVoter);
         }
-        self.keeps_up(peer)?;
+        self.check_caught_up(peer)?;
         if peer.slow { Err(TransferRefusal::Slow) } else { Ok(()) }
     }
 
-    fn keeps_up(&self, peer: &Peer) -> Result<(), TransferRefusal> {
+    fn check_caught_up(&self, peer: &Peer) -> Result<(), TransferRefusal> {
         let lag = self.log.bytes_between(peer.matched, self.log.last().index);
         let lag_max = u64::try_from(self.config.transfer_lag_bytes_max).unwrap_or(u64::MAX);
         if !peer.is_alive(self.now, self.config.election_timeout) {
@@ -203,7 +205,7 @@ impl Node {
         let Some(Transfer { request, to, .. }) = leader.transfer.take() else { return };
         self.effects.events.push(Event::TransferFailed { to, reason });
         if let Some(TransferRequest { token, .. }) = request {
-            self.refuse(token, Refusal::Transfer(reason));
+            self.reject(token, Refusal::Transfer(reason));
         } else {
             // No client requested this transfer: this node should not lead. Being briefly
             // leaderless is preferable.
@@ -230,31 +232,34 @@ impl Node {
     }
 
     /// Completes the transfer request, now that `leader` has been elected.
-    pub(crate) fn note_successor(&mut self, leader: NodeId) {
+    pub(crate) fn complete_transfer(&mut self, leader: NodeId) {
         let Some(AwaitedSuccessor { request, .. }) = self.awaited_successor.take() else { return };
-        let is_wanted_leader = match request.to {
+        let is_requested_leader = match request.to {
             Some(to) => leader == to,
             None => leader != self.config.id,
         };
-        if is_wanted_leader {
+        if is_requested_leader {
             self.effects.done.push(request.token);
         } else {
-            self.refuse(request.token, Refusal::Unknown);
+            self.reject(request.token, Refusal::Unknown);
         }
     }
 
     /// Reports the transfer's outcome as unknown, because this node has not heard from a new leader
     /// in time, or no longer can.
-    pub(crate) fn give_up_successor(&mut self) {
+    pub(crate) fn fail_pending_transfer(&mut self) {
         if let Some(AwaitedSuccessor { request, .. }) = self.awaited_successor.take() {
-            self.refuse(request.token, Refusal::Unknown);
+            self.reject(request.token, Refusal::Unknown);
         }
     }
 
     /// Campaigns immediately, because the leader is transferring leadership to this node.
     pub(crate) fn on_timeout_now(&mut self, from: NodeId) {
-        let follows = matches!(&self.role, Role::Follower(Follower { leader: Some(leader), .. }) if *leader == from);
-        if follows && self.is_promotable() {
+        let is_following = matches!(
+            &self.role,
+            Role::Follower(Follower { leader: Some(leader), .. }) if *leader == from
+        );
+        if is_following && self.is_promotable() {
             self.fail_pending_requests();
             let term = self.next_term();
             self.effects.events.push(Event::Campaigning { cause: ElectionCause::Transfer, term });
@@ -270,8 +275,8 @@ impl Node {
         // Two more heartbeat rounds let the followers report whether their disks stall as well.
         let rounds = self.config.heartbeat.saturating_mul(2);
         let timeout = self.config.election_timeout.saturating_add(rounds);
-        let others_commit = self.disk.durable() < self.commit;
-        if others_commit
+        let is_disk_behind_commit = self.disk.durable() < self.commit;
+        if is_disk_behind_commit
             && self.disk.is_stalled(self.now, timeout)
             && let Ok(Some(to)) = self.find_successor(None)
         {

@@ -6,7 +6,7 @@
 
 mod change;
 mod identity;
-mod rights;
+mod permissions;
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use prost::Message;
 
 pub use self::change::{AuthChange, AuthError, ChangeKind};
 pub use self::identity::{Identity, sender_name, without_identity};
-pub use self::rights::{Decision, Grants, Rights};
+pub use self::permissions::{Decision, Grants, Rights};
 use crate::messages::{Permission, Role};
 use crate::request::StoreError;
 
@@ -176,21 +176,21 @@ impl Auth {
             Identity::Node => Ok(Rights::All),
             Identity::Invalid => Err(StoreError::InvalidToken),
             Identity::Listed(rights) => Ok(rights.clone()),
-            Identity::Anonymous => self.rights_without_token(None),
-            Identity::Certificate(name) => self.rights_without_token(Some(name)),
-            Identity::User { name, serial } => self.user_rights(name, *serial),
+            Identity::Anonymous => self.permissions_without_token(None),
+            Identity::Certificate(name) => self.permissions_without_token(Some(name)),
+            Identity::User { name, serial } => self.user_permissions(name, *serial),
         }
     }
 
     /// The permissions of a client that has no token and is not restricted by the cluster file.
-    fn rights_without_token(&self, name: Option<&str>) -> Result<Rights, StoreError> {
+    fn permissions_without_token(&self, name: Option<&str>) -> Result<Rights, StoreError> {
         if !self.is_enabled {
             return Ok(Rights::All);
         }
-        self.user_rights(name.ok_or(StoreError::NoCredentials)?, None)
+        self.user_permissions(name.ok_or(StoreError::NoCredentials)?, None)
     }
 
-    fn user_rights(&self, name: &str, serial: Option<u64>) -> Result<Rights, StoreError> {
+    fn user_permissions(&self, name: &str, serial: Option<u64>) -> Result<Rights, StoreError> {
         let user = self.user(name);
         let has_token = serial.is_some();
         if has_token && serial != user.map(|user| user.serial) {
@@ -208,7 +208,7 @@ impl Auth {
         user.roles.sort_unstable();
         user.roles.dedup();
         let is_full = self.users.len() == NAMES_MAX && !self.users.contains_key(&user.name);
-        AuthError::first_of([
+        AuthError::check_all([
             (user.name.is_empty(), AuthError::UserNameEmpty),
             (user.name.len() > NAME_BYTES_MAX, AuthError::NameTooLong),
             (user.roles.len() > USER_ROLES_MAX, AuthError::TooManyRolesOfUser),
@@ -225,7 +225,7 @@ impl Auth {
     /// Adds or replaces a role, without changing the revision.
     pub fn put_role(&mut self, name: &str, permissions: Vec<Permission>) -> Result<(), AuthError> {
         let is_full = self.roles.len() == NAMES_MAX && !self.roles.contains_key(name);
-        AuthError::first_of([
+        AuthError::check_all([
             (name.is_empty(), AuthError::RoleNameEmpty),
             (name.len() > NAME_BYTES_MAX, AuthError::NameTooLong),
             (permissions.len() > PERMISSIONS_MAX, AuthError::TooManyPermissions),

@@ -12,6 +12,8 @@
 use bytes::Bytes;
 
 /// Why bytes could not be decoded.
+// These messages must not change: they end up in replicated replies (`Reply::Invalid`), which are
+// hashed and cached in sessions. Nodes with different wording would diverge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The input is truncated.

@@ -95,6 +95,8 @@ pub enum Reply {
 }
 
 /// Why the store rejected a command.
+// These messages must not change: they end up in replicated replies (`Reply::Invalid`), which are
+// hashed and cached in sessions. Nodes with different wording would diverge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidCommand {
     /// The bytes could not be decoded.
@@ -116,7 +118,7 @@ pub enum InvalidCommand {
 pub fn validate(bytes: &[u8]) -> Result<(), String> {
     CommandRef::parse_valid(bytes).map(drop).map_err(|error| match error {
         // The client may believe that the cluster runs another state machine.
-        InvalidCommand::Unreadable(why) => format!("invalid key-value store command: {why}"),
+        InvalidCommand::Unreadable(reason) => format!("invalid key-value store command: {reason}"),
         other => other.to_string(),
     })
 }

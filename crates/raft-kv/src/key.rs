@@ -5,14 +5,14 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 /// The longest key stored inline in a tree node.
-const SHORT_MAX: usize = 30;
+const INLINE_BYTES_MAX: usize = 30;
 
 /// A key that can be cloned without allocating. While an image exists, each write copies a tree
 /// node with all its keys, and that cost must not grow with key length.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Key {
     /// The length and the zero-padded bytes.
-    Short(u8, [u8; SHORT_MAX]),
+    Short(u8, [u8; INLINE_BYTES_MAX]),
     Long(Arc<[u8]>),
 }
 
@@ -25,7 +25,7 @@ impl Key {
     /// slice.
     #[inline]
     pub(crate) fn short(key: &[u8]) -> Option<Self> {
-        let mut bytes = [0; SHORT_MAX];
+        let mut bytes = [0; INLINE_BYTES_MAX];
         bytes.get_mut(..key.len())?.copy_from_slice(key);
         Some(Self::Short(u8::try_from(key.len()).ok()?, bytes))
     }
@@ -50,7 +50,7 @@ impl Ord for Key {
     #[inline]
     fn cmp(&self, other: &Self) -> Ordering {
         // Big-endian integers sort like their bytes, and avoid a `memcmp` call.
-        let numbers = |len: u8, bytes: &[u8; SHORT_MAX]| {
+        let numbers = |len: u8, bytes: &[u8; INLINE_BYTES_MAX]| {
             let number = |half: Option<&[u8; 16]>| half.map(|half| u128::from_be_bytes(*half));
             (number(bytes.first_chunk()), number(bytes.last_chunk()), len)
         };

@@ -53,7 +53,7 @@ pub struct LeaseClock {
     /// The time of the last tick.
     last_tick: Nanos,
     /// The total time that this node has spent without a known leader.
-    outages: Nanos,
+    leaderless_time: Nanos,
     is_behind: bool,
 }
 
@@ -63,8 +63,8 @@ struct Timer {
     deadline: Nanos,
     /// When the timer is next checked: at the deadline, and periodically after that.
     due: Nanos,
-    /// [`LeaseClock::outages`] when the deadline was last extended, or [`NOT_EXTENDED`].
-    outages: Nanos,
+    /// [`LeaseClock::leaderless_time`] when the deadline was last extended, or [`NOT_EXTENDED`].
+    leaderless_time: Nanos,
 }
 
 /// An `Option` would make each timer larger.
@@ -92,13 +92,13 @@ impl LeaseClock {
         capacity: usize,
     ) -> Vec<Revoke> {
         if let Some(term) = leader_term
-            && self.election.is_none_or(|(known, _)| known < term)
+            && self.election.is_none_or(|(last_term, _)| last_term < term)
         {
             self.election = Some((term, now));
         }
         let previous_tick = std::mem::replace(&mut self.last_tick, nanos(now));
         if leader_term.is_none() {
-            self.outages += self.last_tick.saturating_sub(previous_tick);
+            self.leaderless_time += self.last_tick.saturating_sub(previous_tick);
         }
         self.start_timers(now, store);
         self.sweep(store);
@@ -131,7 +131,10 @@ impl LeaseClock {
         for lease in leases.by_ref().take(STARTS_MAX) {
             let serial = lease.serial;
             let deadline = nanos(now + ttl(lease));
-            self.set(lease.id, Timer { serial, deadline, due: deadline, outages: NOT_EXTENDED });
+            self.set(
+                lease.id,
+                Timer { serial, deadline, due: deadline, leaderless_time: NOT_EXTENDED },
+            );
             self.serial = serial;
         }
         self.is_behind = leases.next().is_some();
@@ -168,7 +171,12 @@ impl LeaseClock {
             };
             let deadline = self.extended_deadline(&timer, lease);
             if now < deadline {
-                timer = Timer { deadline, due: deadline, outages: self.outages, ..timer };
+                timer = Timer {
+                    deadline,
+                    due: deadline,
+                    leaderless_time: self.leaderless_time,
+                    ..timer
+                };
             } else if capacity == 0 {
                 // The node may be the leader at the next tick, if only briefly.
                 timer.due = now + 1;
@@ -186,11 +194,13 @@ impl LeaseClock {
     /// A timer's deadline, including the election grace period. It is computed lazily, because an
     /// election would otherwise have to update every timer, and there may be millions.
     fn extended_deadline(&self, timer: &Timer, lease: Lease) -> Nanos {
-        if timer.outages != NOT_EXTENDED {
-            return timer.deadline.saturating_add(self.outages - timer.outages);
+        if timer.leaderless_time != NOT_EXTENDED {
+            return timer.deadline.saturating_add(self.leaderless_time - timer.leaderless_time);
         }
         match self.election {
-            Some((_, elected)) => timer.deadline.max(nanos(elected + ttl(lease).min(GRACE_MAX))),
+            Some((_, elected_at)) => {
+                timer.deadline.max(nanos(elected_at + ttl(lease).min(GRACE_MAX)))
+            }
             None => timer.deadline,
         }
     }

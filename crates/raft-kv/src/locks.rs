@@ -71,10 +71,11 @@ pub fn holder(name: &[u8]) -> RangeRequest {
 pub fn enqueue(name: &[u8], lease: i64, value: Option<Bytes>) -> TxnRequest {
     // A key that does not exist compares as if its create revision were 0.
     let absent = Claim { key: key(name, lease), revision: 0 };
-    let own = RangeRequest { key: absent.key.clone(), keys_only: true, ..RangeRequest::default() };
+    let own_key =
+        RangeRequest { key: absent.key.clone(), keys_only: true, ..RangeRequest::default() };
     let first = op(Op::RequestRange(RangeRequest { keys_only: true, ..holder(name) }));
     let mut txn = absent.proclaim(lease, value.clone().unwrap_or_default());
-    txn.failure = vec![op(Op::RequestRange(own)), first.clone()];
+    txn.failure = vec![op(Op::RequestRange(own_key)), first.clone()];
     if let Some(value) = value {
         let differs = Compare {
             result: CompareResult::NotEqual.into(),
@@ -106,8 +107,8 @@ impl Claim {
         } else {
             keys_read_by(response, OWN_KEY)?.first()?.create_revision
         };
-        let holds = keys_read_by(response, HOLDER)?.first()?.create_revision == revision;
-        Some((Self { key: key(name, lease), revision }, holds))
+        let is_holder = keys_read_by(response, HOLDER)?.first()?.create_revision == revision;
+        Some((Self { key: key(name, lease), revision }, is_holder))
     }
 
     /// A comparison that holds as long as the key has not been deleted.
@@ -156,8 +157,8 @@ impl LockState {
             return Some(Self::Lost);
         }
         let revision = response.header?.revision;
-        let before = keys_read_by(response, 0)?.first();
-        Some(before.map_or(Self::Holds, |kv| Self::Behind { key: kv.key.clone(), revision }))
+        let predecessor = keys_read_by(response, 0)?.first();
+        Some(predecessor.map_or(Self::Holds, |kv| Self::Behind { key: kv.key.clone(), revision }))
     }
 }
 

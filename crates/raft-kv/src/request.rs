@@ -192,13 +192,13 @@ impl Request {
     /// Encodes the request as a command.
     pub fn encode(&self) -> Bytes {
         match self {
-            Self::Put(message) => tagged(PUT, message),
-            Self::DeleteRange(message) => tagged(DELETE_RANGE, message),
-            Self::Txn(message) => tagged(TXN, message),
-            Self::Compact(message) => tagged(COMPACT, message),
-            Self::Grant(message) => tagged(GRANT, message),
-            Self::Renew(message) => tagged(RENEW, message),
-            Self::Revoke(message) => tagged(REVOKE, message),
+            Self::Put(message) => encode_tagged(PUT, message),
+            Self::DeleteRange(message) => encode_tagged(DELETE_RANGE, message),
+            Self::Txn(message) => encode_tagged(TXN, message),
+            Self::Compact(message) => encode_tagged(COMPACT, message),
+            Self::Grant(message) => encode_tagged(GRANT, message),
+            Self::Renew(message) => encode_tagged(RENEW, message),
+            Self::Revoke(message) => encode_tagged(REVOKE, message),
         }
     }
 
@@ -214,7 +214,7 @@ impl Request {
             RENEW => decode(message).map(Self::Renew),
             REVOKE => {
                 let mut fields = 0;
-                check::fields(&message, |_, _| {
+                check::visit_fields(&message, |_, _| {
                     fields += 1;
                     if fields > PREFIXES_MAX { Err(StoreError::Malformed) } else { Ok(()) }
                 })?;
@@ -314,13 +314,13 @@ impl Response {
     /// Encodes the result of a request.
     pub fn encode(result: &Result<Self, StoreError>) -> Bytes {
         match result {
-            Ok(Self::Put(message)) => tagged(PUT, message),
-            Ok(Self::DeleteRange(message)) => tagged(DELETE_RANGE, message),
-            Ok(Self::Txn(message)) => tagged(TXN, message),
-            Ok(Self::Compact(message)) => tagged(COMPACT, message),
-            Ok(Self::Grant(message)) => tagged(GRANT, message),
-            Ok(Self::Renew(message)) => tagged(RENEW, message),
-            Ok(Self::Revoke(message)) => tagged(REVOKE, message),
+            Ok(Self::Put(message)) => encode_tagged(PUT, message),
+            Ok(Self::DeleteRange(message)) => encode_tagged(DELETE_RANGE, message),
+            Ok(Self::Txn(message)) => encode_tagged(TXN, message),
+            Ok(Self::Compact(message)) => encode_tagged(COMPACT, message),
+            Ok(Self::Grant(message)) => encode_tagged(GRANT, message),
+            Ok(Self::Renew(message)) => encode_tagged(RENEW, message),
+            Ok(Self::Revoke(message)) => encode_tagged(REVOKE, message),
             Err(error) => vec![ERROR, *error as u8].into(),
         }
     }
@@ -358,7 +358,7 @@ impl Response {
     }
 }
 
-fn tagged(tag: u8, message: &impl Message) -> Bytes {
+fn encode_tagged(tag: u8, message: &impl Message) -> Bytes {
     let mut out = Vec::with_capacity(1 + message.encoded_len());
     out.push(tag);
     message.encode_raw(&mut out);

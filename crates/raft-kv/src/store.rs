@@ -158,25 +158,25 @@ impl Store {
         self.apply_encoded(command, Some(command))
     }
 
-    fn apply_encoded(&mut self, command: &Bytes, memory: Option<&Bytes>) -> Bytes {
-        if !self.is_guarded(command) {
-            return self.apply_allowed(command, memory);
+    fn apply_encoded(&mut self, command: &Bytes, buffer: Option<&Bytes>) -> Bytes {
+        if !self.needs_authorization(command) {
+            return self.apply_authorized(command, buffer);
         }
         match self.authorize(command) {
-            Ok(command) => self.apply_allowed(&command, memory),
+            Ok(command) => self.apply_authorized(&command, buffer),
             Err(error) => Response::encode(&Err(error)),
         }
     }
 
-    fn apply_allowed(&mut self, command: &Bytes, memory: Option<&Bytes>) -> Bytes {
+    fn apply_authorized(&mut self, command: &Bytes, buffer: Option<&Bytes>) -> Bytes {
         if self.is_auth_change(command) {
             return self.change_auth(command);
         }
         if self.is_request(command) {
-            return Response::encode(&self.run(|store| store.apply_request(command, memory)));
+            return Response::encode(&self.run(|store| store.apply_request(command, buffer)));
         }
         match CommandRef::parse_valid(command) {
-            Ok(command) => self.run(|store| store.apply_valid(command, memory)),
+            Ok(command) => self.run(|store| store.apply_valid(command, buffer)),
             Err(error) => Reply::Invalid(error.to_string()),
         }
         .encode()
@@ -193,7 +193,7 @@ impl Store {
     /// Internal.
     #[doc(hidden)]
     pub fn growth_with(&self, command: &[u8], overhead: u64) -> u64 {
-        let command = self.bare(command);
+        let command = self.strip_identity(command);
         if self.is_auth_change(command) {
             let adds_item =
                 AuthChange::of_command(command).is_some_and(|change| change.adds_item());
@@ -232,8 +232,8 @@ impl Store {
     /// Executes an encoded query, and encodes the response.
     pub fn query_bytes(&self, query: &[u8]) -> Result<Bytes, String> {
         let denied = |error| Ok(Response::encode(&Err(error)));
-        let (rights, query) = match self.auth.split_rights(query) {
-            Ok(opened) => opened,
+        let (rights, query) = match self.auth.resolve_sender(query) {
+            Ok(resolved) => resolved,
             Err(error) => return denied(error),
         };
         let query = Query::decode(&Bytes::copy_from_slice(query))
@@ -278,11 +278,11 @@ impl Store {
         self.pairs.get(key).map(|(_, entry)| entry)
     }
 
-    /// Applies a valid command. If `memory` is the command's buffer, a large value may share it.
-    fn apply_valid(&mut self, command: CommandRef<'_>, memory: Option<&Bytes>) -> Reply {
+    /// Applies a valid command. If `buffer` holds the command, a large value may share it.
+    fn apply_valid(&mut self, command: CommandRef<'_>, buffer: Option<&Bytes>) -> Reply {
         match command {
             CommandRef::Put { key, value } => {
-                Reply::Put { replaced: self.set(key, value, NO_LEASE, memory) }
+                Reply::Put { replaced: self.set(key, value, NO_LEASE, buffer) }
             }
             CommandRef::Delete { key } => Reply::Deleted { existed: self.remove(key) },
             CommandRef::Cas { key, expected, value } => {
@@ -291,7 +291,7 @@ impl Store {
                     return Reply::Cas { swapped: false, actual: actual.cloned() };
                 }
                 match value {
-                    Some(value) => self.set(key, value, NO_LEASE, memory),
+                    Some(value) => self.set(key, value, NO_LEASE, buffer),
                     None => self.remove(key),
                 };
                 Reply::Cas { swapped: true, actual: None }
@@ -306,12 +306,12 @@ impl Store {
     }
 
     /// Sets a key, and attaches it to `lease`, which may be [`NO_LEASE`]. Returns whether the key
-    /// existed. If `memory` contains the value, the store may share it instead of copying it.
-    fn set(&mut self, key: &[u8], value: &[u8], lease: i64, memory: Option<&Bytes>) -> bool {
-        let shared_value = memory.and_then(|memory| shared(value, memory));
+    /// existed. If `buffer` contains the value, the store may share it instead of copying it.
+    fn set(&mut self, key: &[u8], value: &[u8], lease: i64, buffer: Option<&Bytes>) -> bool {
+        let shared_value = buffer.and_then(|buffer| share_buffer(value, buffer));
         // The map and the history share a long value.
-        let shared_value =
-            shared_value.or_else(|| History::shares(value).then(|| Bytes::copy_from_slice(value)));
+        let shared_value = shared_value
+            .or_else(|| History::is_shared(value).then(|| Bytes::copy_from_slice(value)));
         let existing = match Key::short(key) {
             Some(short) => self.pairs.get_mut(&short),
             None => self.pairs.get_mut(key),
@@ -336,8 +336,8 @@ impl Store {
         self.bytes -= (key.len() + entry.value.len()) as u64;
         let value =
             shared_value.unwrap_or_else(|| copy_reusing(std::mem::take(&mut entry.value), value));
-        let former_lease = std::mem::replace(entry, Entry { value, info }).info.lease;
-        self.leases.reattach(stored_key, former_lease, info.lease);
+        let old_lease = std::mem::replace(entry, Entry { value, info }).info.lease;
+        self.leases.reattach(stored_key, old_lease, info.lease);
         true
     }
 
@@ -396,9 +396,10 @@ impl Store {
 }
 
 /// Returns the value as a slice of the command's buffer, if it makes up most of the command.
-fn shared(value: &[u8], memory: &Bytes) -> Option<Bytes> {
-    let is_most = memory.len() < value.len() + value.len() / 4;
-    (is_most && memory.as_ptr_range().contains(&value.as_ptr())).then(|| memory.slice_ref(value))
+fn share_buffer(value: &[u8], buffer: &Bytes) -> Option<Bytes> {
+    let fills_buffer = buffer.len() < value.len() + value.len() / 4;
+    (fills_buffer && buffer.as_ptr_range().contains(&value.as_ptr()))
+        .then(|| buffer.slice_ref(value))
 }
 
 /// Copies a value, reusing the old value's buffer unless an image or a response shares it.

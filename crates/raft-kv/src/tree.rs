@@ -77,7 +77,8 @@ impl<K, V> Tree<K, V> {
         K: Borrow<Q>,
     {
         let mut branches = Vec::new();
-        let leaf = self.leaf_of(first, |children, at| branches.push(children[at + 1..].iter()));
+        let leaf =
+            self.find_leaf(first, |children, index| branches.push(children[index + 1..].iter()));
         Iter { branches, leaf: leaf[lower_bound(leaf, first)..].iter() }
     }
 
@@ -87,7 +88,7 @@ impl<K, V> Tree<K, V> {
         K: Borrow<Q>,
     {
         let mut before = 0;
-        let leaf = self.leaf_of(key, |children, at| before += count_of(&children[..at]));
+        let leaf = self.find_leaf(key, |children, index| before += total_count(&children[..index]));
         before + lower_bound(leaf, key)
     }
 
@@ -97,14 +98,14 @@ impl<K, V> Tree<K, V> {
     where
         K: Borrow<Q>,
     {
-        let leaf = self.leaf_of(key, |_, _| ());
+        let leaf = self.find_leaf(key, |_, _| ());
         leaf.get(search(leaf, key).ok()?)
     }
 
     /// Finds the leaf for a key. Calls `visit` with each branch on the path and the index of the
     /// chosen child.
     #[inline]
-    fn leaf_of<'a, Q: Ord + ?Sized>(
+    fn find_leaf<'a, Q: Ord + ?Sized>(
         &'a self,
         key: &Q,
         mut visit: impl FnMut(&'a [Child<K, V>], usize),
@@ -117,9 +118,9 @@ impl<K, V> Tree<K, V> {
             match node {
                 Node::Leaf(items) => return items,
                 Node::Branch(children) => {
-                    let at = child_for(children, key);
-                    visit(children, at);
-                    let (_, child) = &children[at];
+                    let index = child_for(children, key);
+                    visit(children, index);
+                    let (_, child) = &children[index];
                     node = &child.node;
                 }
             }
@@ -137,13 +138,13 @@ impl<K: Ord + Clone, V: Clone> Tree<K, V> {
         loop {
             match node {
                 Node::Leaf(items) => {
-                    let at = search(items, key).ok()?;
-                    let (key, value) = &mut Arc::make_mut(items)[at];
+                    let index = search(items, key).ok()?;
+                    let (key, value) = &mut Arc::make_mut(items)[index];
                     return Some((key, value));
                 }
                 Node::Branch(children) => {
-                    let at = child_for(children, key);
-                    let (_, child) = &mut Arc::make_mut(children)[at];
+                    let index = child_for(children, key);
+                    let (_, child) = &mut Arc::make_mut(children)[index];
                     node = &mut child.node;
                 }
             }
@@ -181,11 +182,11 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
     }
 
     fn from_children(children: Vec<Child<K, V>>) -> Self {
-        Self { count: count_of(&children), node: Node::Branch(Arc::new(children)) }
+        Self { count: total_count(&children), node: Node::Branch(Arc::new(children)) }
     }
 
     /// The number of items or children in the top node, and its limit.
-    fn fill(&self) -> (usize, usize) {
+    fn occupancy(&self) -> (usize, usize) {
         match &self.node {
             Node::Leaf(items) => (items.len(), LEAF_MAX),
             Node::Branch(children) => (children.len(), BRANCH_MAX),
@@ -199,21 +200,21 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
             Node::Leaf(items) => {
                 let items = Arc::make_mut(items);
                 match search(items, &key) {
-                    Ok(at) => {
-                        let (_, stored) = &mut items[at];
+                    Ok(index) => {
+                        let (_, stored) = &mut items[index];
                         return (Some(std::mem::replace(stored, value)), None);
                     }
-                    Err(at) => insert_at(items, at, (key, value)),
+                    Err(index) => insert_at(items, index, (key, value)),
                 }
             }
             Node::Branch(children) => {
                 let children = Arc::make_mut(children);
-                let at = child_for(children, &key);
-                let is_last = is_last && at + 1 == children.len();
-                let (_, child) = &mut children[at];
+                let index = child_for(children, &key);
+                let is_last = is_last && index + 1 == children.len();
+                let (_, child) = &mut children[index];
                 match child.insert(key, value, is_last) {
                     (Some(previous), _) => return (Some(previous), None),
-                    (None, Some(right)) => insert_at(children, at + 1, right),
+                    (None, Some(right)) => insert_at(children, index + 1, right),
                     (None, None) => false,
                 }
             }
@@ -224,16 +225,16 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
         (None, self.split_if_too_large(is_last && is_appended))
     }
 
-    fn split_if_too_large(&mut self, keeps_most: bool) -> Option<Child<K, V>> {
-        let (len, max) = self.fill();
+    fn split_if_too_large(&mut self, is_uneven: bool) -> Option<Child<K, V>> {
+        let (len, max) = self.occupancy();
         if len <= max {
             return None;
         }
         // Each branch needs two children, so that an underfull child has a sibling.
-        let at = if keeps_most { len - 2 } else { len / 2 };
+        let index = if is_uneven { len - 2 } else { len / 2 };
         let (bound, right) = match &mut self.node {
-            Node::Leaf(items) => split(Arc::make_mut(items), at, Self::from_items),
-            Node::Branch(children) => split(Arc::make_mut(children), at, Self::from_children),
+            Node::Leaf(items) => split(Arc::make_mut(items), index, Self::from_items),
+            Node::Branch(children) => split(Arc::make_mut(children), index, Self::from_children),
         };
         self.count -= right.count;
         Some((bound, right))
@@ -245,18 +246,18 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
     {
         let removed = match &mut self.node {
             Node::Leaf(items) => {
-                let at = search(items, key).ok()?;
-                remove_at(Arc::make_mut(items), at)
+                let index = search(items, key).ok()?;
+                remove_at(Arc::make_mut(items), index)
             }
             Node::Branch(children) => {
                 let children = Arc::make_mut(children);
-                let at = child_for(children, key);
-                let (_, child) = &mut children[at];
+                let index = child_for(children, key);
+                let (_, child) = &mut children[index];
                 let removed = child.remove(key)?;
-                let (len, max) = child.fill();
+                let (len, max) = child.occupancy();
                 if len + 1 < max / 2 {
                     // The first child has no left sibling, so the second child merges into it.
-                    Self::merge(children, at.max(1));
+                    Self::merge(children, index.max(1));
                 }
                 removed
             }
@@ -266,9 +267,9 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
     }
 
     /// Merges a child into its left sibling. If the result is too large, it is split evenly.
-    fn merge(children: &mut Vec<Child<K, V>>, at: usize) {
-        let (_, right) = remove_at(children, at);
-        let (_, left) = &mut children[at - 1];
+    fn merge(children: &mut Vec<Child<K, V>>, index: usize) {
+        let (_, right) = remove_at(children, index);
+        let (_, left) = &mut children[index - 1];
         left.count += right.count;
         match (&mut left.node, right.node) {
             (Node::Leaf(left), Node::Leaf(right)) => append(Arc::make_mut(left), right),
@@ -276,7 +277,7 @@ impl<K: Ord + Clone, V: Clone> Subtree<K, V> {
             _ => unreachable!("all leaves have the same depth"),
         }
         if let Some(right) = left.split_if_too_large(false) {
-            insert_at(children, at, right);
+            insert_at(children, index, right);
         }
     }
 }
@@ -301,34 +302,34 @@ fn search<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> Result
 
 /// The number of items before this key.
 fn lower_bound<K: Borrow<Q>, Q: Ord + ?Sized, T>(items: &[(K, T)], key: &Q) -> usize {
-    search(items, key).unwrap_or_else(|at| at)
+    search(items, key).unwrap_or_else(|index| index)
 }
 
 #[inline]
 fn child_for<K: Borrow<Q>, Q: Ord + ?Sized, T>(children: &[(K, T)], key: &Q) -> usize {
     match search(&children[1..], key) {
-        Ok(at) => at + 1,
-        Err(at) => at,
+        Ok(index) => index + 1,
+        Err(index) => index,
     }
 }
 
-fn count_of<K, V>(children: &[Child<K, V>]) -> usize {
+fn total_count<K, V>(children: &[Child<K, V>]) -> usize {
     children.iter().map(|(_, child)| child.count).sum()
 }
 
 /// Returns whether the item is now the last.
-fn insert_at<T>(items: &mut Vec<T>, at: usize, item: T) -> bool {
+fn insert_at<T>(items: &mut Vec<T>, index: usize, item: T) -> bool {
     if items.len() == items.capacity() {
         items.reserve_exact(SPARE_MAX + 1);
     }
-    items.insert(at, item);
-    at + 1 == items.len()
+    items.insert(index, item);
+    index + 1 == items.len()
 }
 
-fn remove_at<T>(items: &mut Vec<T>, at: usize) -> T {
-    let item = items.remove(at);
+fn remove_at<T>(items: &mut Vec<T>, index: usize) -> T {
+    let item = items.remove(index);
     if items.len() + SPARE_MAX < items.capacity() {
-        fit(items);
+        shrink_exact(items);
     }
     item
 }
@@ -339,15 +340,19 @@ fn append<T: Clone>(items: &mut Vec<T>, more: Arc<Vec<T>>) {
 }
 
 /// Moves the items from this position on into a new node.
-fn split<K: Clone, T, N>(items: &mut Vec<(K, T)>, at: usize, node: fn(Vec<(K, T)>) -> N) -> (K, N) {
-    let right = items.split_off(at);
-    fit(items);
+fn split<K: Clone, T, N>(
+    items: &mut Vec<(K, T)>,
+    index: usize,
+    node: fn(Vec<(K, T)>) -> N,
+) -> (K, N) {
+    let right = items.split_off(index);
+    shrink_exact(items);
     let (first_key, _) = &right[0];
     (first_key.clone(), node(right))
 }
 
 /// Frees spare capacity. With `shrink_to_fit`, the allocator would keep up to half of it.
-fn fit<T>(items: &mut Vec<T>) {
+fn shrink_exact<T>(items: &mut Vec<T>) {
     let mut fitting = Vec::with_capacity(items.len());
     fitting.append(items);
     *items = fitting;

@@ -2,12 +2,12 @@
 //! Internal.
 //!
 //! [`Watchers`] is sans-I/O and has no clock. Its driver passes in requests, the time and the
-//! store, and takes out responses.
+//! store, and drains the responses.
 //!
 //! Up-to-date watchers share one cursor into the history, so each change is read once. A watcher
 //! whose stream is full is *behind* (*unsynced* in etcd): it remembers only the next revision that
-//! it needs, and later catches up from the history. The node retains history for watchers that read
-//! promptly: see [`Watchers::unread_from`]. Any other watcher is cancelled once its history has
+//! it needs, and later catches up from the history. The node retains history for watchers that are
+//! keeping up: see [`Watchers::unread_from`]. Any other watcher is cancelled once its history has
 //! been dropped.
 //!
 //! Work is done in rounds. A round sends new changes, handles requests, and lets one stream catch
@@ -33,7 +33,7 @@ use self::response::RESPONSE_BYTES;
 use crate::messages::WatchResponse;
 use crate::{KeyRange, Store};
 
-/// A work budget with which [`Watchers::advance`] takes a fraction of a millisecond.
+/// The default work budget, sized so that [`Watchers::advance`] takes a fraction of a millisecond.
 pub const WORK: usize = 1_000;
 
 /// The units of work for creating and for cancelling a watcher.
@@ -54,10 +54,10 @@ const STREAM_BYTES: usize = 4 << 10;
 
 /// A stream is *stalled* once its client has read nothing for this long. It is closed under memory
 /// pressure.
-const STALL_MAX: Duration = Duration::from_secs(1);
+const STALL_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long the node retains history for a stream that is behind but not stalled.
-const BEHIND_MAX: Duration = Duration::from_secs(10);
+const UNSYNCED_RETENTION: Duration = Duration::from_secs(10);
 
 /// The maximum number of requests handled per round.
 const ROUND_JOBS_MAX: usize = 256;
@@ -94,10 +94,10 @@ impl Default for WatchLimits {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct StreamId(u64);
 
-/// A stream, and a watch ID in it.
+/// A (stream ID, watch ID) pair.
 type WatcherId = (StreamId, i64);
 
-/// All watch streams of a node.
+/// All watch streams on a node.
 #[derive(Debug)]
 pub struct Watchers {
     memory: Memory,
@@ -108,8 +108,8 @@ pub struct Watchers {
     closed: Vec<(StreamId, BTreeMap<i64, Watcher>)>,
     /// The next revision to deliver to up-to-date watchers.
     position: i64,
-    /// A low watermark for the revisions needed by watchers that are behind but reading promptly.
-    /// `i64::MAX` if there are none.
+    /// A low watermark for the revisions needed by watchers that are behind but still making
+    /// progress. `i64::MAX` if there are none.
     oldest_behind: i64,
     round: Round,
     /// Requests never create or cancel a watcher while a pass is in progress.
@@ -150,7 +150,8 @@ struct Round {
 struct Stream {
     watchers: BTreeMap<i64, Watcher>,
     next_id: i64,
-    /// Responses that the driver has not taken. The flag allows fragments.
+    /// Responses that the driver has not taken. The flag is `true` if the response may be
+    /// fragmented.
     responses: VecDeque<(EncodedResponse, bool)>,
     /// The key and the range end of each cancelled watcher whose last response is still in
     /// `responses`.
@@ -166,9 +167,9 @@ struct Stream {
     /// Whether the stream is in [`Watchers::catching_up`].
     is_queued: bool,
     /// Whether a progress request is waiting for lagging watchers.
-    owes_progress: bool,
+    progress_pending: bool,
     /// Whether any watcher has ever requested progress notifications.
-    notifies: bool,
+    progress_notify: bool,
     notify_at: Option<Duration>,
     stalled_since: Option<Duration>,
     behind_since: Option<Duration>,
@@ -186,7 +187,7 @@ struct Watcher {
     /// Whether the watcher has yet to receive its first event.
     is_new: bool,
     /// Whether the watcher has received no events in the current progress interval.
-    is_quiet: bool,
+    is_idle: bool,
     batch: Batch,
 }
 
@@ -214,7 +215,7 @@ enum WatcherState {
 }
 
 impl Watchers {
-    /// Creates the state of a node without streams.
+    /// Creates an empty watcher set.
     pub fn new(limits: WatchLimits) -> Self {
         Self {
             memory: Memory { limits, watchers: 0, unsent: 0 },
@@ -257,7 +258,7 @@ impl Watchers {
     }
 
     /// The first revision that the store must retain, even if it is compacted or exceeds the usual
-    /// limit. Otherwise the node would cancel a watcher that is reading promptly.
+    /// limit. Otherwise the node would cancel a watcher that is keeping up.
     pub fn unread_from(&self) -> i64 {
         if self.index.len() == 0 { i64::MAX } else { self.position.min(self.oldest_behind) }
     }
@@ -282,7 +283,7 @@ impl Watchers {
         self.closed.push((id, stream.watchers));
     }
 
-    /// Whether neither the driver nor [`Watchers::tick`] has closed the stream.
+    /// Whether the stream is still open. Either the driver or [`Watchers::tick`] may close it.
     pub fn is_open(&self, id: StreamId) -> bool {
         self.streams.contains_key(&id)
     }
@@ -295,16 +296,16 @@ impl Watchers {
             return;
         }
         let mut stalled = Vec::new();
-        let mut quiet = Vec::new();
+        let mut idle = Vec::new();
         let next = now.saturating_add(self.memory.limits.progress_interval);
         self.oldest_behind = i64::MAX;
         self.idle_until = Duration::MAX;
         for (&id, stream) in &mut self.streams {
             stream.queue_if_due(id, &self.memory, &mut self.catching_up);
-            if stream.notifies && *stream.notify_at.get_or_insert(next) <= now {
+            if stream.progress_notify && *stream.notify_at.get_or_insert(next) <= now {
                 stream.notify_at = Some(next);
                 if stream.has_space(&self.memory) {
-                    quiet.push(id);
+                    idle.push(id);
                 }
             }
             let due =
@@ -313,13 +314,13 @@ impl Watchers {
 
             if stream.taken_bytes == 0 && stream.responses.is_empty() {
                 stream.stalled_since = None;
-            } else if *stream.stalled_since.get_or_insert(now) + STALL_MAX <= now {
+            } else if *stream.stalled_since.get_or_insert(now) + STALL_TIMEOUT <= now {
                 stalled.push((stream.unsent, id));
                 continue;
             }
             if !stream.is_behind {
                 stream.behind_since = None;
-            } else if now < *stream.behind_since.get_or_insert(now) + BEHIND_MAX {
+            } else if now < *stream.behind_since.get_or_insert(now) + UNSYNCED_RETENTION {
                 let behind = stream
                     .watchers
                     .values()
@@ -329,7 +330,7 @@ impl Watchers {
             }
         }
 
-        for id in quiet {
+        for id in idle {
             self.queue(id, Job::Notify);
         }
         stalled.sort_unstable();
@@ -343,8 +344,9 @@ impl Watchers {
 
     /// Closes all stalled streams to reclaim their memory. `now` is the time of the last tick.
     pub fn end_stalled(&mut self, now: Duration) {
-        let is_stalled =
-            |stream: &Stream| stream.stalled_since.is_some_and(|since| since + STALL_MAX <= now);
+        let is_stalled = |stream: &Stream| {
+            stream.stalled_since.is_some_and(|since| since + STALL_TIMEOUT <= now)
+        };
         let stalled = self.streams.iter().filter(|(_, stream)| is_stalled(stream));
         for id in stalled.map(|(&id, _)| id).collect::<Vec<_>>() {
             self.close(id);
@@ -378,7 +380,7 @@ impl Watchers {
     fn step(&mut self, store: &Store) -> bool {
         self.spend(1);
         let end = store.revision() + 1;
-        if self.index.len() == 0 || self.position > end || !store.keeps(self.position) {
+        if self.index.len() == 0 || self.position > end || !store.retains_revision(self.position) {
             self.move_position(end);
         }
         if self.position <= self.round.revision.min(store.revision()) {

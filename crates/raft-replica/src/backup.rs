@@ -10,7 +10,7 @@ use bytes::Bytes;
 use raft_core::{Index, SnapshotMeta};
 
 use crate::disk::DiskFile;
-use crate::error::{During as _, StorageError};
+use crate::error::{IoContext as _, StorageError};
 use crate::snapshot::SnapshotStore;
 
 /// A backup request, served by [`crate::Replica::back_up`]. Clones refer to the same request.
@@ -81,7 +81,7 @@ impl BackupRequest {
         self.0.strong_count() == 0
     }
 
-    pub(crate) fn note_up_to_date(&self) {
+    pub(crate) fn mark_up_to_date(&self) {
         if let Some(state) = self.0.upgrade() {
             lock(&state).is_up_to_date = true;
         }
@@ -90,7 +90,7 @@ impl BackupRequest {
     /// Opens a snapshot for the requester. An error affects only the requester.
     pub(crate) fn open(&self, store: &SnapshotStore, meta: &SnapshotMeta) {
         if let Some(state) = self.0.upgrade() {
-            lock(&state).opened = Some(store.open_whole(meta));
+            lock(&state).opened = Some(store.open_for_backup(meta));
         }
     }
 }
@@ -122,8 +122,8 @@ impl BackupFile {
         let rest = usize::try_from(self.bytes() - self.position).unwrap_or(usize::MAX);
         if rest == 0 && self.payload_checksum != meta.checksum {
             let start = head.len() as u64;
-            let what = "checksum mismatch in the payload";
-            return Err(StorageError::corrupt(path, Some(start), what));
+            let reason = "checksum mismatch in the payload";
+            return Err(StorageError::corrupt(path, Some(start), reason));
         }
         let is_head = self.position == 0;
         let data = if is_head {

@@ -84,13 +84,13 @@ pub(crate) struct Checks {
     /// The latest checkpoint for which this replica must append a check if it is the leader.
     due: Option<(Index, StateFingerprint)>,
     /// The last index at which the state matched the leader's.
-    agreed: Index,
+    last_matched: Index,
     divergence: Option<Divergence>,
 }
 
 /// The number of hashes retained. A leader appends a check as soon as it reaches a checkpoint, so
 /// only in-flight entries separate the two.
-const OWN_MAX: usize = 16;
+const HASHES_MAX: usize = 16;
 
 impl Checks {
     pub(crate) fn new(policy: CheckPolicy) -> Self {
@@ -102,22 +102,22 @@ impl Checks {
     pub(crate) fn restart(&mut self, applied: LogId, state: StateFingerprint) {
         self.own.clear();
         self.due = None;
-        if applied != LogId::ZERO && self.is_point(applied.index) {
+        if applied != LogId::ZERO && self.is_checkpoint(applied.index) {
             self.own.push_back((applied.index, state));
         }
     }
 
     /// Records that an entry was applied. `state` returns the resulting fingerprint. A check entry
     /// never triggers another check, so an idle cluster stays idle.
-    pub(crate) fn note(
+    pub(crate) fn record(
         &mut self,
         index: Index,
         state: impl FnOnce() -> StateFingerprint,
         check: Option<Check>,
     ) {
-        if self.is_point(index) {
+        if self.is_checkpoint(index) {
             let state = state();
-            if self.own.len() >= OWN_MAX {
+            if self.own.len() >= HASHES_MAX {
                 self.own.pop_front();
             }
             self.own.push_back((index, state));
@@ -134,7 +134,7 @@ impl Checks {
         if self.policy.distrust.contains(&by) {
             return;
         }
-        let known = self.own.iter().find(|(point, _)| *point == index);
+        let known = self.own.iter().find(|(checkpoint, _)| *checkpoint == index);
         let Some((_, own)) = known else { return };
         if own.hash != hash {
             self.divergence = Some(Divergence { index, own: own.hash, theirs: hash, by });
@@ -148,7 +148,7 @@ impl Checks {
             self.divergence = Some(Divergence { index, own, theirs, by });
             return;
         }
-        self.agreed = self.agreed.max(index);
+        self.last_matched = self.last_matched.max(index);
     }
 
     /// Takes the check that this replica must append if it is the leader. Returns each check only
@@ -162,15 +162,15 @@ impl Checks {
         self.due.is_some()
     }
 
-    pub(crate) fn agreed(&self) -> Index {
-        self.agreed
+    pub(crate) fn last_matched(&self) -> Index {
+        self.last_matched
     }
 
     pub(crate) fn divergence(&self) -> Option<&Divergence> {
         self.divergence.as_ref()
     }
 
-    fn is_point(&self, index: Index) -> bool {
+    fn is_checkpoint(&self, index: Index) -> bool {
         self.policy.entries != 0 && index.0.is_multiple_of(self.policy.entries)
     }
 }
@@ -185,9 +185,9 @@ mod tests {
         let differs = |own, theirs| {
             let mut checks = Checks::new(CheckPolicy { entries: 4, ..CheckPolicy::default() });
             let check = Check { index: Index(4), hash: 7, by: NodeId(1), digest: theirs };
-            checks.note(Index(4), || StateFingerprint { hash: 7, digest: own }, None);
-            checks.note(Index(5), || unreachable!("not a checkpoint"), Some(check));
-            assert_eq!(checks.agreed() == Index(4), checks.divergence().is_none());
+            checks.record(Index(4), || StateFingerprint { hash: 7, digest: own }, None);
+            checks.record(Index(5), || unreachable!("not a checkpoint"), Some(check));
+            assert_eq!(checks.last_matched() == Index(4), checks.divergence().is_none());
             checks.divergence().map(|divergence| (divergence.own, divergence.theirs))
         };
         assert_eq!(differs(Some(1), Some(2)), Some((1, 2)));

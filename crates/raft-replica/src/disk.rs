@@ -25,7 +25,7 @@ use self::real_file::RealFile;
 pub use self::volatile::FaultInjector as Trouble;
 #[cfg(feature = "fault-injection")]
 pub use self::volatile::{FaultInjector, SyncFate, Unsynced, VolatileDisk};
-use crate::error::{DiskError, During as _, LockError, is_full};
+use crate::error::{DiskError, IoContext as _, LockError, is_full};
 
 /// The file in a data directory that contains the lock holder's PID.
 pub const LOCK_FILE: &str = "LOCK";
@@ -161,7 +161,7 @@ impl Disk for RealDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
         match DirBuilder::new().mode(DIR_MODE).create(dir) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists && dir.is_dir() => Ok(()),
-            Err(error) => Err(dangling(dir).unwrap_or(error)),
+            Err(error) => Err(dangling_symlink_error(dir).unwrap_or(error)),
             Ok(()) => Ok(()),
         }
     }
@@ -176,8 +176,8 @@ impl Disk for RealDisk {
     }
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
-        let file = private_file().read(true).create_new(true).open(path)?;
-        overwrite_in_place(&file);
+        let file = private_file_options().read(true).create_new(true).open(path)?;
+        disable_copy_on_write(&file);
         Ok(Box::new(RealFile::new(file)))
     }
 
@@ -213,7 +213,7 @@ impl Disk for RealDisk {
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
         let lock = ReadOnlyDisk::hold(dir)?;
         let path = dir.join(LOCK_FILE);
-        let file = private_file().create(true).truncate(true).open(&path);
+        let file = private_file_options().create(true).truncate(true).open(&path);
         let pid = std::process::id();
         match file.and_then(|mut file| file.write_all(format!("{pid}\n").as_bytes())) {
             // The PID is only informational, so a full disk need not prevent startup.
@@ -232,7 +232,7 @@ impl ReadOnlyDisk {
         match locked.try_lock() {
             Ok(()) => Ok(Box::new(RealLock { _dir: locked })),
             Err(TryLockError::WouldBlock) => {
-                Err(LockError::Held { dir: dir.into(), pid: holder(&dir.join(LOCK_FILE)) })
+                Err(LockError::Held { dir: dir.into(), pid: read_holder_pid(&dir.join(LOCK_FILE)) })
             }
             Err(TryLockError::Error(error)) => Err(DiskError::new("lock", dir, error).into()),
         }
@@ -244,7 +244,7 @@ impl ReadOnlyDisk {
         match File::open(dir).during("open", dir)?.try_lock_shared() {
             Ok(()) => Ok(None),
             Err(TryLockError::WouldBlock) => {
-                Ok(Some(DirUser { pid: holder(&dir.join(LOCK_FILE)) }))
+                Ok(Some(DirUser { pid: read_holder_pid(&dir.join(LOCK_FILE)) }))
             }
             Err(TryLockError::Error(error)) => Err(DiskError::new("lock", dir, error)),
         }
@@ -287,30 +287,30 @@ impl Disk for ReadOnlyDisk {
 
 /// Disables copy-on-write for an empty file. Otherwise btrfs needs free space to write to a
 /// preallocated segment. Other file systems reject the flag, which is harmless.
-fn overwrite_in_place(file: &File) {
+fn disable_copy_on_write(file: &File) {
     ioctl_getflags(file)
         .and_then(|flags| ioctl_setflags(file, flags | IFlags::NOCOW))
         .unwrap_or(());
 }
 
 /// The options for writing a file that may be new.
-fn private_file() -> OpenOptions {
+fn private_file_options() -> OpenOptions {
     let mut options = OpenOptions::new();
     options.write(true).mode(FILE_MODE);
     options
 }
 
 /// Returns a clearer error for a dangling symlink. The OS would only report that the path exists.
-fn dangling(path: &Path) -> Option<io::Error> {
+fn dangling_symlink_error(path: &Path) -> Option<io::Error> {
     let target = fs::read_link(path).ok()?;
     let target = target.display();
-    let what = format!("it is a link to {target}, which does not exist: is that disk mounted?");
-    Some(io::Error::new(io::ErrorKind::NotFound, what))
+    let reason = format!("it is a link to {target}, which does not exist: is that disk mounted?");
+    Some(io::Error::new(io::ErrorKind::NotFound, reason))
 }
 
 /// The PID in the lock file, if valid. The current lock holder may not have written the file, so
 /// the PID of an exited process is ignored.
-fn holder(path: &Path) -> Option<u32> {
+fn read_holder_pid(path: &Path) -> Option<u32> {
     let mut text = String::new();
     File::open(path).ok()?.take(32).read_to_string(&mut text).ok()?;
     let pid = text.trim().parse().ok()?;
@@ -323,7 +323,7 @@ impl DirLock for RealLock {}
 
 /// Lists a directory without `lost+found`, which every new file system contains: the directory may
 /// be the mount point of a disk.
-pub(crate) fn list_ours(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
+pub(crate) fn list_without_lost_found(disk: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
     let mut names = disk.list(dir)?;
     names.retain(|name| name != "lost+found");
     Ok(names)

@@ -72,7 +72,7 @@ pub(crate) struct Upgrade {
 }
 
 /// Maximum number of bytes before the names and the command: the kind and five numbers.
-const HEAD_MAX: usize = 41;
+const HEADER_BYTES_MAX: usize = 41;
 
 const COMMAND: u8 = 0;
 const SESSION_COMMAND: u8 = 1;
@@ -83,7 +83,7 @@ const CLIENT_COMMAND: u8 = 5;
 
 impl Envelope {
     /// Decodes an entry. Returns `None` if it has no data that this version can read.
-    pub(crate) fn of(entry: &Entry) -> Option<Self> {
+    pub(crate) fn from_entry(entry: &Entry) -> Option<Self> {
         match &entry.payload {
             Payload::Data(data) => Self::decode(data.clone()),
             Payload::Noop | Payload::Config(_) => None,
@@ -91,7 +91,7 @@ impl Envelope {
     }
 
     /// Encodes the envelope into an arena shared with other small entries.
-    pub(crate) fn encode(&self, packer: &mut BytesArena) -> Bytes {
+    pub(crate) fn encode(&self, arena: &mut BytesArena) -> Bytes {
         let (kind, numbers, name, command): (_, &[u64], &[u8], &[u8]) = match &self.content {
             Content::Command { session: None, command, .. } => (COMMAND, &[], &[], command),
             Content::Command { session: Some(header), client, command }
@@ -128,7 +128,7 @@ impl Envelope {
             }
         };
 
-        let mut head = [0; HEAD_MAX];
+        let mut head = [0; HEADER_BYTES_MAX];
         head[0] = kind;
         let (slots, _) = head[1..].as_chunks_mut();
         slots[0] = self.clock_ms.to_le_bytes();
@@ -136,7 +136,7 @@ impl Envelope {
             *slot = number.to_le_bytes();
         }
         let head_len = 1 + 8 + 8 * numbers.len(); // The kind, the time and the numbers.
-        packer.pack(&[&head[..head_len], name, command])
+        arena.pack(&[&head[..head_len], name, command])
     }
 
     /// Decodes an envelope. Returns `None` for bytes that [`Envelope::encode`] cannot have
@@ -157,18 +157,18 @@ impl Envelope {
                     first_outstanding: data.try_get_u64_le().ok()?,
                 };
                 let client =
-                    if kind == CLIENT_COMMAND { client(&mut data)? } else { Owner::ANONYMOUS };
+                    if kind == CLIENT_COMMAND { take_client(&mut data)? } else { Owner::ANONYMOUS };
                 Content::Command { session: Some(session), client, command: mem::take(&mut data) }
             }
             OPEN_SESSION => {
                 let ttl_ms = data.try_get_u64_le().ok()?;
-                let id = last_number(&mut data).ok()?;
+                let id = take_trailing_number(&mut data).ok()?;
                 Content::OpenSession { ttl_ms, id, client: Owner(mem::take(&mut data)) }
             }
             UPGRADE => {
                 let level = data.try_get_u64_le().ok()?;
                 let cluster_id = data.try_get_u64_le().ok()?;
-                let rules = last_number(&mut data).ok()?;
+                let rules = take_trailing_number(&mut data).ok()?;
                 Content::Upgrade(Upgrade {
                     level,
                     cluster_id,
@@ -180,7 +180,7 @@ impl Envelope {
                 index: Index(data.try_get_u64_le().ok()?),
                 hash: data.try_get_u64_le().ok()?,
                 by: NodeId(data.try_get_u64_le().ok()?),
-                digest: last_number(&mut data).ok()?,
+                digest: take_trailing_number(&mut data).ok()?,
             }),
             _ => return None,
         };
@@ -190,19 +190,19 @@ impl Envelope {
 
 impl Content {
     /// Decodes an entry's content. Returns `None` if it has no data that this version can read.
-    pub(crate) fn of(entry: &Entry) -> Option<Self> {
-        Some(Envelope::of(entry)?.content)
+    pub(crate) fn from_entry(entry: &Entry) -> Option<Self> {
+        Some(Envelope::from_entry(entry)?.content)
     }
 }
 
 /// Decodes a length-prefixed client name.
-fn client(data: &mut Bytes) -> Option<Owner> {
+fn take_client(data: &mut Bytes) -> Option<Owner> {
     let length = usize::try_from(data.try_get_u64_le().ok()?).ok()?;
     (1..=data.len()).contains(&length).then(|| Owner(data.split_to(length)))
 }
 
 /// Decodes an optional trailing number.
-fn last_number(data: &mut Bytes) -> Result<Option<u64>, TryGetError> {
+fn take_trailing_number(data: &mut Bytes) -> Result<Option<u64>, TryGetError> {
     if data.is_empty() { Ok(None) } else { data.try_get_u64_le().map(Some) }
 }
 

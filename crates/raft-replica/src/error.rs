@@ -28,7 +28,7 @@ pub struct DiskError {
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
     /// Another process is using the directory.
-    #[error("{} is in use by {}", dir.display(), holder(*.pid))]
+    #[error("{} is in use by {}", dir.display(), format_holder(*.pid))]
     Held {
         /// The directory.
         dir: PathBuf,
@@ -81,7 +81,12 @@ pub enum StorageError {
 
 /// Durable data is corrupt or missing.
 #[derive(Debug, thiserror::Error)]
-#[error("{} is corrupt{}: {what}{}", path.display(), at(*.offset), intact_up_to(*.last_good))]
+#[error(
+    "{} is corrupt{}: {what}{}",
+    path.display(),
+    format_offset(*.offset),
+    format_last_good(*.last_good)
+)]
 pub struct Damage {
     /// The file.
     pub path: PathBuf,
@@ -195,63 +200,63 @@ impl StorageError {
         }
     }
 
-    pub(crate) fn corrupt(path: &Path, offset: Option<u64>, what: impl Into<String>) -> Self {
-        let damage = Damage { path: path.into(), offset, what: what.into(), last_good: None };
+    pub(crate) fn corrupt(path: &Path, offset: Option<u64>, reason: impl Into<String>) -> Self {
+        let damage = Damage { path: path.into(), offset, what: reason.into(), last_good: None };
         Self::Damaged(Box::new(damage))
     }
 }
 
 /// The offset of the format version in every file, in every version. It follows the magic number.
-pub(crate) const VERSION_AT: usize = 8;
+pub(crate) const VERSION_OFFSET: usize = 8;
 
 /// Why a file could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unreadable {
     /// The format version is unsupported.
-    Version { found: u32, reads: u32 },
+    Version { found: u32, supported: u32 },
     /// The content is corrupt.
     Corrupt(&'static str),
 }
 
 impl Unreadable {
-    /// Verifies the format version at [`VERSION_AT`] and the stored checksum `check`. If the
-    /// checksum only matches with version `reads`, the version field itself is corrupt. A bit flip
-    /// there is therefore reported as corruption, not as an unknown version.
-    pub(crate) fn verify(bytes: &[u8], check: u32, reads: u32) -> Result<(), Self> {
-        const SHORT: Unreadable = Unreadable::Corrupt("unexpected end of file");
-        let (before, from_version) = bytes.split_at_checked(VERSION_AT).ok_or(SHORT)?;
-        let (version, rest) = from_version.split_first_chunk().ok_or(SHORT)?;
+    /// Verifies the format version at [`VERSION_OFFSET`] and the stored `checksum`. If the checksum
+    /// only matches with version `supported`, the version field itself is corrupt. A bit flip there
+    /// is therefore reported as corruption, not as an unknown version.
+    pub(crate) fn verify(bytes: &[u8], checksum: u32, supported: u32) -> Result<(), Self> {
+        const TRUNCATED: Unreadable = Unreadable::Corrupt("unexpected end of file");
+        let (before, from_version) = bytes.split_at_checked(VERSION_OFFSET).ok_or(TRUNCATED)?;
+        let (version, rest) = from_version.split_first_chunk().ok_or(TRUNCATED)?;
         let found = u32::from_le_bytes(*version);
-        let as_ours = crc32c::crc32c_append(crc32c::crc32c(before), &reads.to_le_bytes());
-        let fits = crc32c::crc32c_append(as_ours, rest) == check;
-        match (found == reads, fits) {
+        let prefix_crc = crc32c::crc32c_append(crc32c::crc32c(before), &supported.to_le_bytes());
+        let is_intact = crc32c::crc32c_append(prefix_crc, rest) == checksum;
+        match (found == supported, is_intact) {
             (true, true) => Ok(()),
             (true, false) => Err(Self::Corrupt("checksum mismatch")),
             (false, true) => Err(Self::Corrupt("the format version does not match the checksum")),
-            (false, false) => Err(Self::Version { found, reads }),
+            (false, false) => Err(Self::Version { found, supported }),
         }
     }
 
     /// Converts this into an error with the path and offset.
     pub(crate) fn in_file(self, path: &Path, offset: u64) -> StorageError {
         match self {
-            Self::Version { found, reads } => {
-                let what = format!(
-                    "unsupported format version {found}: this binary reads version {reads}"
+            Self::Version { found, supported } => {
+                let reason = format!(
+                    "unsupported format version {found}: this binary reads version {supported}"
                 );
-                StorageError::Version { path: path.into(), offset, what }
+                StorageError::Version { path: path.into(), offset, what: reason }
             }
-            Self::Corrupt(what) => StorageError::corrupt(path, Some(offset), what),
+            Self::Corrupt(reason) => StorageError::corrupt(path, Some(offset), reason),
         }
     }
 }
 
 /// Adds the operation and the path to an [`io::Error`].
-pub(crate) trait During<T> {
+pub(crate) trait IoContext<T> {
     fn during(self, op: &'static str, path: &Path) -> Result<T, DiskError>;
 }
 
-impl<T> During<T> for io::Result<T> {
+impl<T> IoContext<T> for io::Result<T> {
     fn during(self, op: &'static str, path: &Path) -> Result<T, DiskError> {
         self.map_err(|source| DiskError::new(op, path, source))
     }
@@ -262,17 +267,17 @@ pub(crate) fn is_full(error: &io::Error) -> bool {
     matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
 }
 
-fn holder(pid: Option<u32>) -> String {
+fn format_holder(pid: Option<u32>) -> String {
     match pid {
         Some(pid) => format!("process {pid}"),
         None => "another process".to_owned(),
     }
 }
 
-fn at(offset: Option<u64>) -> String {
+fn format_offset(offset: Option<u64>) -> String {
     offset.map_or_else(String::new, |offset| format!(" at byte {offset}"))
 }
 
-fn intact_up_to(last_good: Option<LogId>) -> String {
+fn format_last_good(last_good: Option<LogId>) -> String {
     last_good.map_or_else(String::new, |id| format!("; the log is intact up to {id}"))
 }

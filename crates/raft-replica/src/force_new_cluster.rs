@@ -17,7 +17,7 @@ use raft_core::{
 };
 
 use crate::disk::{self, Disk};
-use crate::error::{During as _, StorageError};
+use crate::error::{IoContext as _, StorageError};
 use crate::identity::Identity;
 use crate::inspection::{Inspection, inspect};
 use crate::machine_name;
@@ -157,7 +157,7 @@ pub(crate) fn create_cluster<S: StateMachine>(
     write_new(disk, into, node, new, |store, wal| {
         let image = state.image();
         let meta = store.write(state.applied, &membership, |sink| image.write_to(sink))?;
-        begin_log_after(wal, meta, hard_state)
+        start_log_after(wal, meta, hard_state)
     })?;
     Ok(ForcedNewCluster {
         node,
@@ -212,7 +212,7 @@ fn write_new(
 }
 
 /// Starts the log after the snapshot.
-fn begin_log_after(
+fn start_log_after(
     wal: &mut Wal,
     meta: SnapshotMeta,
     hard_state: HardState,

@@ -23,7 +23,7 @@ use bytes::{Buf as _, Bytes};
 use raft_core::{ClusterId, Incarnation, Membership, NodeId, codec};
 
 use crate::disk::{self, Disk, LOCK_FILE};
-use crate::error::{DiskError, During as _, StorageError, Unreadable};
+use crate::error::{DiskError, IoContext as _, StorageError, Unreadable};
 use crate::wal::{self, Wal, WalOptions};
 
 /// Name of the file.
@@ -73,7 +73,7 @@ impl Identity {
     /// rename. If the rename were later lost, the next start would treat the WAL as left over from
     /// an interrupted creation.
     pub(crate) fn find(disk: &dyn Disk, dir: &Path) -> Result<Option<(Self, u32)>, StorageError> {
-        let names = match disk::list_ours(disk, dir) {
+        let names = match disk::list_without_lost_found(disk, dir) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             names => names.during("read", dir)?,
         };
@@ -82,14 +82,15 @@ impl Identity {
             let bytes = disk::read_all(disk, &path)?;
             return match Self::decode(&bytes.into()) {
                 Ok(identity) => Ok(Some(identity)),
-                Err(what) => Err(what.in_file(&path, 0)),
+                Err(reason) => Err(reason.in_file(&path, 0)),
             };
         }
 
         let temporary = disk::temporary(Path::new(FILE));
         let unfinished = names.iter().any(|name| Path::new(name) == temporary);
-        let is_empty =
-            |name: &str| disk::list_ours(disk, &dir.join(name)).is_ok_and(|names| names.is_empty());
+        let is_empty = |name: &str| {
+            disk::list_without_lost_found(disk, &dir.join(name)).is_ok_and(|names| names.is_empty())
+        };
         let is_expected = |name: &str| match name {
             LOCK_FILE => true,
             "IDENTITY.tmp" => unfinished,
@@ -187,14 +188,14 @@ impl Identity {
         if version == VERSION_WITH_LEVEL {
             bytes.extend_from_slice(&level.to_le_bytes());
         }
-        let check = crc32c::crc32c(&bytes);
-        bytes.extend_from_slice(&check.to_le_bytes());
+        let checksum = crc32c::crc32c(&bytes);
+        bytes.extend_from_slice(&checksum.to_le_bytes());
         bytes
     }
 
     fn decode(bytes: &Bytes) -> Result<(Self, u32), Unreadable> {
-        const SHORT: Unreadable = Unreadable::Corrupt("unexpected end of file");
-        let checksum_at = bytes.len().checked_sub(4).ok_or(SHORT)?;
+        const TRUNCATED: Unreadable = Unreadable::Corrupt("unexpected end of file");
+        let checksum_at = bytes.len().checked_sub(4).ok_or(TRUNCATED)?;
         let checksum = bytes.slice(checksum_at..).get_u32_le();
         let mut input = bytes.slice(..checksum_at);
         if !input.starts_with(&MAGIC) {
@@ -203,28 +204,28 @@ impl Identity {
         let version = verify(&input, checksum)?;
 
         input.advance(MAGIC.len() + 4);
-        let mut number = || input.try_get_u64_le().ok().ok_or(SHORT);
+        let mut number = || input.try_get_u64_le().ok().ok_or(TRUNCATED);
         let cluster = ClusterId(number()?);
         let node = NodeId(number()?);
         let incarnation = Incarnation(number()?);
         let len = input.try_get_u32_le().ok().and_then(|len| usize::try_from(len).ok());
-        let len = len.filter(|&len| len <= input.len()).ok_or(SHORT)?;
+        let len = len.filter(|&len| len <= input.len()).ok_or(TRUNCATED)?;
         let cluster_name = String::from_utf8_lossy(&input.split_to(len)).into_owned();
-        let bootstrap = codec::take_membership(&mut input).ok_or(SHORT)?;
+        let bootstrap = codec::take_membership(&mut input).ok_or(TRUNCATED)?;
         let level = match version {
             VERSION => 1,
-            _ => input.try_get_u32_le().ok().ok_or(SHORT)?,
+            _ => input.try_get_u32_le().ok().ok_or(TRUNCATED)?,
         };
         Ok((Self { cluster_name, cluster, node, incarnation, bootstrap }, level))
     }
 }
 
 /// Verifies an identity's checksum, and returns its version if it is supported.
-fn verify(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
-    match Unreadable::verify(bytes, check, VERSION_WITH_LEVEL) {
+fn verify(bytes: &[u8], checksum: u32) -> Result<u32, Unreadable> {
+    match Unreadable::verify(bytes, checksum, VERSION_WITH_LEVEL) {
         Ok(()) => Ok(VERSION_WITH_LEVEL),
         Err(unknown @ Unreadable::Version { .. }) => {
-            match Unreadable::verify(bytes, check, VERSION) {
+            match Unreadable::verify(bytes, checksum, VERSION) {
                 Ok(()) => Ok(VERSION),
                 Err(Unreadable::Version { .. }) => Err(unknown),
                 Err(corrupt) => Err(corrupt),
@@ -237,7 +238,7 @@ fn verify(bytes: &[u8], check: u32) -> Result<u32, Unreadable> {
 /// Finds a file that an interrupted creation cannot have left.
 fn find_used_file(disk: &dyn Disk, dir: &Path) -> Result<Option<String>, DiskError> {
     let snapshots = dir.join("snapshots");
-    let first = match disk::list_ours(disk, &snapshots) {
+    let first = match disk::list_without_lost_found(disk, &snapshots) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         names => names.during("read", &snapshots)?.into_iter().next(),
     };

@@ -12,7 +12,7 @@ use raft_core::{ClusterId, Entry, Index, LogId, Membership, NodeId, Payload, Sna
 use crate::check::Check;
 use crate::disk::{Disk, is_temporary};
 use crate::envelope::{Content, Envelope, Upgrade};
-use crate::error::{During as _, StorageError};
+use crate::error::{IoContext as _, StorageError};
 use crate::identity::Identity;
 use crate::machine_name;
 use crate::request::SessionHeader;
@@ -64,8 +64,8 @@ impl Inspection {
             Payload::Noop | Payload::Data(_) => None,
         });
         let in_snapshot = self.log.snapshot.as_ref().map(|meta| &*meta.membership);
-        let at_first = self.identity.as_ref().map(|identity| &identity.bootstrap);
-        in_log.or(in_snapshot).or(at_first)
+        let initial = self.identity.as_ref().map(|identity| &identity.bootstrap);
+        in_log.or(in_snapshot).or(initial)
     }
 
     /// The last entry that is known to be committed and whose effect is intact on this disk: the
@@ -81,8 +81,8 @@ impl Inspection {
     ///
     /// [`Replica::cluster_id`]: crate::Replica::cluster_id
     pub fn cluster_id(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<u64> {
-        let heads = self.heads(disk, root)?;
-        let in_snapshot = heads.iter().filter_map(|head| state::cluster_id_in(head));
+        let prefixes = self.prefixes(disk, root)?;
+        let in_snapshot = prefixes.iter().filter_map(|prefix| state::parse_cluster_id(prefix));
         // The first ID wins, and later ones are ignored. 0 means none.
         let in_log = self.log.entries.iter().filter_map(EntryInspection::upgrade);
         in_snapshot.chain(in_log.map(|(_level, id)| id)).find(|&id| id != 0)
@@ -92,24 +92,24 @@ impl Inspection {
     /// inspection. Internal.
     #[doc(hidden)]
     pub fn rules(&self, disk: &Arc<dyn Disk>, root: &Path) -> u64 {
-        let heads = self.heads(disk, root).unwrap_or_default();
-        let in_snapshot = heads.iter().filter_map(|head| state::rules_in(head));
+        let prefixes = self.prefixes(disk, root).unwrap_or_default();
+        let in_snapshot = prefixes.iter().filter_map(|prefix| state::parse_rules(prefix));
         let in_log = self.log.entries.iter().filter_map(EntryInspection::rules);
         in_snapshot.chain(in_log).fold(1, u64::max)
     }
 
     /// The payload prefixes of the intact snapshots, newest first.
-    fn heads(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<Vec<Vec<u8>>> {
+    fn prefixes(&self, disk: &Arc<dyn Disk>, root: &Path) -> Option<Vec<Vec<u8>>> {
         let store =
             SnapshotStore::read_only(Arc::clone(disk), root, self.identity.as_ref()?.cluster);
         let intact = self.snapshots.iter().rev().filter(|snapshot| snapshot.state_hash.is_some());
-        let heads = intact.filter_map(|snapshot| {
-            let mut head = Vec::new();
+        let prefixes = intact.filter_map(|snapshot| {
+            let mut prefix = Vec::new();
             let payload = store.reader(&snapshot.meta).ok()?;
-            payload.take(state::LONG_HEAD).read_to_end(&mut head).ok()?;
-            Some(head)
+            payload.take(state::LONG_PREFIX_BYTES).read_to_end(&mut prefix).ok()?;
+            Some(prefix)
         });
-        Some(heads.collect())
+        Some(prefixes.collect())
     }
 
     /// Loads the state as a node with state machine `S` would at startup, and records a problem if
@@ -215,12 +215,12 @@ impl EntryInspection {
     /// Whether an entry has a command for the state machine. Internal.
     #[doc(hidden)]
     pub fn is_command(entry: &Entry) -> bool {
-        matches!(Content::of(entry), Some(Content::Command { .. }))
+        matches!(Content::from_entry(entry), Some(Content::Command { .. }))
     }
 
     /// The ID of the session that an entry opens. `None` for other entries.
     pub fn session(entry: &Entry) -> Option<u64> {
-        match Content::of(entry)? {
+        match Content::from_entry(entry)? {
             Content::OpenSession { id, .. } => Some(id.unwrap_or(entry.id.index.0)),
             Content::Command { .. } | Content::Check(_) | Content::Upgrade(_) => None,
         }
@@ -229,7 +229,7 @@ impl EntryInspection {
     /// The new format version, and the random cluster ID to assign if there is none yet. `None`
     /// unless the entry is an upgrade.
     pub fn upgrade(entry: &Entry) -> Option<(u64, u64)> {
-        match Content::of(entry)? {
+        match Content::from_entry(entry)? {
             Content::Upgrade(Upgrade { level, cluster_id, .. }) => Some((level, cluster_id)),
             Content::Command { .. } | Content::Check(_) | Content::OpenSession { .. } => None,
         }
@@ -238,7 +238,7 @@ impl EntryInspection {
     /// The state machine version that an entry activates. Internal.
     #[doc(hidden)]
     pub fn rules(entry: &Entry) -> Option<u64> {
-        let Content::Upgrade(upgrade) = Content::of(entry)? else { return None };
+        let Content::Upgrade(upgrade) = Content::from_entry(entry)? else { return None };
         upgrade.rules
     }
 }
@@ -279,7 +279,7 @@ fn inspect_snapshots(
 ) -> Result<(), StorageError> {
     let store = SnapshotStore::read_only(Arc::clone(disk), root, cluster);
     let last = inspection.log.last();
-    let wanted = named_snapshot(inspection);
+    let referenced = referenced_snapshot(inspection);
     let dir = root.join("snapshots");
     let names = match disk.list(&dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
@@ -294,7 +294,7 @@ fn inspect_snapshots(
         }
         inspection.arriving = store.staged()?;
     }
-    if let Some(meta) = wanted
+    if let Some(meta) = referenced
         && let Err(error) = store.reader(&meta)
     {
         inspection.problems.push(error.with_last_good(last));
@@ -304,7 +304,7 @@ fn inspect_snapshots(
 
 /// The snapshot needed at startup. Returns `None` if the WAL is corrupt, because a later record may
 /// have referred to a newer one.
-fn named_snapshot(inspection: &Inspection) -> Option<SnapshotMeta> {
+fn referenced_snapshot(inspection: &Inspection) -> Option<SnapshotMeta> {
     if inspection.log.broken { None } else { inspection.log.snapshot.clone() }
 }
 
@@ -313,14 +313,15 @@ fn inspect_snapshot(store: &SnapshotStore, last: LogId, inspection: &mut Inspect
     let (meta, bytes) = match store.header(last) {
         Ok(header) => header,
         Err(error) => {
-            let is_named = named_snapshot(inspection).is_some_and(|meta| meta.last == last);
-            if !is_named {
+            let is_referenced =
+                referenced_snapshot(inspection).is_some_and(|meta| meta.last == last);
+            if !is_referenced {
                 inspection.flaws.push(error);
             }
             return;
         }
     };
-    let named = named_snapshot(inspection).as_ref() == Some(&meta);
+    let named = referenced_snapshot(inspection).as_ref() == Some(&meta);
     let state_hash = match read_state_hash(store, &meta) {
         Ok(hash) => hash,
         Err(error) => {
@@ -341,7 +342,7 @@ fn read_state_hash(
     meta: &SnapshotMeta,
 ) -> Result<Option<u64>, StorageError> {
     let path = store.path(meta.last);
-    let mut head = Vec::new();
-    store.reader(meta)?.take(state::HEAD).read_to_end(&mut head).during("read", &path)?;
-    Ok(state::hash_in(&head))
+    let mut prefix = Vec::new();
+    store.reader(meta)?.take(state::PREFIX_BYTES).read_to_end(&mut prefix).during("read", &path)?;
+    Ok(state::parse_hash(&prefix))
 }

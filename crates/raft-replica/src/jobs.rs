@@ -43,7 +43,7 @@ impl<S: StateMachine> SnapshotJob<S> {
             | Job::Build { .. }
             | Job::Load(_)
             | Job::Open { .. }
-            | Job::Forget(_)
+            | Job::Prune(_)
             | Job::Discard(_) => 0,
         }
     }
@@ -64,7 +64,7 @@ pub(crate) enum Job<S: StateMachine> {
     /// Reads or stores a chunk of a snapshot for a transfer.
     Core(SnapshotCommand),
     /// Removes all other snapshots.
-    Forget(RetainedSnapshots),
+    Prune(RetainedSnapshots),
     /// Frees the memory of an old state.
     Discard(Box<S>),
 }
@@ -139,7 +139,7 @@ impl SnapshotStore {
                 Done::Opened(token)
             }
             Job::Core(command) => self.run_command(command)?,
-            Job::Forget(RetainedSnapshots { newest, needed }) => {
+            Job::Prune(RetainedSnapshots { newest, needed }) => {
                 self.keep_only(&newest, &needed)?;
                 Done::Nothing
             }
@@ -211,7 +211,7 @@ pub(crate) fn read_state<S: StateMachine>(
     let offset = payload.position();
     // The checksum matches, so the file is intact. A different application or version wrote the
     // state.
-    let version_error = |what| StorageError::Version { path: path.into(), offset, what };
+    let version_error = |reason| StorageError::Version { path: path.into(), offset, what: reason };
     let state = State::restore(payload).map_err(|error| match error.kind() {
         _ if error.raw_os_error().is_some() => DiskError::new("read", path, error).into(),
         _ if machine_name::is_mismatch(&error) => DiskError::new("use", path, error).into(),
@@ -221,8 +221,8 @@ pub(crate) fn read_state<S: StateMachine>(
         )),
     })?;
     if state.applied != last {
-        let what = format!("it holds the state at {}, not at {last}", state.applied);
-        return Err(StorageError::corrupt(path, Some(offset), what));
+        let reason = format!("it holds the state at {}, not at {last}", state.applied);
+        return Err(StorageError::corrupt(path, Some(offset), reason));
     }
     Ok(state)
 }
@@ -262,8 +262,8 @@ impl<S: StateMachine> std::fmt::Debug for SnapshotJob<S> {
             Job::Load(meta) => f.debug_tuple("Load").field(&meta.last).finish(),
             Job::Open { meta, .. } => f.debug_tuple("Open").field(&meta.last).finish(),
             Job::Core(command) => command.fmt(f),
-            Job::Forget(RetainedSnapshots { newest, needed }) => {
-                f.debug_tuple("Forget").field(&newest.last).field(needed).finish()
+            Job::Prune(RetainedSnapshots { newest, needed }) => {
+                f.debug_tuple("Prune").field(&newest.last).field(needed).finish()
             }
             Job::Discard(_) => f.write_str("Discard"),
         }

@@ -33,7 +33,7 @@ impl LogTime {
 
     /// Advances the time after a leader has applied an entry. The entry may have been written a
     /// while ago, so an earlier timestamp is ignored.
-    pub(crate) fn reach(&mut self, now: Instant, ms: u64) {
+    pub(crate) fn advance_to(&mut self, now: Instant, ms: u64) {
         if self.now(now).is_none_or(|own| own < ms) {
             self.follow(now, ms);
         }
@@ -55,9 +55,9 @@ mod tests {
         assert_eq!(time.now(seconds(8)), Some(73_000));
         time.follow(seconds(8), 72_000);
         assert_eq!(time.now(seconds(8)), Some(72_000), "the leader's clock is authoritative");
-        time.reach(seconds(10), 73_000);
+        time.advance_to(seconds(10), 73_000);
         assert_eq!(time.now(seconds(10)), Some(74_000), "an entry arrives late");
-        time.reach(seconds(10), 80_000);
+        time.advance_to(seconds(10), 80_000);
         assert_eq!(time.now(seconds(11)), Some(81_000));
     }
 }

@@ -10,15 +10,15 @@ use std::path::Path;
 use raft_core::Entry;
 
 use crate::envelope::Content;
-use crate::error::{During as _, StorageError};
+use crate::error::{IoContext as _, StorageError};
 use crate::state_machine::StateMachine;
 
 /// The data belongs to a different state machine than this binary's.
 #[derive(Debug, thiserror::Error)]
-#[error("the data belongs to the state machine `{found}`, but this binary runs `{own}`")]
-struct OtherMachine {
+#[error("the data belongs to the state machine `{found}`, but this binary runs `{expected}`")]
+struct MachineMismatch {
     found: String,
-    own: &'static str,
+    expected: &'static str,
 }
 
 /// Checks the name in an entry or a snapshot. It is empty before format version 4.
@@ -28,7 +28,7 @@ pub(crate) fn check<S: StateMachine>(found: &[u8]) -> io::Result<()> {
         return Ok(());
     }
     let found = String::from_utf8_lossy(found).into_owned();
-    Err(io::Error::other(OtherMachine { found, own: S::NAME }))
+    Err(io::Error::other(MachineMismatch { found, expected: S::NAME }))
 }
 
 /// Checks the names in the log of the data directory `dir`, before any of its entries is applied.
@@ -36,7 +36,7 @@ pub(crate) fn check_log<S: StateMachine>(
     entries: &[Entry],
     dir: &Path,
 ) -> Result<(), StorageError> {
-    for content in entries.iter().filter_map(Content::of) {
+    for content in entries.iter().filter_map(Content::from_entry) {
         if let Content::Upgrade(upgrade) = content {
             check::<S>(&upgrade.machine).during("use", dir)?;
         }
@@ -46,5 +46,5 @@ pub(crate) fn check_log<S: StateMachine>(
 
 /// Whether an error comes from [`check`].
 pub(crate) fn is_mismatch(error: &io::Error) -> bool {
-    error.get_ref().is_some_and(|inner| inner.downcast_ref::<OtherMachine>().is_some())
+    error.get_ref().is_some_and(|inner| inner.downcast_ref::<MachineMismatch>().is_some())
 }

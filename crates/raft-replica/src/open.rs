@@ -13,7 +13,7 @@ use raft_core::{
 
 use crate::check::CheckPolicy;
 use crate::disk::{DirLock, Disk, create_dir_all};
-use crate::error::{During as _, LockError, StorageError};
+use crate::error::{IoContext as _, LockError, StorageError};
 use crate::identity::Identity;
 use crate::machine_name;
 use crate::random::{Random, mix};
@@ -183,7 +183,8 @@ pub fn open_at_level<S: StateMachine>(
 ) -> Result<Opened<S>, OpenError> {
     create_dir_all(&**disk, dir).map_err(StorageError::Disk)?;
     let lock = disk.lock(dir)?;
-    let (identity, bootstrap_level, created) = identify(&**disk, dir, &options, level)?;
+    let (identity, bootstrap_level, created) =
+        load_or_create_identity(&**disk, dir, &options, level)?;
     let Contents { wal, recovered, recovery_report, snapshots, state } =
         read(disk, dir, &identity, options.segment_bytes, empty)?;
     let last = recovered.entries.last().map_or(recovered.base, |entry| entry.id);
@@ -277,15 +278,15 @@ fn read<S: StateMachine>(
     let dirs: Vec<PathBuf> = dirs.into_iter().filter(|dir| disk.list(dir).is_ok()).collect();
     // The disk takes an `FnMut()`, but `read` is an `FnOnce` that returns a value.
     let mut read = Some(read);
-    let mut done = None;
-    let mut work = || done = read.take().map(|read| read());
+    let mut result = None;
+    let mut work = || result = read.take().map(|read| read());
     disk.sync_dirs_beside(&dirs, &mut work).during("sync", dir)?;
-    done.expect("the disk ran the closure")
+    result.expect("the disk ran the closure")
 }
 
 /// Reads the directory's identity, or writes this node's if the directory is new. Returns the
 /// identity, the bootstrap format version, and whether the directory is new.
-fn identify(
+fn load_or_create_identity(
     disk: &dyn Disk,
     dir: &Path,
     options: &Options,

@@ -7,15 +7,15 @@
 //! durable before a message is sent, and the simulator runs the same code.
 
 mod backups;
+mod bootstrap;
 mod catch_up;
-mod founding;
-mod leading;
+mod leader;
 mod memory;
 mod pending_reads;
+mod permissions;
 mod quota;
 mod results;
 mod retries;
-mod rights;
 mod snapshot_markers;
 mod snapshots;
 mod space;
@@ -33,15 +33,15 @@ use raft_core::{
 };
 
 use self::backups::Backups;
+use self::bootstrap::BootstrapGuard;
+pub use self::bootstrap::{Reachability, is_founding_question};
 use self::catch_up::CatchUp;
-use self::founding::BootstrapGuard;
-pub use self::founding::{Reachability, is_founding_question};
-use self::leading::UnappliedLog;
+use self::leader::UnappliedLog;
 use self::memory::Memory;
 pub use self::memory::{MemoryUse, Relief};
 use self::pending_reads::{PendingReads, ReadKind};
+use self::permissions::PermissionChanges;
 use self::quota::Quota;
-use self::rights::PermissionChanges;
 use self::snapshot_markers::SnapshotMarkers;
 use self::snapshots::{FailedSnapshots, NextSnapshot};
 use self::space::Space;
@@ -53,7 +53,7 @@ use crate::log_time::LogTime;
 use crate::random::Random;
 use crate::recording::RecordSink;
 use crate::request::{Answer, Consistency, Outcome, Refused};
-use crate::state::{LEVEL_OF_RULES, State};
+use crate::state::{LEVEL_WITH_RULES, State};
 use crate::state_machine::StateMachine;
 use crate::status::Status;
 
@@ -73,7 +73,7 @@ pub(crate) struct Policy {
 }
 
 /// The token for the replica's internal proposals. It is never assigned to a client.
-const OWN_TOKEN: Token = Token(u64::MAX);
+const INTERNAL_TOKEN: Token = Token(u64::MAX);
 
 /// The work that the driver must do after a turn, in field order.
 #[derive(Debug)]
@@ -122,11 +122,11 @@ pub struct Replica<S: StateMachine> {
     markers: SnapshotMarkers,
     space: Space,
     failed_snapshots: FailedSnapshots,
-    rights_changes: PermissionChanges,
+    permission_changes: PermissionChanges,
     /// The number of deduplicated writes.
     duplicates: u64,
     /// The arena for this replica's proposals.
-    packer: BytesArena,
+    arena: BytesArena,
     turn: Turn<S>,
     turn_limits: TurnLimits,
 }
@@ -145,10 +145,10 @@ impl<S: StateMachine> Replica<S> {
         let mut log_time = LogTime::default();
         log_time.follow(node.now(), state.sessions.clock_ms());
         let markers = SnapshotMarkers::new(node.snapshot().cloned());
-        let is_bootstrapping = bootstrap_level >= LEVEL_OF_RULES && !leading::has_data(&node);
+        let is_bootstrapping = bootstrap_level >= LEVEL_WITH_RULES && !leader::has_data(&node);
         let bootstrap_rules = if is_bootstrapping { state.machine.version() } else { 1 };
         Self {
-            bootstrap_guard: BootstrapGuard::of(&node),
+            bootstrap_guard: BootstrapGuard::for_node(&node),
             node,
             state,
             policy,
@@ -169,9 +169,9 @@ impl<S: StateMachine> Replica<S> {
             markers,
             space: Space::default(),
             failed_snapshots: FailedSnapshots::default(),
-            rights_changes: PermissionChanges::default(),
+            permission_changes: PermissionChanges::default(),
             duplicates: 0,
-            packer: BytesArena::default(),
+            arena: BytesArena::default(),
             turn: Turn::default(),
             turn_limits: TurnLimits::default(),
         }
@@ -179,7 +179,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Handles a message from a peer.
     pub fn receive(&mut self, now: Instant, message: Message) {
-        let input = self.screen(message).map_or(Input::Tick, Input::Message);
+        let input = self.filter_for_bootstrap(message).map_or(Input::Tick, Input::Message);
         self.node.step(now, input);
     }
 
@@ -208,11 +208,11 @@ impl<S: StateMachine> Replica<S> {
         self.read(now, token, ReadKind::Applied, Consistency::Stale);
     }
 
-    fn read(&mut self, now: Instant, token: Token, reading: ReadKind, consistency: Consistency) {
+    fn read(&mut self, now: Instant, token: Token, kind: ReadKind, consistency: Consistency) {
         match consistency {
-            Consistency::Stale => self.reads.add_stale(token, reading),
+            Consistency::Stale => self.reads.add_stale(token, kind),
             Consistency::Linearizable => {
-                self.reads.add_linearizable(token, reading);
+                self.reads.add_linearizable(token, kind);
                 self.node.step(now, Input::Read(token));
             }
         }
@@ -221,7 +221,7 @@ impl<S: StateMachine> Replica<S> {
     /// Starts a membership change requested by an operator.
     pub fn change_membership(&mut self, now: Instant, change: MembershipChange) {
         if self.rejects_for_disk_full() {
-            self.answer(change.token, Outcome::Refused(Refused::DiskFull));
+            self.respond(change.token, Outcome::Refused(Refused::DiskFull));
             return;
         }
         self.prepare_to_lead(now);
@@ -241,12 +241,12 @@ impl<S: StateMachine> Replica<S> {
     /// Reports that all persists up to `seq` are durable.
     pub fn persisted(&mut self, now: Instant, seq: u64) {
         let previous = self.markers.durable().map(|meta| meta.last);
-        if let Some(newest) = self.markers.note_persisted(seq).cloned() {
+        if let Some(newest) = self.markers.record_persisted(seq).cloned() {
             // Keep the previous snapshot for a transfer that may be about to start, and to recycle
             // its file for the next snapshot.
             let mut retained = self.retained(newest);
             retained.needed.extend(previous);
-            self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
+            self.turn.snapshots.push(SnapshotJob(Job::Prune(retained)));
         }
         self.node.step(now, Input::Persisted { seq });
     }
@@ -263,12 +263,12 @@ impl<S: StateMachine> Replica<S> {
                 self.node.step(now, input);
             }
             Done::Built(meta) => {
-                self.note_new_snapshot();
-                self.thaw();
+                self.reset_state_peak();
+                self.unfreeze();
                 self.failed_snapshots = FailedSnapshots::default();
                 self.node.limit_kept_bytes(self.bytes_for_peers_max());
                 self.node.step(now, Input::SnapshotBuilt(meta));
-                self.renew_transfers(now);
+                self.restart_stale_transfers(now);
             }
             Done::Loaded(meta, state) => {
                 assert_eq!(
@@ -278,12 +278,12 @@ impl<S: StateMachine> Replica<S> {
                 );
                 self.replace_state(*state);
                 self.apply_backlog();
-                self.note_applied();
+                self.report_applied();
             }
-            Done::Opened(token) => self.answer(token, Outcome::Done),
+            Done::Opened(token) => self.respond(token, Outcome::Done),
             Done::Nothing => (),
             Done::Full { error: _, response: None } => {
-                self.thaw();
+                self.unfreeze();
                 self.reject_backups();
                 self.failed_snapshots.add(now);
                 self.make_space_for_snapshot();
@@ -296,7 +296,7 @@ impl<S: StateMachine> Replica<S> {
         let checks = std::mem::take(&mut self.state.checks);
         let old = std::mem::replace(&mut self.state, State { checks, ..loaded });
         self.discard(old.machine);
-        self.note_new_snapshot();
+        self.reset_state_peak();
         self.limit_history();
         self.state.checks.restart(self.state.applied, self.state.fingerprint());
         self.log_time.follow(self.node.now(), self.state.sessions.clock_ms());
@@ -309,7 +309,7 @@ impl<S: StateMachine> Replica<S> {
         let probes = self.advance_bootstrap();
         self.prepare_to_lead(self.node.now());
         self.propose_check();
-        self.transfer_if_disk_unfit();
+        self.transfer_if_disk_unhealthy();
         let Effects { send, persist, apply, reads, done, refused, snapshots, events } =
             self.node.take_effects();
 
@@ -318,16 +318,16 @@ impl<S: StateMachine> Replica<S> {
         self.turn.send = send;
         self.turn.send.extend(probes);
         if let Some(persist) = &persist {
-            self.markers.note_write(persist);
+            self.markers.record_write(persist);
         }
         self.turn.persist = persist;
-        self.report_unfit_disk();
+        self.report_unhealthy_disk();
 
         // Apply the committed entries.
         self.backlog.extend(apply);
         if !self.backlog.is_empty() {
             self.apply_backlog();
-            self.note_applied();
+            self.report_applied();
         }
         self.limit_history();
         // A reload drops the state, which the driver reads when it takes a response. The reload
@@ -336,27 +336,27 @@ impl<S: StateMachine> Replica<S> {
         self.reload_if_due();
 
         // Respond to reads, and to requests that the core has completed or rejected.
-        self.reads.note_read_indexes(reads);
+        self.reads.record_read_indexes(reads);
         self.serve_ready_reads();
         self.reject_stranded_reads();
-        for token in done.into_iter().filter(|token| *token != OWN_TOKEN) {
-            self.answer(token, Outcome::Done);
+        for token in done.into_iter().filter(|token| *token != INTERNAL_TOKEN) {
+            self.respond(token, Outcome::Done);
         }
         // No client is waiting for internal requests. The replica retries them later.
-        for (token, refusal) in refused.into_iter().filter(|(token, _)| *token != OWN_TOKEN) {
+        for (token, refusal) in refused.into_iter().filter(|(token, _)| *token != INTERNAL_TOKEN) {
             self.reads.remove(token);
-            self.answer(token, Outcome::Refused(refusal.into()));
+            self.respond(token, Outcome::Refused(refusal.into()));
         }
 
         self.turn.snapshots.extend(snapshots.into_iter().map(|job| SnapshotJob(Job::Core(job))));
         self.turn.events = events;
         self.open_backups();
-        self.pace_log_by_transfer();
+        self.throttle_log_for_transfer();
         self.build_snapshot_if_due();
 
         let turn = std::mem::take(&mut self.turn);
         self.turn_limits.end_turn();
-        self.rights_changes.end_turn();
+        self.permission_changes.end_turn();
         // After a divergence, any message or write may be based on incorrect state.
         if self.divergence().is_some() { Turn::default() } else { turn }
     }
@@ -369,7 +369,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// The last index at which the state hash matched the leader's.
     pub fn checked(&self) -> Index {
-        self.state.checks.agreed()
+        self.state.checks.last_matched()
     }
 
     /// The deadline for the driver's next turn.
@@ -440,34 +440,34 @@ impl<S: StateMachine> Replica<S> {
     /// next turn, it and all later entries return to the backlog.
     fn apply_entries(&mut self, committed: &Committed) {
         let clock_ms = self.state.sessions.clock_ms();
-        for (at, (entry, token)) in committed.iter().enumerate() {
+        for (position, (entry, token)) in committed.iter().enumerate() {
             if self.divergence().is_some() {
                 return;
             }
-            let envelope = Envelope::of(entry);
+            let envelope = Envelope::from_entry(entry);
             if self.awaits_disk(entry, envelope.as_ref()) || !self.prepare(envelope.as_ref()) {
-                self.postpone(committed, at);
+                self.defer_entries(committed, position);
                 break;
             }
 
             let outcome = self.state.apply_decoded(entry, envelope.as_ref());
-            self.note_copies(entry);
-            self.rights_changes.note::<S>(envelope.as_ref(), &outcome);
+            self.record_copies(entry);
+            self.permission_changes.record::<S>(envelope.as_ref(), &outcome);
             if let Outcome::Applied { duplicate: true, .. } = &outcome {
                 self.duplicates += 1;
             }
-            match token.filter(|token| *token != OWN_TOKEN) {
-                Some(token) => self.answer(token, outcome),
+            match token.filter(|token| *token != INTERNAL_TOKEN) {
+                Some(token) => self.respond(token, outcome),
                 None => self.count_result(&outcome),
             }
         }
         if self.state.sessions.clock_ms() != clock_ms {
-            self.note_time();
+            self.update_log_time();
         }
     }
 
     /// Reports the applied index to the core, which bounds the number of unapplied entries.
-    fn note_applied(&mut self) {
+    fn report_applied(&mut self) {
         if self.loading.is_none() {
             let index = self.state.applied.index;
             // This input is not an external event, so it does not advance the node's time.
@@ -482,7 +482,7 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         for token in self.reads.remove_uncommitted(self.node.commit_index()) {
-            self.answer(token, Outcome::Refused(Refused::NotLeader { leader: None }));
+            self.respond(token, Outcome::Refused(Refused::NotLeader { leader: None }));
         }
     }
 }

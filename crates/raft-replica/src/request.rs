@@ -90,8 +90,9 @@ pub enum Outcome {
 
 /// Why the replica did not serve a request.
 ///
-/// Except for [`Refused::OutcomeUnknown`], the request had no effect. However, a rejected
-/// membership change may already have added learners.
+/// Except for [`Refused::OutcomeUnknown`], this attempt had no effect, although a rejected
+/// membership change may already have added learners. After [`Refused::SessionStale`] or
+/// [`Refused::SessionUnknown`], an earlier attempt at the same write may have been applied.
 ///
 /// [`raft_core::Refusal`] is the layer below, and only covers consensus: leadership, overload,
 /// membership changes and transfers. It converts into this type, which adds what the core is

@@ -12,9 +12,9 @@
 //! Since format version 4, a session has an [`Owner`]. Before that, entries do not identify
 //! clients, so all sessions are anonymous.
 
-mod answers;
 mod limits;
 mod owner;
+mod response_cache;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -24,13 +24,13 @@ use std::sync::Arc;
 use bytes::Bytes;
 use raft_core::LogId;
 
-use self::answers::Answers;
-use self::limits::AnswerTotals;
+use self::limits::CacheUsage;
 pub use self::owner::Owner;
-use crate::bytes_io::{get_bytes, get_log_id, get_u64, put_bytes, put_log_id, put_u64};
+use self::response_cache::ResponseCache;
+use crate::bytes_io::{put_bytes, put_log_id, put_u64, read_bytes, read_log_id, read_u64};
 use crate::random::mix;
 use crate::request::{Refused, SessionHeader};
-use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
+use crate::state::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
 
 /// The maximum number of sessions. Opening another evicts one; see [`Table::eviction_candidate`].
 const SESSIONS_MAX: usize = 16_384;
@@ -39,17 +39,17 @@ const SESSIONS_MAX: usize = 16_384;
 const RESPONSES_MAX: usize = 16_384;
 
 /// The interval between sweeps for expired sessions, in log time.
-const SWEEP_MS: u64 = 1_000;
+const SWEEP_INTERVAL_MS: u64 = 1_000;
 
 /// The sentinel length of an evicted result.
-const DROPPED: u64 = u64::MAX;
+const EVICTED: u64 = u64::MAX;
 
 /// All sessions, and the totals for their cached responses.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Sessions {
     table: Table,
     /// Response cache totals across all sessions, derived from the table.
-    totals: AnswerTotals,
+    usage: CacheUsage,
     /// Whether the higher per-session result limit applies, which a node needs to multiplex many
     /// clients over one session. `true` since format version 4.
     has_raised_limit: bool,
@@ -61,7 +61,7 @@ pub(crate) struct Table {
     /// The latest time in any entry, in milliseconds.
     clock_ms: u64,
     /// When expired sessions were last removed.
-    swept_ms: u64,
+    last_sweep_ms: u64,
     /// Whether cached results are bounded in bytes. `true` since format version 2.
     is_limited: bool,
     /// The open sessions, shared copy-on-write with any in-progress snapshot.
@@ -72,16 +72,16 @@ pub(crate) struct Table {
 struct Session {
     owner: Owner,
     ttl_ms: u64,
-    used_ms: u64,
+    last_used_ms: u64,
     /// The index of the last entry that used the session. 0 if that was at format version 1, whose
     /// snapshots do not store it.
-    used_at: u64,
+    last_used_index: u64,
     /// The client has acknowledged the responses to all lower sequence numbers, so they are no
     /// longer cached.
     first_outstanding: u64,
-    answers: Answers,
-    /// The total size of the long results in `answers`.
-    long_bytes: usize,
+    responses: ResponseCache,
+    /// The total size of the large results in `responses`.
+    large_result_bytes: usize,
 }
 
 /// The outcome of a write.
@@ -95,11 +95,12 @@ struct CachedResponse {
 
 /// How to handle a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Verdict {
-    /// The write has not been applied. Apply it, and store the result with [`Sessions::remember`].
+pub(crate) enum DedupResult {
+    /// The write has not been applied. Apply it, and store the result with
+    /// [`Sessions::cache_response`].
     New,
     /// The write was already applied, by this entry and with this result.
-    Repeat(LogId, Bytes),
+    Duplicate(LogId, Bytes),
     /// The write must not be applied.
     Refused(Refused),
 }
@@ -110,12 +111,13 @@ impl Sessions {
     pub(crate) fn advance(&mut self, clock_ms: u64) {
         let table = &mut self.table;
         table.clock_ms = table.clock_ms.max(clock_ms);
-        if table.swept_ms.saturating_add(SWEEP_MS) <= table.clock_ms {
-            table.swept_ms = table.clock_ms;
+        if table.last_sweep_ms.saturating_add(SWEEP_INTERVAL_MS) <= table.clock_ms {
+            table.last_sweep_ms = table.clock_ms;
             let now = table.clock_ms;
-            let expired = |session: &Session| session.used_ms.saturating_add(session.ttl_ms) < now;
+            let expired =
+                |session: &Session| session.last_used_ms.saturating_add(session.ttl_ms) < now;
             for (_, session) in table.open.extract_if(.., |_, session| expired(session)) {
-                self.totals.end(&session);
+                self.usage.remove_session(&session);
             }
         }
     }
@@ -130,10 +132,10 @@ impl Sessions {
         self.table.clock_ms != 0
     }
 
-    /// Limits the results from now on.
+    /// Enables the size limits on the response cache.
     pub(crate) fn enable_result_limits(&mut self) {
         self.table.is_limited = true;
-        self.drop_oldest_results();
+        self.evict_oldest_results();
     }
 
     /// Raises the per-session limit on cached results.
@@ -145,10 +147,10 @@ impl Sessions {
     pub(crate) fn open(&mut self, owner: &Owner, mut id: u64, index: u64, ttl_ms: u64) -> u64 {
         let table = &mut self.table;
         if table.open.len() >= SESSIONS_MAX
-            && let Some(ended) =
+            && let Some(evicted) =
                 table.eviction_candidate(owner).and_then(|id| table.open.remove(&id))
         {
-            self.totals.end(&ended);
+            self.usage.remove_session(&evicted);
         }
         // In messages, 0 means no session.
         while id == 0 || table.open.contains_key(&id) {
@@ -157,8 +159,8 @@ impl Sessions {
         let session = Session {
             owner: owner.detached(),
             ttl_ms,
-            used_ms: table.clock_ms,
-            used_at: if table.is_limited { index } else { 0 },
+            last_used_ms: table.clock_ms,
+            last_used_index: if table.is_limited { index } else { 0 },
             ..Session::default()
         };
         table.open.insert(id, Arc::new(session));
@@ -167,71 +169,76 @@ impl Sessions {
 
     /// Checks `client`'s write at `index`, and drops the responses that the client has
     /// acknowledged.
-    pub(crate) fn look_up(
+    pub(crate) fn check_duplicate(
         &mut self,
         client: &Owner,
         header: &SessionHeader,
         index: u64,
-    ) -> Verdict {
+    ) -> DedupResult {
         // An expired or evicted session is an error. Opening a new one instead would be wrong,
         // because the write may have been applied in the old session.
         let session = self.table.open.get_mut(&header.id);
-        let Some(session) = session.filter(|session| session.owner.admits(client)) else {
-            return Verdict::Refused(Refused::SessionUnknown);
+        let Some(session) = session.filter(|session| session.owner.is_usable_by(client)) else {
+            return DedupResult::Refused(Refused::SessionUnknown);
         };
         let session = Arc::make_mut(session);
         if session.owner.is_anonymous() && !client.is_anonymous() {
             session.owner = client.detached();
         }
-        session.used_ms = self.table.clock_ms;
+        session.last_used_ms = self.table.clock_ms;
         if self.table.is_limited {
-            session.used_at = index;
+            session.last_used_index = index;
         }
         if session.first_outstanding < header.first_outstanding {
             session.first_outstanding = header.first_outstanding;
-            while let Some(fate) = session.answers.pop_before(header.first_outstanding) {
-                session.long_bytes -= self.totals.forget(&fate);
+            while let Some(cached) = session.responses.pop_before(header.first_outstanding) {
+                session.large_result_bytes -= self.usage.remove(&cached);
             }
         }
-        if let Some(verdict) = session.recall(header) {
+        if let Some(verdict) = session.cached_response(header) {
             return verdict;
         }
-        let is_crowded = self.table.is_limited && self.totals.is_crowded(session.answers.len());
-        if session.answers.len() >= RESPONSES_MAX || is_crowded {
-            return Verdict::Refused(Refused::Overloaded);
+        let is_over_fair_share =
+            self.table.is_limited && self.usage.is_over_fair_share(session.responses.len());
+        if session.responses.len() >= RESPONSES_MAX || is_over_fair_share {
+            return DedupResult::Refused(Refused::Overloaded);
         }
-        Verdict::New
+        DedupResult::New
     }
 
     /// The response to a write by `client` whose outcome is already decided. No later entry can
     /// apply that write.
-    pub(crate) fn recall(&self, client: &Owner, header: &SessionHeader) -> Option<Verdict> {
+    pub(crate) fn cached_response(
+        &self,
+        client: &Owner,
+        header: &SessionHeader,
+    ) -> Option<DedupResult> {
         let session = self.table.open.get(&header.id);
-        session.filter(|session| session.owner.admits(client))?.recall(header)
+        session.filter(|session| session.owner.is_usable_by(client))?.cached_response(header)
     }
 
     /// Caches a result until the client acknowledges it or it is evicted.
-    pub(crate) fn remember(&mut self, header: &SessionHeader, at: LogId, result: Bytes) {
+    pub(crate) fn cache_response(&mut self, header: &SessionHeader, at: LogId, result: Bytes) {
         let Some(session) = self.table.open.get_mut(&header.id) else { return };
         let session = Arc::make_mut(session);
         let fits = !self.table.is_limited
-            || limits::fits(session.long_bytes, result.len(), self.has_raised_limit);
-        let fate = CachedResponse { at, result: fits.then_some(result) };
-        session.long_bytes += self.totals.add(header, &fate);
-        session.answers.insert(header.sequence, fate);
+            || limits::fits(session.large_result_bytes, result.len(), self.has_raised_limit);
+        let cached = CachedResponse { at, result: fits.then_some(result) };
+        session.large_result_bytes += self.usage.add(header, &cached);
+        session.responses.insert(header.sequence, cached);
         if self.table.is_limited {
-            self.drop_oldest_results();
+            self.evict_oldest_results();
         }
     }
 
-    /// Evicts the oldest long results until the rest are within the global limit.
-    fn drop_oldest_results(&mut self) {
-        while let Some((session, sequence)) = self.totals.excess() {
+    /// Evicts the oldest large results until the rest are within the global limit.
+    fn evict_oldest_results(&mut self) {
+        while let Some((session, sequence)) = self.usage.next_eviction() {
             let session = self.table.open.get_mut(&session).map(Arc::make_mut);
             let session = session.expect("a cached result belongs to an open session");
-            let fate =
-                session.answers.get_mut(sequence).expect("a counted result is in its session");
-            session.long_bytes -= self.totals.drop_result(fate);
+            let cached =
+                session.responses.get_mut(sequence).expect("a counted result is in its session");
+            session.large_result_bytes -= self.usage.evict_result(cached);
         }
     }
 
@@ -247,14 +254,16 @@ impl Sessions {
 
 impl Session {
     /// The response to a write whose outcome is already decided.
-    fn recall(&self, header: &SessionHeader) -> Option<Verdict> {
+    fn cached_response(&self, header: &SessionHeader) -> Option<DedupResult> {
         if header.sequence < self.first_outstanding {
-            return Some(Verdict::Refused(Refused::SessionStale));
+            return Some(DedupResult::Refused(Refused::SessionStale));
         }
-        Some(match self.answers.get(header.sequence)? {
-            CachedResponse { at, result: Some(result) } => Verdict::Repeat(*at, result.clone()),
+        Some(match self.responses.get(header.sequence)? {
+            CachedResponse { at, result: Some(result) } => {
+                DedupResult::Duplicate(*at, result.clone())
+            }
             // The write was applied or rejected, but its result has been evicted.
-            CachedResponse { result: None, .. } => Verdict::Refused(Refused::SessionStale),
+            CachedResponse { result: None, .. } => DedupResult::Refused(Refused::SessionStale),
         })
     }
 }
@@ -268,7 +277,7 @@ impl Table {
         // timestamp, so the index distinguishes them.
         let mut owners = BTreeMap::new();
         for (&id, session) in &self.open {
-            let last_use = (session.used_at, session.used_ms, id);
+            let last_use = (session.last_used_index, session.last_used_ms, id);
             let new = usize::from(session.owner == *client);
             let (count, oldest_use) = owners.entry(&session.owner).or_insert((new, last_use));
             *count += 1;
@@ -282,26 +291,26 @@ impl Table {
     /// Writes the table in format version `level`.
     pub(crate) fn write_to(&self, sink: &mut dyn Write, level: u32) -> io::Result<()> {
         put_u64(sink, self.clock_ms)?;
-        put_u64(sink, self.swept_ms)?;
+        put_u64(sink, self.last_sweep_ms)?;
         put_u64(sink, self.open.len() as u64)?;
         for (&id, session) in &self.open {
             put_u64(sink, id)?;
-            if level >= LEVEL_OF_NAMES {
+            if level >= LEVEL_WITH_NAMES {
                 put_bytes(sink, session.owner.name())?;
             }
             put_u64(sink, session.ttl_ms)?;
-            put_u64(sink, session.used_ms)?;
+            put_u64(sink, session.last_used_ms)?;
             if self.is_limited {
-                put_u64(sink, session.used_at)?;
+                put_u64(sink, session.last_used_index)?;
             }
             put_u64(sink, session.first_outstanding)?;
-            put_u64(sink, session.answers.len() as u64)?;
-            for (sequence, CachedResponse { at, result }) in session.answers.iter() {
+            put_u64(sink, session.responses.len() as u64)?;
+            for (sequence, CachedResponse { at, result }) in session.responses.iter() {
                 put_u64(sink, sequence)?;
                 put_log_id(sink, *at)?;
                 match result {
                     Some(result) => put_bytes(sink, result)?,
-                    None => put_u64(sink, DROPPED)?,
+                    None => put_u64(sink, EVICTED)?,
                 }
             }
         }
@@ -312,44 +321,44 @@ impl Table {
 impl Sessions {
     /// Reads sessions written by [`Table::write_to`] in format version `level`.
     pub(crate) fn read_from(source: &mut dyn Read, level: u32) -> io::Result<Self> {
-        let is_limited = level >= LEVEL_OF_IDS;
-        let has_owners = level >= LEVEL_OF_NAMES;
-        let clock_ms = get_u64(source)?;
-        let swept_ms = get_u64(source)?;
+        let is_limited = level >= LEVEL_WITH_IDS;
+        let has_owners = level >= LEVEL_WITH_NAMES;
+        let clock_ms = read_u64(source)?;
+        let last_sweep_ms = read_u64(source)?;
         let mut sessions = Self::default();
         let mut open = BTreeMap::new();
-        for _ in 0..get_u64(source)? {
-            let id = get_u64(source)?;
+        for _ in 0..read_u64(source)? {
+            let id = read_u64(source)?;
             let mut session = Session {
-                owner: if has_owners { Owner(get_bytes(source)?) } else { Owner::ANONYMOUS },
-                ttl_ms: get_u64(source)?,
-                used_ms: get_u64(source)?,
-                used_at: if is_limited { get_u64(source)? } else { 0 },
-                first_outstanding: get_u64(source)?,
+                owner: if has_owners { Owner(read_bytes(source)?) } else { Owner::ANONYMOUS },
+                ttl_ms: read_u64(source)?,
+                last_used_ms: read_u64(source)?,
+                last_used_index: if is_limited { read_u64(source)? } else { 0 },
+                first_outstanding: read_u64(source)?,
                 ..Session::default()
             };
-            for _ in 0..get_u64(source)? {
-                let sequence = get_u64(source)?;
-                let at = get_log_id(source)?;
-                let fate = CachedResponse { at, result: get_result(source, is_limited)? };
+            for _ in 0..read_u64(source)? {
+                let sequence = read_u64(source)?;
+                let at = read_log_id(source)?;
+                let cached = CachedResponse { at, result: read_result(source, is_limited)? };
                 let header = SessionHeader { id, sequence, first_outstanding: 0 };
-                session.long_bytes += sessions.totals.add(&header, &fate);
-                session.answers.insert(sequence, fate);
+                session.large_result_bytes += sessions.usage.add(&header, &cached);
+                session.responses.insert(sequence, cached);
             }
             open.insert(id, Arc::new(session));
         }
-        sessions.table = Table { clock_ms, swept_ms, is_limited, open };
+        sessions.table = Table { clock_ms, last_sweep_ms, is_limited, open };
         Ok(sessions)
     }
 }
 
 /// Reads a result. `None` if it had been evicted.
-fn get_result(source: &mut dyn Read, is_limited: bool) -> io::Result<Option<Bytes>> {
-    let length = get_u64(source)?;
-    if is_limited && length == DROPPED {
+fn read_result(source: &mut dyn Read, is_limited: bool) -> io::Result<Option<Bytes>> {
+    let length = read_u64(source)?;
+    if is_limited && length == EVICTED {
         return Ok(None);
     }
-    get_bytes(&mut (&length.to_le_bytes()[..]).chain(source)).map(Some)
+    read_bytes(&mut (&length.to_le_bytes()[..]).chain(source)).map(Some)
 }
 
 #[cfg(test)]

@@ -27,11 +27,11 @@ use raft_core::{ClusterId, LogId, Membership, SnapshotMeta};
 
 use crate::backup::OpenedSnapshot;
 use crate::disk::{self, Disk, DiskFile, sync_parent};
-use crate::error::{During as _, StorageError};
+use crate::error::{IoContext as _, StorageError};
 use crate::wal::Recovered;
 use staging::Staging;
 pub use stream::SnapshotReader;
-use stream::{Pace, SnapshotWriter};
+use stream::{SnapshotWriter, Throttle};
 
 /// A node's snapshots.
 ///
@@ -42,11 +42,11 @@ pub struct SnapshotStore {
     dir: PathBuf,
     cluster: ClusterId,
     /// Verified snapshots that peers are reading.
-    reading: Vec<(SnapshotMeta, Box<dyn DiskFile>)>,
+    open_files: Vec<(SnapshotMeta, Box<dyn DiskFile>)>,
     staging: Option<Staging>,
     resumed_bytes: u64,
     /// Called after each step of a long operation.
-    pace: Pace,
+    throttle: Throttle,
 }
 
 /// The maximum number of bytes freed in one truncation step.
@@ -109,10 +109,10 @@ impl SnapshotStore {
             disk,
             dir,
             cluster,
-            reading: Vec::new(),
+            open_files: Vec::new(),
             staging: None,
             resumed_bytes: 0,
-            pace: Pace::default(),
+            throttle: Throttle::default(),
         }
     }
 
@@ -120,7 +120,7 @@ impl SnapshotStore {
     /// A step writes and syncs one chunk of a file, or frees one. `pause` may block to yield the
     /// disk and CPU to other threads.
     pub fn set_pace(&mut self, pause: impl FnMut() + Send + 'static) {
-        self.pace = Pace(Some(Box::new(pause)));
+        self.throttle = Throttle(Some(Box::new(pause)));
     }
 
     /// Writes a snapshot and makes it durable. `write` writes the payload.
@@ -160,13 +160,13 @@ impl SnapshotStore {
 
         // The payload is written first, because the header contains its size and its checksum.
         let start = header::encode(self.cluster, &meta).len() as u64;
-        let mut writer = SnapshotWriter::new(file, start, &mut self.pace);
+        let mut writer = SnapshotWriter::new(file, start, &mut self.throttle);
         write(&mut writer).during("write", &temporary)?;
         let (mut file, size, checksum) = writer.finish().during("write", &temporary)?;
         meta.size = size;
         meta.checksum = checksum;
         if old.is_some() {
-            self.shorten(&mut *file, &temporary, start + size)?;
+            self.truncate_in_steps(&mut *file, &temporary, start + size)?;
         }
         file.write_at(0, &header::encode(self.cluster, &meta)).during("write", &temporary)?;
 
@@ -193,16 +193,16 @@ impl SnapshotStore {
         len: usize,
     ) -> Result<Bytes, StorageError> {
         let path = self.path(meta.last);
-        let position = match self.reading.iter().position(|(open, _)| open == meta) {
+        let position = match self.open_files.iter().position(|(open, _)| open == meta) {
             Some(position) => position,
             None => {
                 let file = self.open_verified(meta)?;
-                self.reading.retain(|(open, _)| open.last != meta.last);
-                self.reading.push((meta.clone(), file));
-                self.reading.len() - 1
+                self.open_files.retain(|(open, _)| open.last != meta.last);
+                self.open_files.push((meta.clone(), file));
+                self.open_files.len() - 1
             }
         };
-        let (_, file) = &self.reading[position];
+        let (_, file) = &self.open_files[position];
         let rest = usize::try_from(meta.size.saturating_sub(offset)).unwrap_or(usize::MAX);
         let mut bytes = vec![0; len.min(rest)];
         let start = header::encode(self.cluster, meta).len() as u64;
@@ -227,11 +227,11 @@ impl SnapshotStore {
         data: &[u8],
         checksum: u32,
     ) -> Result<Staged, StorageError> {
-        let whole = Staged { next_offset: meta.size, complete: true };
+        let completed = Staged { next_offset: meta.size, complete: true };
         let mut staging = match self.staging.take().filter(|staging| staging.meta == *meta) {
             Some(staging) => staging,
-            None if self.reader(meta).is_ok() => return Ok(whole),
-            None => self.begin_staging(meta)?,
+            None if self.reader(meta).is_ok() => return Ok(completed),
+            None => self.start_staging(meta)?,
         };
         staging.add(offset, data, checksum)?;
         if staging.end() < meta.size {
@@ -240,11 +240,11 @@ impl SnapshotStore {
             return Ok(Staged { next_offset, complete: false });
         }
         let path = self.path(meta.last);
-        if let Err((offset, what)) = staging.finish(&*self.disk, &path)? {
+        if let Err((offset, reason)) = staging.finish(&*self.disk, &path)? {
             staging::remove(&*self.disk, &self.dir)?;
-            return Err(StorageError::corrupt(&path, Some(offset), what));
+            return Err(StorageError::corrupt(&path, Some(offset), reason));
         }
-        Ok(whole)
+        Ok(completed)
     }
 
     /// Opens the payload of a snapshot after verifying its checksum.
@@ -269,9 +269,9 @@ impl SnapshotStore {
         needed: &[LogId],
     ) -> Result<(), StorageError> {
         let kept = |last| is_kept(last, newest, needed);
-        self.reading.retain(|(open, _)| kept(open.last));
-        let arriving = staging::find(&*self.disk, &self.dir, self.cluster)?;
-        let mut removed = arriving.is_some_and(|meta| meta.last.index <= newest.last.index);
+        self.open_files.retain(|(open, _)| kept(open.last));
+        let incoming = staging::find(&*self.disk, &self.dir, self.cluster)?;
+        let mut removed = incoming.is_some_and(|meta| meta.last.index <= newest.last.index);
         if removed {
             self.staging = None;
             staging::remove(&*self.disk, &self.dir)?;
@@ -295,7 +295,7 @@ impl SnapshotStore {
         let Some(mut file) = self.retire(last, &temporary, TRUNCATE_STEP_BYTES)? else {
             return Ok(self.disk.remove(&path).during("remove", &path)?);
         };
-        self.shorten(&mut *file, &temporary, TRUNCATE_STEP_BYTES)?;
+        self.truncate_in_steps(&mut *file, &temporary, TRUNCATE_STEP_BYTES)?;
         Ok(self.disk.remove(&temporary).during("remove", &temporary)?)
     }
 
@@ -314,7 +314,7 @@ impl SnapshotStore {
         if is_small || file.has_other_names().during("read", &path)? {
             return Ok(None);
         }
-        self.reading.retain(|(open, _)| open.last != last);
+        self.open_files.retain(|(open, _)| open.last != last);
         self.disk.rename(&path, temporary).during("rename", &path)?;
         self.disk.sync_dir(&self.dir).during("sync", &self.dir)?;
         Ok(Some(file))
@@ -322,7 +322,7 @@ impl SnapshotStore {
 
     /// Truncates a file to at most `wanted` bytes. It does so in steps, because freeing a gigabyte
     /// at once would block other writers.
-    fn shorten(
+    fn truncate_in_steps(
         &mut self,
         file: &mut dyn DiskFile,
         path: &Path,
@@ -332,7 +332,7 @@ impl SnapshotStore {
         while wanted < len {
             len = wanted.max(len.saturating_sub(TRUNCATE_STEP_BYTES));
             file.set_len(len).during("truncate", path)?;
-            self.pace.step();
+            self.throttle.step();
         }
         Ok(())
     }
@@ -379,12 +379,12 @@ impl SnapshotStore {
     }
 
     /// Opens the file of a snapshot if its header equals `meta`.
-    fn open_exactly(&self, meta: &SnapshotMeta) -> Result<Box<dyn DiskFile>, StorageError> {
+    fn open_matching(&self, meta: &SnapshotMeta) -> Result<Box<dyn DiskFile>, StorageError> {
         let path = self.path(meta.last);
         let (found, _len) = self.header(meta.last)?;
         if found != *meta {
-            let what = "it is not the snapshot that the WAL refers to";
-            return Err(StorageError::corrupt(&path, Some(0), what));
+            let reason = "it is not the snapshot that the WAL refers to";
+            return Err(StorageError::corrupt(&path, Some(0), reason));
         }
         Ok(self.disk.open(&path).during("open", &path)?)
     }
@@ -394,16 +394,17 @@ impl SnapshotStore {
         let path = self.path(last);
         let file = self.disk.open(&path).during("open", &path)?;
         let len = file.len().during("read", &path)?;
-        let (cluster, meta) =
-            header::read(&*file).during("read", &path)?.map_err(|what| what.in_file(&path, 0))?;
+        let (cluster, meta) = header::read(&*file)
+            .during("read", &path)?
+            .map_err(|reason| reason.in_file(&path, 0))?;
         if cluster != self.cluster {
             let found = format!("cluster {cluster}");
             let expected = format!("cluster {}", self.cluster);
             return Err(StorageError::Foreign { path, found, expected });
         }
         if meta.last != last {
-            let what = format!("it is the snapshot at {} under the wrong name", meta.last);
-            return Err(StorageError::corrupt(&path, Some(0), what));
+            let reason = format!("it is the snapshot at {} under the wrong name", meta.last);
+            return Err(StorageError::corrupt(&path, Some(0), reason));
         }
         Ok((meta, len))
     }
@@ -414,9 +415,12 @@ impl SnapshotStore {
     }
 
     /// Opens a whole snapshot file for copying. Its reader verifies the payload.
-    pub(crate) fn open_whole(&self, meta: &SnapshotMeta) -> Result<OpenedSnapshot, StorageError> {
+    pub(crate) fn open_for_backup(
+        &self,
+        meta: &SnapshotMeta,
+    ) -> Result<OpenedSnapshot, StorageError> {
         let path = self.path(meta.last);
-        let file = self.open_exactly(meta)?;
+        let file = self.open_matching(meta)?;
         let head = header::encode(self.cluster, meta);
         Ok(OpenedSnapshot { path, file, head, meta: meta.clone() })
     }
@@ -424,17 +428,17 @@ impl SnapshotStore {
     /// Opens the file of a snapshot, and reads it once to verify it.
     fn open_verified(&self, meta: &SnapshotMeta) -> Result<Box<dyn DiskFile>, StorageError> {
         let path = self.path(meta.last);
-        let file = self.open_exactly(meta)?;
+        let file = self.open_matching(meta)?;
         let start = header::encode(self.cluster, meta).len() as u64;
         match stream::verify(&*file, start, meta).during("read", &path)? {
             Ok(()) => Ok(file),
-            Err((offset, what)) => Err(StorageError::corrupt(&path, Some(offset), what)),
+            Err((offset, reason)) => Err(StorageError::corrupt(&path, Some(offset), reason)),
         }
     }
 
     /// Resumes the transfer of an earlier process if it was the same snapshot. Otherwise starts a
     /// new transfer.
-    fn begin_staging(&mut self, meta: &SnapshotMeta) -> Result<Staging, StorageError> {
+    fn start_staging(&mut self, meta: &SnapshotMeta) -> Result<Staging, StorageError> {
         match Staging::resume(&*self.disk, &self.dir, self.cluster, meta)? {
             Some(staging) => {
                 self.resumed_bytes += staging.end();
@@ -479,14 +483,14 @@ pub(crate) fn open_copy(
         return Ok(None);
     }
     let found = header::read(&*file).during("read", path)?;
-    let (cluster, meta) = found.map_err(|what| what.in_file(path, 0))?;
+    let (cluster, meta) = found.map_err(|reason| reason.in_file(path, 0))?;
     let start = header::encode(cluster, &meta).len() as u64;
     match stream::verify(&*file, start, &meta).during("read", path)? {
         Ok(()) => {
             let payload = SnapshotReader::new(file, start, meta.size);
             Ok(Some((cluster, meta, payload)))
         }
-        Err((offset, what)) => Err(StorageError::corrupt(path, Some(offset), what)),
+        Err((offset, reason)) => Err(StorageError::corrupt(path, Some(offset), reason)),
     }
 }
 

@@ -19,12 +19,12 @@ use std::io::{self, Read, Write};
 use bytes::Bytes;
 use raft_core::{Entry, LogId, Payload};
 
-use crate::bytes_io::{get_bytes, get_log_id, get_u64, put_bytes, put_log_id, put_u64};
+use crate::bytes_io::{put_bytes, put_log_id, put_u64, read_bytes, read_log_id, read_u64};
 use crate::check::{Check, Checks, StateFingerprint};
 use crate::envelope::{Content, Envelope, Upgrade};
 use crate::random::mix;
 use crate::request::{Outcome, Refused, SessionHeader};
-use crate::sessions::{Owner, Sessions, Table, Verdict};
+use crate::sessions::{DedupResult, Owner, Sessions, Table};
 use crate::state_machine::{Image, StateMachine};
 use crate::{applying, machine_name};
 
@@ -40,21 +40,21 @@ use crate::{applying, machine_name};
 pub const LEVEL_MAX: u32 = 4;
 
 /// The first format version with random cluster and session IDs, and a bounded response cache.
-pub(crate) const LEVEL_OF_IDS: u32 = 2;
+pub(crate) const LEVEL_WITH_IDS: u32 = 2;
 
 /// The first format version with a versioned state machine. Before it, the state machine is at
 /// version 1.
-pub(crate) const LEVEL_OF_RULES: u32 = 3;
+pub(crate) const LEVEL_WITH_RULES: u32 = 3;
 
 /// The first format version whose entries and snapshots record client and state machine names.
-pub(crate) const LEVEL_OF_NAMES: u32 = 4;
+pub(crate) const LEVEL_WITH_NAMES: u32 = 4;
 
 /// The length of a snapshot's payload prefix: format version, last log ID, and state hash.
-pub(crate) const HEAD: u64 = 32;
+pub(crate) const PREFIX_BYTES: u64 = 32;
 
 /// The same prefix plus the cluster ID (since format 2) and the state machine version (since format
 /// 3).
-pub(crate) const LONG_HEAD: u64 = HEAD + 16;
+pub(crate) const LONG_PREFIX_BYTES: u64 = PREFIX_BYTES + 16;
 
 /// The state derived from the log.
 #[derive(Debug)]
@@ -111,10 +111,11 @@ impl<S: StateMachine> State<S> {
     /// If the entry is out of order or in an unknown format. A replica that guessed would diverge
     /// from the others.
     pub(crate) fn apply(&mut self, entry: &Entry) -> Outcome {
-        self.apply_decoded(entry, Envelope::of(entry).as_ref())
+        self.apply_decoded(entry, Envelope::from_entry(entry).as_ref())
     }
 
-    /// Has the state machine do some of the work for the next entry. See [`StateMachine::prepare`].
+    /// Lets the state machine do some of the work for the next entry. See
+    /// [`StateMachine::prepare`].
     pub(crate) fn prepare(&mut self, envelope: Option<&Envelope>) -> u64 {
         let Some(Content::Command { command, .. }) = envelope.map(|envelope| &envelope.content)
         else {
@@ -123,12 +124,12 @@ impl<S: StateMachine> State<S> {
         applying::entry(self.applied.index.next(), || self.machine.prepare(command))
     }
 
-    /// Like [`State::apply`], with the result of [`Envelope::of`] for this entry.
+    /// Like [`State::apply`], with the result of [`Envelope::from_entry`] for this entry.
     pub(crate) fn apply_decoded(&mut self, entry: &Entry, envelope: Option<&Envelope>) -> Outcome {
         assert_eq!(entry.id.index, self.applied.index.next(), "applied {}", self.applied);
         self.applied = entry.id;
         let (command, outcome, check): (&[u8], _, _) = match &entry.payload {
-            Payload::Noop | Payload::Config(_) => (&[], nothing_done(entry.id), None),
+            Payload::Noop | Payload::Config(_) => (&[], empty_outcome(entry.id), None),
             Payload::Data(data) => {
                 let envelope = envelope.unwrap_or_else(|| {
                     panic!("entry {} is in a format that this version does not support", entry.id)
@@ -138,9 +139,9 @@ impl<S: StateMachine> State<S> {
                 (data, outcome, check)
             }
         };
-        self.hash = roll(self.hash, entry.id, command, &outcome);
+        self.hash = roll_hash(self.hash, entry.id, command, &outcome);
         let fingerprint = || StateFingerprint { hash: self.hash, digest: self.machine.digest() };
-        self.checks.note(entry.id.index, fingerprint, check);
+        self.checks.record(entry.id.index, fingerprint, check);
         outcome
     }
 
@@ -153,8 +154,8 @@ impl<S: StateMachine> State<S> {
         self.sessions.advance(envelope.clock_ms);
         let outcome = match &envelope.content {
             Content::OpenSession { ttl_ms, id: random, client } => {
-                let wanted = random.unwrap_or(id.index.0);
-                let session = self.sessions.open(client, wanted, id.index.0, *ttl_ms);
+                let requested_id = random.unwrap_or(id.index.0);
+                let session = self.sessions.open(client, requested_id, id.index.0, *ttl_ms);
                 Outcome::SessionOpened { id, session }
             }
             Content::Command { session: None, command, .. } => {
@@ -165,10 +166,10 @@ impl<S: StateMachine> State<S> {
             Content::Command { session: Some(header), client, command } => {
                 self.apply_once(id, client, header, command)
             }
-            Content::Check(check) => return (nothing_done(id), Some(*check)),
+            Content::Check(check) => return (empty_outcome(id), Some(*check)),
             Content::Upgrade(upgrade) => {
                 self.upgrade(id, upgrade);
-                nothing_done(id)
+                empty_outcome(id)
             }
         };
         (outcome, None)
@@ -181,8 +182,8 @@ impl<S: StateMachine> State<S> {
         if let Err(error) = machine_name::check::<S>(machine) {
             panic!("entry {id}: {error}");
         }
-        let known = u32::try_from(level).ok().filter(|&level| level <= LEVEL_MAX);
-        let level = known.unwrap_or_else(|| {
+        let supported = u32::try_from(level).ok().filter(|&level| level <= LEVEL_MAX);
+        let level = supported.unwrap_or_else(|| {
             panic!(
                 "entry {id} needs format version {level}, but this binary supports up to \
                  {LEVEL_MAX}"
@@ -191,8 +192,8 @@ impl<S: StateMachine> State<S> {
         self.set_level(self.level.max(level), cluster_id);
         let Some(rules) = rules else { return };
         let newest = self.machine.version();
-        let known = u32::try_from(rules).ok().filter(|&rules| rules <= newest);
-        let rules = known.unwrap_or_else(|| {
+        let supported = u32::try_from(rules).ok().filter(|&rules| rules <= newest);
+        let rules = supported.unwrap_or_else(|| {
             panic!(
                 "entry {id} upgrades the state machine to version {rules}, but this binary \
                  supports up to {newest}"
@@ -207,10 +208,10 @@ impl<S: StateMachine> State<S> {
     /// Sets the format version, and the cluster ID if there is none yet.
     pub(crate) fn set_level(&mut self, level: u32, cluster_id: u64) {
         self.level = level;
-        if level >= LEVEL_OF_NAMES {
+        if level >= LEVEL_WITH_NAMES {
             self.sessions.raise_result_limit();
         }
-        if level >= LEVEL_OF_IDS {
+        if level >= LEVEL_WITH_IDS {
             self.sessions.enable_result_limits();
             let has_id = self.cluster_id != 0;
             if !has_id {
@@ -226,15 +227,15 @@ impl<S: StateMachine> State<S> {
         header: &SessionHeader,
         command: &Bytes,
     ) -> Outcome {
-        match self.sessions.look_up(client, header, id.index.0) {
-            Verdict::New => {
+        match self.sessions.check_duplicate(client, header, id.index.0) {
+            DedupResult::New => {
                 let result =
                     self.machine.apply_by_rules(command, self.rules, self.sessions.clock_ms());
-                self.sessions.remember(header, id, result.clone());
+                self.sessions.cache_response(header, id, result.clone());
                 Outcome::Applied { id, result, duplicate: false }
             }
-            Verdict::Repeat(id, result) => Outcome::Applied { id, result, duplicate: true },
-            Verdict::Refused(refused) => Outcome::Refused(refused),
+            DedupResult::Duplicate(id, result) => Outcome::Applied { id, result, duplicate: true },
+            DedupResult::Refused(refused) => Outcome::Refused(refused),
         }
     }
 
@@ -253,21 +254,22 @@ impl<S: StateMachine> State<S> {
 
     pub(crate) fn restore(source: &mut dyn Read) -> io::Result<Self> {
         // A snapshot format is numbered after the first cluster format version that uses it.
-        let format = get_u64(source)?;
-        let known = u32::try_from(format).ok().filter(|format| (1..=LEVEL_MAX).contains(format));
-        let Some(format) = known else {
+        let format = read_u64(source)?;
+        let supported =
+            u32::try_from(format).ok().filter(|format| (1..=LEVEL_MAX).contains(format));
+        let Some(format) = supported else {
             let text = format!(
                 "its state is in format version {format}, but this binary reads versions up to \
                  {LEVEL_MAX}"
             );
             return Err(io::Error::new(io::ErrorKind::Unsupported, text));
         };
-        let applied = get_log_id(source)?;
-        let hash = get_u64(source)?;
-        let cluster_id = if format >= LEVEL_OF_IDS { get_u64(source)? } else { 0 };
-        let rules = if format >= LEVEL_OF_RULES { get_u64(source)? } else { 1 };
-        if format >= LEVEL_OF_NAMES {
-            machine_name::check::<S>(&get_bytes(source)?)?;
+        let applied = read_log_id(source)?;
+        let hash = read_u64(source)?;
+        let cluster_id = if format >= LEVEL_WITH_IDS { read_u64(source)? } else { 0 };
+        let rules = if format >= LEVEL_WITH_RULES { read_u64(source)? } else { 1 };
+        if format >= LEVEL_WITH_NAMES {
+            machine_name::check::<S>(&read_bytes(source)?)?;
         }
         let mut state = Self {
             applied,
@@ -293,33 +295,33 @@ impl<S: StateMachine> State<S> {
     }
 }
 
-/// Reads the state hash from the first [`HEAD`] bytes of a snapshot's payload. `None` if the format
-/// is unknown.
-pub(crate) fn hash_in(mut head: &[u8]) -> Option<u64> {
-    let format = get_u64(&mut head).ok()?;
-    get_log_id(&mut head).ok()?;
-    let hash = get_u64(&mut head).ok()?;
+/// Reads the state hash from the first [`PREFIX_BYTES`] bytes of a snapshot's payload. `None` if
+/// the format is unknown.
+pub(crate) fn parse_hash(mut prefix: &[u8]) -> Option<u64> {
+    let format = read_u64(&mut prefix).ok()?;
+    read_log_id(&mut prefix).ok()?;
+    let hash = read_u64(&mut prefix).ok()?;
     (1..=u64::from(LEVEL_MAX)).contains(&format).then_some(hash)
 }
 
-/// Reads the cluster ID from the first [`LONG_HEAD`] bytes of a snapshot's payload. `None` if it is
-/// absent or the format is unknown.
-pub(crate) fn cluster_id_in(head: &[u8]) -> Option<u64> {
-    let format = get_u64(&mut &*head).ok()?;
-    let mut rest = head.get(usize::try_from(HEAD).ok()?..)?;
-    if (u64::from(LEVEL_OF_IDS)..=u64::from(LEVEL_MAX)).contains(&format) {
-        get_u64(&mut rest).ok()
+/// Reads the cluster ID from the first [`LONG_PREFIX_BYTES`] bytes of a snapshot's payload. `None`
+/// if it is absent or the format is unknown.
+pub(crate) fn parse_cluster_id(prefix: &[u8]) -> Option<u64> {
+    let format = read_u64(&mut &*prefix).ok()?;
+    let mut rest = prefix.get(usize::try_from(PREFIX_BYTES).ok()?..)?;
+    if (u64::from(LEVEL_WITH_IDS)..=u64::from(LEVEL_MAX)).contains(&format) {
+        read_u64(&mut rest).ok()
     } else {
         None
     }
 }
 
-/// Reads the state machine version from the first [`LONG_HEAD`] bytes of a snapshot's payload.
-/// `None` if it is absent or the format is unknown.
-pub(crate) fn rules_in(head: &[u8]) -> Option<u64> {
-    let format = u32::try_from(get_u64(&mut &*head).ok()?).ok()?;
-    let mut rest = head.get(usize::try_from(HEAD + 8).ok()?..)?;
-    if (LEVEL_OF_RULES..=LEVEL_MAX).contains(&format) { get_u64(&mut rest).ok() } else { None }
+/// Reads the state machine version from the first [`LONG_PREFIX_BYTES`] bytes of a snapshot's
+/// payload. `None` if it is absent or the format is unknown.
+pub(crate) fn parse_rules(prefix: &[u8]) -> Option<u64> {
+    let format = u32::try_from(read_u64(&mut &*prefix).ok()?).ok()?;
+    let mut rest = prefix.get(usize::try_from(PREFIX_BYTES + 8).ok()?..)?;
+    if (LEVEL_WITH_RULES..=LEVEL_MAX).contains(&format) { read_u64(&mut rest).ok() } else { None }
 }
 
 impl<I: Image> StateImage<I> {
@@ -331,13 +333,13 @@ impl<I: Image> StateImage<I> {
         put_u64(sink, self.level.into())?;
         put_log_id(sink, self.applied)?;
         put_u64(sink, self.hash)?;
-        if self.level >= LEVEL_OF_IDS {
+        if self.level >= LEVEL_WITH_IDS {
             put_u64(sink, self.cluster_id)?;
         }
-        if self.level >= LEVEL_OF_RULES {
+        if self.level >= LEVEL_WITH_RULES {
             put_u64(sink, self.rules.into())?;
         }
-        if self.level >= LEVEL_OF_NAMES {
+        if self.level >= LEVEL_WITH_NAMES {
             put_bytes(sink, self.machine_name.as_bytes())?;
         }
         self.sessions.write_to(sink, self.level)?;
@@ -352,13 +354,13 @@ impl<I> std::fmt::Debug for StateImage<I> {
 }
 
 /// The outcome of an entry that no client requested.
-fn nothing_done(id: LogId) -> Outcome {
+fn empty_outcome(id: LogId) -> Outcome {
     Outcome::Applied { id, result: Bytes::new(), duplicate: false }
 }
 
 /// Folds an applied entry into the hash: its index, its term, and the checksums of its command and
 /// result. The hash detects accidental divergence, but not tampering.
-fn roll(hash: u64, id: LogId, command: &[u8], outcome: &Outcome) -> u64 {
+fn roll_hash(hash: u64, id: LogId, command: &[u8], outcome: &Outcome) -> u64 {
     // An outcome without result bytes is hashed as a constant that only identifies its variant.
     let result = match outcome {
         Outcome::Applied { result, duplicate, .. } => {

@@ -89,9 +89,9 @@ pub trait StateMachine: Sized + Send + 'static {
     /// A hash of the data, for the divergence check. Without it, the nodes compare only commands
     /// and results, and do not notice a difference in data that no result has depended on yet.
     ///
-    /// This is called every 4096 entries and on every status request, so it must be fast: keep a
-    /// running hash. All application versions that implement it must return the same number for the
-    /// same data.
+    /// This is called every [`check_entries`](crate::Options::check_entries) entries (4096 in the
+    /// server) and on every status request, so it must be fast: keep a running hash. All
+    /// application versions that implement it must return the same number for the same data.
     fn digest(&self) -> Option<u64> {
         None
     }
@@ -226,7 +226,7 @@ pub struct Invalid(pub String);
 
 impl Invalid {
     /// Creates an error with this message.
-    pub fn new(what: impl Into<String>) -> Self {
-        Self(what.into())
+    pub fn new(reason: impl Into<String>) -> Self {
+        Self(reason.into())
     }
 }

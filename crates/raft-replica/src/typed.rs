@@ -15,7 +15,7 @@ pub struct TypedImage<T>(T);
 
 impl<T: Typed> Image for TypedImage<T> {
     fn write_to(&self, sink: &mut dyn Write) -> io::Result<()> {
-        let mut sink = BufWriter::new(KeepsError { inner: sink, error: None });
+        let mut sink = BufWriter::new(ErrorCapture { inner: sink, error: None });
         // Inside flattened and tagged types, serde can read only its human-readable form.
         let mut encoder =
             rmp_serde::Serializer::new(&mut sink).with_struct_map().with_human_readable();
@@ -32,13 +32,13 @@ impl<T: Typed> Image for TypedImage<T> {
 
 /// Preserves a reader's or writer's error, which serde may reduce to a string. A full disk must
 /// remain detectable.
-struct KeepsError<T> {
+struct ErrorCapture<T> {
     inner: T,
     error: Option<io::Error>,
 }
 
-impl<T> KeepsError<T> {
-    fn keep<R>(&mut self, call: impl FnOnce(&mut T) -> io::Result<R>) -> io::Result<R> {
+impl<T> ErrorCapture<T> {
+    fn capture<R>(&mut self, call: impl FnOnce(&mut T) -> io::Result<R>) -> io::Result<R> {
         call(&mut self.inner).map_err(|error| {
             let kind = error.kind();
             if kind != io::ErrorKind::Interrupted {
@@ -49,31 +49,31 @@ impl<T> KeepsError<T> {
     }
 }
 
-impl<W: Write> Write for KeepsError<W> {
+impl<W: Write> Write for ErrorCapture<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.keep(|sink| sink.write(bytes))
+        self.capture(|sink| sink.write(bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        self.keep(Write::flush)
+        self.capture(Write::flush)
     }
 }
 
-impl<R: Read> Read for KeepsError<R> {
+impl<R: Read> Read for ErrorCapture<R> {
     fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
-        self.keep(|source| source.read(bytes))
+        self.capture(|source| source.read(bytes))
     }
 }
 
 /// The path of the first part of `old` that `new` does not contain. The empty path is `old` itself.
-fn find_loss(old: &Value, new: &Value) -> Option<String> {
+fn find_lost_path(old: &Value, new: &Value) -> Option<String> {
     match (old, new) {
         (Value::Map(old), Value::Map(new)) => {
-            old.iter().enumerate().find_map(|(at, (key, old))| {
+            old.iter().enumerate().find_map(|(index, (key, old))| {
                 // Most keys keep their position.
-                let found = new.get(at).into_iter().chain(new).find(|(other, _)| other == key);
+                let found = new.get(index).into_iter().chain(new).find(|(other, _)| other == key);
                 let rest = match found {
-                    Some((_, new)) => find_loss(old, new)?,
+                    Some((_, new)) => find_lost_path(old, new)?,
                     None => String::new(),
                 };
                 match key.as_str() {
@@ -84,7 +84,9 @@ fn find_loss(old: &Value, new: &Value) -> Option<String> {
         }
         (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
             let mut pairs = old.iter().zip(new).enumerate();
-            pairs.find_map(|(at, (old, new))| Some(format!("[{at}]{}", find_loss(old, new)?)))
+            pairs.find_map(|(index, (old, new))| {
+                Some(format!("[{index}]{}", find_lost_path(old, new)?))
+            })
         }
         // NaN is not equal to itself, but its string form is.
         _ => (old != new && old.to_string() != new.to_string()).then(String::new),
@@ -94,8 +96,8 @@ fn find_loss(old: &Value, new: &Value) -> Option<String> {
 fn decode_and_apply<T: Typed>(state: &mut T, command: &Bytes, version: u32) -> Bytes {
     // The leader was able to decode this command, so it must be running a different binary.
     // Skipping the command would make this node diverge.
-    let command = message::decode(command).unwrap_or_else(|why| {
-        panic!("this binary cannot decode a command that another binary accepted: {why}")
+    let command = message::decode(command).unwrap_or_else(|reason| {
+        panic!("this binary cannot decode a command that another binary accepted: {reason}")
     });
     let reply = message::encode(&Typed::apply(state, command, version));
     // An unencodable reply becomes a fixed string. A panic would crash all nodes, and the error
@@ -138,7 +140,7 @@ impl<T: Typed> StateMachine for T {
         let response = message::encode(&response);
         response
             .map(Bytes::from)
-            .map_err(|why| Invalid(format!("cannot encode the response: {why}")))
+            .map_err(|reason| Invalid(format!("cannot encode the response: {reason}")))
     }
 
     fn image(&self) -> TypedImage<T> {
@@ -147,12 +149,12 @@ impl<T: Typed> StateMachine for T {
 
     fn restore(source: &mut dyn Read) -> io::Result<Self> {
         // The state comes last in a snapshot, so buffering cannot consume another section's bytes.
-        let mut source = BufReader::new(KeepsError { inner: source, error: None });
+        let mut source = BufReader::new(ErrorCapture { inner: source, error: None });
         let state =
             T::deserialize(&mut rmp_serde::Deserializer::new(&mut source).with_human_readable());
         state.map_err(|error| {
-            let kept = source.into_inner().error;
-            kept.unwrap_or_else(|| io::Error::new(io::ErrorKind::InvalidData, error))
+            let captured = source.into_inner().error;
+            captured.unwrap_or_else(|| io::Error::new(io::ErrorKind::InvalidData, error))
         })
     }
 
@@ -163,7 +165,7 @@ impl<T: Typed> StateMachine for T {
         TypedImage(Self::restore(&mut &image[..])?).write_to(&mut rewritten)?;
         let old = rmpv::decode::read_value(&mut &image[..])?;
         let new = rmpv::decode::read_value(&mut &rewritten[..])?;
-        match find_loss(&old, &new) {
+        match find_lost_path(&old, &new) {
             Some(path) => Err(io::Error::other(format!("it loses or changes `state{path}`"))),
             None => Ok(()),
         }

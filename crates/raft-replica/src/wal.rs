@@ -29,9 +29,9 @@ use std::sync::Arc;
 use raft_core::{ClusterId, Entry, HardState, Incarnation, Index, LogId, Message, NodeId};
 use raft_core::{Persist, SnapshotMeta};
 
-use crate::disk::{Disk, create_dir_all, is_temporary, list_ours, remove_if_exists};
-use crate::error::{DiskError, During as _, StorageError};
-use active::{ActiveSegment, begin_segment};
+use crate::disk::{Disk, create_dir_all, is_temporary, list_without_lost_found, remove_if_exists};
+use crate::error::{DiskError, IoContext as _, StorageError};
+use active::{ActiveSegment, start_segment};
 use format::{FIRST_FRAME, FRAME_HEADER, LogOwner, SegmentHeader, padded};
 use log_metadata::LogMetadata;
 pub use spare::{PrepareJob, Prepared};
@@ -40,7 +40,7 @@ use spare::{RetiredSegment, Spare, segment_len};
 /// The maximum size of the first segment, and of segments that are created inline, blocking the
 /// writer. Filling one takes about 4 ms. All others are full size and preallocated in the
 /// background.
-const QUICK_SEGMENT_BYTES: u64 = 4 << 20;
+const SMALL_SEGMENT_BYTES: u64 = 4 << 20;
 
 /// Bounds on the number of retired segments kept for recycling. A snapshot retires several segments
 /// together, and the WAL needs about as many before the next snapshot. It keeps up to twice that,
@@ -51,7 +51,7 @@ const RETIRED_KEPT_MAX: u64 = 32;
 
 /// After a frame of at least this size, the WAL expects more large frames. A new spare is then
 /// allocated but not zero-filled; see [`spare`].
-const LARGE_FRAME: usize = 256 << 10;
+const LARGE_FRAME_BYTES: usize = 256 << 10;
 
 /// A WAL's identity and segment size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -143,9 +143,9 @@ pub struct Wal {
     /// Segments that are no longer needed, oldest first.
     retired: Vec<RetiredSegment>,
     /// The number of segments started between the last two retirements.
-    rolls_between: u64,
+    rolls_per_retirement: u64,
     /// The value of [`WalStats::rolls`] at the last retirement.
-    rolls_before: u64,
+    rolls_at_retirement: u64,
     spare: Option<Spare>,
     /// Whether another thread has a [`PrepareJob`].
     preparing: bool,
@@ -179,11 +179,11 @@ impl Wal {
     pub fn create(disk: &dyn Disk, root: &Path, options: &WalOptions) -> Result<(), DiskError> {
         let dir = root.join("wal");
         create_dir_all(disk, &dir)?;
-        for name in list_ours(disk, &dir).during("read", &dir)? {
+        for name in list_without_lost_found(disk, &dir).during("read", &dir)? {
             remove_if_exists(disk, &dir.join(name))?;
         }
         disk.sync_dir(&dir).during("sync", &dir)?;
-        let len = segment_len(options.segment_bytes).min(QUICK_SEGMENT_BYTES);
+        let len = segment_len(options.segment_bytes).min(SMALL_SEGMENT_BYTES);
         let spare = spare::create(disk, &spare_path(&dir, 0), len)?;
         let header = SegmentHeader {
             owner: options.owner(),
@@ -191,11 +191,11 @@ impl Wal {
             len: spare.len,
             first_frame: 1,
             previous_end: 0,
-            previous_check: 0,
+            previous_checksum: 0,
         };
         let mut frame = vec![0; FRAME_HEADER];
         record::put_head(&mut frame, &LogMetadata::default());
-        begin_segment(disk, &dir, spare, &header, &mut frame, 1).map(drop)
+        start_segment(disk, &dir, spare, &header, &mut frame, 1).map(drop)
     }
 
     /// Opens the WAL in the data directory `root`. Reads and verifies all segments, discards a torn
@@ -227,8 +227,8 @@ impl Wal {
             active: found.active,
             sealed: found.sealed,
             retired: Vec::new(),
-            rolls_between: 0,
-            rolls_before: 0,
+            rolls_per_retirement: 0,
+            rolls_at_retirement: 0,
             spare: None,
             preparing: false,
             full: false,
@@ -239,7 +239,7 @@ impl Wal {
             frame: Vec::new(),
             stats: WalStats::default(),
         };
-        wal.take_over_unfinished_files()?;
+        wal.clean_up_unfinished_files()?;
         wal.retire();
         Ok((wal, found.recovered, found.report))
     }
@@ -286,8 +286,8 @@ impl Wal {
     /// There is never more than one job at a time.
     pub fn prepare(&mut self) -> Option<PrepareJob> {
         // Recycling a retired segment takes no extra space, and removing one frees space.
-        let lacks_space = self.full && self.retired.is_empty() && !self.should_retry;
-        let needs_spare = self.spare.is_none() && !lacks_space && self.is_spare_due();
+        let is_out_of_space = self.full && self.retired.is_empty() && !self.should_retry;
+        let needs_spare = self.spare.is_none() && !is_out_of_space && self.is_spare_due();
         let surplus = self.retired.len().saturating_sub(self.retired_to_keep());
         if self.preparing || (!needs_spare && surplus == 0) {
             return None;
@@ -296,16 +296,16 @@ impl Wal {
         self.preparing = true;
         self.should_retry = false;
         // Give the job the surplus segments, and at least one to recycle if a spare is needed.
-        let given = surplus.max(usize::from(needs_spare)).min(self.retired.len());
-        let retired = self.retired.drain(..given).collect();
-        let spare = needs_spare.then(|| self.name_spare());
+        let retired_count = surplus.max(usize::from(needs_spare)).min(self.retired.len());
+        let retired = self.retired.drain(..retired_count).collect();
+        let spare = needs_spare.then(|| self.next_spare_path());
         Some(PrepareJob {
             disk: Arc::clone(&self.disk),
             retired,
             spare,
             len: self.segment_bytes,
             len_max: self.segment_bytes,
-            is_for_large: self.writes_large_frames(),
+            is_for_large_frames: self.writes_large_frames(),
         })
     }
 
@@ -314,7 +314,7 @@ impl Wal {
         if self.full {
             return 0;
         }
-        let kept = (2 * self.rolls_between).clamp(RETIRED_KEPT_MIN, RETIRED_KEPT_MAX);
+        let kept = (2 * self.rolls_per_retirement).clamp(RETIRED_KEPT_MIN, RETIRED_KEPT_MAX);
         usize::try_from(kept).unwrap_or(usize::MAX)
     }
 
@@ -328,14 +328,14 @@ impl Wal {
     }
 
     fn writes_large_frames(&self) -> bool {
-        self.frame.len() >= LARGE_FRAME
+        self.frame.len() >= LARGE_FRAME_BYTES
     }
 
     /// Takes the result of the job that [`Wal::prepare`] returned.
     pub fn prepared(&mut self, prepared: Prepared) {
         self.preparing = false;
         self.full = prepared.full.is_some();
-        self.take_over(prepared.spare);
+        self.store_spare(prepared.spare);
     }
 
     /// Counters since the WAL was opened.
@@ -384,12 +384,12 @@ impl Wal {
     fn update_metadata(&mut self, jobs: &[Persist]) {
         let Self { log_metadata, sealed, active, .. } = self;
         for job in jobs {
-            let noted = log_metadata.persist(job, |from| {
+            let result = log_metadata.persist(job, |from| {
                 for segment_info in sealed.iter_mut().chain([&mut active.segment_info]) {
                     segment_info.truncate_from(from);
                 }
             });
-            assert_eq!(noted, Ok(()), "persist {} contradicts the log", job.seq);
+            assert_eq!(result, Ok(()), "persist {} contradicts the log", job.seq);
         }
     }
 
@@ -418,9 +418,9 @@ impl Wal {
             len: spare.len,
             first_frame: old.next_frame,
             previous_end: old.end,
-            previous_check: old.check,
+            previous_checksum: old.checksum,
         };
-        let new = begin_segment(&*self.disk, &self.dir, spare, &header, &mut frame, records + 1)?;
+        let new = start_segment(&*self.disk, &self.dir, spare, &header, &mut frame, records + 1)?;
         let old = std::mem::replace(&mut self.active, new);
         self.sealed.push_back(old.segment_info);
         self.frame = frame;
@@ -448,14 +448,14 @@ impl Wal {
             .pop_front_if(|segment_info| segment_info.last <= self.log_metadata.base.index)
         {
             self.retired.push(RetiredSegment { path: old.path, len: old.len });
-            if self.rolls_before != self.stats.rolls {
-                self.rolls_between = self.stats.rolls - self.rolls_before;
-                self.rolls_before = self.stats.rolls;
+            if self.rolls_at_retirement != self.stats.rolls {
+                self.rolls_per_retirement = self.stats.rolls - self.rolls_at_retirement;
+                self.rolls_at_retirement = self.stats.rolls;
             }
         }
     }
 
-    fn name_spare(&mut self) -> PathBuf {
+    fn next_spare_path(&mut self) -> PathBuf {
         self.last_spare_number += 1;
         spare_path(&self.dir, self.last_spare_number)
     }
@@ -478,7 +478,7 @@ impl WalOptions {
 /// create, or that has been written to since.
 pub(crate) fn find_used_file(disk: &dyn Disk, root: &Path) -> Result<Option<String>, DiskError> {
     let dir = root.join("wal");
-    let names = match list_ours(disk, &dir) {
+    let names = match list_without_lost_found(disk, &dir) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         names => names.during("read", &dir)?,
     };

@@ -1,4 +1,4 @@
-# Code shared by several mutants. It is always added to the copy, and has no effect on its own.
+# Code shared by several mutants. It is always added to the mutated source tree and has no effect on its own.
 - file: crates/raft-core/src/lib.rs
   find: pub mod codec;
   replace: |
@@ -14,18 +14,18 @@
 
 - file: crates/raft-replica/src/sessions.rs
   find: |
-    /// Limits the results from now on.
+    /// Enables the size limits on the response cache.
   replace: |
-    /// Drops all answers.
-    pub(crate) fn forget_answers(&mut self) {
+    /// Drops all cached responses.
+    pub(crate) fn clear_responses(&mut self) {
         for session in self.table.open.values_mut() {
             let session = Arc::make_mut(session);
-            (session.long_bytes, session.answers) = (0, Answers::default());
+            (session.large_result_bytes, session.responses) = (0, ResponseCache::default());
         }
-        self.totals = AnswerTotals::default();
+        self.usage = CacheUsage::default();
     }
 
-    /// Limits the results from now on.
+    /// Enables the size limits on the response cache.
 
 - file: crates/raft-sim/src/agenda.rs
   find: |

@@ -21,18 +21,18 @@
     - simulation
   places:
     - file: crates/raft-replica/src/replica/writes.rs
-      find: let data = Envelope { clock_ms, content }.encode(&mut self.packer);
+      find: let data = Envelope { clock_ms, content }.encode(&mut self.arena);
       replace: |
-        // A put of the store in raft-kv, with the result that it would get. Other writes have other results.
+        // Fake the result of a raft-kv put. Other writes return different results.
         let is_put = matches!(&content, Content::Command { command, .. } if command.first() == Some(&1));
         let mut token = token;
         if is_put && self.is_leader() {
             let id = raft_core::LogId::new(self.node.term(), self.node.last().index.next());
             let result = Bytes::from_static(&[1, 0]);
-            self.answer(token, crate::Outcome::Applied { id, result, duplicate: false });
-            token = super::OWN_TOKEN; // The client already has its answer.
+            self.respond(token, crate::Outcome::Applied { id, result, duplicate: false });
+            token = super::INTERNAL_TOKEN; // The client already has its response.
         }
-        let data = Envelope { clock_ms, content }.encode(&mut self.packer);
+        let data = Envelope { clock_ms, content }.encode(&mut self.arena);
 
 - name: an unknown outcome is reported as a refusal
   found_by:
@@ -42,10 +42,10 @@
     - file: crates/raft-core/src/replication/outcomes.rs
       find: |
         for token in tokens.into_iter().map(|(_, token)| token).chain(change) {
-            self.refuse(token, Refusal::Unknown);
+            self.reject(token, Refusal::Unknown);
       replace: |
         for token in tokens.into_iter().map(|(_, token)| token).chain(change) {
-            self.refuse(token, nobody);
+            self.reject(token, not_leader);
 
 - name: only the node that received a write remembers its answer
   found_by:
@@ -55,7 +55,7 @@
       find: 'if let Outcome::Applied { duplicate: true, .. } = &outcome {'
       replace: |
         if token.is_none() {
-            self.state.sessions.forget_answers();
+            self.state.sessions.clear_responses();
         }
         if let Outcome::Applied { duplicate: true, .. } = &outcome {
 
@@ -64,9 +64,9 @@
     - simulation
   places:
     - file: crates/raft-replica/src/state.rs
-      find: 'Verdict::Repeat(id, result) => Outcome::Applied { id, result, duplicate: true },'
+      find: 'DedupResult::Duplicate(id, result) => Outcome::Applied { id, result, duplicate: true },'
       replace: |
-        Verdict::Repeat(..) => {
+        DedupResult::Duplicate(..) => {
             let result = self.machine.apply(command);
             Outcome::Applied { id, result, duplicate: false }
         }
@@ -76,8 +76,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/sessions.rs
-      find: Verdict::Repeat(*at, result.clone()),
-      replace: Verdict::Repeat(*at, Bytes::from_static(&[0, 0])),
+      find: DedupResult::Duplicate(*at, result.clone())
+      replace: DedupResult::Duplicate(*at, Bytes::from_static(&[0, 0]))
 
 - name: a sequence number whose answer was deleted counts as new
   found_by:
@@ -86,7 +86,7 @@
     - file: crates/raft-replica/src/sessions.rs
       find: |
         if header.sequence < self.first_outstanding {
-            return Some(Verdict::Refused(Refused::SessionStale));
+            return Some(DedupResult::Refused(Refused::SessionStale));
         }
       replace: ''
 
@@ -115,8 +115,8 @@
   places:
     - file: crates/raft-replica/src/sessions.rs
       find: |
-        session.long_bytes += sessions.totals.add(&header, &fate);
-        session.answers.insert(sequence, fate);
+        session.large_result_bytes += sessions.usage.add(&header, &cached);
+        session.responses.insert(sequence, cached);
       replace: ''
 
 - name: a session gets the id of an expired session

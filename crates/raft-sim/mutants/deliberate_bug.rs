@@ -1,4 +1,4 @@
-//! The deliberate bug that this process contains, if `RAFT_MUTANT` names one.
+//! Selects the mutant that is active in this process, as specified by `RAFT_MUTANT`.
 
 extern crate std;
 
@@ -9,7 +9,7 @@ static NUMBER: LazyLock<usize> = LazyLock::new(|| {
     if name.is_empty() {
         return NAMES.len();
     }
-    let Some(number) = NAMES.iter().position(|it| *it == name) else {
+    let Some(number) = NAMES.iter().position(|mutant| *mutant == name) else {
         std::eprintln!("error: RAFT_MUTANT: there is no deliberate bug `{name}`");
         std::process::exit(2);
     };
@@ -17,11 +17,11 @@ static NUMBER: LazyLock<usize> = LazyLock::new(|| {
     number
 });
 
-/// The position of the bug in the list, or the length of the list if there is no bug.
+/// The index of the active mutant in `NAMES`, or the length of that list if none is active.
 #[inline]
 pub fn number() -> usize {
     *NUMBER
 }
 
-/// All deliberate bugs.
+/// The names of all mutants.
 pub const NAMES: &[&str] = &[];

@@ -72,7 +72,7 @@
   places:
     - file: crates/raft-core/src/election.rs
       find: |
-        if reply.asked == asked {
+        if reply.asked == request_term {
             campaign.votes.insert(from, reply.granted);
             self.become_leader_if_elected();
       replace: |
@@ -135,8 +135,8 @@
       find: self.send_after_persist(to, vote_request);
       replace: self.send(to, vote_request);
     - file: crates/raft-core/src/election.rs
-      find: Tally::Won if self.disk.is_durable(*vote_seq) =>
-      replace: Tally::Won =>
+      find: VoteResult::Won if self.disk.is_durable(*vote_seq) =>
+      replace: VoteResult::Won =>
 
 - name: a candidate asks for votes before its log is durable
   found_by:
@@ -153,7 +153,7 @@
   places:
     - file: crates/raft-core/src/election.rs
       find: |
-        let deadline = self.draw_decision_deadline();
+        let deadline = self.random_vote_deadline();
         self.role.set_deadline(deadline);
       replace: ''
 
@@ -184,7 +184,7 @@
     - file: crates/raft-core/src/node.rs
       find: let none = Index(0);
       replace: |
-        let deadline = self.draw_deadline();
+        let deadline = self.random_election_deadline();
         self.role.set_deadline(deadline);
         let none = Index(0);
 

@@ -39,7 +39,7 @@
     - file: crates/raft-core/src/change.rs
       find: |
         if self.commit < leader.term_start_index {
-            return refused(MembershipRefusal::TooEarly);
+            return rejected(MembershipRefusal::TooEarly);
         }
       replace: ''
     - file: crates/raft-core/src/change.rs
@@ -52,8 +52,8 @@
     - script membership/any_leader_finishes_a_joint_change
   places:
     - file: crates/raft-core/src/change.rs
-      find: let settled = self.members.since().index <= self.commit;
-      replace: let settled = self.members.since().index <= self.commit || self.members.active().is_joint();
+      find: let is_committed = self.members.since().index <= self.commit;
+      replace: let is_committed = self.members.since().index <= self.commit || self.members.active().is_joint();
 
 - name: a joint configuration needs only one common majority
   found_by:
@@ -112,7 +112,7 @@
     - script membership/leaders_record_different_learner_incarnations
   places:
     - file: crates/raft-core/src/incarnations.rs
-      find: settled.is_voter(member.node) && settled.member_id(member.node) == Some(*member)
+      find: committed.is_voter(member.node) && committed.member_id(member.node) == Some(*member)
       replace: 'true'
 
 - name: a node that never replied becomes a voter
@@ -137,7 +137,7 @@
     - simulation
   places:
     - file: crates/raft-core/src/process_fence.rs
-      find: if free && place == Place::Expected {
+      find: if is_unclaimed && place == Place::Expected {
       replace: if true {
     - file: crates/raft-sim/src/world/streams.rs
       find: let Some(host) = self.hosts.get(&at) else { return false };

@@ -180,7 +180,7 @@
     - script election/first_leader
   places:
     - file: crates/raft-core/src/election.rs
-      find: self.append_own(Payload::Noop);
+      find: self.append_as_leader(Payload::Noop);
       replace: ''
 
 - name: a leader sends one chunk of a snapshot in each round trip

@@ -11,8 +11,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/txn.rs
-      find: succeeded = succeeded && self.holds(compare, budget)?;
-      replace: succeeded = self.holds(compare, budget)?;
+      find: succeeded = succeeded && self.evaluate(compare, budget)?;
+      replace: succeeded = self.evaluate(compare, budget)?;
 
 - name: a transaction reads the history that only its node keeps
   found_by:
@@ -27,8 +27,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/range.rs
-      find: former.versions.entry(change.key).or_insert(change.old);
-      replace: former.versions.insert(change.key, change.old);
+      find: past.versions.entry(change.key).or_insert(change.old);
+      replace: past.versions.insert(change.key, change.old);
 
 - name: the history in a snapshot lacks the old versions
   found_by:
@@ -61,8 +61,8 @@
     - simulation
   places:
     - file: crates/raft-kv/src/watchers/pass.rs
-      find: passes && self.next <= change.revision
-      replace: passes && self.next <= change.revision + 1
+      find: is_accepted && self.next <= change.revision
+      replace: is_accepted && self.next <= change.revision + 1
 
 - name: a watcher is told of progress before its events
   found_by:
@@ -72,8 +72,8 @@
       find: self.state == WatcherState::UpToDate && self.options.start_revision <= revision
       replace: self.options.start_revision <= revision
     - file: crates/raft-kv/src/watchers/requests.rs
-      find: if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
-      replace: if !std::mem::take(&mut stream.owes_progress) {
+      find: if stream.is_behind || !std::mem::take(&mut stream.progress_pending) {
+      replace: if !std::mem::take(&mut stream.progress_pending) {
 
 - name: a watcher skips dropped history silently
   found_by:
@@ -154,12 +154,12 @@
     - simulation
   places:
     - file: crates/raft-kv/src/store/execution.rs
-      find: Some(OpResult::ResponsePut(store.put(put, memory, budget)?))
+      find: Some(OpResult::ResponsePut(store.put(put, buffer, budget)?))
       replace: |
         if results.is_empty() {
-            Some(OpResult::ResponsePut(store.put(put, memory, budget)?))
+            Some(OpResult::ResponsePut(store.put(put, buffer, budget)?))
         } else {
-            Some(OpResult::ResponsePut(store.clone().put(put, memory, budget)?))
+            Some(OpResult::ResponsePut(store.clone().put(put, buffer, budget)?))
         }
 
 - name: a watcher that catches up misses deletions

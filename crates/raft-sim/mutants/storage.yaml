@@ -105,8 +105,8 @@
       replace: let fits = data.len()
     - file: crates/raft-replica/src/snapshot/staging.rs
       find: |
-        if let Err(what) = verified {
-            return Ok(Err(what));
+        if let Err(reason) = verified {
+            return Ok(Err(reason));
         }
       replace: ''
 
@@ -183,7 +183,7 @@
     - simulation
   places:
     - file: crates/raft-replica/src/wal/format.rs
-      find: self.check == self.checksum(seed, payload)
+      find: self.checksum == self.compute_checksum(seed, payload)
       replace: 'true'
 
 - name: damage in the middle of the log is truncated
@@ -191,8 +191,8 @@
     - simulation
   places:
     - file: crates/raft-replica/src/wal/segment.rs
-      find: if let Some(later) = self.find_later()? {
-      replace: if let Some(later) = self.find_later()?.filter(|_| false) {
+      find: if let Some(later) = self.find_later_frame()? {
+      replace: if let Some(later) = self.find_later_frame()?.filter(|_| false) {
 
 - name: a vote is not restored after a restart
   found_by:

@@ -6,7 +6,7 @@
       find: Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),
       replace: |
         Identity::Listed(_) | Identity::Node if has_users => Identity::Node.prefix(command),
-        Identity::User { .. } if self.rights(identity).is_ok_and(|it| it.allows_some_write()) => {
+        Identity::User { .. } if self.rights(identity).is_ok_and(|rights| rights.allows_some_write()) => {
             Identity::Node.prefix(command)
         }
 
@@ -38,7 +38,7 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica/rights.rs
+    - file: crates/raft-replica/src/replica/permissions.rs
       find: self.applied().next().0..=self.node.last().index.0
       replace: self.applied().next().0..=self.node.commit_index().0
 
@@ -46,6 +46,6 @@
   found_by:
     - simulation
   places:
-    - file: crates/raft-replica/src/replica/rights.rs
+    - file: crates/raft-replica/src/replica/permissions.rs
       find: self.node.durable_index() < entry.id.index
       replace: self.node.commit_index() < entry.id.index

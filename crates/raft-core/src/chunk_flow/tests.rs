@@ -24,7 +24,7 @@ impl Transfer {
     /// Sends as many chunks as the window allows, and returns their end offsets.
     fn send(&mut self) -> Vec<u64> {
         let mut ends = Vec::new();
-        while let Some(offset) = self.flow.begin_read(u64::MAX, &self.config) {
+        while let Some(offset) = self.flow.start_read(u64::MAX, &self.config) {
             assert!(self.flow.on_read(offset, offset + CHUNK, self.departure()));
             ends.push(offset + CHUNK);
         }

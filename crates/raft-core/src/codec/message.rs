@@ -58,7 +58,7 @@ pub fn put_message(out: &mut Vec<u8>, message: &Message) {
             out.push(HEARTBEAT);
             put_u64(out, *round);
             put_u64(out, commit.0);
-            put_met(out, met);
+            put_incarnations(out, met);
         }
         Body::HeartbeatReply(HeartbeatReply { round, received, matched, slow, founder }) => {
             out.push(HEARTBEAT_REPLY);
@@ -75,7 +75,7 @@ pub fn put_message(out: &mut Vec<u8>, message: &Message) {
             put_u64(out, *offset);
             put_bytes(out, data);
             put_u32(out, *checksum);
-            put_met(out, met);
+            put_incarnations(out, met);
         }
         Body::SnapshotReply(SnapshotReply { last, next_offset, installed }) => {
             out.push(SNAPSHOT_REPLY);
@@ -133,7 +133,7 @@ fn take_body(input: &mut Bytes) -> Option<Body> {
         HEARTBEAT => Body::Heartbeat(Heartbeat {
             round: take_u64(input)?,
             commit: Index(take_u64(input)?),
-            met: take_met(input)?,
+            met: take_incarnations(input)?,
         }),
         HEARTBEAT_REPLY => Body::HeartbeatReply(HeartbeatReply {
             round: take_u64(input)?,
@@ -147,7 +147,7 @@ fn take_body(input: &mut Bytes) -> Option<Body> {
             offset: take_u64(input)?,
             data: take_bytes(input)?,
             checksum: take_u32(input)?,
-            met: take_met(input)?,
+            met: take_incarnations(input)?,
         })),
         SNAPSHOT_REPLY => Body::SnapshotReply(SnapshotReply {
             last: take_log_id(input)?,
@@ -200,7 +200,7 @@ fn put_append(out: &mut Vec<u8>, append: &Append) {
     put_log_id(out, *prev);
     put_entries(out, entries);
     put_u64(out, commit.0);
-    put_met(out, met);
+    put_incarnations(out, met);
 }
 
 fn take_append(input: &mut Bytes) -> Option<Append> {
@@ -208,7 +208,7 @@ fn take_append(input: &mut Bytes) -> Option<Append> {
         prev: take_log_id(input)?,
         entries: take_entries(input)?.into(),
         commit: Index(take_u64(input)?),
-        met: take_met(input)?,
+        met: take_incarnations(input)?,
     })
 }
 
@@ -253,7 +253,7 @@ pub(super) fn take_entries(input: &mut Bytes) -> Option<Vec<Entry>> {
     Some(entries)
 }
 
-fn put_met(out: &mut Vec<u8>, met: &BTreeMap<MemberId, Incarnation>) {
+fn put_incarnations(out: &mut Vec<u8>, met: &BTreeMap<MemberId, Incarnation>) {
     put_count(out, met.len());
     for (&member, incarnation) in met {
         put_member_id(out, member);
@@ -261,7 +261,7 @@ fn put_met(out: &mut Vec<u8>, met: &BTreeMap<MemberId, Incarnation>) {
     }
 }
 
-fn take_met(input: &mut Bytes) -> Option<BTreeMap<MemberId, Incarnation>> {
+fn take_incarnations(input: &mut Bytes) -> Option<BTreeMap<MemberId, Incarnation>> {
     let mut met = BTreeMap::new();
     for _ in 0..take_u32(input)? {
         met.insert(take_member_id(input)?, Incarnation(take_u64(input)?));

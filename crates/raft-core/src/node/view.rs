@@ -81,12 +81,12 @@ impl Node {
     /// records each member that responds, and propagates this to all other nodes.
     pub fn unmet_founders(&self) -> Vec<NodeId> {
         let active = self.members.active();
-        let is_unmet = |id: &NodeId| {
+        let is_uncontacted = |id: &NodeId| {
             let member = active.member_id(*id).filter(MemberId::is_initial);
             *id != self.config.id
                 && member.is_some_and(|member| !self.hard_state.peers.contains_key(&member))
         };
-        active.members().into_iter().filter(is_unmet).collect()
+        active.members().into_iter().filter(is_uncontacted).collect()
     }
 
     /// The first entry that is still in the log.
@@ -123,8 +123,8 @@ impl Node {
     /// configuration.
     pub fn is_removed(&self) -> bool {
         let active = self.members.active();
-        let left = !active.is_empty() && !active.contains(self.config.id);
-        let has_committed_removal = left && self.members.since().index <= self.commit;
+        let is_absent = !active.is_empty() && !active.contains(self.config.id);
+        let has_committed_removal = is_absent && self.members.since().index <= self.commit;
         self.removed.is_some() || has_committed_removal
     }
 

@@ -20,8 +20,8 @@ pub(super) fn hash(seed: u64, bytes: &[u8]) -> u64 {
     let len = u64::try_from(bytes.len()).unwrap_or(u64::MAX);
     let (words, rest) = bytes.as_chunks::<8>();
     let mut last = [0; 8];
-    for (place, byte) in last.iter_mut().zip(rest) {
-        *place = *byte;
+    for (slot, byte) in last.iter_mut().zip(rest) {
+        *slot = *byte;
     }
     let mut state = mix(seed, len);
     for word in words.iter().chain([&last]) {
@@ -132,8 +132,8 @@ impl Digest {
             self.entry(entry);
         }
         self.debug(&(now, hard_state, role, members, snapshot, commit, applying, applied));
-        let gone = (failed_leader, lost_commit, promotable_until, removed);
-        self.debug(&(disk, rng, gone, staging, is_bootstrap_member, start, questions));
+        let election_state = (failed_leader, lost_commit, promotable_until, removed);
+        self.debug(&(disk, rng, election_state, staging, is_bootstrap_member, start, questions));
         self.debug(&(failed, heard_term, voted_at, undecided, awaited_successor));
         self.debug(&(
             log.base(),

@@ -15,7 +15,7 @@ pub(super) const KEEP: u8 = 5;
 pub(super) const COMMIT: u8 = 6;
 
 /// Length, inverted length and checksum.
-const HEAD: usize = 16;
+const HEADER_BYTES: usize = 16;
 
 /// The result of decoding a frame.
 pub(super) enum NextFrame {
@@ -24,44 +24,44 @@ pub(super) enum NextFrame {
     /// An incomplete frame: more bytes are needed.
     Incomplete,
     /// An invalid frame, with its claimed length if that is readable.
-    Bad { len: Option<usize> },
+    Invalid { len: Option<usize> },
 }
 
 /// Encodes a frame. The checksum also covers the frame's sequence number, to detect misplaced
 /// frames.
 pub(super) fn put(out: &mut Vec<u8>, number: u64, kind: u8, body: impl FnOnce(&mut Vec<u8>)) {
     out.clear();
-    out.extend_from_slice(&[0; HEAD]);
+    out.extend_from_slice(&[0; HEADER_BYTES]);
     out.push(kind);
     body(out);
-    let covered = out.get(HEAD..).unwrap_or_default();
+    let covered = out.get(HEADER_BYTES..).unwrap_or_default();
     let len = u32::try_from(covered.len()).expect("an input is bounded far below 4 GiB");
     let sum = hash(number, covered);
-    let mut head = Vec::with_capacity(HEAD);
-    head.extend_from_slice(&len.to_le_bytes());
-    head.extend_from_slice(&(!len).to_le_bytes());
-    head.extend_from_slice(&sum.to_le_bytes());
-    if let Some(place) = out.get_mut(..HEAD) {
-        place.copy_from_slice(&head);
+    let mut header = Vec::with_capacity(HEADER_BYTES);
+    header.extend_from_slice(&len.to_le_bytes());
+    header.extend_from_slice(&(!len).to_le_bytes());
+    header.extend_from_slice(&sum.to_le_bytes());
+    if let Some(prefix) = out.get_mut(..HEADER_BYTES) {
+        prefix.copy_from_slice(&header);
     }
 }
 
 /// Decodes the frame at the start of `bytes`.
 pub(super) fn take(bytes: &[u8], number: u64) -> NextFrame {
-    let mut head = bytes;
-    let Ok(len) = head.try_get_u32_le() else { return NextFrame::Incomplete };
-    let Ok(inverse) = head.try_get_u32_le() else { return NextFrame::Incomplete };
-    let Ok(sum) = head.try_get_u64_le() else { return NextFrame::Incomplete };
+    let mut header = bytes;
+    let Ok(len) = header.try_get_u32_le() else { return NextFrame::Incomplete };
+    let Ok(inverse) = header.try_get_u32_le() else { return NextFrame::Incomplete };
+    let Ok(sum) = header.try_get_u64_le() else { return NextFrame::Incomplete };
     if len != !inverse || len == 0 {
-        return NextFrame::Bad { len: None };
+        return NextFrame::Invalid { len: None };
     }
-    let Ok(claimed) = usize::try_from(len) else { return NextFrame::Bad { len: None } };
-    let len = HEAD.saturating_add(claimed);
-    let Some((&kind, body)) = bytes.get(HEAD..len).and_then(<[u8]>::split_first) else {
+    let Ok(claimed) = usize::try_from(len) else { return NextFrame::Invalid { len: None } };
+    let len = HEADER_BYTES.saturating_add(claimed);
+    let Some((&kind, body)) = bytes.get(HEADER_BYTES..len).and_then(<[u8]>::split_first) else {
         return NextFrame::Incomplete;
     };
-    if hash(number, head.get(..claimed).unwrap_or_default()) != sum {
-        return NextFrame::Bad { len: Some(len) };
+    if hash(number, header.get(..claimed).unwrap_or_default()) != sum {
+        return NextFrame::Invalid { len: Some(len) };
     }
     NextFrame::Frame { kind, body: Bytes::copy_from_slice(body), len }
 }

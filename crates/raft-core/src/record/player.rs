@@ -123,11 +123,11 @@ pub struct Player {
     ended: bool,
     /// The number of bytes in complete frames so far.
     offset: u64,
-    bad: Option<Bad>,
+    invalid: Option<InvalidFrame>,
 }
 
 /// The position of an invalid frame.
-struct Bad {
+struct InvalidFrame {
     /// The corrupt frame's claimed length, if readable.
     claimed: Option<u64>,
     /// The number of bytes from this position on.
@@ -148,10 +148,10 @@ impl Player {
     pub fn feed(
         &mut self,
         bytes: &[u8],
-        watch: &mut dyn FnMut(Moment<'_>),
+        observer: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
-        if let Some(bad) = &mut self.bad {
-            bad.add(bytes);
+        if let Some(invalid) = &mut self.invalid {
+            invalid.add(bytes);
             return Ok(());
         }
         let mut pending = core::mem::take(&mut self.pending);
@@ -160,31 +160,31 @@ impl Player {
         loop {
             match frame::take(rest, self.frames) {
                 NextFrame::Frame { kind, body, len } => {
-                    self.play(kind, body, watch)?;
+                    self.play(kind, body, observer)?;
                     self.frames = self.frames.wrapping_add(1);
                     self.offset = self.offset.saturating_add(to_u64(len));
                     rest = rest.get(len..).unwrap_or_default();
                 }
                 NextFrame::Incomplete => break,
-                NextFrame::Bad { len } => {
-                    let mut bad = Bad { claimed: len.map(to_u64), bytes: 0, used: 0 };
-                    bad.add(rest);
-                    self.bad = Some(bad);
+                NextFrame::Invalid { len } => {
+                    let mut invalid = InvalidFrame { claimed: len.map(to_u64), bytes: 0, used: 0 };
+                    invalid.add(rest);
+                    self.invalid = Some(invalid);
                     return Ok(());
                 }
             }
         }
-        let done = pending.len().saturating_sub(rest.len());
-        pending.drain(..done);
+        let consumed = pending.len().saturating_sub(rest.len());
+        pending.drain(..consumed);
         self.pending = pending;
         Ok(())
     }
 
     /// Finishes the replay. An incomplete final frame is ignored.
     pub fn finish(self) -> Result<Summary, ReplayError> {
-        let torn_bytes = match &self.bad {
+        let torn_bytes = match &self.invalid {
             None => to_u64(self.pending.len()),
-            Some(bad) if bad.is_tail() => bad.bytes,
+            Some(invalid) if invalid.is_torn_tail() => invalid.bytes,
             Some(_) => return Err(self.corrupt_error()),
         };
         let Some(node) = self.node else { return Err(ReplayError::Empty) };
@@ -196,15 +196,15 @@ impl Player {
         &mut self,
         kind: u8,
         mut body: Bytes,
-        watch: &mut dyn FnMut(Moment<'_>),
+        observer: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
         if self.ended {
             return Err(self.corrupt_error());
         }
         match kind {
-            frame::START if self.node.is_none() => self.start(&mut body, watch)?,
-            frame::STEP => self.step(&mut body, watch).ok_or_else(|| self.corrupt_error())?,
-            frame::TURN => self.turn(&mut body, watch)?,
+            frame::START if self.node.is_none() => self.start(&mut body, observer)?,
+            frame::STEP => self.step(&mut body, observer).ok_or_else(|| self.corrupt_error())?,
+            frame::TURN => self.turn(&mut body, observer)?,
             frame::KEEP => {
                 let bytes = body.try_get_u64_le().ok().ok_or_else(|| self.corrupt_error())?;
                 self.node.as_mut().ok_or(ReplayError::Empty)?.kept_bytes_max = bytes;
@@ -234,7 +234,7 @@ impl Player {
     fn start(
         &mut self,
         body: &mut Bytes,
-        watch: &mut dyn FnMut(Moment<'_>),
+        observer: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
         let found = body.try_get_u32_le().ok().ok_or_else(|| self.corrupt_error())?;
         if !(1..=FORMAT).contains(&found) {
@@ -250,18 +250,18 @@ impl Player {
         self.version = String::from_utf8_lossy(&version).into_owned();
         self.now = now;
         let node = Node::restore(config, restored, now).map_err(ReplayError::Restore)?;
-        watch(Moment::Start { node: &node, version: &self.version, now });
+        observer(Moment::Start { node: &node, version: &self.version, now });
         self.node = Some(node);
         Ok(())
     }
 
-    fn step(&mut self, body: &mut Bytes, watch: &mut dyn FnMut(Moment<'_>)) -> Option<()> {
+    fn step(&mut self, body: &mut Bytes, observer: &mut dyn FnMut(Moment<'_>)) -> Option<()> {
         let node = self.node.as_mut()?;
         let now = Instant(body.try_get_u64_le().ok()?);
         let input = take_input(body)?;
         self.now = now;
         self.steps = self.steps.saturating_add(1);
-        watch(Moment::Step { node, number: self.steps, now, input: &input });
+        observer(Moment::Step { node, number: self.steps, now, input: &input });
         node.step(now, input);
         Some(())
     }
@@ -269,15 +269,15 @@ impl Player {
     fn turn(
         &mut self,
         body: &mut Bytes,
-        watch: &mut dyn FnMut(Moment<'_>),
+        observer: &mut dyn FnMut(Moment<'_>),
     ) -> Result<(), ReplayError> {
         let node = self.node.as_mut().ok_or(ReplayError::Empty)?;
         let effects = node.take_effects();
-        watch(Moment::Turn { node, effects: &effects });
-        let outline = Digest::hash_summary(node);
+        observer(Moment::Turn { node, effects: &effects });
+        let summary = Digest::hash_summary(node);
         let effects = self.digest.hash_effects(&effects);
         self.compare(body, effects, Difference::Effects)?;
-        self.compare(body, outline, Difference::State)?;
+        self.compare(body, summary, Difference::State)?;
         self.turns = self.turns.saturating_add(1);
         Ok(())
     }
@@ -295,7 +295,7 @@ impl Player {
     }
 }
 
-impl Bad {
+impl InvalidFrame {
     fn add(&mut self, bytes: &[u8]) {
         if let Some(last) = bytes.iter().rposition(|byte| *byte != 0) {
             self.used = self.bytes.saturating_add(to_u64(last)).saturating_add(1);
@@ -305,15 +305,18 @@ impl Bad {
 
     /// Whether these bytes could be a torn write: at most one partially written frame, followed by
     /// unwritten space.
-    fn is_tail(&self) -> bool {
+    fn is_torn_tail(&self) -> bool {
         self.used <= self.claimed.unwrap_or(0)
     }
 }
 
 /// Replays a complete recording.
-pub fn replay(recording: &[u8], mut watch: impl FnMut(Moment<'_>)) -> Result<Summary, ReplayError> {
+pub fn replay(
+    recording: &[u8],
+    mut observer: impl FnMut(Moment<'_>),
+) -> Result<Summary, ReplayError> {
     let mut player = Player::new();
-    player.feed(recording, &mut watch)?;
+    player.feed(recording, &mut observer)?;
     player.finish()
 }
 

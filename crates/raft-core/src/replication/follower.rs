@@ -18,13 +18,13 @@ impl Node {
             self.drop_message(from, DropReason::Malformed);
             return;
         }
-        let Some(fresh) = self.truncate_conflict(from, prev, entries) else { return };
-        let agreed = fresh.end;
-        if !fresh.entries.is_empty() {
-            self.append_batch(fresh.entries);
+        let Some(new) = self.truncate_conflict(from, prev, entries) else { return };
+        let last_match = new.end;
+        if !new.entries.is_empty() {
+            self.append_batch(new.entries);
             self.merge_incarnations(&met);
         }
-        let received = self.note_received(agreed);
+        let received = self.record_received(last_match);
         self.commit = self.commit.max(commit.min(received));
         self.send_after_persist(from, Body::AppendReply(AppendReply::Matched { index: received }));
     }
@@ -36,27 +36,27 @@ impl Node {
         from: NodeId,
         prev: LogId,
         mut entries: Entries,
-    ) -> Option<Fresh> {
+    ) -> Option<NewEntries> {
         if prev == self.log.last() {
             let end = entries.last().map_or(prev.index, |entry| entry.id.index);
-            return Some(Fresh { entries, end }); // Fast path.
+            return Some(NewEntries { entries, end }); // Fast path.
         }
 
         // Committed entries match every later leader's log (Leader Completeness, §5.4.3), so they
         // need not be compared, and may already be compacted. But the append must not contradict
         // those still in memory.
         if prev.index < self.commit {
-            let known = entries.iter().filter(|entry| entry.id.index <= self.commit).count();
-            for entry in &entries.part(0..known) {
+            let committed = entries.iter().filter(|entry| entry.id.index <= self.commit).count();
+            for entry in &entries.part(0..committed) {
                 if self.log.term_at(entry.id.index).is_some_and(|term| term != entry.id.term) {
                     self.drop_message(from, DropReason::Contradiction);
                     return None;
                 }
             }
-            entries = entries.part(known..usize::MAX);
+            entries = entries.part(committed..usize::MAX);
             if entries.is_empty() {
-                let end = Index(prev.index.0.saturating_add(u64::try_from(known).unwrap_or(0)));
-                return Some(Fresh { entries, end });
+                let end = Index(prev.index.0.saturating_add(u64::try_from(committed).unwrap_or(0)));
+                return Some(NewEntries { entries, end });
             }
         } else if !self.has_prev_entry(prev) {
             self.reject_append(from, prev);
@@ -67,9 +67,9 @@ impl Node {
         // Keep matching entries and everything after them, because the append may be stale. Only a
         // conflict truncates the log.
         let is_in_log = |entry: &&Entry| self.log.contains(entry.id);
-        let same = entries.iter().take_while(is_in_log).count();
-        if same > 0 {
-            entries = entries.part(same..usize::MAX);
+        let matching = entries.iter().take_while(is_in_log).count();
+        if matching > 0 {
+            entries = entries.part(matching..usize::MAX);
         }
         if let Some(first) = entries.first()
             && first.id.index <= self.log.last().index
@@ -82,7 +82,7 @@ impl Node {
             }
             self.truncate_from(first.id.index);
         }
-        Some(Fresh { entries, end })
+        Some(NewEntries { entries, end })
     }
 
     /// The AppendEntries consistency check (§5.3).
@@ -125,7 +125,7 @@ impl Node {
         self.lost_commit = Index(0);
         // A heartbeat's commit index never exceeds what this node has acknowledged in this term,
         // possibly before a restart. The logs therefore match up to it.
-        let received = self.note_received(heartbeat.commit);
+        let received = self.record_received(heartbeat.commit);
         self.commit = self.commit.max(heartbeat.commit);
         let matched = received.min(self.disk.durable());
         let reply = self.heartbeat_reply(heartbeat.round, received, matched);
@@ -139,7 +139,7 @@ impl Node {
     /// Accepts the sender as the leader of this term. Returns false if it cannot be the leader.
     pub(crate) fn accept_leader(&mut self, from: NodeId) -> bool {
         let now = self.now;
-        let deadline = self.draw_silence_deadline(from);
+        let deadline = self.random_follower_deadline(from);
         match &mut self.role {
             Role::Follower(follower) if follower.leader == Some(from) => {
                 follower.heard = now;
@@ -156,9 +156,9 @@ impl Node {
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(..) => {
                 let was_follower = matches!(self.role, Role::Follower(_));
                 self.follow(Some(from));
-                self.note_successor(from);
+                self.complete_transfer(from);
                 if !was_follower {
-                    self.announce_role();
+                    self.emit_role_change();
                 }
                 let event = Event::LeaderChanged { leader: Some(from), term: self.hard_state.term };
                 self.effects.events.push(event);
@@ -181,7 +181,7 @@ impl Node {
 
     /// Records that the log matches the leader's up to `index`. Returns the highest index known to
     /// match.
-    pub(crate) fn note_received(&mut self, index: Index) -> Index {
+    pub(crate) fn record_received(&mut self, index: Index) -> Index {
         let Role::Follower(follower) = &mut self.role else { return Index(0) };
         follower.received = follower.received.max(index);
         follower.received
@@ -205,7 +205,7 @@ impl Node {
 }
 
 /// The result of comparing an append with the log.
-struct Fresh {
+struct NewEntries {
     /// The entries that the log does not contain yet.
     entries: Entries,
     /// With these entries, the log matches the leader's log up to this index.

@@ -33,8 +33,8 @@ impl Node {
             let last = entries.last().map_or(upto, |entry| entry.id.index);
             let mut tokens = core::mem::take(&mut self.spare.tokens);
             if let Role::Leader(leader) = &mut self.role {
-                let is_asked = |(index, _): &mut (Index, Token)| *index <= last;
-                while let Some(asked) = leader.tokens.pop_front_if(is_asked) {
+                let is_in_batch = |(index, _): &mut (Index, Token)| *index <= last;
+                while let Some(asked) = leader.tokens.pop_front_if(is_in_batch) {
                     tokens.push(asked);
                 }
             }
@@ -43,7 +43,7 @@ impl Node {
         }
     }
 
-    pub(crate) fn refuse(&mut self, token: Token, refusal: Refusal) {
+    pub(crate) fn reject(&mut self, token: Token, refusal: Refusal) {
         self.effects.refused.push((token, refusal));
     }
 
@@ -58,18 +58,18 @@ impl Node {
             self.deliver_at_most(usize::MAX);
         }
         self.await_successor();
-        let nobody = Refusal::NotLeader { leader: None };
+        let not_leader = Refusal::NotLeader { leader: None };
         match &mut self.role {
             Role::Leader(leader) => {
                 let tokens = core::mem::take(&mut leader.tokens);
                 let reads = core::mem::take(&mut leader.reads);
                 let change = leader.change.take().map(|change| change.token);
                 for token in tokens.into_iter().map(|(_, token)| token).chain(change) {
-                    self.refuse(token, Refusal::Unknown);
+                    self.reject(token, Refusal::Unknown);
                 }
                 for (_, reader) in reads {
                     if let Reader::Here(token) = reader {
-                        self.refuse(token, nobody);
+                        self.reject(token, not_leader);
                     }
                 }
             }
@@ -77,7 +77,7 @@ impl Node {
                 let asked = core::mem::take(&mut follower.asked);
                 let reads = core::mem::take(&mut follower.reads);
                 for token in asked.into_iter().flat_map(|asked| asked.tokens).chain(reads) {
-                    self.refuse(token, nobody);
+                    self.reject(token, not_leader);
                 }
             }
             Role::PreCandidate(_) | Role::Candidate(..) => (),
@@ -85,18 +85,18 @@ impl Node {
     }
 
     /// Rejects every request, because the disk has failed.
-    pub(crate) fn refuse_all(&mut self, input: Input) {
-        let not_here = Refusal::NotLeader { leader: None };
+    pub(crate) fn reject_input(&mut self, input: Input) {
+        let not_leader = Refusal::NotLeader { leader: None };
         match input {
             Input::Propose(proposals) => {
                 for proposal in proposals {
-                    self.refuse(proposal.token, not_here);
+                    self.reject(proposal.token, not_leader);
                 }
             }
             Input::Read(token)
             | Input::Transfer { token, .. }
             | Input::ChangeMembership(MembershipChange { token, .. }) => {
-                self.refuse(token, not_here);
+                self.reject(token, not_leader);
             }
             Input::Tick
             | Input::Message(_)

@@ -123,9 +123,9 @@ pub enum AuthError {
 
 impl AuthError {
     /// Fails with the first error whose condition holds.
-    pub(super) fn first_of<const COUNT: usize>(checks: [(bool, Self); COUNT]) -> Result<(), Self> {
-        for (holds, error) in checks {
-            if holds {
+    pub(super) fn check_all<const COUNT: usize>(checks: [(bool, Self); COUNT]) -> Result<(), Self> {
+        for (has_failed, error) in checks {
+            if has_failed {
                 return Err(error);
             }
         }
@@ -258,7 +258,7 @@ impl Auth {
         let keys = &mut self.token_keys;
         keys.retain(|other| *other != key);
         let member_positions: Vec<_> =
-            (0..keys.len()).filter(|&at| keys[at].member == key.member).collect();
+            (0..keys.len()).filter(|&index| keys[index].member == key.member).collect();
         // At a limit, evict this member's oldest key, or else the oldest key overall.
         if member_positions.len() >= MEMBER_KEYS_MAX {
             keys.remove(member_positions[0]);
@@ -270,9 +270,9 @@ impl Auth {
     }
 
     fn revoke_role(&mut self, mut user: User, role: &str) -> Result<(), AuthError> {
-        let at =
+        let index =
             user.roles.iter().position(|name| name == role).ok_or(AuthError::RoleNotGranted)?;
-        user.roles.remove(at);
+        user.roles.remove(index);
         self.put_user(user)
     }
 

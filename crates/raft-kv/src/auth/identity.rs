@@ -189,26 +189,26 @@ impl Auth {
 
     /// Whether the store must check the sender of this command or query.
     #[inline]
-    pub(crate) fn guards(&self, command: &[u8]) -> bool {
+    pub(crate) fn requires_check(&self, command: &[u8]) -> bool {
         self.is_enabled || command.first() == Some(&IDENTIFIED)
     }
 
     /// Returns the sender's permissions, and the command or query without its identity.
-    pub(crate) fn split_rights<'a>(
+    pub(crate) fn resolve_sender<'a>(
         &self,
         command: &'a [u8],
     ) -> Result<(Rights, &'a [u8]), StoreError> {
         let (sender, rest) = split(command).ok_or(StoreError::Malformed)?;
         let text = |name| str::from_utf8(name).or(Err(StoreError::Malformed));
         let rights = match sender {
-            Sender::Anonymous => self.rights_without_token(None)?,
+            Sender::Anonymous => self.permissions_without_token(None)?,
             Sender::All => Rights::All,
-            Sender::Listed(role) => {
-                Rights::of(Role::decode(role).or(Err(StoreError::Malformed))?.key_permission)
-            }
-            Sender::Certificate(name) => self.rights_without_token(Some(text(name)?))?,
+            Sender::Listed(role) => Rights::from_permissions(
+                Role::decode(role).or(Err(StoreError::Malformed))?.key_permission,
+            ),
+            Sender::Certificate(name) => self.permissions_without_token(Some(text(name)?))?,
             Sender::User(name, serial) => {
-                self.user_rights(text(name)?, (serial != NO_SERIAL).then_some(serial))?
+                self.user_permissions(text(name)?, (serial != NO_SERIAL).then_some(serial))?
             }
         };
         Ok((rights, rest))

@@ -75,7 +75,7 @@ fn count_operations(txn: &[u8], depth: usize, count: &mut usize) -> Result<(), S
     const SUCCESS: u32 = 2;
     const FAILURE: u32 = 3;
     const REQUEST_TXN: u32 = 4;
-    fields(txn, |number, item| {
+    visit_fields(txn, |number, item| {
         *count += 1;
         if *count > OPERATIONS_MAX || depth > DEPTH_MAX {
             return Err(StoreError::TooManyOperations);
@@ -83,7 +83,7 @@ fn count_operations(txn: &[u8], depth: usize, count: &mut usize) -> Result<(), S
         if number != SUCCESS && number != FAILURE {
             return Ok(());
         }
-        fields(item, |number, nested| match number {
+        visit_fields(item, |number, nested| match number {
             REQUEST_TXN => count_operations(nested, depth + 1, count),
             _ => Ok(()),
         })
@@ -91,18 +91,18 @@ fn count_operations(txn: &[u8], depth: usize, count: &mut usize) -> Result<(), S
 }
 
 /// Calls `visit` with the number and content of each length-delimited field.
-pub(super) fn fields(
+pub(super) fn visit_fields(
     message: &[u8],
     mut visit: impl FnMut(u32, &[u8]) -> Result<(), StoreError>,
 ) -> Result<(), StoreError> {
-    all_fields(message, |number, content| match content {
+    visit_all_fields(message, |number, content| match content {
         Some(content) => visit(number, content),
         None => Ok(()),
     })
 }
 
 /// Calls `visit` with the number of each field, and its content if it is length-delimited.
-pub(super) fn all_fields(
+pub(super) fn visit_all_fields(
     mut message: &[u8],
     mut visit: impl FnMut(u32, Option<&[u8]>) -> Result<(), StoreError>,
 ) -> Result<(), StoreError> {
@@ -144,13 +144,13 @@ fn check_put(put: &PutRequest) -> Result<(), StoreError> {
 
 fn check_operations(txn: &TxnRequest, list_max: usize) -> Result<(), StoreError> {
     let longest = txn.compare.len().max(txn.success.len()).max(txn.failure.len());
-    let left = list_max.checked_sub(longest).ok_or(StoreError::TooManyOperations)?;
+    let remaining = list_max.checked_sub(longest).ok_or(StoreError::TooManyOperations)?;
     txn.compare.iter().try_for_each(|compare| check_key(&compare.key))?;
     txn.success.iter().chain(&txn.failure).try_for_each(|op| match &op.request {
         Some(Op::RequestRange(range)) => check_range(range),
         Some(Op::RequestPut(put)) => check_put(put),
         Some(Op::RequestDeleteRange(delete)) => check_key(&delete.key),
-        Some(Op::RequestTxn(nested)) => check_operations(nested, left),
+        Some(Op::RequestTxn(nested)) => check_operations(nested, remaining),
         None => Err(StoreError::OperationEmpty),
     })
 }

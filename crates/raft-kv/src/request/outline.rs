@@ -3,7 +3,7 @@
 //! The estimates are exact for encodings produced by Protobuf libraries. For a message with
 //! duplicate fields or explicit default values, they can be too high, but never too low.
 
-use super::check::{DEPTH_MAX, all_fields, fields};
+use super::check::{DEPTH_MAX, visit_all_fields, visit_fields};
 use super::{DELETE_RANGE, PUT, REVOKE, StoreError, TXN};
 
 /// Field numbers of a transaction, an operation, and their nested messages.
@@ -55,7 +55,7 @@ impl Outline {
         }
         let mut success = Self::default();
         let mut failure = Self::default();
-        fields(txn, |number, item| match number {
+        visit_fields(txn, |number, item| match number {
             COMPARE => {
                 success.may_take_long |= has_any(item, &[COMPARE_RANGE_END])?;
                 Ok(())
@@ -71,7 +71,7 @@ impl Outline {
     }
 
     fn add_operation(&mut self, operation: &[u8], depth: usize) -> Result<(), StoreError> {
-        fields(operation, |number, request| {
+        visit_fields(operation, |number, request| {
             match number {
                 OP_RANGE => self.may_take_long |= has_any(request, &[RANGE_END, RANGE_REVISION])?,
                 OP_PUT => self.items_written_max += put_items(request)?,
@@ -95,7 +95,7 @@ fn put_items(put: &[u8]) -> Result<u64, StoreError> {
 
 fn has_any(message: &[u8], numbers: &[u32]) -> Result<bool, StoreError> {
     let mut is_found = false;
-    all_fields(message, |number, _content| {
+    visit_all_fields(message, |number, _content| {
         is_found |= numbers.contains(&number);
         Ok(())
     })?;

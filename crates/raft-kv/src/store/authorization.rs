@@ -38,29 +38,29 @@ impl Store {
     /// Whether the command must pass [`Store::authorize`]. Older state machine versions must behave
     /// as if identities did not exist.
     #[inline]
-    pub(super) fn is_guarded(&self, command: &[u8]) -> bool {
-        self.auth.guards(command) && self.auth.is_supported()
+    pub(super) fn needs_authorization(&self, command: &[u8]) -> bool {
+        self.auth.requires_check(command) && self.auth.is_supported()
     }
 
     /// Strips the command's identity, if the current state machine version supports identities.
     #[inline]
-    pub(super) fn bare<'a>(&self, command: &'a [u8]) -> &'a [u8] {
-        if self.is_guarded(command) { without_identity(command) } else { command }
+    pub(super) fn strip_identity<'a>(&self, command: &'a [u8]) -> &'a [u8] {
+        if self.needs_authorization(command) { without_identity(command) } else { command }
     }
 
     /// Returns the command without its identity, if its sender is currently permitted to run it.
     pub(super) fn authorize(&self, command: &Bytes) -> Result<Bytes, StoreError> {
-        let (rights, rest) = self.auth.split_rights(command)?;
+        let (rights, rest) = self.auth.resolve_sender(command)?;
         let command = command.slice_ref(rest);
         let is_allowed = if rights == Rights::All {
             true
         } else if let Ok(command) = CommandRef::parse(rest) {
-            rights.decide(command).is_ok()
+            rights.authorize(command).is_ok()
         } else if let Ok(request) = Request::decode(&command) {
             // The client needs write permission on all keys attached to each lease. Otherwise it
             // could keep other clients' keys alive, delete them, or prevent their deletion.
-            let is_own = |id| self.allows_lease(&rights, id, KeyUse::Write);
-            rights.allows_request(&request) && request.leases().into_iter().all(is_own)
+            let is_writable = |id| self.allows_lease(&rights, id, KeyUse::Write);
+            rights.allows_request(&request) && request.leases().into_iter().all(is_writable)
         } else {
             false
         };

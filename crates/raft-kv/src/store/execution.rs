@@ -50,12 +50,12 @@ impl Execution {
     pub(super) fn run(
         mut self,
         store: &mut Store,
-        memory: Option<&Bytes>,
+        buffer: Option<&Bytes>,
     ) -> Result<Response, StoreError> {
         // An operation fails before it changes anything, but earlier operations need a rollback.
         let before = self.ops.iter().skip(1).any(can_fail).then(|| Box::new(store.clone()));
         loop {
-            match self.run_batch(store, memory, usize::MAX) {
+            match self.run_batch(store, buffer, usize::MAX) {
                 Ok(None) => (),
                 Ok(Some(response)) => return Ok(response),
                 Err(error) => {
@@ -73,12 +73,12 @@ impl Execution {
     pub(super) fn run_batch(
         &mut self,
         store: &mut Store,
-        memory: Option<&Bytes>,
+        buffer: Option<&Bytes>,
         keys_max: usize,
     ) -> Result<Option<Response>, StoreError> {
         let Self { request, outcomes, ops, results, deletion, budget } = self;
         Ok(match request {
-            Request::Put(put) => Some(Response::Put(store.put(put, memory, budget)?)),
+            Request::Put(put) => Some(Response::Put(store.put(put, buffer, budget)?)),
             Request::DeleteRange(delete) => {
                 store.delete_range(delete, deletion, budget, keys_max)?.map(Response::DeleteRange)
             }
@@ -92,7 +92,7 @@ impl Execution {
                         Some(OpResult::ResponseRange(store.read_range(range, budget)?))
                     }
                     Some(Op::RequestPut(put)) => {
-                        Some(OpResult::ResponsePut(store.put(put, memory, budget)?))
+                        Some(OpResult::ResponsePut(store.put(put, buffer, budget)?))
                     }
                     Some(Op::RequestDeleteRange(delete)) => store
                         .delete_range(delete, deletion, budget, keys_max)?

@@ -37,8 +37,8 @@ const LIMIT_DEFAULT: u64 = 64 << 20;
 const BLOCK_BYTES: u64 = 32 << 10;
 
 /// The longest value stored inline in a block, for puts and for deletions.
-const COPIED_MAX: usize = 2 << 10;
-const DELETED_COPIED_MAX: usize = 64;
+const INLINE_BYTES_MAX: usize = 2 << 10;
+const DELETED_INLINE_BYTES_MAX: usize = 64;
 
 /// Set in the length of a referenced key or value.
 const SHARED: u32 = 1 << 31;
@@ -111,8 +111,8 @@ impl History {
     }
 
     /// Whether the history refers to this value instead of copying it.
-    pub(super) fn shares(value: &[u8]) -> bool {
-        value.len() > COPIED_MAX
+    pub(super) fn is_shared(value: &[u8]) -> bool {
+        value.len() > INLINE_BYTES_MAX
     }
 
     pub(super) fn complete_from(&self) -> i64 {
@@ -125,16 +125,16 @@ impl History {
     }
 
     pub(super) fn push(&mut self, change: &Change<'_>) {
-        self.push_sharing(change, None, COPIED_MAX);
+        self.push_sharing(change, None, INLINE_BYTES_MAX);
     }
 
     pub(super) fn push_deletion(&mut self, revision: i64, key: &Key, old: &Entry) {
         let change = Change { revision, key: key.as_slice(), old: Some(old.version()), new: None };
         let shared_key = if let Key::Long(key) = key { Some(key) } else { None };
-        self.push_sharing(&change, shared_key, DELETED_COPIED_MAX);
+        self.push_sharing(&change, shared_key, DELETED_INLINE_BYTES_MAX);
     }
 
-    fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>, copied_max: usize) {
+    fn push_sharing(&mut self, change: &Change<'_>, key: Option<&Arc<[u8]>>, inline_max: usize) {
         let open = &mut self.open;
         open.data.extend_from_slice(&change.revision.to_le_bytes());
         open.put_len(change.key, key.is_some());
@@ -142,8 +142,8 @@ impl History {
             Some(key) => open.shared_keys.push(Arc::clone(key)),
             None => open.data.extend_from_slice(change.key),
         }
-        open.put_version(change.old, copied_max);
-        open.put_version(change.new, copied_max);
+        open.put_version(change.old, inline_max);
+        open.put_version(change.new, inline_max);
         open.last_revision = change.revision;
         open.end += change.size();
         open.count += 1;
@@ -220,17 +220,18 @@ impl History {
         }
         let block = self.blocks(|block| block.end < first).next().unwrap_or(&self.open);
         let mut end = block.start;
-        let cut = block.changes().find(|change| {
+        let boundary = block.changes().find(|change| {
             end += change.size();
             first <= end
         });
-        cut.expect("the block contains the position").revision + 1
+        boundary.expect("the block contains the position").revision + 1
     }
 
     /// A copy without the blocks before this revision.
     pub(super) fn since(&self, revision: i64) -> Self {
         let first = self.partition_point(|block| block.last_revision < revision);
-        let closed = (first..self.closed.len()).map(|at| Arc::clone(&self.closed[at])).collect();
+        let closed =
+            (first..self.closed.len()).map(|index| Arc::clone(&self.closed[index])).collect();
         let start = self.closed.get(first).map_or(self.open.start, |block| block.start);
         let open = self.open.clone();
         let sections = Sections::from_position(self.open.start);
@@ -240,7 +241,7 @@ impl History {
     /// The blocks that are not too old. The open block always comes last.
     fn blocks(&self, is_too_old: impl Fn(&Block) -> bool) -> impl Iterator<Item = &Block> {
         let closed = self.partition_point(is_too_old)..self.closed.len();
-        closed.map(|at| &*self.closed[at]).chain([&self.open])
+        closed.map(|index| &*self.closed[index]).chain([&self.open])
     }
 
     fn partition_point(&self, is_too_old: impl Fn(&Block) -> bool) -> usize {
@@ -250,7 +251,7 @@ impl History {
         }
         let order = |block: &Block| if is_too_old(block) { Less } else { Greater };
         let found = self.closed.binary_search_by(|block| order(block));
-        found.unwrap_or_else(|at| at)
+        found.unwrap_or_else(|index| index)
     }
 }
 
@@ -260,14 +261,14 @@ impl Block {
         self.data.extend_from_slice(&(len | if is_shared { SHARED } else { 0 }).to_le_bytes());
     }
 
-    fn put_version(&mut self, version: Option<Version<'_>>, copied_max: usize) {
+    fn put_version(&mut self, version: Option<Version<'_>>, inline_max: usize) {
         let Some(version) = version else {
             self.data.extend_from_slice(&ABSENT.to_le_bytes());
             return;
         };
         let value = version.value();
         let info = version.info;
-        let is_shared = copied_max < value.len();
+        let is_shared = inline_max < value.len();
         self.put_len(value, is_shared);
         let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
         self.data.extend_from_slice(numbers.map(i64::to_le_bytes).as_flattened());

@@ -368,6 +368,6 @@ fn unsupported_version(version: u8) -> io::Error {
     io::Error::new(io::ErrorKind::Unsupported, text)
 }
 
-fn corrupt(how: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("invalid store image: {how}"))
+fn corrupt(reason: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("invalid store image: {reason}"))
 }

@@ -63,7 +63,7 @@ impl LongCommands {
         match &mut self.running {
             Some(running) if running.is_for(command) => running.run_batch(keys_max),
             _ if store.rules >= RULES_WITH_REVISIONS
-                && Outline::of(store.bare(command)).may_take_long =>
+                && Outline::of(store.strip_identity(command)).may_take_long =>
             {
                 self.running = LongCommand::start(store, command);
                 self.running.as_ref().map_or(0, |running| BATCH_STEPS + running.steps())
@@ -111,9 +111,9 @@ impl LongCommands {
 
 impl LongCommand {
     fn start(store: &Store, command: &Bytes) -> Option<Box<Self>> {
-        let bare = command.slice_ref(store.bare(command));
-        let request = Request::decode(&bare).ok()?;
-        if store.is_guarded(command) {
+        let payload = command.slice_ref(store.strip_identity(command));
+        let request = Request::decode(&payload).ok()?;
+        if store.needs_authorization(command) {
             store.authorize(command).ok()?;
         }
         let progress = match Execution::start(store, request) {
@@ -158,7 +158,7 @@ impl LongCommand {
     }
 }
 
-fn read_cost(left: ReadBudget) -> u64 {
+fn read_cost(remaining: ReadBudget) -> u64 {
     let all = ReadBudget::COMMAND;
-    all.steps - left.steps + (all.bytes - left.bytes) / STEP_BYTES
+    all.steps - remaining.steps + (all.bytes - remaining.bytes) / STEP_BYTES
 }

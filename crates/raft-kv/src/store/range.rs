@@ -33,7 +33,7 @@ const KEY_VALUE_OVERHEAD: usize = 192;
 const SEARCH_STEPS: u64 = 256;
 
 /// The approximate limit on how many changes to a key a read walks back through.
-const RARE_CHANGES_MAX: i64 = 8;
+const WALK_BACK_CHANGES_MAX: i64 = 8;
 
 /// A selection with a low limit sorts its keys only when it has twice this number.
 const UNSORTED_MIN: usize = 64;
@@ -92,8 +92,8 @@ impl Store {
     pub fn hash(&self, revision: i64, mut budget: ReadBudget) -> Result<u32, StoreError> {
         self.check_readable(revision)?;
         let mut hash = 0;
-        let former = self.former(KeyRange::ALL, revision, &mut budget)?;
-        self.visit(KeyRange::ALL, &former, &mut budget, |(key, found), budget| {
+        let past = self.past_versions(KeyRange::ALL, revision, &mut budget)?;
+        self.visit(KeyRange::ALL, &past, &mut budget, |(key, found), budget| {
             let info = found.info;
             let numbers = [info.create_revision, info.mod_revision, info.version, info.lease];
             let numbers = numbers.map(i64::to_le_bytes);
@@ -147,8 +147,8 @@ impl Store {
         let mut count = 0;
         let mut response_budget = *budget;
         let keys_max = budget.bytes / KEY_VALUE_OVERHEAD as u64 + UNSORTED_MIN as u64 + 2;
-        let former = self.former(range, request.revision, budget)?;
-        let is_whole = self.visit(range, &former, budget, |(key, version), budget| {
+        let past = self.past_versions(range, request.revision, budget)?;
+        let visited_all = self.visit(range, &past, budget, |(key, version), budget| {
             count += 1;
             let has_limit = request.limit > 0;
             if selection.offer((key, version)) && !has_limit {
@@ -163,9 +163,8 @@ impl Store {
             let must_visit_all = budget.is_command || range.is_single();
             Ok(must_visit_all || !selection.is_complete())
         })?;
-        if !is_whole {
-            count =
-                i64::try_from(self.count(range)).expect("all keys are in memory") - former.added;
+        if !visited_all {
+            count = i64::try_from(self.count(range)).expect("all keys are in memory") - past.added;
         }
 
         let (found, more) = selection.finish();
@@ -197,7 +196,7 @@ impl Store {
     /// Finds the first change to a key after this revision by walking back from its latest change.
     /// Returns `None` on reaching the key's creation, or if the key appears to be hot. For a hot
     /// key, a forward scan from the revision soon finds a change.
-    fn rare_change_after(
+    fn walk_back_to_change(
         &self,
         key: &[u8],
         revision: i64,
@@ -214,7 +213,7 @@ impl Store {
             let Some(change) = found.filter(|change| change.key == key) else { return Ok(None) };
             match change.old.map(|old| old.info.mod_revision) {
                 Some(before) if before <= revision => return Ok(Some(change)),
-                Some(before) if (before - revision) / RARE_CHANGES_MAX <= at - before => {
+                Some(before) if (before - revision) / WALK_BACK_CHANGES_MAX <= at - before => {
                     at = before;
                 }
                 _ => return Ok(None),
@@ -223,26 +222,26 @@ impl Store {
     }
 
     /// Collects the changes to a range after this revision.
-    fn former(
+    fn past_versions(
         &self,
         range: KeyRange<'_>,
         revision: i64,
         budget: &mut ReadBudget,
-    ) -> Result<FormerVersions<'_>, StoreError> {
-        let mut former = FormerVersions::default();
+    ) -> Result<PastVersions<'_>, StoreError> {
+        let mut past = PastVersions::default();
         let may_skip = !budget.is_command;
         let needs_one_change = may_skip && range.is_single();
         let is_unchanged =
             || self.entry(range.key).is_some_and(|entry| entry.info.mod_revision <= revision);
         let is_current = revision <= 0 || self.revision <= revision;
         if is_current || (needs_one_change && is_unchanged()) {
-            return Ok(former);
+            return Ok(past);
         }
         if needs_one_change
-            && let Some(change) = self.rare_change_after(range.key, revision, budget)?
+            && let Some(change) = self.walk_back_to_change(range.key, revision, budget)?
         {
-            former.versions.insert(change.key, change.old);
-            return Ok(former);
+            past.versions.insert(change.key, change.old);
+            return Ok(past);
         }
 
         budget.take_steps(SEARCH_STEPS)?;
@@ -251,42 +250,42 @@ impl Store {
             let try_spend = |work| may_skip && budget.take_steps(work as u64).is_ok();
             from = self.history.skip(from, &[range], try_spend);
             for (count, change) in self.history.changes(from).enumerate() {
-                let begins_revision = from < change.revision;
+                let starts_revision = from < change.revision;
                 from = change.revision;
-                if begins_revision && count >= SECTION_CHANGES {
+                if starts_revision && count >= SECTION_CHANGES {
                     continue 'sections;
                 }
                 budget.take_steps(1)?;
                 if !range.contains(change.key) {
                     continue;
                 }
-                former.versions.entry(change.key).or_insert(change.old);
-                former.added += i64::from(change.new.is_some()) - i64::from(change.old.is_some());
+                past.versions.entry(change.key).or_insert(change.old);
+                past.added += i64::from(change.new.is_some()) - i64::from(change.old.is_some());
                 if needs_one_change {
                     break;
                 }
             }
-            return Ok(former);
+            return Ok(past);
         }
     }
 
     /// Visits the keys in a range in ascending order until `visit` returns `false`. The versions in
-    /// `former` override the current ones. Returns whether all keys were visited.
+    /// `past` override the current ones. Returns whether all keys were visited.
     fn visit<'a>(
         &'a self,
         range: KeyRange<'_>,
-        former: &FormerVersions<'a>,
+        past: &PastVersions<'a>,
         budget: &mut ReadBudget,
         mut visit: impl FnMut(KeyVersion<'a>, &mut ReadBudget) -> Result<bool, StoreError>,
     ) -> Result<bool, StoreError> {
-        let mut former = former.versions.iter().map(|(&key, &old)| (key, old)).peekable();
+        let mut past = past.versions.iter().map(|(&key, &old)| (key, old)).peekable();
         let current =
             self.entries(range).map(|(key, entry)| (key.as_slice(), Some(entry.version())));
         let mut current = current.peekable();
         loop {
             let is_former_next =
                 |(key, _): &(&[u8], _)| current.peek().is_none_or(|(next_key, _)| key <= next_key);
-            let next = match former.next_if(is_former_next) {
+            let next = match past.next_if(is_former_next) {
                 Some((old_key, old_version)) => {
                     current.next_if(|(key, _)| *key == old_key);
                     Some((old_key, old_version))
@@ -306,7 +305,7 @@ impl Store {
 
 /// The difference between a range at a past revision and its current state.
 #[derive(Default)]
-struct FormerVersions<'a> {
+struct PastVersions<'a> {
     /// The old versions of the keys that have changed since.
     versions: BTreeMap<&'a [u8], Option<Version<'a>>>,
     /// The number of keys that the range has gained since. It may be wrong for a single key.
@@ -318,7 +317,7 @@ struct Selection<'a, 'r> {
     request: &'r RangeRequest,
     found: Vec<KeyVersion<'a>>,
     /// One more than the limit, to see whether there are more keys.
-    wanted: usize,
+    keys_max: usize,
     /// Whether only the first keys can be in the result. Like etcd, the store sorts only these keys
     /// if the request has a sort target, but neither an order nor a filter.
     takes_first: bool,
@@ -340,39 +339,39 @@ impl<'a, 'r> Selection<'a, 'r> {
             SortOrder::Ascend => request.sort_target() == SortTarget::Key,
             SortOrder::Descend => false,
         };
-        let wanted = limit.map_or(usize::MAX, |limit| limit.saturating_add(1));
-        Self { request, found: Vec::new(), wanted, takes_first }
+        let keys_max = limit.map_or(usize::MAX, |limit| limit.saturating_add(1));
+        Self { request, found: Vec::new(), keys_max, takes_first }
     }
 
     /// Whether no later key can be in the result.
     fn is_complete(&self) -> bool {
-        self.request.count_only || (self.takes_first && self.found.len() == self.wanted)
+        self.request.count_only || (self.takes_first && self.found.len() == self.keys_max)
     }
 
     /// Returns whether the key may be in the result.
     fn offer(&mut self, found: KeyVersion<'a>) -> bool {
         let request = self.request;
         let (_, Version { info, .. }) = found;
-        let within = |revision: i64, min: i64, max: i64| {
+        let in_bounds = |revision: i64, min: i64, max: i64| {
             (min == 0 || min <= revision) && (max == 0 || revision <= max)
         };
-        let is_taken = !self.is_complete()
-            && within(info.mod_revision, request.min_mod_revision, request.max_mod_revision)
-            && within(
+        let is_selected = !self.is_complete()
+            && in_bounds(info.mod_revision, request.min_mod_revision, request.max_mod_revision)
+            && in_bounds(
                 info.create_revision,
                 request.min_create_revision,
                 request.max_create_revision,
             );
-        if is_taken {
+        if is_selected {
             self.found.push(found);
-            if self.found.len() / 2 > self.wanted.max(UNSORTED_MIN) {
+            if self.found.len() / 2 > self.keys_max.max(UNSORTED_MIN) {
                 self.sort();
             }
         }
-        is_taken
+        is_selected
     }
 
-    /// Sorts the keys and truncates them to `wanted`. Ties stay in ascending key order.
+    /// Sorts the keys and truncates them to `keys_max`. Ties stay in ascending key order.
     fn sort(&mut self) {
         let order = self.request.sort_order();
         let target = self.request.sort_target();
@@ -391,14 +390,14 @@ impl<'a, 'r> Selection<'a, 'r> {
         } else if target != SortTarget::Key {
             self.found.sort_by(compare);
         }
-        self.found.truncate(self.wanted);
+        self.found.truncate(self.keys_max);
     }
 
     /// Returns the result, and whether the limit truncated it.
     fn finish(mut self) -> (Vec<KeyVersion<'a>>, bool) {
         self.sort();
-        let more = self.found.len() == self.wanted;
-        self.found.truncate(self.wanted - 1);
+        let more = self.found.len() == self.keys_max;
+        self.found.truncate(self.keys_max - 1);
         (self.found, more)
     }
 }

@@ -36,7 +36,8 @@ enum Field<'a> {
 impl RangeView<'_> {
     /// The length of the encoding.
     pub fn encoded_len(&self) -> usize {
-        let key_values = self.found.iter().map(|found| delimited_len(len(&self.fields_of(found))));
+        let key_values =
+            self.found.iter().map(|found| delimited_len(len(&self.key_value_fields(found))));
         encoding::message::encoded_len(HEADER, &self.header)
             + key_values.sum::<usize>()
             + len(&self.last_fields())
@@ -46,7 +47,7 @@ impl RangeView<'_> {
     pub fn encode(&self, out: &mut BytesMut) {
         encoding::message::encode(HEADER, &self.header, out);
         for found in &self.found {
-            let fields = self.fields_of(found);
+            let fields = self.key_value_fields(found);
             put_delimiter(KVS, len(&fields), out);
             put(&fields, out);
         }
@@ -62,7 +63,7 @@ impl RangeView<'_> {
     }
 
     /// The fields of a `KeyValue`.
-    fn fields_of<'a>(&self, (key, version): &KeyVersion<'a>) -> [Field<'a>; 6] {
+    fn key_value_fields<'a>(&self, (key, version): &KeyVersion<'a>) -> [Field<'a>; 6] {
         [
             Field::Data(1, key),
             Field::Number(2, version.info.create_revision),

@@ -136,13 +136,13 @@ impl Store {
             }
             return Ok(());
         }
-        let bare = self.bare(command);
-        if !Request::has_tag(bare) {
-            return crate::validate(bare);
+        let payload = self.strip_identity(command);
+        if !Request::has_tag(payload) {
+            return crate::validate(payload);
         }
         let checked = self
             .check_upgraded()
-            .and_then(|()| Request::decode(&command.slice_ref(bare))?.check(OPERATIONS_MAX));
+            .and_then(|()| Request::decode(&command.slice_ref(payload))?.check(OPERATIONS_MAX));
         checked.map_err(|error| error.to_string())
     }
 
@@ -154,13 +154,17 @@ impl Store {
 
 impl Store {
     /// Whether the history has all changes from this revision on, even if they are compacted.
-    pub(crate) fn keeps(&self, from: i64) -> bool {
+    pub(crate) fn retains_revision(&self, from: i64) -> bool {
         self.history.complete_from() <= from
     }
 
-    /// The changes starting at a [retained](Store::keeps) revision, skipping the first `skipped`
-    /// bytes.
-    pub(crate) fn kept_changes(&self, from: i64, skipped: u64) -> impl Iterator<Item = Change<'_>> {
+    /// The changes starting at a [retained](Store::retains_revision) revision, skipping the first
+    /// `skipped` bytes.
+    pub(crate) fn retained_changes(
+        &self,
+        from: i64,
+        skipped: u64,
+    ) -> impl Iterator<Item = Change<'_>> {
         self.history.changes_after(from, skipped)
     }
 
@@ -215,9 +219,9 @@ impl Store {
     pub(super) fn apply_request(
         &mut self,
         command: &Bytes,
-        memory: Option<&Bytes>,
+        buffer: Option<&Bytes>,
     ) -> Result<Response, StoreError> {
-        Execution::start(self, Request::decode(command)?)?.run(self, memory)
+        Execution::start(self, Request::decode(command)?)?.run(self, buffer)
     }
 
     pub(super) fn compact(&mut self, revision: i64) -> Result<CompactionResponse, StoreError> {

@@ -54,7 +54,7 @@ impl Store {
     pub(super) fn put(
         &mut self,
         put: &PutRequest,
-        memory: Option<&Bytes>,
+        buffer: Option<&Bytes>,
         budget: &mut ReadBudget,
     ) -> Result<PutResponse, StoreError> {
         self.check_lease(put)?;
@@ -78,17 +78,17 @@ impl Store {
         }
         match &kept_value {
             Some(value) => self.set(&put.key, value, lease, Some(value)),
-            None => self.set(&put.key, &put.value, lease, memory),
+            None => self.set(&put.key, &put.value, lease, buffer),
         };
         Ok(PutResponse { header: ResponseHeader::at(self.revision), prev_kv })
     }
 
-    /// Deletes the first keys of a range, and adds them to `so_far`. Returns the response when no
+    /// Deletes the first keys of a range, and adds them to `partial`. Returns the response when no
     /// key is left.
     pub(super) fn delete_range(
         &mut self,
         delete: &DeleteRangeRequest,
-        so_far: &mut DeleteRangeResponse,
+        partial: &mut DeleteRangeResponse,
         budget: &mut ReadBudget,
         keys_max: usize,
     ) -> Result<Option<DeleteRangeResponse>, StoreError> {
@@ -96,15 +96,15 @@ impl Store {
         if delete.prev_kv {
             for (key, entry) in entries() {
                 budget.take_bytes(key.as_slice(), &entry.value)?;
-                so_far.prev_kvs.push(entry.version().to_message(key.as_slice()));
+                partial.prev_kvs.push(entry.version().to_message(key.as_slice()));
             }
         }
         let keys: Vec<Key> = entries().map(|(key, _)| key.clone()).collect();
         for key in &keys {
-            so_far.deleted += i64::from(self.remove(key.as_slice()));
+            partial.deleted += i64::from(self.remove(key.as_slice()));
         }
-        so_far.header = ResponseHeader::at(self.revision);
-        Ok((keys.len() < keys_max).then(|| std::mem::take(so_far)))
+        partial.header = ResponseHeader::at(self.revision);
+        Ok((keys.len() < keys_max).then(|| std::mem::take(partial)))
     }
 
     fn check_lease(&self, put: &PutRequest) -> Result<(), StoreError> {
@@ -127,7 +127,7 @@ impl Store {
     ) -> Result<Plan<'t>, StoreError> {
         let mut plan = Plan::default();
         let oldest = LazyCell::new(oldest);
-        self.choose(txn, &mut plan, budget)?;
+        self.select_ops(txn, &mut plan, budget)?;
         for op in &plan.ops {
             if let Op::RequestPut(put) = op {
                 self.check_key_exists(put)?;
@@ -142,7 +142,7 @@ impl Store {
         Ok(plan)
     }
 
-    fn choose<'t>(
+    fn select_ops<'t>(
         &self,
         txn: &'t TxnRequest,
         plan: &mut Plan<'t>,
@@ -150,12 +150,12 @@ impl Store {
     ) -> Result<(), StoreError> {
         let mut succeeded = true;
         for compare in &txn.compare {
-            succeeded = succeeded && self.holds(compare, budget)?;
+            succeeded = succeeded && self.evaluate(compare, budget)?;
         }
         plan.outcomes.push(succeeded);
         for op in branch(txn, succeeded) {
             match op {
-                Op::RequestTxn(nested) => self.choose(nested, plan, budget)?,
+                Op::RequestTxn(nested) => self.select_ops(nested, plan, budget)?,
                 op => plan.ops.push(op),
             }
         }
@@ -164,14 +164,14 @@ impl Store {
 
     /// Whether a comparison holds for every key in its range. An empty range compares like a key
     /// whose metadata is all 0, except that value comparisons always fail.
-    fn holds(&self, compare: &Compare, budget: &mut ReadBudget) -> Result<bool, StoreError> {
+    fn evaluate(&self, compare: &Compare, budget: &mut ReadBudget) -> Result<bool, StoreError> {
         let mut is_empty = true;
         for (_, entry) in self.entries(KeyRange::new(&compare.key, &compare.range_end)) {
             is_empty = false;
             // Comparing long values takes longer than finding a key: one more step for each KiB.
             let compared = expected_value(compare).len().min(entry.value.len());
             budget.take_steps(1 + compared as u64 / 1024)?;
-            if !holds_for(compare, entry.info, &entry.value) {
+            if !evaluate_for_key(compare, entry.info, &entry.value) {
                 return Ok(false);
             }
         }
@@ -179,7 +179,7 @@ impl Store {
             return Ok(true);
         }
         let compares_value = compare.target == i32::from(CompareTarget::Value);
-        Ok(!compares_value && holds_for(compare, KeyInfo::default(), &[]))
+        Ok(!compares_value && evaluate_for_key(compare, KeyInfo::default(), &[]))
     }
 
     pub(super) fn txn_response(
@@ -188,7 +188,7 @@ impl Store {
         outcomes: Vec<bool>,
         results: Vec<OpResult>,
     ) -> TxnResponse {
-        let response = nest(txn, &mut outcomes.into_iter(), &mut results.into_iter());
+        let response = nest_results(txn, &mut outcomes.into_iter(), &mut results.into_iter());
         TxnResponse { header: ResponseHeader::at(self.revision), ..response }
     }
 }
@@ -199,7 +199,7 @@ fn branch(txn: &TxnRequest, succeeded: bool) -> impl Iterator<Item = &Op> {
 }
 
 /// Nests the flat operation results to match the transaction's structure.
-fn nest(
+fn nest_results(
     txn: &TxnRequest,
     outcomes: &mut std::vec::IntoIter<bool>,
     results: &mut std::vec::IntoIter<OpResult>,
@@ -207,7 +207,9 @@ fn nest(
     let succeeded = outcomes.next().expect("the plan has an outcome for each transaction");
     let responses = branch(txn, succeeded).map(|op| ResponseOp {
         response: match op {
-            Op::RequestTxn(nested) => Some(OpResult::ResponseTxn(nest(nested, outcomes, results))),
+            Op::RequestTxn(nested) => {
+                Some(OpResult::ResponseTxn(nest_results(nested, outcomes, results)))
+            }
             _ => results.next(),
         },
     });
@@ -223,7 +225,7 @@ fn expected_value(compare: &Compare) -> &[u8] {
 
 /// As in etcd, an operand of the wrong type counts as 0, an unknown target compares equal, and an
 /// unknown operator succeeds.
-fn holds_for(compare: &Compare, info: KeyInfo, value: &[u8]) -> bool {
+fn evaluate_for_key(compare: &Compare, info: KeyInfo, value: &[u8]) -> bool {
     let operand = match (CompareTarget::try_from(compare.target), &compare.target_union) {
         (Ok(CompareTarget::Version), Some(TargetUnion::Version(number)))
         | (Ok(CompareTarget::Create), Some(TargetUnion::CreateRevision(number)))

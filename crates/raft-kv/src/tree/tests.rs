@@ -11,7 +11,7 @@ type Model = BTreeMap<u32, u32>;
 
 /// Checks the counts, the bounds, and the fill of all nodes. Returns the depth.
 fn checked_depth(tree: &Subtree<u32, u32>, bound: Option<u32>, is_last: bool) -> usize {
-    let (len, max) = tree.fill();
+    let (len, max) = tree.occupancy();
     assert!(len <= max && (is_last || max / 2 <= len + 1), "{len} of {max}");
     match &tree.node {
         Node::Leaf(items) => {
@@ -20,7 +20,7 @@ fn checked_depth(tree: &Subtree<u32, u32>, bound: Option<u32>, is_last: bool) ->
             1
         }
         Node::Branch(children) => {
-            assert!(tree.count == count_of(children) && 2 <= len);
+            assert!(tree.count == total_count(children) && 2 <= len);
             assert!(bound.is_none_or(|bound| bound == children[0].0));
             let depths = children.iter().enumerate().map(|(at, (own, child))| {
                 checked_depth(

@@ -107,7 +107,7 @@ impl Watchers {
         let mut compacted = Vec::new();
         let mut ranges = Vec::new();
         for (&watch_id, watcher) in &stream.watchers {
-            if watcher.state == WatcherState::Behind && !store.keeps(watcher.next) {
+            if watcher.state == WatcherState::Behind && !store.retains_revision(watcher.next) {
                 compacted.push(watch_id);
             } else if watcher.state == WatcherState::Behind {
                 first = first.min(watcher.next);
@@ -117,19 +117,19 @@ impl Watchers {
 
         let work = stream.watchers.len() / WATCHERS_PER_WORK;
         if compacted.is_empty() {
-            let mut left = self.work.saturating_sub(work);
+            let mut remaining = self.work.saturating_sub(work);
             let try_spend = |cost| {
-                let has_work = left > 0 && ranges.len() <= SKIPPING_WATCHERS_MAX;
+                let has_work = remaining > 0 && ranges.len() <= SKIPPING_WATCHERS_MAX;
                 if has_work {
-                    left = left.saturating_sub(cost);
+                    remaining = remaining.saturating_sub(cost);
                 }
                 has_work
             };
             let next = store.skip_changes(first, &ranges, try_spend).min(self.position);
             // If skipping has used up the work, read nothing, because a later pass may skip
             // further.
-            let is_reading_done = left == 0 && first < next;
-            self.work = left;
+            let is_reading_done = remaining == 0 && first < next;
+            self.work = remaining;
             return Some(Pass {
                 stream: Some(id),
                 is_reading_done,
@@ -161,18 +161,20 @@ impl Watchers {
 
     /// Adds changes to the batches. Returns whether the pass needs no more of them.
     fn read(&mut self, pass: &mut Pass, store: &Store) -> bool {
-        if pass.revision > pass.last_revision.min(store.revision()) || !store.keeps(pass.revision) {
+        if pass.revision > pass.last_revision.min(store.revision())
+            || !store.retains_revision(pass.revision)
+        {
             return true;
         }
-        for change in store.kept_changes(pass.revision, pass.skipped) {
+        for change in store.retained_changes(pass.revision, pass.skipped) {
             if change.revision > pass.revision {
                 pass.revision = change.revision;
                 pass.skipped = 0;
-                let pauses = match pass.stream {
+                let should_yield = match pass.stream {
                     Some(_) => pass.has_stopped_watcher || pass.changes >= CATCH_UP_CHANGES,
                     None => !self.flush(pass, store),
                 };
-                if pauses || pass.revision > pass.last_revision {
+                if should_yield || pass.revision > pass.last_revision {
                     return true;
                 }
             }
@@ -298,7 +300,7 @@ impl Watchers {
         let is_stopped = matches!(state, WatcherState::Stopped | WatcherState::Oversized);
         if !batch.events.is_empty() {
             watcher.is_new = false;
-            watcher.is_quiet = false;
+            watcher.is_idle = false;
             let first_unsent = if is_stopped { next } else { pass.revision };
             let head = WatchResponse { watch_id, ..WatchResponse::at(first_unsent - 1) };
             let response = EncodedResponse::new(head, batch.events.into(), batch.cost);
@@ -307,8 +309,9 @@ impl Watchers {
         }
 
         // The store may have been replaced since the pass read the revision.
-        let is_whole = next < pass.revision && next <= store.revision() && store.keeps(next);
-        if state == WatcherState::Oversized && is_whole {
+        let is_complete =
+            next < pass.revision && next <= store.revision() && store.retains_revision(next);
+        if state == WatcherState::Oversized && is_complete {
             let len = batch.revision_len;
             let fragment = watcher.options.fragment;
             if MESSAGE_BYTES_MAX < len && !fragment {
@@ -328,7 +331,7 @@ impl Watchers {
                 watcher.next = next + 1;
                 watcher.state = pass.served_state();
                 watcher.is_new = false;
-                watcher.is_quiet = false;
+                watcher.is_idle = false;
                 return;
             }
             stream.bytes_needed = cost;
@@ -382,13 +385,13 @@ impl Memory {
 
 impl Watcher {
     fn wants(&self, change: &Change<'_>) -> bool {
-        let passes = self.options.passes(change);
-        passes && self.next <= change.revision
+        let is_accepted = self.options.accepts(change);
+        is_accepted && self.next <= change.revision
     }
 }
 
 impl WatchOptions {
-    pub(super) fn passes(&self, change: &Change<'_>) -> bool {
+    pub(super) fn accepts(&self, change: &Change<'_>) -> bool {
         if change.new.is_some() { self.puts } else { self.deletes }
     }
 }

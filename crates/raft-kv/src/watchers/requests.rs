@@ -63,11 +63,11 @@ impl Job {
         if key.len().max(request.range_end.len()) > KEY_BYTES_MAX + 1 {
             return Self::Reject(KEY_TOO_LONG);
         }
-        let passes = |filter: FilterType| !request.filters.contains(&filter.into());
+        let accepts = |filter: FilterType| !request.filters.contains(&filter.into());
         let options = WatchOptions {
             start_revision: request.start_revision,
-            puts: passes(FilterType::Noput),
-            deletes: passes(FilterType::Nodelete),
+            puts: accepts(FilterType::Noput),
+            deletes: accepts(FilterType::Nodelete),
             prev_kv: request.prev_kv,
             fragment: request.fragment,
             progress_notify: request.progress_notify,
@@ -80,7 +80,7 @@ impl Job {
             next: request.start_revision,
             state: WatcherState::UpToDate,
             is_new: true,
-            is_quiet: true,
+            is_idle: true,
             batch: Batch::default(),
         };
         Self::Create(request.watch_id, Box::new(watcher))
@@ -129,10 +129,10 @@ impl Watchers {
         let head = WatchResponse::at(store.revision());
         match job {
             Job::Create(watch_id, watcher) => self.create(id, watch_id, *watcher, store),
-            Job::Reject(reason) => self.respond(id, head.rejecting(reason)),
+            Job::Reject(reason) => self.respond(id, head.into_rejection(reason)),
             Job::Cancel(watch_id) => self.cancel((id, watch_id), head),
             Job::Progress => {
-                stream.owes_progress = true;
+                stream.progress_pending = true;
                 self.send_progress(id);
             }
             Job::Notify => self.notify(id),
@@ -147,15 +147,15 @@ impl Watchers {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let head = WatchResponse::at(store.revision());
         if let Err(error) = store.check_upgraded() {
-            self.respond(id, head.rejecting(&error.to_string()));
+            self.respond(id, head.into_rejection(&error.to_string()));
             return;
         }
         if watch_id != ANY_ID && stream.watchers.contains_key(&watch_id) {
-            self.respond(id, head.rejecting(ID_IN_USE));
+            self.respond(id, head.into_rejection(ID_IN_USE));
             return;
         }
         if self.index.len() >= WATCHERS_MAX || !self.memory.reserve_for_watchers(watcher.bytes()) {
-            self.respond(id, head.rejecting(TOO_MANY));
+            self.respond(id, head.into_rejection(TOO_MANY));
             return;
         }
 
@@ -177,7 +177,7 @@ impl Watchers {
             self.oldest_behind = self.oldest_behind.min(watcher.next);
         }
 
-        stream.notifies |= watcher.options.progress_notify;
+        stream.progress_notify |= watcher.options.progress_notify;
         self.index.insert((id, watch_id), &watcher);
         stream.watchers.insert(watch_id, watcher);
         self.respond(id, WatchResponse { watch_id, created: true, ..head });
@@ -189,7 +189,7 @@ impl Watchers {
     /// Responds to a pending progress request, unless one of the stream's watchers is behind.
     pub(super) fn send_progress(&mut self, id: StreamId) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        if stream.is_behind || !std::mem::take(&mut stream.owes_progress) {
+        if stream.is_behind || !std::mem::take(&mut stream.progress_pending) {
             return;
         }
         let revision = self.position - 1;
@@ -205,8 +205,8 @@ impl Watchers {
         let revision = self.position - 1;
         let mut due = Vec::new();
         for (&watch_id, watcher) in &mut stream.watchers {
-            let was_quiet = std::mem::replace(&mut watcher.is_quiet, true);
-            if was_quiet && watcher.options.progress_notify && watcher.has_reached(revision) {
+            let was_idle = std::mem::replace(&mut watcher.is_idle, true);
+            if was_idle && watcher.options.progress_notify && watcher.has_reached(revision) {
                 due.push(watch_id);
             }
         }
@@ -239,7 +239,7 @@ impl WatchResponse {
         Self { compact_revision, ..Self::at(0) }
     }
 
-    fn rejecting(self, reason: &str) -> Self {
+    fn into_rejection(self, reason: &str) -> Self {
         let cancel_reason = reason.to_owned();
         Self { watch_id: NO_WATCHER, created: true, canceled: true, cancel_reason, ..self }
     }

@@ -146,17 +146,17 @@ impl EncodedResponse {
     /// Encodes the next chunk of a large revision, if any.
     fn encode_more(&mut self) {
         let Some(rest) = self.rest.as_mut().filter(|rest| rest.len > 0) else { return };
-        let left = rest.len.saturating_sub(ENCODE_CHUNK_BYTES);
+        let remaining = rest.len.saturating_sub(ENCODE_CHUNK_BYTES);
         for change in rest.history.changes_after(rest.revision, rest.skipped) {
             rest.skipped += change.size();
             if KeyRange::new(&rest.key, &rest.range_end).contains(change.key)
-                && rest.options.passes(&change)
+                && rest.options.accepts(&change)
             {
                 let event = encode_event(&change, rest.options.prev_kv);
                 rest.len -= event.len();
                 self.events.push_back(event);
             }
-            if rest.len <= left {
+            if rest.len <= remaining {
                 return;
             }
         }

@@ -61,7 +61,7 @@ pub(super) struct BlockWriter {
 
 impl BlockWriter {
     /// Prepares to append at `end`.
-    pub(super) fn at(file: &DualModeFile, end: u64) -> io::Result<Self> {
+    pub(super) fn new(file: &DualModeFile, end: u64) -> io::Result<Self> {
         let file = file.cached()?;
         let buffer = vec![0; CHUNK + BLOCK];
         let file_len = file.metadata()?.len();
@@ -143,7 +143,7 @@ mod tests {
             let file = DualModeFile::new(tempfile::tempfile().unwrap());
             let mut expected = vec![0xee; start + lengths.iter().sum::<usize>()];
             file.cached().unwrap().write_all_at(&expected, 0).unwrap();
-            let mut writer = BlockWriter::at(&file, start as u64).unwrap();
+            let mut writer = BlockWriter::new(&file, start as u64).unwrap();
             writer.is_direct = is_direct;
             let mut end = start;
             for (number, length) in (1_u8..).zip(lengths) {

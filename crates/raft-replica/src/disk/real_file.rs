@@ -24,17 +24,17 @@ impl RealFile {
 
 impl DiskFile for RealFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        let mut done = 0;
-        while let Some(rest) = buffer.get_mut(done..).filter(|rest| !rest.is_empty()) {
-            let position = offset.saturating_add(u64::try_from(done).unwrap_or(u64::MAX));
+        let mut filled = 0;
+        while let Some(rest) = buffer.get_mut(filled..).filter(|rest| !rest.is_empty()) {
+            let position = offset.saturating_add(u64::try_from(filled).unwrap_or(u64::MAX));
             match self.file.cached()?.read_at(rest, position) {
                 Ok(0) => break,
-                Ok(count) => done = done.saturating_add(count),
+                Ok(count) => filled = filled.saturating_add(count),
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => (),
                 Err(error) => return Err(error),
             }
         }
-        Ok(done)
+        Ok(filled)
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
@@ -45,7 +45,7 @@ impl DiskFile for RealFile {
     fn append_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
         let mut writer = match self.writer.take() {
             Some(writer) if writer.end() == offset => writer,
-            Some(_) | None => BlockWriter::at(&self.file, offset)?,
+            Some(_) | None => BlockWriter::new(&self.file, offset)?,
         };
         writer.append(&self.file, data)?;
         self.writer = Some(writer);
@@ -88,7 +88,7 @@ impl DiskFile for RealFile {
 /// 6.13 and later update them on the next write, which slows down that write and its fsync.
 fn link_count(file: &File) -> io::Result<u64> {
     match statx(file, "", AtFlags::EMPTY_PATH, StatxFlags::NLINK) {
-        Ok(found) if found.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(found.stx_nlink.into()),
+        Ok(stat) if stat.stx_mask & StatxFlags::NLINK.bits() != 0 => Ok(stat.stx_nlink.into()),
         // Old kernels and some sandboxes do not support `statx`.
         _ => Ok(file.metadata()?.nlink()),
     }

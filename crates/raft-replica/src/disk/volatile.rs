@@ -85,7 +85,7 @@ pub struct Unsynced {
 pub struct VolatileDisk(Arc<DiskState>);
 
 struct DiskState {
-    below: Arc<dyn Disk>,
+    inner: Arc<dyn Disk>,
     /// Paths outside this directory go straight to the underlying disk.
     root: PathBuf,
     injector: Arc<dyn FaultInjector>,
@@ -111,9 +111,9 @@ struct Inode {
 /// The location of a file.
 struct FileLocation {
     /// The path on the underlying disk.
-    path_below: PathBuf,
-    /// Whether `path_below` is a temporary name that this disk chose.
-    nameless: bool,
+    inner_path: PathBuf,
+    /// Whether `inner_path` is a temporary name that this disk chose.
+    is_unnamed: bool,
     /// Whether the process has deleted or replaced the file.
     is_deleted: bool,
 }
@@ -125,10 +125,10 @@ const EIO: i32 = 5;
 const ENOSPC: i32 = 28;
 
 impl VolatileDisk {
-    /// Creates a disk on top of `below`, with faults for everything in `root`.
-    pub fn new(below: Arc<dyn Disk>, root: &Path, injector: Arc<dyn FaultInjector>) -> Self {
+    /// Creates a disk on top of `inner`, with faults for everything in `root`.
+    pub fn new(inner: Arc<dyn Disk>, root: &Path, injector: Arc<dyn FaultInjector>) -> Self {
         Self(Arc::new(DiskState {
-            below,
+            inner,
             root: root.to_owned(),
             injector,
             names: Mutex::default(),
@@ -138,7 +138,7 @@ impl VolatileDisk {
 
     /// The amount of data that a power loss would destroy now.
     pub fn unsynced(&self) -> Unsynced {
-        self.0.unsynced.now()
+        self.0.unsynced.load()
     }
 
     fn is_outside(&self, path: &Path) -> bool {
@@ -152,7 +152,7 @@ impl DiskState {
     }
 
     fn report_unsynced(&self) {
-        self.injector.told(self.unsynced.now());
+        self.injector.told(self.unsynced.load());
     }
 
     fn check_space(&self) -> io::Result<()> {
@@ -161,7 +161,7 @@ impl DiskState {
 }
 
 impl Gauge {
-    fn now(&self) -> Unsynced {
+    fn load(&self) -> Unsynced {
         Unsynced {
             bytes: self.bytes.load(Ordering::Relaxed),
             names: self.names.load(Ordering::Relaxed),
@@ -170,40 +170,40 @@ impl Gauge {
 }
 
 impl Inode {
-    fn path_below(&self) -> PathBuf {
-        guard(&self.location).path_below.clone()
+    fn inner_path(&self) -> PathBuf {
+        guard(&self.location).inner_path.clone()
     }
 
-    fn moved(&self, path_below: PathBuf) {
+    fn set_inner_path(&self, inner_path: PathBuf) {
         let mut location = guard(&self.location);
-        location.path_below = path_below;
-        location.nameless = false;
+        location.inner_path = inner_path;
+        location.is_unnamed = false;
     }
 
     /// Runs `work` on the content, and updates the count of unsynced bytes.
-    fn with<T>(&self, work: impl FnOnce(&mut Bytes) -> T) -> T {
+    fn with_content<T>(&self, work: impl FnOnce(&mut Bytes) -> T) -> T {
         let mut bytes = guard(&self.bytes);
         let before = bytes.unsynced();
-        let done = work(&mut bytes);
+        let result = work(&mut bytes);
         let after = bytes.unsynced();
         drop(bytes);
         let gauge = &self.disk.unsynced.bytes;
         gauge.fetch_add(after, Ordering::Relaxed);
         gauge.fetch_sub(before, Ordering::Relaxed);
         self.disk.report_unsynced();
-        done
+        result
     }
 }
 
 impl Drop for Inode {
     fn drop(&mut self) {
-        let left = guard(&self.bytes).unsynced();
-        self.disk.unsynced.bytes.fetch_sub(left, Ordering::Relaxed);
+        let remaining = guard(&self.bytes).unsynced();
+        self.disk.unsynced.bytes.fetch_sub(remaining, Ordering::Relaxed);
         let location = guard(&self.location);
-        if location.is_deleted && location.nameless {
+        if location.is_deleted && location.is_unnamed {
             // If this fails, the file remains until the directory is next locked. `list` never
             // shows it.
-            drop(self.disk.below.remove(&location.path_below));
+            drop(self.disk.inner.remove(&location.inner_path));
         }
     }
 }
@@ -212,14 +212,14 @@ impl DiskFile for OpenFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         let count = guard(&self.0.bytes).read_at(offset, buffer)?;
         let read = buffer.get_mut(..count).unwrap_or_default();
-        self.0.disk.injector.read(&self.0.path_below(), offset, read);
+        self.0.disk.injector.read(&self.0.inner_path(), offset, read);
         Ok(count)
     }
 
     fn write_at(&mut self, offset: u64, data: &[u8]) -> io::Result<()> {
         let inode = &self.0;
         let disk = &self.0.disk;
-        inode.with(|bytes| {
+        inode.with_content(|bytes| {
             if bytes.len() < offset.saturating_add(data.len() as u64) {
                 disk.check_space()?;
             }
@@ -233,11 +233,11 @@ impl DiskFile for OpenFile {
         match disk.injector.sync() {
             SyncFate::Lies => return Ok(()),
             SyncFate::Fails => {
-                self.0.with(Bytes::forget);
+                self.0.with_content(Bytes::fail_sync);
                 return Err(io::Error::from_raw_os_error(EIO));
             }
             SyncFate::Done => {
-                let synced = self.0.with(Bytes::sync);
+                let synced = self.0.with_content(Bytes::sync);
                 disk.injector.synced();
                 synced?;
             }
@@ -260,7 +260,7 @@ impl DiskFile for OpenFile {
     fn set_len(&mut self, len: u64) -> io::Result<()> {
         let inode = &self.0;
         let disk = &self.0.disk;
-        inode.with(|bytes| {
+        inode.with_content(|bytes| {
             if bytes.len() < len {
                 disk.check_space()?;
             }
@@ -272,20 +272,20 @@ impl DiskFile for OpenFile {
 impl Disk for VolatileDisk {
     fn create_dir(&self, dir: &Path) -> io::Result<()> {
         self.0.check_space()?;
-        self.0.below.create_dir(dir)
+        self.0.inner.create_dir(dir)
     }
 
     fn list(&self, dir: &Path) -> io::Result<Vec<String>> {
         if self.is_outside(dir) {
-            return self.0.below.list(dir);
+            return self.0.inner.list(dir);
         }
-        self.0.names().list(&*self.0.below, dir)
+        self.0.names().list(&*self.0.inner, dir)
     }
 
     fn create_new(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         self.0.check_space()?;
         if self.is_outside(path) {
-            return self.0.below.create_new(path);
+            return self.0.inner.create_new(path);
         }
         let inode = names::create(&self.0, path)?;
         Ok(Box::new(OpenFile(inode)))
@@ -293,33 +293,33 @@ impl Disk for VolatileDisk {
 
     fn open(&self, path: &Path) -> io::Result<Box<dyn DiskFile>> {
         if self.is_outside(path) {
-            return self.0.below.open(path);
+            return self.0.inner.open(path);
         }
         Ok(Box::new(OpenFile(names::find(&self.0, path)?)))
     }
 
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
         if self.is_outside(from) {
-            return self.0.below.rename(from, to);
+            return self.0.inner.rename(from, to);
         }
         names::rename(&self.0, from, to)
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
         if self.is_outside(path) {
-            return self.0.below.remove(path);
+            return self.0.inner.remove(path);
         }
         names::remove(&self.0, path)
     }
 
     fn sync_dir(&self, dir: &Path) -> io::Result<()> {
         if self.is_outside(dir) {
-            return self.0.below.sync_dir(dir);
+            return self.0.inner.sync_dir(dir);
         }
         match self.0.injector.sync() {
             SyncFate::Lies => Ok(()),
             SyncFate::Fails => {
-                names::forget(&self.0, dir);
+                names::fail_sync(&self.0, dir);
                 Err(io::Error::from_raw_os_error(EIO))
             }
             SyncFate::Done => {
@@ -339,8 +339,8 @@ impl Disk for VolatileDisk {
     }
 
     fn lock(&self, dir: &Path) -> Result<Box<dyn DirLock>, LockError> {
-        let lock = self.0.below.lock(dir)?;
-        names::sweep(&*self.0.below, &self.0.root);
+        let lock = self.0.inner.lock(dir)?;
+        names::remove_unnamed(&*self.0.inner, &self.0.root);
         Ok(lock)
     }
 }

@@ -48,9 +48,9 @@ impl<S: StateMachine> Replica<S> {
         self.node.step(now, Input::Read(token));
     }
 
-    /// Notes that the state contains every write that was acknowledged before a request.
+    /// Records that the state contains every write that was acknowledged before a request.
     pub(super) fn await_snapshot(&mut self, token: Token, request: BackupRequest) {
-        request.note_up_to_date();
+        request.mark_up_to_date();
         let index = self.state.applied.index;
         self.backups.waiting.push(WaitingBackup { token, index, request });
     }
@@ -65,7 +65,7 @@ impl<S: StateMachine> Replica<S> {
             let WaitingBackup { token, index, ref request } = waiting;
             if request.is_finished() {
                 // Nobody reads this response, but every request must get one.
-                self.answer(token, Outcome::Done);
+                self.respond(token, Outcome::Done);
             } else if let Some(meta) = newest.as_ref().filter(|meta| index <= meta.last.index) {
                 self.backups.being_copied.push((meta.last, request.clone()));
                 let job = Job::Open { meta: meta.clone(), token, request: request.clone() };
@@ -79,7 +79,7 @@ impl<S: StateMachine> Replica<S> {
     /// Rejects the backups that need a new snapshot, because the disk is full.
     pub(super) fn reject_backups(&mut self) {
         for WaitingBackup { token, .. } in std::mem::take(&mut self.backups.waiting) {
-            self.answer(token, Outcome::Refused(Refused::DiskFull));
+            self.respond(token, Outcome::Refused(Refused::DiskFull));
         }
     }
 }

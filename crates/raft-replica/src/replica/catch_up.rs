@@ -15,7 +15,7 @@ use super::Replica;
 use crate::state_machine::StateMachine;
 
 /// The minimum transfer rate worth waiting for, in bytes per millisecond: about 16 MiB/s.
-const RATE_MIN: u64 = 16 << 10;
+const BYTES_PER_MS_MIN: u64 = 16 << 10;
 
 /// After giving up on a slow transfer, the leader stops waiting for transfers for this multiple of
 /// the time it spent waiting.
@@ -51,12 +51,12 @@ impl<S: StateMachine> Replica<S> {
     /// Sets the log's memory limit during a transfer. The leader waits for the transfer of the
     /// oldest snapshot whose subsequent entries are still in the log. A quarter of the remaining
     /// memory is available immediately, and the rest in proportion to the transfer's progress.
-    pub(super) fn pace_log_by_transfer(&mut self) {
+    pub(super) fn throttle_log_for_transfer(&mut self) {
         let now = self.node.now();
         let base = self.node.first_index().prev();
         let useful = self.node.live_transfers().filter(|(meta, _)| base <= meta.last.index);
         let oldest = useful.min_by_key(|(meta, offset)| (meta.last.index, *offset));
-        let earlier = self.catch_up.awaited.take();
+        let previous = self.catch_up.awaited.take();
         let Some((meta, offset)) = oldest else { return };
         let used = self.memory_use().log;
         let limit = self.log_memory_max();
@@ -70,9 +70,9 @@ impl<S: StateMachine> Replica<S> {
             log_bytes_at_start: used,
             log_limit: used,
         };
-        let awaited = earlier.filter(|awaited| awaited.last == meta.last).unwrap_or(new);
+        let awaited = previous.filter(|awaited| awaited.last == meta.last).unwrap_or(new);
         let waited = now.since(awaited.since);
-        let offset_at_min_rate = millis(waited).saturating_mul(RATE_MIN);
+        let offset_at_min_rate = millis(waited).saturating_mul(BYTES_PER_MS_MIN);
         if meta.size < offset_at_min_rate {
             self.catch_up.backoff_until = now.after(waited.saturating_mul(BACKOFF_FACTOR));
             return;
@@ -88,11 +88,11 @@ impl<S: StateMachine> Replica<S> {
 
     /// Restarts stale transfers with the newly built snapshot. A transfer is stale if its peer has
     /// received nothing yet and the entries after its snapshot have been compacted.
-    pub(super) fn renew_transfers(&mut self, now: Instant) {
+    pub(super) fn restart_stale_transfers(&mut self, now: Instant) {
         let base = self.node.first_index().prev();
         let transfers = self.node.live_transfers();
-        let outdated = transfers.filter(|(meta, offset)| *offset == 0 && meta.last.index < base);
-        for last in outdated.map(|(meta, _)| meta.last).collect::<Vec<_>>() {
+        let stale = transfers.filter(|(meta, offset)| *offset == 0 && meta.last.index < base);
+        for last in stale.map(|(meta, _)| meta.last).collect::<Vec<_>>() {
             self.node.step(now, Input::SnapshotFailed { last });
         }
     }

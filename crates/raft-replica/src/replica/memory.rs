@@ -214,8 +214,8 @@ impl<S: StateMachine> Replica<S> {
         match limit.saturating_sub(log + snapshot) {
             // If no snapshot can compact the log, it may be full of entries that only another entry
             // can commit or replace. Leave one byte of capacity for that.
-            0 if !self.will_shorten_log() => 1,
-            room => room,
+            0 if !self.can_compact_log() => 1,
+            available => available,
         }
     }
 
@@ -255,7 +255,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Restarts peak size tracking at a new snapshot. The snapshot holds the frozen state if this
     /// node built it, or the current state if it has just been loaded.
-    pub(super) fn note_new_snapshot(&mut self) {
+    pub(super) fn reset_state_peak(&mut self) {
         let frozen = self.memory.frozen.map(|frozen| frozen.state_peak);
         self.memory.state_peak = frozen.unwrap_or_else(|| self.state_bytes());
     }
@@ -332,7 +332,7 @@ impl<S: StateMachine> Replica<S> {
         self.turn.snapshots.push(SnapshotJob(Job::Discard(Box::new(machine))));
     }
 
-    /// Notes that a snapshot of the current state is being written.
+    /// Records that a snapshot of the current state is being written.
     pub(super) fn freeze(&mut self) {
         let applied = self.state.applied.index;
         let bytes = self.state_bytes();
@@ -341,17 +341,17 @@ impl<S: StateMachine> Replica<S> {
         self.memory.frozen = Some(frozen);
     }
 
-    /// Notes what an applied entry has copied from a frozen state.
-    pub(super) fn note_copies(&mut self, entry: &Entry) {
+    /// Records what an applied entry has copied from a frozen state.
+    pub(super) fn record_copies(&mut self, entry: &Entry) {
         if let Some(frozen) = &mut self.memory.frozen
-            && let Some(command) = command_of(entry)
+            && let Some(command) = decode_command(entry)
         {
             frozen.extra_items += self.state.machine.items_written_max(&command).saturating_sub(1);
         }
     }
 
-    /// Notes that the snapshot is no longer being written.
-    pub(super) fn thaw(&mut self) {
+    /// Records that the snapshot is no longer being written.
+    pub(super) fn unfreeze(&mut self) {
         self.memory.frozen = None;
     }
 
@@ -361,12 +361,12 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Whether the log needs so much memory that writes will soon wait for a snapshot.
-    pub(super) fn must_shorten_log(&self) -> bool {
+    pub(super) fn needs_compaction(&self) -> bool {
         self.log_memory_max() < self.log_bytes_with(Index(0), ENTRY_OVERHEAD)
     }
 }
 
-pub(super) fn command_of(entry: &Entry) -> Option<Bytes> {
-    let Content::Command { command, .. } = Content::of(entry)? else { return None };
+pub(super) fn decode_command(entry: &Entry) -> Option<Bytes> {
+    let Content::Command { command, .. } = Content::from_entry(entry)? else { return None };
     Some(command)
 }

@@ -41,22 +41,22 @@ pub(super) struct PendingReads {
 
 impl PendingReads {
     /// Adds a read that needs a read index. The caller must request one from the core.
-    pub(super) fn add_linearizable(&mut self, token: Token, reading: ReadKind) {
-        self.all.insert(token, reading);
+    pub(super) fn add_linearizable(&mut self, token: Token, kind: ReadKind) {
+        self.all.insert(token, kind);
     }
 
     /// Adds a read that is due immediately.
-    pub(super) fn add_stale(&mut self, token: Token, reading: ReadKind) {
-        self.all.insert(token, reading);
+    pub(super) fn add_stale(&mut self, token: Token, kind: ReadKind) {
+        self.all.insert(token, kind);
         self.due.push_back(token);
     }
 
-    pub(super) fn note_read_indexes(&mut self, reads: Vec<ReadReady>) {
+    pub(super) fn record_read_indexes(&mut self, reads: Vec<ReadReady>) {
         self.ready.extend(reads.into_iter().map(|read| (read.index, read.token)));
     }
 
     /// Makes the ready reads due, up to the first read whose index is not applied.
-    pub(super) fn note_applied(&mut self, applied: Index) {
+    pub(super) fn record_applied(&mut self, applied: Index) {
         while let Some((_, token)) = self.ready.pop_front_if(|(index, _)| *index <= applied) {
             self.due.push_back(token);
         }
@@ -69,8 +69,8 @@ impl PendingReads {
     /// Removes and returns the read that has been due longest.
     pub(super) fn pop_due(&mut self) -> Option<(Token, ReadKind)> {
         while let Some(token) = self.due.pop_front() {
-            if let Some(reading) = self.all.remove(&token) {
-                return Some((token, reading));
+            if let Some(kind) = self.all.remove(&token) {
+                return Some((token, kind));
             }
         }
         None
@@ -105,13 +105,13 @@ mod tests {
         for &index in indexes {
             let token = Token(index);
             reads.add_linearizable(token, ReadKind::Applied);
-            reads.note_read_indexes(vec![ReadReady { token, index: Index(index) }]);
+            reads.record_read_indexes(vec![ReadReady { token, index: Index(index) }]);
         }
         reads
     }
 
     fn due_after(reads: &mut PendingReads, applied: u64) -> Vec<u64> {
-        reads.note_applied(Index(applied));
+        reads.record_applied(Index(applied));
         std::iter::from_fn(|| reads.pop_due()).map(|(token, _)| token.0).collect()
     }
 

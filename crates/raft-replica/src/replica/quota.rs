@@ -66,7 +66,7 @@ impl Quota {
     }
 
     /// Drops the batches that are fully applied, which no longer count anyway.
-    pub(super) fn forget_applied(&mut self, applied: Index) {
+    pub(super) fn drop_applied(&mut self, applied: Index) {
         while self.batches.pop_front_if(|batch| batch.last <= applied).is_some() {}
     }
 
@@ -113,7 +113,7 @@ mod tests {
         for (applied, remaining) in [(1, 3), (2, 2), (4, 1), (5, 0)] {
             let mut quota = three_batches();
             let bound = quota.growth_max_after(Index(applied));
-            quota.forget_applied(Index(applied));
+            quota.drop_applied(Index(applied));
             assert_eq!(quota.batches.len(), remaining);
             assert_eq!(quota.growth_max_after(Index(applied)), bound);
 

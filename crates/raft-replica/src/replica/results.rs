@@ -22,7 +22,7 @@ impl<S: StateMachine> Replica<S> {
         self.turn_limits.set_result_bytes_max(bytes);
     }
 
-    /// Has the state machine prepare the next entry. Returns whether this turn can apply it.
+    /// Lets the state machine prepare the next entry. Returns whether this turn can apply it.
     pub(super) fn prepare(&mut self, envelope: Option<&Envelope>) -> bool {
         while self.turn_limits.may_apply() {
             match self.state.prepare(envelope) {
@@ -46,7 +46,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Defers the entries from position `at` onwards to the next turn.
-    pub(super) fn postpone(&mut self, committed: &Committed, at: usize) {
+    pub(super) fn defer_entries(&mut self, committed: &Committed, at: usize) {
         let entries = committed.entries.part(at..committed.entries.len());
         let first = entries.first().map_or(Index(0), |entry| entry.id.index);
         let tokens = committed.tokens.iter().filter(|(index, _)| first <= *index);
@@ -58,20 +58,20 @@ impl<S: StateMachine> Replica<S> {
     /// loading.
     pub(super) fn serve_ready_reads(&mut self) {
         let applied = self.state.applied.index;
-        self.reads.note_applied(applied);
+        self.reads.record_applied(applied);
         while self.loading.is_none()
             && self.turn_limits.has_result_budget()
-            && let Some((token, reading)) = self.reads.pop_due()
+            && let Some((token, kind)) = self.reads.pop_due()
         {
-            match reading {
+            match kind {
                 ReadKind::Query(query) => self.serve_query(token, &query),
                 ReadKind::Backup(request) => self.await_snapshot(token, request),
                 ReadKind::Machine => {
                     self.turn_limits.count_machine_read();
-                    self.answer(token, Outcome::Read { applied, result: Bytes::new() });
+                    self.respond(token, Outcome::Read { applied, result: Bytes::new() });
                 }
                 ReadKind::Applied => {
-                    self.answer(token, Outcome::Read { applied, result: Bytes::new() });
+                    self.respond(token, Outcome::Read { applied, result: Bytes::new() });
                 }
             }
         }
@@ -83,10 +83,10 @@ impl<S: StateMachine> Replica<S> {
             Ok(result) => Outcome::Read { applied, result },
             Err(Invalid(text)) => Outcome::Refused(Refused::Invalid(text)),
         };
-        self.answer(token, outcome);
+        self.respond(token, outcome);
     }
 
-    pub(super) fn answer(&mut self, token: Token, outcome: Outcome) {
+    pub(super) fn respond(&mut self, token: Token, outcome: Outcome) {
         self.count_result(&outcome);
         self.turn.answers.push(Answer { token, outcome });
     }

@@ -12,7 +12,7 @@ use raft_core::{Index, Input, Instant};
 use super::Replica;
 use crate::envelope::Content;
 use crate::request::{Outcome, Refused, Request, RequestKind};
-use crate::sessions::{Owner, Verdict};
+use crate::sessions::{DedupResult, Owner};
 use crate::state_machine::StateMachine;
 
 impl<S: StateMachine> Replica<S> {
@@ -22,21 +22,21 @@ impl<S: StateMachine> Replica<S> {
         &mut self,
         now: Instant,
         clock_ms: u64,
-        refused: Vec<(Owner, Request, Refused)>,
+        rejected: Vec<(Owner, Request, Refused)>,
     ) {
         // Scan the log at most once, and only if a rejected request has a session.
         let mut unapplied = None;
         let mut retries = Vec::new();
-        for (client, request, why) in refused {
+        for (client, request, reason) in rejected {
             if let RequestKind::Command { session: Some(header), command } = &request.kind
                 && let unapplied = unapplied.get_or_insert_with(|| self.unapplied_writes())
                 && let Some((first_client, first)) = unapplied.get(&(header.id, header.sequence))
                 && first == command
-                && first_client.admits(&client)
+                && first_client.is_usable_by(&client)
             {
                 retries.push(self.proposal(clock_ms, client, request));
             } else {
-                self.reject_write(&client, &request, why);
+                self.reject_write(&client, &request, reason);
             }
         }
         if !retries.is_empty() {
@@ -45,22 +45,22 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Rejects a request, unless its session has a cached response for it.
-    pub(super) fn reject_write(&mut self, client: &Owner, request: &Request, why: Refused) {
-        let earlier = match &request.kind {
+    pub(super) fn reject_write(&mut self, client: &Owner, request: &Request, reason: Refused) {
+        let cached = match &request.kind {
             RequestKind::Command { session: Some(header), .. } => {
-                self.state.sessions.recall(client, header)
+                self.state.sessions.cached_response(client, header)
             }
             RequestKind::Command { session: None, .. } | RequestKind::OpenSession => None,
         };
-        let outcome = match earlier {
-            Some(Verdict::Repeat(id, result)) => {
+        let outcome = match cached {
+            Some(DedupResult::Duplicate(id, result)) => {
                 self.duplicates += 1;
                 Outcome::Applied { id, result, duplicate: true }
             }
-            Some(Verdict::Refused(stale)) => Outcome::Refused(stale),
-            Some(Verdict::New) | None => Outcome::Refused(why),
+            Some(DedupResult::Refused(stale)) => Outcome::Refused(stale),
+            Some(DedupResult::New) | None => Outcome::Refused(reason),
         };
-        self.answer(request.token, outcome);
+        self.respond(request.token, outcome);
     }
 
     /// The client and the command of each write that is in the log but not applied, by session and
@@ -68,7 +68,7 @@ impl<S: StateMachine> Replica<S> {
     fn unapplied_writes(&self) -> BTreeMap<(u64, u64), (Owner, Bytes)> {
         let indexes = self.state.applied.index.next().0..=self.node.last().index.0;
         let contents =
-            indexes.rev().filter_map(|index| Content::of(self.node.entry(Index(index))?));
+            indexes.rev().filter_map(|index| Content::from_entry(self.node.entry(Index(index))?));
         // If several entries have the same key, the earliest wins.
         let writes = contents.filter_map(|content| match content {
             Content::Command { session: Some(header), client, command } => {

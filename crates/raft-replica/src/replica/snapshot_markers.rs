@@ -28,16 +28,16 @@ impl SnapshotMarkers {
     }
 
     /// Records the marker, if any, in a persist bound for the WAL writer.
-    pub(super) fn note_write(&mut self, persist: &Persist) {
+    pub(super) fn record_write(&mut self, persist: &Persist) {
         let compacted = persist.compact.as_ref().map(|compact| &compact.snapshot);
         if let Some(meta) = compacted.or(persist.install.as_ref()) {
             self.pending = Some((persist.seq, meta.clone()));
         }
     }
 
-    /// Notes that all persists up to `seq` are durable. If they include the pending marker, returns
-    /// its snapshot.
-    pub(super) fn note_persisted(&mut self, seq: u64) -> Option<&SnapshotMeta> {
+    /// Records that all persists up to `seq` are durable. If they include the pending marker,
+    /// returns its snapshot.
+    pub(super) fn record_persisted(&mut self, seq: u64) -> Option<&SnapshotMeta> {
         let (_, meta) = self.pending.take_if(|(marker_seq, _)| *marker_seq <= seq)?;
         self.durable = Some(meta);
         self.durable()

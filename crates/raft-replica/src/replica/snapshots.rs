@@ -11,9 +11,9 @@ use crate::state::StateImage;
 use crate::state_machine::StateMachine;
 
 /// The initial backoff after a snapshot fails on a full disk. It doubles with each failure, up to
-/// `DOUBLINGS_MAX` times.
+/// `BACKOFF_EXPONENT_MAX` times.
 const INITIAL_BACKOFF: Duration = Duration::from_secs(1);
-const DOUBLINGS_MAX: u32 = 6;
+const BACKOFF_EXPONENT_MAX: u32 = 6;
 
 /// The maximum backoff while a backup or writes are waiting for the snapshot.
 const AWAITED_BACKOFF_MAX: Duration = Duration::from_secs(2);
@@ -64,12 +64,12 @@ pub(super) struct FailedSnapshots {
 impl FailedSnapshots {
     /// Records a failure and starts a backoff.
     pub(super) fn add(&mut self, now: Instant) {
-        self.backoff = Some((now, INITIAL_BACKOFF * (1 << self.count.min(DOUBLINGS_MAX))));
+        self.backoff = Some((now, INITIAL_BACKOFF * (1 << self.count.min(BACKOFF_EXPONENT_MAX))));
         self.count = self.count.saturating_add(1);
     }
 
     /// Allows the next attempt now.
-    pub(super) fn end_backoff(&mut self) {
+    pub(super) fn clear_backoff(&mut self) {
         self.backoff = None;
     }
 }
@@ -78,10 +78,10 @@ impl<S: StateMachine> Replica<S> {
     /// Whether the replica is backing off after a failed snapshot. It is not always notified when
     /// space is freed, so the backoff is capped while clients are waiting.
     fn is_backing_off(&self) -> bool {
-        let Some((since, length)) = self.failed_snapshots.backoff else { return false };
-        let is_awaited = self.backups.need_snapshot() || self.must_shorten_log();
-        let length = if is_awaited { length.min(AWAITED_BACKOFF_MAX) } else { length };
-        self.node.now() < since.after(length)
+        let Some((since, duration)) = self.failed_snapshots.backoff else { return false };
+        let is_awaited = self.backups.need_snapshot() || self.needs_compaction();
+        let duration = if is_awaited { duration.min(AWAITED_BACKOFF_MAX) } else { duration };
+        self.node.now() < since.after(duration)
     }
 
     /// The snapshots to retain in addition to `newest`, whose marker is durable: those being sent
@@ -92,8 +92,8 @@ impl<S: StateMachine> Replica<S> {
             Apply::Install(meta) => Some(meta.last),
             Apply::Entries(_) => None,
         });
-        let read = self.node.snapshots_being_sent().chain(self.backups.snapshots());
-        RetainedSnapshots { newest, needed: read.chain(to_load).collect() }
+        let in_use = self.node.snapshots_being_sent().chain(self.backups.snapshots());
+        RetainedSnapshots { newest, needed: in_use.chain(to_load).collect() }
     }
 
     /// Removes all snapshots that are not needed, because the disk had no space for a new one. The
@@ -101,7 +101,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn make_space_for_snapshot(&mut self) {
         if let Some(newest) = self.markers.durable().cloned() {
             let retained = self.retained(newest);
-            self.turn.snapshots.push(SnapshotJob(Job::Forget(retained)));
+            self.turn.snapshots.push(SnapshotJob(Job::Prune(retained)));
         }
     }
 
@@ -125,8 +125,8 @@ impl<S: StateMachine> Replica<S> {
         // Each byte counts as a nanosecond.
         let load_ns = last_size + ITEM_LOAD_NS * self.state.machine.items_in_memory();
         let replayable_bytes = self.entry_bytes_within(load_ns.max(REPLAY_NS_MIN), ENTRY_REPLAY_NS);
-        let wanted_bytes = replayable_bytes.min(2 * last_size).max(self.policy.snapshot_bytes);
-        wanted_bytes.min(self.bytes_for_peers_max())
+        let target_bytes = replayable_bytes.min(2 * last_size).max(self.policy.snapshot_bytes);
+        target_bytes.min(self.bytes_for_peers_max())
     }
 
     /// The last entry and the size of the newest snapshot.
@@ -143,7 +143,7 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Whether a snapshot can compact the log without any new entries.
-    pub(super) fn will_shorten_log(&self) -> bool {
+    pub(super) fn can_compact_log(&self) -> bool {
         self.has_new_state() || self.state.applied.index < self.node.commit_index()
     }
 
@@ -161,7 +161,7 @@ impl<S: StateMachine> Replica<S> {
         !waits_for_transfer
             && (distance.saturating_mul(factor) <= new_entries
                 || bytes.saturating_mul(factor) <= self.node.log_bytes_after(last)
-                || self.must_shorten_log())
+                || self.needs_compaction())
     }
 
     /// Builds a snapshot if enough entries were applied since the last snapshot. Every turn checks
@@ -198,7 +198,7 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn abandon_next_snapshot(&mut self) {
         let next = std::mem::replace(&mut self.next_snapshot, NextSnapshot::NotDue);
         if matches!(next, NextSnapshot::Frozen(..)) {
-            self.thaw();
+            self.unfreeze();
         }
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use raft_core::{Body, Input, Instant, Persist};
 
-use super::{OWN_TOKEN, Replica};
+use super::{INTERNAL_TOKEN, Replica};
 use crate::state_machine::StateMachine;
 
 /// The retry interval for the leadership transfer, which may fail if its target has exited.
@@ -15,7 +15,7 @@ const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_millis(100);
 /// The WAL space, as last reported by the driver.
 #[derive(Debug, Default)]
 pub(super) struct Space {
-    is_short: bool,
+    is_low: bool,
     have_snapshots_stalled: bool,
     /// Earliest time of the next attempt to transfer leadership.
     transfer_at: Instant,
@@ -23,7 +23,7 @@ pub(super) struct Space {
 
 impl Space {
     fn prevents_leading(&self) -> bool {
-        self.is_short || self.have_snapshots_stalled
+        self.is_low || self.have_snapshots_stalled
     }
 }
 
@@ -32,12 +32,12 @@ impl<S: StateMachine> Replica<S> {
     /// rejects all client and operator entries, and transfers leadership as soon as a suitable
     /// voter has disk space. Until then, it remains leader and keeps serving reads.
     pub fn set_short_of_space(&mut self, short: bool) {
-        if self.space.is_short && !short {
+        if self.space.is_low && !short {
             // Build a snapshot now, before the log fills the disk again: the snapshot allows the
             // log to free space.
-            self.failed_snapshots.end_backoff();
+            self.failed_snapshots.clear_backoff();
         }
-        self.space.is_short = short;
+        self.space.is_low = short;
         self.space.transfer_at = Instant::default();
     }
 
@@ -50,12 +50,12 @@ impl<S: StateMachine> Replica<S> {
     /// Whether to reject a new entry because the disk is full. Followers, and leaders that are
     /// transferring leadership, redirect to the leader instead.
     pub(super) fn rejects_for_disk_full(&self) -> bool {
-        self.space.is_short && self.is_leader() && self.node.successor().is_none()
+        self.space.is_low && self.is_leader() && self.node.successor().is_none()
     }
 
     /// Transfers leadership if this replica's disk prevents it from leading, and a voter has
     /// reported in this term that its own disk is neither slow nor full.
-    pub(super) fn transfer_if_disk_unfit(&mut self) {
+    pub(super) fn transfer_if_disk_unhealthy(&mut self) {
         let now = self.node.now();
         if self.space.prevents_leading()
             && self.node.successor().is_none()
@@ -63,18 +63,19 @@ impl<S: StateMachine> Replica<S> {
             && let Some(to) = self.node.successor_with_space()
         {
             self.space.transfer_at = now.after(TRANSFER_RETRY_INTERVAL);
-            self.node.step(now, Input::Transfer { token: OWN_TOKEN, to: Some(to) });
+            self.node.step(now, Input::Transfer { token: INTERNAL_TOKEN, to: Some(to) });
         }
     }
 
     /// Reports a full disk or stalled snapshots to the leader in the same way as a slow disk, so
     /// that the leader does not transfer leadership to this node.
-    pub(super) fn report_unfit_disk(&mut self) {
+    pub(super) fn report_unhealthy_disk(&mut self) {
         if !self.space.prevents_leading() {
             return;
         }
-        let later = self.turn.persist.iter_mut().flat_map(|Persist { then_send, .. }| then_send);
-        for message in self.turn.send.iter_mut().chain(later) {
+        let after_persist =
+            self.turn.persist.iter_mut().flat_map(|Persist { then_send, .. }| then_send);
+        for message in self.turn.send.iter_mut().chain(after_persist) {
             if let Body::HeartbeatReply(reply) = &mut message.body {
                 reply.slow = true;
             }

@@ -9,16 +9,16 @@ use bytes::Bytes;
 use raft_core::{Index, Input, Instant, Proposal};
 
 use super::Replica;
-use super::memory::command_of;
+use super::memory::decode_command;
 use crate::envelope::{Content, Envelope};
 use crate::request::{Refused, Request, RequestKind};
 use crate::sessions::Owner;
-use crate::state::{LEVEL_OF_IDS, LEVEL_OF_NAMES};
+use crate::state::{LEVEL_WITH_IDS, LEVEL_WITH_NAMES};
 use crate::state_machine::{Invalid, StateMachine};
 
 /// The maximum number of unapplied entries whose growth the leader evaluates against the state.
 /// Beyond that, it uses the upper bound.
-const COUNTED_MAX: u64 = 4096;
+const SCANNED_ENTRIES_MAX: u64 = 4096;
 
 impl<S: StateMachine> Replica<S> {
     /// Appends client requests to the log. `clock_ms` is the wall clock in milliseconds. It is only
@@ -31,9 +31,9 @@ impl<S: StateMachine> Replica<S> {
     /// Like [`Replica::propose`], with the authenticated client for each request. Internal.
     #[doc(hidden)]
     pub fn propose_for(&mut self, now: Instant, clock_ms: u64, requests: Vec<(Owner, Request)>) {
-        if let Some(refused) = self.reason_to_reject_all() {
+        if let Some(rejected) = self.reason_to_reject_all() {
             for (client, request) in requests {
-                self.reject_write(&client, &request, refused.clone());
+                self.reject_write(&client, &request, rejected.clone());
             }
             return;
         }
@@ -41,24 +41,24 @@ impl<S: StateMachine> Replica<S> {
         let clock_ms = self.entry_timestamp(now, clock_ms);
 
         let mut proposals = Vec::with_capacity(requests.len());
-        let mut refused = Vec::new();
+        let mut rejected = Vec::new();
         let mut growth_max =
             requests.iter().map(|(_, request)| self.growth_max(&request.kind)).sum();
         let mut growth = self.unapplied_growth_if_near_quota(growth_max);
         for (client, request) in requests {
             match self.reason_to_reject(&request.kind, growth.as_mut()) {
                 None => proposals.push(self.proposal(clock_ms, client, request)),
-                Some(why) => {
+                Some(reason) => {
                     growth_max -= self.growth_max(&request.kind);
-                    refused.push((client, request, why));
+                    rejected.push((client, request, reason));
                 }
             }
         }
 
         let before = self.node.last().index;
         self.node.step(now, Input::Propose(proposals));
-        self.note_appended(before, growth_max);
-        self.reject_new_writes(now, clock_ms, refused);
+        self.record_appended(before, growth_max);
+        self.reject_new_writes(now, clock_ms, rejected);
     }
 
     /// Why this leader must reject every request, if it must.
@@ -102,7 +102,7 @@ impl<S: StateMachine> Replica<S> {
         if !self.is_leader() {
             return None;
         }
-        let why = if let Err(Invalid(text)) = self.validate(command) {
+        let reason = if let Err(Invalid(text)) = self.validate(command) {
             Refused::Invalid(text)
         } else if self.exceeds_memory(command) {
             Refused::Overloaded
@@ -111,7 +111,7 @@ impl<S: StateMachine> Replica<S> {
         } else {
             return None;
         };
-        Some(if self.has_old_state() { Refused::Overloaded } else { why })
+        Some(if self.has_old_state() { Refused::Overloaded } else { reason })
     }
 
     /// Encodes a request in the log's format version.
@@ -121,18 +121,18 @@ impl<S: StateMachine> Replica<S> {
         client: Owner,
         Request { token, kind }: Request,
     ) -> Proposal {
-        let level = self.level_of_log();
-        let client = if level >= LEVEL_OF_NAMES { client } else { Owner::ANONYMOUS };
+        let level = self.level_at_log_end();
+        let client = if level >= LEVEL_WITH_NAMES { client } else { Owner::ANONYMOUS };
         let content = match kind {
             RequestKind::OpenSession => {
-                let id = (level >= LEVEL_OF_IDS).then(|| self.random.next());
+                let id = (level >= LEVEL_WITH_IDS).then(|| self.random.next());
                 Content::OpenSession { ttl_ms: self.policy.session_ttl_ms, id, client }
             }
             RequestKind::Command { session, command } => {
                 Content::Command { session, client, command }
             }
         };
-        let data = Envelope { clock_ms, content }.encode(&mut self.packer);
+        let data = Envelope { clock_ms, content }.encode(&mut self.arena);
         Proposal { token, data }
     }
 }
@@ -163,8 +163,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     /// Records that the leader's entries after `before` can grow the state by this many bytes.
-    fn note_appended(&mut self, before: Index, growth_max: u64) {
-        self.quota.forget_applied(self.state.applied.index);
+    fn record_appended(&mut self, before: Index, growth_max: u64) {
+        self.quota.drop_applied(self.state.applied.index);
         let last = self.node.last().index;
         if before < last {
             self.quota.record_batch(last, growth_max);
@@ -173,7 +173,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// Records a new leader's unapplied entries. Each is a separate batch, because the replica may
     /// apply them in many steps.
-    pub(super) fn note_inherited_entries(&mut self) {
+    pub(super) fn record_inherited_entries(&mut self) {
         let batch = |(index, command): (Index, Bytes)| (index, self.command_growth_max(&command));
         let batches: Vec<_> = self.unapplied_commands().map(batch).collect();
         self.quota.replace_batches(batches);
@@ -182,29 +182,29 @@ impl<S: StateMachine> Replica<S> {
     /// The growth from the unapplied entries, if this node is the leader and another `growth_max`
     /// bytes could exceed the quota. `None` if the requests do not need a quota check.
     fn unapplied_growth_if_near_quota(&self, growth_max: u64) -> Option<u64> {
-        (self.is_leader() && !self.surely_fits(growth_max)).then(|| self.unapplied_growth())
+        (self.is_leader() && !self.fits_in_worst_case(growth_max)).then(|| self.unapplied_growth())
     }
 
     /// Whether [`Replica::exceeds_quota`] can be true for this command alone. This does not read
     /// the log.
     fn may_exceed_quota(&self, command: &Bytes) -> bool {
-        !self.surely_fits(self.command_growth_max(command))
+        !self.fits_in_worst_case(self.command_growth_max(command))
     }
 
-    fn surely_fits(&self, growth_max: u64) -> bool {
+    fn fits_in_worst_case(&self, growth_max: u64) -> bool {
         self.quota.allows(self.state_bytes() + self.unapplied_growth_max() + growth_max)
     }
 
     /// Whether a command would exceed the quota after the state has grown by `growth`. If the
     /// command fits, adds the command's growth to `growth`.
     fn exceeds_quota(&self, command: &[u8], growth: &mut u64) -> bool {
-        let own = self.state.machine.growth(command);
+        let command_growth = self.state.machine.growth(command);
         // Against a stale state, a command may appear to overwrite a key without growth, even
         // though the log deletes that key and gives its space to others.
-        let may_grow = own != 0 || self.has_old_state();
-        let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + own);
+        let may_grow = command_growth != 0 || self.has_old_state();
+        let exceeds = may_grow && !self.quota.allows(self.state_bytes() + *growth + command_growth);
         if !exceeds {
-            *growth += own;
+            *growth += command_growth;
         }
         exceeds
     }
@@ -215,7 +215,7 @@ impl<S: StateMachine> Replica<S> {
     fn unapplied_growth(&self) -> u64 {
         let unapplied = self.node.last().index.0.saturating_sub(self.state.applied.index.0);
         // At its old version, the state machine cannot compute the growth from a new command.
-        if unapplied > COUNTED_MAX || self.awaits_rules() {
+        if unapplied > SCANNED_ENTRIES_MAX || self.awaits_rules() {
             return self.unapplied_growth_max();
         }
         self.unapplied_commands().map(|(_, command)| self.state.machine.growth(&command)).sum()
@@ -227,6 +227,6 @@ impl<S: StateMachine> Replica<S> {
 
     fn unapplied_commands(&self) -> impl Iterator<Item = (Index, Bytes)> {
         let indexes = (self.state.applied.index.next().0..=self.node.last().index.0).map(Index);
-        indexes.filter_map(|index| Some((index, command_of(self.node.entry(index)?)?)))
+        indexes.filter_map(|index| Some((index, decode_command(self.node.entry(index)?)?)))
     }
 }

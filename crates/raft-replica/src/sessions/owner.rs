@@ -31,7 +31,7 @@ impl Owner {
     }
 
     /// Whether `client` may use a session of this owner.
-    pub(crate) fn admits(&self, client: &Self) -> bool {
+    pub(crate) fn is_usable_by(&self, client: &Self) -> bool {
         // Empty names have a dangling pointer, which makes comparing them slow on some CPUs.
         self.is_anonymous() || client.is_anonymous() || self == client
     }

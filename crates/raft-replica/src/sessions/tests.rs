@@ -34,11 +34,11 @@ fn opened() -> Sessions {
 #[test]
 fn a_retry_gets_the_first_response() {
     let mut sessions = opened();
-    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), Verdict::New);
-    sessions.remember(&header(1, 1), at(8), Bytes::from_static(b"one"));
-    let repeat = Verdict::Repeat(at(8), Bytes::from_static(b"one"));
-    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), repeat);
-    assert_eq!(sessions.look_up(ANYONE, &header(2, 1), 1), Verdict::New);
+    assert_eq!(sessions.check_duplicate(ANYONE, &header(1, 1), 1), DedupResult::New);
+    sessions.cache_response(&header(1, 1), at(8), Bytes::from_static(b"one"));
+    let repeat = DedupResult::Duplicate(at(8), Bytes::from_static(b"one"));
+    assert_eq!(sessions.check_duplicate(ANYONE, &header(1, 1), 1), repeat);
+    assert_eq!(sessions.check_duplicate(ANYONE, &header(2, 1), 1), DedupResult::New);
 }
 
 /// A response is cached for exactly as long as the client may retry, even if requests arrive out of
@@ -47,23 +47,29 @@ fn a_retry_gets_the_first_response() {
 fn answers_are_kept_until_the_client_has_them() {
     let mut sessions = opened();
     for sequence in [3, 1, 2] {
-        assert_eq!(sessions.look_up(ANYONE, &header(sequence, 1), 1), Verdict::New);
-        sessions.remember(&header(sequence, 1), at(10 + sequence), Bytes::new());
+        assert_eq!(sessions.check_duplicate(ANYONE, &header(sequence, 1), 1), DedupResult::New);
+        sessions.cache_response(&header(sequence, 1), at(10 + sequence), Bytes::new());
     }
-    assert_eq!(sessions.look_up(ANYONE, &header(4, 3), 1), Verdict::New);
-    assert_eq!(sessions.look_up(ANYONE, &header(2, 1), 1), Verdict::Refused(Refused::SessionStale));
-    assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 1), Verdict::Repeat(at(13), Bytes::new()));
+    assert_eq!(sessions.check_duplicate(ANYONE, &header(4, 3), 1), DedupResult::New);
+    assert_eq!(
+        sessions.check_duplicate(ANYONE, &header(2, 1), 1),
+        DedupResult::Refused(Refused::SessionStale)
+    );
+    assert_eq!(
+        sessions.check_duplicate(ANYONE, &header(3, 3), 1),
+        DedupResult::Duplicate(at(13), Bytes::new())
+    );
 }
 
 #[test]
 fn an_expired_session_is_an_error_not_a_new_one() {
     let mut sessions = opened();
     sessions.advance(6_000);
-    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 1), Verdict::New);
+    assert_eq!(sessions.check_duplicate(ANYONE, &header(1, 1), 1), DedupResult::New);
     sessions.advance(12_001);
     assert_eq!(
-        sessions.look_up(ANYONE, &header(2, 1), 1),
-        Verdict::Refused(Refused::SessionUnknown)
+        sessions.check_duplicate(ANYONE, &header(2, 1), 1),
+        DedupResult::Refused(Refused::SessionUnknown)
     );
 }
 
@@ -83,13 +89,13 @@ fn the_table_survives_a_snapshot() {
         if is_limited {
             sessions.enable_result_limits();
         }
-        let owner = client(if level >= LEVEL_OF_NAMES { "web" } else { "" });
-        sessions.look_up(&owner, &header(1, 1), 8);
-        sessions.remember(&header(1, 1), at(8), Bytes::from_static(b"one"));
-        sessions.remember(&header(2, 1), at(9), Bytes::new());
-        sessions.remember(&header(3, 1), at(10), long(900));
-        sessions.remember(&header(4, 1), at(11), long(900));
-        let dropped = sessions.table.open[&SESSION_ID].answers.get(4).unwrap().result.is_none();
+        let owner = client(if level >= LEVEL_WITH_NAMES { "web" } else { "" });
+        sessions.check_duplicate(&owner, &header(1, 1), 8);
+        sessions.cache_response(&header(1, 1), at(8), Bytes::from_static(b"one"));
+        sessions.cache_response(&header(2, 1), at(9), Bytes::new());
+        sessions.cache_response(&header(3, 1), at(10), large(900));
+        sessions.cache_response(&header(4, 1), at(11), large(900));
+        let dropped = sessions.table.open[&SESSION_ID].responses.get(4).unwrap().result.is_none();
         assert_eq!(dropped, is_limited);
         let mut out = Vec::new();
         sessions.table().write_to(&mut out, level).unwrap();
@@ -100,11 +106,11 @@ fn the_table_survives_a_snapshot() {
     }
 }
 
-fn long(bytes: usize) -> Bytes {
+fn large(bytes: usize) -> Bytes {
     vec![7; bytes].into()
 }
 
-/// Many clients each leave a long result and never come back. The newest results stay cached.
+/// Many clients each leave a large result and never come back. The newest results stay cached.
 /// Retrying any other write neither reapplies it nor returns a wrong result.
 #[test]
 fn results_have_a_limit_in_bytes_for_all_sessions_together() {
@@ -113,14 +119,14 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
     for id in 1..=200 {
         sessions.open(ANYONE, id, id, TTL_MS);
         let header = SessionHeader { id, sequence: 1, first_outstanding: 1 };
-        assert_eq!(sessions.look_up(ANYONE, &header, id), Verdict::New);
-        sessions.remember(&header, at(id), long(1 << 10));
+        assert_eq!(sessions.check_duplicate(ANYONE, &header, id), DedupResult::New);
+        sessions.cache_response(&header, at(id), large(1 << 10));
     }
     let kept = |sessions: &mut Sessions, id| {
         let header = SessionHeader { id, sequence: 1, first_outstanding: 1 };
-        match sessions.look_up(ANYONE, &header, 300) {
-            Verdict::Repeat(_, result) => result.len() == 1 << 10,
-            Verdict::Refused(Refused::SessionStale) => false,
+        match sessions.check_duplicate(ANYONE, &header, 300) {
+            DedupResult::Duplicate(_, result) => result.len() == 1 << 10,
+            DedupResult::Refused(Refused::SessionStale) => false,
             other => panic!("{other:?}"),
         }
     };
@@ -137,17 +143,23 @@ fn results_have_a_limit_in_bytes_for_all_sessions_together() {
 fn results_have_a_limit_in_bytes_for_a_session() {
     let mut sessions = opened();
     sessions.enable_result_limits();
-    sessions.remember(&header(1, 1), at(8), long(4 << 10));
-    sessions.remember(&header(2, 1), at(9), long(100));
-    assert_eq!(sessions.look_up(ANYONE, &header(1, 1), 10), Verdict::Repeat(at(8), long(4 << 10)));
+    sessions.cache_response(&header(1, 1), at(8), large(4 << 10));
+    sessions.cache_response(&header(2, 1), at(9), large(100));
     assert_eq!(
-        sessions.look_up(ANYONE, &header(2, 1), 11),
-        Verdict::Refused(Refused::SessionStale)
+        sessions.check_duplicate(ANYONE, &header(1, 1), 10),
+        DedupResult::Duplicate(at(8), large(4 << 10))
+    );
+    assert_eq!(
+        sessions.check_duplicate(ANYONE, &header(2, 1), 11),
+        DedupResult::Refused(Refused::SessionStale)
     );
     // The client acknowledges the first two responses, which frees capacity.
-    assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 12), Verdict::New);
-    sessions.remember(&header(3, 3), at(12), long(100));
-    assert_eq!(sessions.look_up(ANYONE, &header(3, 3), 13), Verdict::Repeat(at(12), long(100)));
+    assert_eq!(sessions.check_duplicate(ANYONE, &header(3, 3), 12), DedupResult::New);
+    sessions.cache_response(&header(3, 3), at(12), large(100));
+    assert_eq!(
+        sessions.check_duplicate(ANYONE, &header(3, 3), 13),
+        DedupResult::Duplicate(at(12), large(100))
+    );
 }
 
 /// A node retries several clients' writes after a failover. Each result is 1.5 KiB (1.5 MiB in
@@ -158,10 +170,13 @@ fn session_keeps_several_large_results_from_level_4_on() {
     sessions.enable_result_limits();
     sessions.raise_result_limit();
     for sequence in 1..=6 {
-        sessions.remember(&header(sequence, 1), at(10 + sequence), long(1536));
+        sessions.cache_response(&header(sequence, 1), at(10 + sequence), large(1536));
     }
     let is_kept = |sequence| {
-        matches!(sessions.recall(ANYONE, &header(sequence, 1)), Some(Verdict::Repeat(..)))
+        matches!(
+            sessions.cached_response(ANYONE, &header(sequence, 1)),
+            Some(DedupResult::Duplicate(..))
+        )
     };
     assert_eq!([1, 2, 3, 4, 5, 6].map(is_kept), [true, true, true, true, true, false]);
 }
@@ -172,15 +187,21 @@ fn session_keeps_several_large_results_from_level_4_on() {
 fn the_limits_begin_with_level_2() {
     let mut sessions = opened();
     for sequence in 1..=20 {
-        sessions.remember(&header(sequence, 1), at(10 + sequence), long(1 << 10));
+        sessions.cache_response(&header(sequence, 1), at(10 + sequence), large(1 << 10));
     }
-    assert!(matches!(sessions.look_up(ANYONE, &header(1, 1), 40), Verdict::Repeat(..)));
+    assert!(matches!(
+        sessions.check_duplicate(ANYONE, &header(1, 1), 40),
+        DedupResult::Duplicate(..)
+    ));
     sessions.enable_result_limits();
     assert_eq!(
-        sessions.look_up(ANYONE, &header(4, 1), 41),
-        Verdict::Refused(Refused::SessionStale)
+        sessions.check_duplicate(ANYONE, &header(4, 1), 41),
+        DedupResult::Refused(Refused::SessionStale)
     );
-    assert!(matches!(sessions.look_up(ANYONE, &header(5, 1), 42), Verdict::Repeat(..)));
+    assert!(matches!(
+        sessions.check_duplicate(ANYONE, &header(5, 1), 42),
+        DedupResult::Duplicate(..)
+    ));
 }
 
 /// All sessions have the same timestamp here, so the index determines the least recently used one.
@@ -193,11 +214,14 @@ fn the_session_idle_longest_is_evicted() {
         sessions.open(ANYONE, id, id, TTL_MS);
     }
     let used = SessionHeader { id: 1, sequence: 1, first_outstanding: 1 };
-    assert_eq!(sessions.look_up(ANYONE, &used, max + 1), Verdict::New);
+    assert_eq!(sessions.check_duplicate(ANYONE, &used, max + 1), DedupResult::New);
     sessions.open(ANYONE, max + 1, max + 2, TTL_MS);
-    assert_eq!(sessions.look_up(ANYONE, &used, max + 3), Verdict::New);
+    assert_eq!(sessions.check_duplicate(ANYONE, &used, max + 3), DedupResult::New);
     let idle = SessionHeader { id: 2, ..used };
-    assert_eq!(sessions.look_up(ANYONE, &idle, max + 4), Verdict::Refused(Refused::SessionUnknown));
+    assert_eq!(
+        sessions.check_duplicate(ANYONE, &idle, max + 4),
+        DedupResult::Refused(Refused::SessionUnknown)
+    );
 }
 
 /// Another client can neither read a session's responses nor modify it.
@@ -208,27 +232,33 @@ fn a_session_is_unknown_to_other_clients() {
     let mut sessions = Sessions::default();
     sessions.enable_result_limits();
     sessions.open(&admin, SESSION_ID, OPENED_AT, TTL_MS);
-    sessions.remember(&header(1, 1), at(2), long(3));
+    sessions.cache_response(&header(1, 1), at(2), large(3));
     sessions.advance(4_000);
     let before = sessions.clone();
     for header in [header(1, 1), header(2, 1), header(9, 9)] {
-        assert_eq!(sessions.recall(&web, &header), None);
-        assert_eq!(sessions.look_up(&web, &header, 3), Verdict::Refused(Refused::SessionUnknown));
+        assert_eq!(sessions.cached_response(&web, &header), None);
+        assert_eq!(
+            sessions.check_duplicate(&web, &header, 3),
+            DedupResult::Refused(Refused::SessionUnknown)
+        );
     }
     assert_eq!(sessions, before);
     // While TLS is optional, the owner may also connect without its certificate.
     for who in [ANYONE, &admin] {
-        assert_eq!(sessions.look_up(who, &header(1, 1), 4), Verdict::Repeat(at(2), long(3)));
-        assert_eq!(sessions.recall(&web, &header(1, 1)), None);
+        assert_eq!(
+            sessions.check_duplicate(who, &header(1, 1), 4),
+            DedupResult::Duplicate(at(2), large(3))
+        );
+        assert_eq!(sessions.cached_response(&web, &header(1, 1)), None);
     }
 }
 
 #[test]
 fn an_anonymous_session_belongs_to_the_first_client_with_a_name() {
     let mut sessions = opened();
-    assert_eq!(sessions.look_up(&client("admin"), &header(1, 1), 2), Verdict::New);
-    let unknown = Verdict::Refused(Refused::SessionUnknown);
-    assert_eq!(sessions.look_up(&client("web"), &header(1, 1), 3), unknown);
+    assert_eq!(sessions.check_duplicate(&client("admin"), &header(1, 1), 2), DedupResult::New);
+    let unknown = DedupResult::Refused(Refused::SessionUnknown);
+    assert_eq!(sessions.check_duplicate(&client("web"), &header(1, 1), 3), unknown);
 }
 
 /// A client that fills the table only evicts its own sessions, even if others have been idle for
@@ -294,18 +324,18 @@ fn responses_have_a_limit_for_all_sessions_together() {
     let mut taken = 0;
     for (index, (id, sequence)) in (200..).zip(writes) {
         let header = SessionHeader { id, sequence, first_outstanding: 1 };
-        match sessions.look_up(ANYONE, &header, index) {
-            Verdict::New => sessions.remember(&header, at(index), Bytes::new()),
+        match sessions.check_duplicate(ANYONE, &header, index) {
+            DedupResult::New => sessions.cache_response(&header, at(index), Bytes::new()),
             verdict => {
-                assert_eq!(verdict, Verdict::Refused(Refused::Overloaded));
+                assert_eq!(verdict, DedupResult::Refused(Refused::Overloaded));
                 continue;
             }
         }
         taken += 1;
     }
-    assert_eq!(taken, 100 * limits::RESPONSES_FEW);
+    assert_eq!(taken, 100 * limits::FAIR_SHARE_RESPONSES);
     let confirmed = SessionHeader { id: 1, sequence: 200, first_outstanding: 200 };
-    assert_eq!(sessions.look_up(ANYONE, &confirmed, 20_000), Verdict::New);
+    assert_eq!(sessions.check_duplicate(ANYONE, &confirmed, 20_000), DedupResult::New);
 }
 
 mod random {
@@ -358,12 +388,12 @@ mod random {
                     }
                     Step::Write(id, sequence, first_outstanding, size) => {
                         let header = SessionHeader { id, sequence, first_outstanding };
-                        let verdict = one.look_up(who, &header, index);
-                        prop_assert_eq!(&verdict, &two.look_up(who, &header, index));
-                        if verdict == Verdict::New {
-                            let result = long(RESULT_LENGTHS[size]);
-                            one.remember(&header, at(index), result.clone());
-                            two.remember(&header, at(index), result);
+                        let verdict = one.check_duplicate(who, &header, index);
+                        prop_assert_eq!(&verdict, &two.check_duplicate(who, &header, index));
+                        if verdict == DedupResult::New {
+                            let result = large(RESULT_LENGTHS[size]);
+                            one.cache_response(&header, at(index), result.clone());
+                            two.cache_response(&header, at(index), result);
                         }
                     }
                     Step::Limit => {
@@ -372,7 +402,7 @@ mod random {
                     }
                     Step::Restart => {
                         let mut out = Vec::new();
-                        let level = if two.table.is_limited { LEVEL_OF_NAMES } else { 1 };
+                        let level = if two.table.is_limited { LEVEL_WITH_NAMES } else { 1 };
                         two.table().write_to(&mut out, level).unwrap();
                         two = Sessions::read_from(&mut out.as_slice(), level).unwrap();
                     }

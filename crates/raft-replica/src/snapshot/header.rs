@@ -13,11 +13,11 @@ const MAGIC: [u8; 8] = *b"RAFTSNP\n";
 const VERSION: u32 = 2;
 
 /// Size of the magic, the version, the length and the hash of the cluster's name.
-const FIXED: usize = 24;
+const FIXED_BYTES: usize = 24;
 
 /// The positions of the last two of these fields.
 const LEN_FIELD: Range<usize> = 12..16;
-const CLUSTER_FIELD: Range<usize> = 16..FIXED;
+const CLUSTER_FIELD: Range<usize> = 16..FIXED_BYTES;
 
 /// Encodes the header of a snapshot. Its length depends only on the membership.
 pub(super) fn encode(cluster: ClusterId, meta: &SnapshotMeta) -> Vec<u8> {
@@ -29,8 +29,8 @@ pub(super) fn encode(cluster: ClusterId, meta: &SnapshotMeta) -> Vec<u8> {
     codec::put_snapshot_meta(&mut bytes, meta);
     let len = u32::try_from(bytes.len().saturating_add(4)).expect("a cluster has few members");
     bytes[LEN_FIELD].copy_from_slice(&len.to_le_bytes());
-    let check = crc32c::crc32c(&bytes);
-    bytes.extend_from_slice(&check.to_le_bytes());
+    let checksum = crc32c::crc32c(&bytes);
+    bytes.extend_from_slice(&checksum.to_le_bytes());
     bytes
 }
 
@@ -45,14 +45,14 @@ pub(super) fn read(
     file: &dyn DiskFile,
 ) -> io::Result<Result<(ClusterId, SnapshotMeta), Unreadable>> {
     const LEN_MAX: usize = 1 << 20;
-    let mut bytes = vec![0; FIXED];
+    let mut bytes = vec![0; FIXED_BYTES];
     let count = file.read_at(0, &mut bytes)?;
-    if count < FIXED || !bytes.starts_with(&MAGIC) {
+    if count < FIXED_BYTES || !bytes.starts_with(&MAGIC) {
         return Ok(Err(Unreadable::Corrupt("invalid magic number for a snapshot")));
     }
 
     let len = u32::from_le_bytes(bytes[LEN_FIELD].try_into().expect("the field has four bytes"));
-    let len = usize::try_from(len).map_or(LEN_MAX, |len| len.clamp(FIXED, LEN_MAX));
+    let len = usize::try_from(len).map_or(LEN_MAX, |len| len.clamp(FIXED_BYTES, LEN_MAX));
     bytes.resize(len, 0);
     let count = file.read_at(0, &mut bytes)?;
     bytes.truncate(count);
@@ -60,16 +60,16 @@ pub(super) fn read(
 }
 
 fn decode(mut bytes: Vec<u8>) -> Result<(ClusterId, SnapshotMeta), Unreadable> {
-    let Some(check) = bytes.split_last_chunk::<4>().map(|(_, check)| *check) else {
+    let Some(checksum) = bytes.split_last_chunk::<4>().map(|(_, checksum)| *checksum) else {
         return Err(Unreadable::Corrupt("unexpected end of file"));
     };
-    bytes.truncate(bytes.len().saturating_sub(check.len()));
-    Unreadable::verify(&bytes, u32::from_le_bytes(check), VERSION)?;
-    if bytes.len() < FIXED {
+    bytes.truncate(bytes.len().saturating_sub(checksum.len()));
+    Unreadable::verify(&bytes, u32::from_le_bytes(checksum), VERSION)?;
+    if bytes.len() < FIXED_BYTES {
         return Err(Unreadable::Corrupt("unexpected end of file"));
     }
     let cluster: [u8; 8] = bytes[CLUSTER_FIELD].try_into().expect("the field has eight bytes");
-    let mut rest = Bytes::from(bytes).slice(FIXED..);
+    let mut rest = Bytes::from(bytes).slice(FIXED_BYTES..);
     let meta =
         codec::take_snapshot_meta(&mut rest).ok_or(Unreadable::Corrupt("malformed header"))?;
     Ok((ClusterId(u64::from_le_bytes(cluster)), meta))

@@ -20,23 +20,23 @@ use raft_core::{ClusterId, SnapshotMeta};
 
 use super::{header, stream};
 use crate::disk::{Disk, DiskFile, remove_if_exists, sync_parent};
-use crate::error::{DiskError, During as _};
+use crate::error::{DiskError, IoContext as _};
 
 const INCOMING: &str = "incoming.part";
-const PIECES: &str = "incoming.pieces";
+const CHECKSUMS: &str = "incoming.pieces";
 
 /// Both files are synced whenever this many bytes have arrived. This bounds the progress lost in a
 /// power failure, and keeps the final sync short.
-const SYNC_EVERY: u64 = 4 << 20;
+const SYNC_INTERVAL_BYTES: u64 = 4 << 20;
 
-const RECORD: usize = 24;
+const RECORD_BYTES: usize = 24;
 
 /// A snapshot that is being received.
 pub(super) struct Staging {
     pub(super) meta: SnapshotMeta,
     path: PathBuf,
     file: Box<dyn DiskFile>,
-    pieces: Box<dyn DiskFile>,
+    checksums: Box<dyn DiskFile>,
     /// Offset of the payload in the file.
     start: u64,
     progress: Progress,
@@ -67,12 +67,12 @@ impl Staging {
         let head = header::encode(cluster, meta);
         let mut file = disk.create_new(&path).during("create", &path)?;
         file.write_at(0, &head).during("write", &path)?;
-        let pieces_path = dir.join(PIECES);
-        let pieces = disk.create_new(&pieces_path).during("create", &pieces_path)?;
+        let checksums_path = dir.join(CHECKSUMS);
+        let checksums = disk.create_new(&checksums_path).during("create", &checksums_path)?;
         sync_parent(disk, &path)?;
         let start = head.len() as u64;
         let progress = Progress::at_start(&head);
-        Ok(Self { meta: meta.clone(), path, file, pieces, start, progress })
+        Ok(Self { meta: meta.clone(), path, file, checksums, start, progress })
     }
 
     /// Resumes the transfer of an earlier process, if it was exactly this snapshot.
@@ -84,21 +84,22 @@ impl Staging {
     ) -> Result<Option<Self>, DiskError> {
         let path = dir.join(INCOMING);
         let Some(mut file) = open(disk, &path)? else { return Ok(None) };
-        let Some(mut pieces) = open(disk, &dir.join(PIECES))? else { return Ok(None) };
+        let Some(mut checksums) = open(disk, &dir.join(CHECKSUMS))? else { return Ok(None) };
         if header::read(&*file).during("read", &path)? != Ok((cluster, meta.clone())) {
             return Ok(None);
         }
         let head = header::encode(cluster, meta);
         let start = head.len() as u64;
-        let progress = Progress::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
+        let progress =
+            Progress::read(&*file, &*checksums, &head, meta.size).during("read", &path)?;
         // Rewrite all data that may not be durable. If an earlier fsync failed, the next one would
         // report success for bytes that exist only in memory.
         file.write_at(0, &head).during("write", &path)?;
         stream::rewrite(&mut *file, start + progress.durable, start + progress.end)
             .during("write", &path)?;
-        let len = progress.count * RECORD as u64;
-        pieces.set_len(len).during("truncate", &dir.join(PIECES))?;
-        Ok(Some(Self { meta: meta.clone(), path, file, pieces, start, progress }))
+        let len = progress.count * RECORD_BYTES as u64;
+        checksums.set_len(len).during("truncate", &dir.join(CHECKSUMS))?;
+        Ok(Some(Self { meta: meta.clone(), path, file, checksums, start, progress }))
     }
 
     /// Number of received payload bytes.
@@ -116,12 +117,12 @@ impl Staging {
         }
         let path = &self.path;
         self.file.write_at(self.start + progress.end, data).during("write", path)?;
-        let at = progress.count * RECORD as u64;
+        let at = progress.count * RECORD_BYTES as u64;
         let record = progress.push(data.len() as u64, checksum);
-        self.pieces.write_at(at, &record).during("write", path)?;
-        if progress.end - progress.durable >= SYNC_EVERY {
+        self.checksums.write_at(at, &record).during("write", path)?;
+        if progress.end - progress.durable >= SYNC_INTERVAL_BYTES {
             self.file.sync_data().during("sync", path)?;
-            self.pieces.sync_data().during("sync", path)?;
+            self.checksums.sync_data().during("sync", path)?;
             progress.durable = progress.end;
         }
         Ok(())
@@ -136,13 +137,13 @@ impl Staging {
     ) -> Result<Result<(), (u64, &'static str)>, DiskError> {
         let path = &self.path;
         let verified = stream::verify(&*self.file, self.start, &self.meta).during("read", path)?;
-        if let Err(what) = verified {
-            return Ok(Err(what));
+        if let Err(reason) = verified {
+            return Ok(Err(reason));
         }
         self.file.sync_data().during("sync", path)?;
         disk.rename(path, name).during("rename", path)?;
         sync_parent(disk, name)?;
-        remove_if_exists(disk, &path.with_file_name(PIECES))?;
+        remove_if_exists(disk, &path.with_file_name(CHECKSUMS))?;
         Ok(Ok(()))
     }
 }
@@ -168,16 +169,16 @@ pub(super) fn inspect(
     let Some(meta) = find(disk, dir, cluster)? else { return Ok(None) };
     let path = dir.join(INCOMING);
     let file = open(disk, &path)?;
-    let pieces = open(disk, &dir.join(PIECES))?;
-    let Some((file, pieces)) = file.zip(pieces) else { return Ok(Some((meta, 0))) };
+    let checksums = open(disk, &dir.join(CHECKSUMS))?;
+    let Some((file, checksums)) = file.zip(checksums) else { return Ok(Some((meta, 0))) };
     let head = header::encode(cluster, &meta);
-    let progress = Progress::read(&*file, &*pieces, &head, meta.size).during("read", &path)?;
+    let progress = Progress::read(&*file, &*checksums, &head, meta.size).during("read", &path)?;
     Ok(Some((meta, progress.end)))
 }
 
 /// Removes the files of the partly received snapshot.
 pub(super) fn remove(disk: &dyn Disk, dir: &Path) -> Result<(), DiskError> {
-    remove_if_exists(disk, &dir.join(PIECES))?;
+    remove_if_exists(disk, &dir.join(CHECKSUMS))?;
     remove_if_exists(disk, &dir.join(INCOMING))
 }
 
@@ -197,21 +198,22 @@ impl Progress {
     /// Reads the records up to the first corrupt record or chunk.
     fn read(
         file: &dyn DiskFile,
-        pieces: &dyn DiskFile,
+        checksums: &dyn DiskFile,
         head: &[u8],
         size: u64,
     ) -> io::Result<Self> {
         let mut progress = Self::at_start(head);
         let start = head.len() as u64;
-        let mut record = [0; RECORD];
+        let mut record = [0; RECORD_BYTES];
         loop {
-            if pieces.read_at(progress.count * RECORD as u64, &mut record)? < RECORD {
+            if checksums.read_at(progress.count * RECORD_BYTES as u64, &mut record)? < RECORD_BYTES
+            {
                 return Ok(progress);
             }
-            let end = number(&record[..8]);
-            let chunk_checksum = number(&record[8..12]);
-            let durable = number(&record[12..20]);
-            let chain = number(&record[20..]);
+            let end = decode_le(&record[..8]);
+            let chunk_checksum = decode_le(&record[8..12]);
+            let durable = decode_le(&record[12..20]);
+            let chain = decode_le(&record[20..]);
             let expected_chain = crc32c::crc32c_append(progress.chain, &record[..20]);
             let is_intact = u64::from(expected_chain) == chain
                 && progress.end < end
@@ -228,8 +230,8 @@ impl Progress {
     }
 
     /// Creates the record of the next chunk.
-    fn push(&mut self, len: u64, checksum: u32) -> [u8; RECORD] {
-        let mut record = [0; RECORD];
+    fn push(&mut self, len: u64, checksum: u32) -> [u8; RECORD_BYTES] {
+        let mut record = [0; RECORD_BYTES];
         self.end += len;
         record[..8].copy_from_slice(&self.end.to_le_bytes());
         record[8..12].copy_from_slice(&checksum.to_le_bytes());
@@ -241,6 +243,6 @@ impl Progress {
     }
 }
 
-fn number(field: &[u8]) -> u64 {
+fn decode_le(field: &[u8]) -> u64 {
     field.iter().rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }

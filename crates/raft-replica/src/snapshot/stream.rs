@@ -7,19 +7,19 @@ use raft_core::SnapshotMeta;
 use crate::disk::DiskFile;
 
 /// Size of the buffers in bytes.
-const BUFFER: usize = 256 << 10;
+const BUFFER_BYTES: usize = 256 << 10;
 
 /// A snapshot is synced incrementally, in chunks of this size. A WAL fsync therefore never waits
 /// behind more than one chunk, and the pause after each chunk gives it priority.
-const SYNC_EVERY: u64 = 1 << 20;
+const SYNC_INTERVAL_BYTES: u64 = 1 << 20;
 
 /// Larger snapshots are dropped from the page cache. They would evict the WAL's pages, and make its
 /// writer wait for free ones.
-const CACHED_MAX: u64 = 16 << 20;
+const CACHED_BYTES_MAX: u64 = 16 << 20;
 
 /// An optional function that pauses a long operation between two steps.
 #[derive(Default)]
-pub(super) struct Pace(pub(super) Option<Box<dyn FnMut() + Send>>);
+pub(super) struct Throttle(pub(super) Option<Box<dyn FnMut() + Send>>);
 
 /// Writes a payload, and computes its length and checksum.
 pub(super) struct SnapshotWriter<'a> {
@@ -29,7 +29,7 @@ pub(super) struct SnapshotWriter<'a> {
     position: u64,
     size: u64,
     checksum: u32,
-    pace: &'a mut Pace,
+    throttle: &'a mut Throttle,
 }
 
 /// Reads a verified payload.
@@ -41,7 +41,7 @@ struct Payload {
     end: u64,
 }
 
-impl Pace {
+impl Throttle {
     /// Called after each step of a long operation.
     pub(super) fn step(&mut self) {
         if let Some(pause) = &mut self.0 {
@@ -51,38 +51,39 @@ impl Pace {
 }
 
 impl<'a> SnapshotWriter<'a> {
-    pub(super) fn new(file: Box<dyn DiskFile>, position: u64, pace: &'a mut Pace) -> Self {
-        let buffer = Vec::with_capacity(BUFFER);
-        Self { file, buffer, position, size: 0, checksum: 0, pace }
+    pub(super) fn new(file: Box<dyn DiskFile>, position: u64, throttle: &'a mut Throttle) -> Self {
+        let buffer = Vec::with_capacity(BUFFER_BYTES);
+        Self { file, buffer, position, size: 0, checksum: 0, throttle }
     }
 
     /// Writes the rest of the buffer. Returns the file, and the length and the checksum of the
     /// payload.
     pub(super) fn finish(mut self) -> io::Result<(Box<dyn DiskFile>, u64, u32)> {
-        self.write_out()?;
+        self.flush_buffer()?;
         Ok((self.file, self.size, self.checksum))
     }
 
-    /// The free space in the buffer. Each write ends at a multiple of [`BUFFER`] in the file, which
-    /// avoids read-modify-write on the pages of a recycled file.
+    /// The free space in the buffer. Each write ends at a multiple of [`BUFFER_BYTES`] in the file,
+    /// which avoids read-modify-write on the pages of a recycled file.
     fn remaining(&self) -> usize {
-        let begun = usize::try_from(self.position % BUFFER as u64).expect("less than the buffer");
-        BUFFER - begun - self.buffer.len()
+        let offset =
+            usize::try_from(self.position % BUFFER_BYTES as u64).expect("less than the buffer");
+        BUFFER_BYTES - offset - self.buffer.len()
     }
 
-    fn write_out(&mut self) -> io::Result<()> {
+    fn flush_buffer(&mut self) -> io::Result<()> {
         let count = self.buffer.len() as u64;
         self.checksum = crc32c::crc32c_append(self.checksum, &self.buffer);
         self.file.write_at(self.position, &self.buffer)?;
         self.buffer.clear();
         self.position += count;
         self.size += count;
-        if self.position.is_multiple_of(SYNC_EVERY) && count != 0 {
+        if self.position.is_multiple_of(SYNC_INTERVAL_BYTES) && count != 0 {
             self.file.sync_data()?;
-            if self.size > CACHED_MAX {
+            if self.size > CACHED_BYTES_MAX {
                 self.file.drop_cache();
             }
-            self.pace.step();
+            self.throttle.step();
         }
         Ok(())
     }
@@ -93,7 +94,7 @@ impl Write for SnapshotWriter<'_> {
         let count = data.len().min(self.remaining());
         self.buffer.extend_from_slice(&data[..count]);
         if self.remaining() == 0 {
-            self.write_out()?;
+            self.flush_buffer()?;
         }
         Ok(count)
     }
@@ -107,13 +108,13 @@ impl Write for SnapshotWriter<'_> {
 impl SnapshotReader {
     pub(super) fn new(file: Box<dyn DiskFile>, start: u64, size: u64) -> Self {
         let payload = Payload { file, position: start, end: start.saturating_add(size) };
-        Self(BufReader::with_capacity(BUFFER, payload))
+        Self(BufReader::with_capacity(BUFFER_BYTES, payload))
     }
 
     /// Current position in the file. Before the first read, it is the start of the payload.
     pub(crate) fn position(&self) -> u64 {
-        let ahead = u64::try_from(self.0.buffer().len()).unwrap_or(u64::MAX);
-        self.0.get_ref().position.saturating_sub(ahead)
+        let buffered = u64::try_from(self.0.buffer().len()).unwrap_or(u64::MAX);
+        self.0.get_ref().position.saturating_sub(buffered)
     }
 }
 
@@ -149,7 +150,7 @@ pub(super) fn verify(
 
 /// Computes the checksum of a byte range. Stops at the end of the file.
 pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<u32> {
-    let mut buffer = vec![0; BUFFER];
+    let mut buffer = vec![0; BUFFER_BYTES];
     let mut position = start;
     let mut checksum = 0;
     loop {
@@ -164,7 +165,7 @@ pub(super) fn checksum(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<
 
 /// Rewrites a byte range with its current contents.
 pub(super) fn rewrite(file: &mut dyn DiskFile, start: u64, end: u64) -> io::Result<()> {
-    let mut buffer = vec![0; BUFFER];
+    let mut buffer = vec![0; BUFFER_BYTES];
     let mut position = start;
     loop {
         let count = read_chunk(file, position, end, &mut buffer)?;

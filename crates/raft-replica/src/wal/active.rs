@@ -8,7 +8,7 @@ use super::format::{FIRST_FRAME, FrameHeader, SECTOR, SegmentHeader};
 use super::spare::Spare;
 use super::{SegmentInfo, segment_path};
 use crate::disk::{Disk, DiskFile, sync_parent};
-use crate::error::{DiskError, During as _};
+use crate::error::{DiskError, IoContext as _};
 
 /// The segment being written to.
 pub(super) struct ActiveSegment {
@@ -19,13 +19,14 @@ pub(super) struct ActiveSegment {
     pub(super) end: u64,
     pub(super) next_frame: u64,
     /// Checksum of the last frame.
-    pub(super) check: u32,
+    pub(super) checksum: u32,
 }
 
 impl ActiveSegment {
     /// Completes the frame and counts it as written.
     pub(super) fn seal(&mut self, frame: &mut Vec<u8>, records: u32) {
-        self.check = FrameHeader::seal(frame, self.seed, self.next_frame, self.check, records);
+        self.checksum =
+            FrameHeader::seal(frame, self.seed, self.next_frame, self.checksum, records);
         self.next_frame += 1;
         frame.resize(frame.len().next_multiple_of(SECTOR), 0);
     }
@@ -33,7 +34,7 @@ impl ActiveSegment {
 
 /// Turns a spare into a segment. The header and first frame are durable before the rename, so every
 /// segment starts with a complete frame. `records` is the number of records in that frame.
-pub(super) fn begin_segment(
+pub(super) fn start_segment(
     disk: &dyn Disk,
     dir: &Path,
     spare: Spare,
@@ -49,7 +50,7 @@ pub(super) fn begin_segment(
         seed: header.seed(),
         end: FIRST_FRAME,
         next_frame: header.first_frame,
-        check: header.seed(),
+        checksum: header.seed(),
     };
     active.seal(frame, records);
     let bytes = [&header.encode(), frame.as_slice()].concat();

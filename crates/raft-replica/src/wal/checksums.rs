@@ -18,12 +18,12 @@ pub(super) struct Checksums {
 impl Checksums {
     /// Reads the file from `start`, which is a sector boundary, to `end`.
     pub(super) fn read(file: &dyn DiskFile, start: u64, end: u64) -> io::Result<Self> {
-        const CHUNK: usize = 256 << 10;
-        let mut buffer = vec![0; CHUNK];
+        const CHUNK_BYTES: usize = 256 << 10;
+        let mut buffer = vec![0; CHUNK_BYTES];
         let mut sums = vec![0];
         let mut at = start;
         while at < end {
-            let count = usize::try_from(end - at).map_or(CHUNK, |rest| rest.min(CHUNK));
+            let count = usize::try_from(end - at).map_or(CHUNK_BYTES, |rest| rest.min(CHUNK_BYTES));
             read_exactly(file, at, &mut buffer[..count])?;
             for sector in buffer[..count].chunks(SECTOR) {
                 let before = sums.last().copied().unwrap_or_default();

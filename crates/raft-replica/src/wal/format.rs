@@ -35,7 +35,7 @@ pub(super) struct SegmentHeader {
     /// Offset at which the frames of the previous segment end. 0 if there is no previous segment.
     pub(super) previous_end: u64,
     /// Checksum of the last frame of the previous segment.
-    pub(super) previous_check: u32,
+    pub(super) previous_checksum: u32,
 }
 
 /// The cluster and node that a WAL belongs to.
@@ -52,7 +52,7 @@ pub(super) struct FrameHeader {
     /// Length of the payload in bytes, never 0.
     pub(super) len: u32,
     /// Checksum of the segment's seed, all other fields and the payload.
-    pub(super) check: u32,
+    pub(super) checksum: u32,
     /// The frame's number. Numbers have no gaps, even between segments.
     pub(super) number: u64,
     /// Checksum of the previous frame. The first frame of a segment contains the segment's seed
@@ -89,9 +89,9 @@ impl SegmentHeader {
         bytes.extend_from_slice(&self.first_frame.to_le_bytes());
         bytes.extend_from_slice(&self.previous_end.to_le_bytes());
         bytes.extend_from_slice(&self.len.to_le_bytes());
-        bytes.extend_from_slice(&self.previous_check.to_le_bytes());
-        let check = crc32c::crc32c(&bytes);
-        bytes.extend_from_slice(&check.to_le_bytes());
+        bytes.extend_from_slice(&self.previous_checksum.to_le_bytes());
+        let checksum = crc32c::crc32c(&bytes);
+        bytes.extend_from_slice(&checksum.to_le_bytes());
         assert_eq!(bytes.len(), HEADER, "the header has a fixed length");
         let mut sector = [0; SECTOR];
         sector[..HEADER].copy_from_slice(&bytes);
@@ -117,7 +117,7 @@ impl SegmentHeader {
             first_frame: u64_at(bytes, 48),
             previous_end: u64_at(bytes, 56),
             len: u64_at(bytes, 64),
-            previous_check: u32_at(bytes, 72),
+            previous_checksum: u32_at(bytes, 72),
         };
         if header.seed() == u32_at(bytes, 12) {
             Ok(header)
@@ -139,17 +139,17 @@ impl FrameHeader {
     ) -> u32 {
         let len = frame.len().saturating_sub(FRAME_HEADER);
         let len = u32::try_from(len).expect("a batch is bounded far below 4 GiB");
-        let mut header = Self { len, check: 0, number, previous, records };
+        let mut header = Self { len, checksum: 0, number, previous, records };
         let (head, payload) = frame.split_at_mut(FRAME_HEADER);
-        header.check = header.checksum(seed, payload);
+        header.checksum = header.compute_checksum(seed, payload);
         head.copy_from_slice(&header.encode());
-        header.check
+        header.checksum
     }
 
     fn encode(&self) -> [u8; FRAME_HEADER] {
         let mut bytes = [0; FRAME_HEADER];
         bytes[0..4].copy_from_slice(&self.len.to_le_bytes());
-        bytes[4..8].copy_from_slice(&self.check.to_le_bytes());
+        bytes[4..8].copy_from_slice(&self.checksum.to_le_bytes());
         bytes[8..16].copy_from_slice(&self.number.to_le_bytes());
         bytes[16..20].copy_from_slice(&self.previous.to_le_bytes());
         bytes[20..24].copy_from_slice(&self.records.to_le_bytes());
@@ -166,7 +166,7 @@ impl FrameHeader {
         let bytes = bytes.get(..FRAME_HEADER)?;
         Some(Self {
             len: u32_at(bytes, 0),
-            check: u32_at(bytes, 4),
+            checksum: u32_at(bytes, 4),
             number: u64_at(bytes, 8),
             previous: u32_at(bytes, 16),
             records: u32_at(bytes, 20),
@@ -175,7 +175,7 @@ impl FrameHeader {
 
     /// Whether the checksum matches this payload and the segment's seed.
     pub(super) fn has_valid_checksum(&self, seed: u32, payload: &[u8]) -> bool {
-        self.check == self.checksum(seed, payload)
+        self.checksum == self.compute_checksum(seed, payload)
     }
 
     /// Length of the frame in the file, including the padding.
@@ -183,15 +183,15 @@ impl FrameHeader {
         padded(u64::from(self.len).saturating_add(FRAME_HEADER as u64))
     }
 
-    fn checksum(&self, seed: u32, payload: &[u8]) -> u32 {
+    fn compute_checksum(&self, seed: u32, payload: &[u8]) -> u32 {
         crc32c::crc32c_append(self.checksum_of_fields(seed), payload)
     }
 
     /// The checksum of the frame's fields, without the payload.
     pub(super) fn checksum_of_fields(&self, seed: u32) -> u32 {
-        let check = crc32c::crc32c(&seed.to_le_bytes());
-        let check = crc32c::crc32c_append(check, &self.len.to_le_bytes());
-        crc32c::crc32c_append(check, &self.encode()[8..])
+        let checksum = crc32c::crc32c(&seed.to_le_bytes());
+        let checksum = crc32c::crc32c_append(checksum, &self.len.to_le_bytes());
+        crc32c::crc32c_append(checksum, &self.encode()[8..])
     }
 }
 
@@ -200,12 +200,12 @@ pub(super) fn padded(len: u64) -> u64 {
     len.next_multiple_of(SECTOR as u64)
 }
 
-fn u32_at(bytes: &[u8], at: usize) -> u32 {
-    u32::from_le_bytes(bytes[at..at + 4].try_into().expect("the slice has four bytes"))
+fn u32_at(bytes: &[u8], offset: usize) -> u32 {
+    u32::from_le_bytes(bytes[offset..offset + 4].try_into().expect("the slice has four bytes"))
 }
 
-fn u64_at(bytes: &[u8], at: usize) -> u64 {
-    u64::from_le_bytes(bytes[at..at + 8].try_into().expect("the slice has eight bytes"))
+fn u64_at(bytes: &[u8], offset: usize) -> u64 {
+    u64::from_le_bytes(bytes[offset..offset + 8].try_into().expect("the slice has eight bytes"))
 }
 
 #[cfg(test)]
@@ -221,7 +221,7 @@ mod tests {
             len: 8,
             first_frame: 5,
             previous_end: 6,
-            previous_check: 7,
+            previous_checksum: 7,
         }
     }
 
@@ -240,9 +240,9 @@ mod tests {
     fn a_frame_of_one_segment_does_not_pass_in_another() {
         let mut frame = vec![0; FRAME_HEADER];
         frame.extend_from_slice(b"payload");
-        let check = FrameHeader::seal(&mut frame, header().seed(), 9, 3, 1);
+        let checksum = FrameHeader::seal(&mut frame, header().seed(), 9, 3, 1);
         let read = FrameHeader::decode(&frame).unwrap();
-        assert_eq!(read, FrameHeader { len: 7, check, number: 9, previous: 3, records: 1 });
+        assert_eq!(read, FrameHeader { len: 7, checksum, number: 9, previous: 3, records: 1 });
         assert!(read.has_valid_checksum(header().seed(), b"payload"));
         let other = SegmentHeader { number: 5, ..header() };
         assert!(!read.has_valid_checksum(other.seed(), b"payload"));

@@ -34,7 +34,8 @@ pub struct LogInspection {
     pub broken: bool,
     /// The unread segments after the corruption.
     pub unread: Vec<PathBuf>,
-    /// Unfinished and preallocated segments. The next start removes them.
+    /// Unfinished and preallocated segments. The next start removes them, but may keep one for
+    /// recycling.
     pub spares: Vec<PathBuf>,
 }
 

@@ -82,13 +82,13 @@ fn put_all_but_entries(out: &mut Vec<u8>, persist: &Persist) -> u32 {
 }
 
 /// An upper bound on the on-disk size of a frame with these persists.
-pub(super) fn len_at_most(persists: &[Persist]) -> u64 {
+pub(super) fn frame_len_max(persists: &[Persist]) -> u64 {
     // An upper bound on an entry's overhead. It also covers the entry list's header.
     const ENTRY: u64 = 64;
     let entry = |entry: &Entry| match &entry.payload {
         Payload::Noop => ENTRY,
         Payload::Data(data) => ENTRY.saturating_add(data.len() as u64),
-        Payload::Config(_) => ENTRY + encoded(|out| codec::put_entry(out, entry)),
+        Payload::Config(_) => ENTRY + encoded_len(|out| codec::put_entry(out, entry)),
     };
     let persist = |persist: &Persist| {
         let entries = persist.entries.iter().map(entry).sum::<u64>();
@@ -99,14 +99,14 @@ pub(super) fn len_at_most(persists: &[Persist]) -> u64 {
             } => entries,
             // The other records contain the members, whose length is only known after encoding
             // them.
-            _ => entries + encoded(|out| put_all_but_entries(out, persist)),
+            _ => entries + encoded_len(|out| put_all_but_entries(out, persist)),
         }
     };
     padded(persists.iter().map(persist).sum::<u64>().saturating_add(FRAME_HEADER as u64))
 }
 
 /// The number of bytes that `put` appends.
-fn encoded<T>(put: impl FnOnce(&mut Vec<u8>) -> T) -> u64 {
+fn encoded_len<T>(put: impl FnOnce(&mut Vec<u8>) -> T) -> u64 {
     let mut out = Vec::new();
     put(&mut out);
     out.len() as u64
@@ -228,7 +228,7 @@ mod tests {
             }
             let entries: usize = persists.iter().map(|persist| persist.entries.len()).sum();
             let written = padded(frame.len() as u64);
-            let estimate = len_at_most(&persists);
+            let estimate = frame_len_max(&persists);
             let slack = padded(64 * (entries + 1) as u64);
             prop_assert!((written..=written + slack).contains(&estimate), "{written} {estimate}");
         }

@@ -19,10 +19,10 @@ use super::log_metadata::LogMetadata;
 use super::record::Record;
 use super::segment::Segment;
 use super::{
-    ActiveSegment, QUICK_SEGMENT_BYTES, Recovered, RecoveryReport, SegmentInfo, segment_path,
+    ActiveSegment, Recovered, RecoveryReport, SMALL_SEGMENT_BYTES, SegmentInfo, segment_path,
 };
 use crate::disk::{self, Disk, DiskFile};
-use crate::error::{DiskError, During as _, StorageError};
+use crate::error::{DiskError, IoContext as _, StorageError};
 
 /// The results of recovery.
 pub(super) struct RecoveredLog {
@@ -59,7 +59,7 @@ pub(super) fn recover(
         seed: last.header.seed(),
         end: last.end,
         next_frame: last.next_frame,
-        check: last.check,
+        checksum: last.checksum,
     };
     Ok(RecoveredLog { log_metadata, active, sealed: extents, recovered, report })
 }
@@ -144,7 +144,7 @@ pub(super) fn numbers(disk: &dyn Disk, dir: &Path) -> Result<Vec<u64>, StorageEr
 pub(super) fn is_untouched(disk: &dyn Disk, path: &Path) -> Result<bool, DiskError> {
     let file = disk.open(path).during("open", path)?;
     let len = file.len().during("read", path)?;
-    if len > QUICK_SEGMENT_BYTES {
+    if len > SMALL_SEGMENT_BYTES {
         return Ok(false);
     }
     drop(file);
@@ -175,7 +175,7 @@ pub(super) struct Replay {
 }
 
 impl Replay {
-    pub(super) fn begin(&mut self, segment: &Segment) {
+    pub(super) fn add_segment(&mut self, segment: &Segment) {
         self.spans.push(None);
         self.extents.push_back(SegmentInfo {
             number: segment.header.number,
@@ -185,19 +185,19 @@ impl Replay {
         });
     }
 
-    pub(super) fn frame(&mut self, records: Vec<Record>, first: bool) -> Result<(), String> {
+    pub(super) fn apply_frame(&mut self, records: Vec<Record>, first: bool) -> Result<(), String> {
         for (position, record) in records.into_iter().enumerate() {
-            let opens = first && position == 0;
-            if opens != matches!(record, Record::Head(_)) {
+            let is_segment_start = first && position == 0;
+            if is_segment_start != matches!(record, Record::Head(_)) {
                 return Err("missing or misplaced head record".to_owned());
             }
-            self.record(record)?;
+            self.apply_record(record)?;
         }
         self.frames += 1;
         Ok(())
     }
 
-    fn record(&mut self, record: Record) -> Result<(), String> {
+    fn apply_record(&mut self, record: Record) -> Result<(), String> {
         match record {
             Record::Head(log_metadata) if self.frames == 0 => self.log_metadata = log_metadata,
             Record::Head(log_metadata) if self.log_metadata == log_metadata => (),
@@ -210,11 +210,11 @@ impl Replay {
             Record::Install(meta) => {
                 let dropped_from = self.log_metadata.install(&meta)?;
                 self.truncate_from(dropped_from);
-                self.forget_compacted();
+                self.drop_compacted();
             }
             Record::Compact(compact) => {
                 self.log_metadata.compact(&compact)?;
-                self.forget_compacted();
+                self.drop_compacted();
             }
             Record::Truncate(from) => {
                 let dropped_from = self.log_metadata.truncate(from)?;
@@ -252,24 +252,24 @@ impl Replay {
     }
 
     /// Removes entries that are no longer needed.
-    fn forget_compacted(&mut self) {
+    fn drop_compacted(&mut self) {
         let base = self.log_metadata.base.index;
         self.entries.drain(..self.entries.partition_point(|entry| entry.id.index <= base));
     }
 
     /// Removes entries that are no longer needed, and checks that the others are complete.
     pub(super) fn finish(mut self, dir: &Path) -> Result<Self, StorageError> {
-        self.forget_compacted();
+        self.drop_compacted();
         let base = self.log_metadata.base.index;
         let last = self.log_metadata.last.index;
         let first = self.entries.first().map_or(last.next(), |entry| entry.id.index);
         if first != base.next() {
-            let what = format!(
+            let reason = format!(
                 "entries {} to {} are in none of the segments: the oldest ones are missing",
                 base.next(),
                 first.prev()
             );
-            return Err(StorageError::corrupt(dir, None, what));
+            return Err(StorageError::corrupt(dir, None, reason));
         }
         Ok(self)
     }

@@ -10,7 +10,7 @@ use super::format::{FIRST_FRAME, FRAME_HEADER, FrameHeader, LogOwner, SECTOR, Se
 use super::recover::Replay;
 use super::{Cut, record, spare};
 use crate::disk::{Disk, DiskFile};
-use crate::error::{During as _, StorageError};
+use crate::error::{IoContext as _, StorageError};
 
 /// A segment that is being read.
 pub(super) struct Segment {
@@ -23,7 +23,7 @@ pub(super) struct Segment {
     last_frame: u64,
     pub(super) end: u64,
     pub(super) next_frame: u64,
-    pub(super) check: u32,
+    pub(super) checksum: u32,
 }
 
 impl Segment {
@@ -33,7 +33,7 @@ impl Segment {
         let mut sector = [0; SECTOR];
         let count = file.read_at(0, &mut sector).during("read", path)?;
         let header = SegmentHeader::decode(&sector[..count]);
-        header.map(|header| header.owner).map_err(|what| what.in_file(path, 0))
+        header.map(|header| header.owner).map_err(|reason| reason.in_file(path, 0))
     }
 
     pub(super) fn open(
@@ -46,15 +46,15 @@ impl Segment {
         let len = file.len().during("read", &path)?;
         let mut window = Window::default();
         let sector = window.get(&*file, 0, SECTOR).during("read", &path)?;
-        let header = SegmentHeader::decode(sector).map_err(|what| what.in_file(&path, 0))?;
+        let header = SegmentHeader::decode(sector).map_err(|reason| reason.in_file(&path, 0))?;
         if header.owner != *owner {
             let found = header.owner.to_string();
             let expected = owner.to_string();
             return Err(StorageError::Foreign { path, found, expected });
         }
         if header.number != number {
-            let what = format!("it is segment {} under the wrong name", header.number);
-            return Err(StorageError::corrupt(&path, Some(0), what));
+            let reason = format!("it is segment {} under the wrong name", header.number);
+            return Err(StorageError::corrupt(&path, Some(0), reason));
         }
         Ok(Self {
             path,
@@ -65,7 +65,7 @@ impl Segment {
             last_frame: FIRST_FRAME,
             end: FIRST_FRAME,
             next_frame: header.first_frame,
-            check: header.seed(),
+            checksum: header.seed(),
         })
     }
 
@@ -75,15 +75,15 @@ impl Segment {
         next: &SegmentHeader,
         replay: &mut Replay,
     ) -> Result<(), StorageError> {
-        replay.begin(self);
+        replay.add_segment(self);
         while self.end < next.previous_end {
             if !self.read_frame(replay)? {
                 self.check_len()?;
                 return Err(self.corrupt("invalid frame"));
             }
         }
-        let ends = (self.end, self.next_frame, self.check);
-        if ends != (next.previous_end, next.first_frame, next.previous_check) {
+        let ends = (self.end, self.next_frame, self.checksum);
+        if ends != (next.previous_end, next.first_frame, next.previous_checksum) {
             return Err(self.corrupt("it does not end where the next segment begins"));
         }
         self.check_len()?;
@@ -93,7 +93,7 @@ impl Segment {
 
     /// Reads a segment without a successor, so that only the frames show where it ends.
     pub(super) fn read_frames(&mut self, replay: &mut Replay) -> Result<(), StorageError> {
-        replay.begin(self);
+        replay.add_segment(self);
         while self.read_frame(replay)? {}
         Ok(())
     }
@@ -105,9 +105,9 @@ impl Segment {
         if self.end == FIRST_FRAME {
             return Err(self.corrupt("invalid first frame"));
         }
-        if let Some(later) = self.find_later()? {
-            let what = format!("invalid frame, followed by an intact one at byte {later}");
-            return Err(self.corrupt(&what));
+        if let Some(later) = self.find_later_frame()? {
+            let reason = format!("invalid frame, followed by an intact one at byte {later}");
+            return Err(self.corrupt(&reason));
         }
         Ok(())
     }
@@ -125,21 +125,21 @@ impl Segment {
 
     /// Reads the frame at `end` into the replay. Returns `false` if no valid frame follows there.
     fn read_frame(&mut self, replay: &mut Replay) -> Result<bool, StorageError> {
-        let expected = (self.next_frame, self.check);
+        let expected = (self.next_frame, self.checksum);
         let Some((header, payload)) = self.frame_at(self.end)? else { return Ok(false) };
         if (header.number, header.previous) != expected {
             return Ok(false);
         }
         let payload = Bytes::copy_from_slice(payload);
         let replayed = match record::take_all(payload, header.records) {
-            Some(records) => replay.frame(records, self.end == FIRST_FRAME),
+            Some(records) => replay.apply_frame(records, self.end == FIRST_FRAME),
             None => Err("a frame contains records that this binary cannot decode".to_owned()),
         };
-        replayed.map_err(|what| self.corrupt(&what))?;
+        replayed.map_err(|reason| self.corrupt(&reason))?;
         self.last_frame = self.end;
         self.end += header.padded_len();
         self.next_frame += 1;
-        self.check = header.check;
+        self.checksum = header.checksum;
         Ok(true)
     }
 
@@ -168,7 +168,7 @@ impl Segment {
 
     /// Searches for an intact frame after the first invalid one. A frame is only written once the
     /// previous one is durable, so finding one indicates corruption rather than a torn write.
-    fn find_later(&mut self) -> Result<Option<u64>, StorageError> {
+    fn find_later_frame(&mut self) -> Result<Option<u64>, StorageError> {
         let first = self.end + SECTOR as u64;
         let mut checksums = None;
         let mut offset = first;
@@ -183,8 +183,8 @@ impl Segment {
                 let from = offset + FRAME_HEADER as u64;
                 let to = from + u64::from(header.len);
                 let before = header.checksum_of_fields(self.header.seed());
-                let check = checksums.append(&*self.file, before, from, to);
-                if check.during("read", &self.path)? == header.check {
+                let checksum = checksums.append(&*self.file, before, from, to);
+                if checksum.during("read", &self.path)? == header.checksum {
                     return Ok(Some(offset));
                 }
             }
@@ -218,16 +218,17 @@ impl Segment {
         let head = window.get(&**file, self.end, FRAME_HEADER).during("read", path)?;
         // Either field identifies this as the next frame. A torn write is unlikely to destroy both.
         let torn = FrameHeader::fields(head)
-            .is_some_and(|head| head.number == self.next_frame || head.previous == self.check);
+            .is_some_and(|head| head.number == self.next_frame || head.previous == self.checksum);
         Ok(Some(Cut { path: path.clone(), offset: self.end, torn }))
     }
 
     fn rest_is_zero(&mut self) -> Result<bool, StorageError> {
-        const CHUNK: usize = 1 << 16;
-        let zeros = vec![0; CHUNK];
+        const CHUNK_BYTES: usize = 1 << 16;
+        let zeros = vec![0; CHUNK_BYTES];
         let mut offset = self.end;
         while offset < self.len {
-            let count = usize::try_from(self.len - offset).map_or(CHUNK, |rest| rest.min(CHUNK));
+            let count = usize::try_from(self.len - offset)
+                .map_or(CHUNK_BYTES, |rest| rest.min(CHUNK_BYTES));
             let chunk = self.window.get(&*self.file, offset, count).during("read", &self.path)?;
             if chunk != &zeros[..chunk.len()] {
                 return Ok(false);
@@ -237,8 +238,8 @@ impl Segment {
         Ok(true)
     }
 
-    fn corrupt(&self, what: &str) -> StorageError {
-        StorageError::corrupt(&self.path, Some(self.end), what)
+    fn corrupt(&self, reason: &str) -> StorageError {
+        StorageError::corrupt(&self.path, Some(self.end), reason)
     }
 }
 
@@ -254,12 +255,12 @@ struct Window {
 impl Window {
     /// The bytes starting at `offset`. Returns fewer than `count` only at the end of the file.
     fn get(&mut self, file: &dyn DiskFile, offset: u64, count: usize) -> io::Result<&[u8]> {
-        const AHEAD: usize = 256 << 10;
+        const READ_AHEAD_BYTES: usize = 256 << 10;
         let at = match self.position(offset, count) {
             Some(at) => at,
             None => {
-                if self.buffer.len() < count.max(AHEAD) {
-                    self.buffer = vec![0; count.max(AHEAD)];
+                if self.buffer.len() < count.max(READ_AHEAD_BYTES) {
+                    self.buffer = vec![0; count.max(READ_AHEAD_BYTES)];
                 }
                 self.count = file.read_at(offset, &mut self.buffer)?;
                 self.start = offset;

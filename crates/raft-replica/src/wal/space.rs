@@ -11,7 +11,7 @@ use raft_core::Persist;
 
 use super::format::{FIRST_FRAME, padded};
 use super::spare::{PrepareJob, Prepared, RetiredSegment, Spare};
-use super::{QUICK_SEGMENT_BYTES, SegmentInfo, Wal, record};
+use super::{SMALL_SEGMENT_BYTES, SegmentInfo, Wal, record};
 use crate::error::DiskError;
 
 /// If there is no space for another segment, this fraction (1/4) of the current segment is reserved
@@ -49,14 +49,14 @@ impl Wal {
             return Err(error);
         }
         self.stats.rolls_inline += 1;
-        self.take_over(spare);
+        self.store_spare(spare);
         Ok(())
     }
 
     /// Whether these jobs are guaranteed to fit in the active segment, so that [`Wal::run`] needs
     /// only one write and one fsync.
     pub fn has_room(&self, jobs: &[Persist]) -> bool {
-        record::len_at_most(jobs) <= self.remaining()
+        record::frame_len_max(jobs) <= self.remaining()
     }
 
     /// Bytes left in the current segment.
@@ -83,28 +83,27 @@ impl Wal {
     }
 
     /// Keeps a spare. If there are two, the shorter spare is removed like an old segment.
-    pub(super) fn take_over(&mut self, spare: Option<Spare>) {
-        let one_too_many = match (&self.spare, spare) {
+    pub(super) fn store_spare(&mut self, spare: Option<Spare>) {
+        let surplus = match (&self.spare, spare) {
             (_, None) => None,
             (Some(old), Some(new)) if new.len < old.len => Some(new),
             (_, Some(new)) => self.spare.replace(new),
         };
-        self.retired
-            .extend(one_too_many.map(|Spare { path, len, .. }| RetiredSegment { path, len }));
+        self.retired.extend(surplus.map(|Spare { path, len, .. }| RetiredSegment { path, len }));
     }
 
-    /// Prepares a spare quickly, because the writer is blocked on it. `given` is the maximum number
-    /// of retired segments to recycle or remove.
-    pub(super) fn prepare_inline(&mut self, needed: u64, given: usize) -> PrepareJob {
+    /// Prepares a spare quickly, because the writer is blocked on it. `retired_count` is the
+    /// maximum number of retired segments to recycle or remove.
+    pub(super) fn prepare_inline(&mut self, needed: u64, retired_count: usize) -> PrepareJob {
         // An in-flight job is removing older segments, and those must be removed first.
-        let given = if self.preparing { 0 } else { given.min(self.retired.len()) };
+        let retired_count = if self.preparing { 0 } else { retired_count.min(self.retired.len()) };
         PrepareJob {
             disk: Arc::clone(&self.disk),
-            retired: self.retired.drain(..given).collect(),
-            spare: Some(self.name_spare()),
-            len: needed.max(self.segment_bytes.min(QUICK_SEGMENT_BYTES)),
+            retired: self.retired.drain(..retired_count).collect(),
+            spare: Some(self.next_spare_path()),
+            len: needed.max(self.segment_bytes.min(SMALL_SEGMENT_BYTES)),
             len_max: self.segment_bytes,
-            is_for_large: self.writes_large_frames(),
+            is_for_large_frames: self.writes_large_frames(),
         }
     }
 }

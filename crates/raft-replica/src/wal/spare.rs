@@ -10,13 +10,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::format::{SECTOR, SegmentHeader, padded};
-use super::{QUICK_SEGMENT_BYTES, Wal, recover};
+use super::{SMALL_SEGMENT_BYTES, Wal, recover};
 use crate::disk::{Disk, DiskFile, is_temporary, remove_if_exists, sync_parent};
-use crate::error::{DiskError, During as _, is_full};
+use crate::error::{DiskError, IoContext as _, is_full};
 
 /// Zeros are written and synced in chunks of this size, so that a WAL fsync never waits behind a
 /// whole segment. Filling 64 MiB this way takes about 50 ms.
-const CHUNK: u64 = 1 << 20;
+const CHUNK_BYTES: u64 = 1 << 20;
 
 /// A file that can become a segment.
 pub(super) struct Spare {
@@ -45,7 +45,7 @@ pub struct PrepareJob {
     pub(super) len_max: u64,
     /// Whether a new spare is for large frames. It then has the maximum length, if there is enough
     /// space.
-    pub(super) is_for_large: bool,
+    pub(super) is_for_large_frames: bool,
 }
 
 /// The result of a [`PrepareJob`].
@@ -82,13 +82,13 @@ impl PrepareJob {
 
     /// Removes the retired segments, and prepares a spare if one is needed.
     pub(super) fn make(self, mut pause: impl FnMut()) -> Result<Option<Spare>, DiskError> {
-        let Self { disk, retired, spare: wanted, len, len_max, is_for_large } = self;
+        let Self { disk, retired, spare: spare_path, len, len_max, is_for_large_frames } = self;
         let mut spare = None;
         // Make each removal durable before the next. Otherwise a crash could leave a gap in the
         // numbers, and recovery would report a lost segment.
         for old in retired {
             let fits = spare.is_none() && len <= old.len && old.len <= len_max;
-            if fits && let Some(path) = &wanted {
+            if fits && let Some(path) = &spare_path {
                 spare = recycle(&*disk, &old, path)?;
                 if spare.is_some() {
                     continue;
@@ -99,9 +99,9 @@ impl PrepareJob {
             pause();
         }
         if spare.is_none()
-            && let Some(path) = &wanted
+            && let Some(path) = &spare_path
         {
-            if is_for_large {
+            if is_for_large_frames {
                 spare = reserve(&*disk, path, len.max(len_max))?;
             }
             if spare.is_none() {
@@ -115,7 +115,7 @@ impl PrepareJob {
 impl Wal {
     /// Removes the files that never became segments, but keeps one spare for recycling. Some disks
     /// discard freed space immediately, which stalls all fsyncs.
-    pub(super) fn take_over_unfinished_files(&mut self) -> Result<(), DiskError> {
+    pub(super) fn clean_up_unfinished_files(&mut self) -> Result<(), DiskError> {
         for name in recover::names(&*self.disk, &self.dir)?.iter().filter(|name| is_temporary(name))
         {
             let path = self.dir.join(name);
@@ -158,7 +158,7 @@ pub(super) fn create(disk: &dyn Disk, path: &Path, len: u64) -> Result<Spare, Di
     let mut file = disk.create_new(path).during("create", path)?;
     // The writer blocks on a small spare, so fill it with a single fsync. Large spares are prepared
     // in the background.
-    let step = if len <= QUICK_SEGMENT_BYTES { len } else { CHUNK };
+    let step = if len <= SMALL_SEGMENT_BYTES { len } else { CHUNK_BYTES };
     let mut filled = 0;
     while filled < len {
         let end = len.min(filled + step);
@@ -204,13 +204,13 @@ fn recycle(disk: &dyn Disk, old: &RetiredSegment, path: &Path) -> Result<Option<
 
 /// Writes zeros from `from` to `to`, without a sync.
 pub(super) fn zero(file: &mut dyn DiskFile, from: u64, to: u64) -> io::Result<()> {
-    let len = to.saturating_sub(from).min(CHUNK);
+    let len = to.saturating_sub(from).min(CHUNK_BYTES);
     let zeros = vec![0; usize::try_from(len).expect("a chunk fits in memory")];
-    let mut at = from;
-    while at < to {
-        let count = usize::try_from(to - at).map_or(zeros.len(), |n| n.min(zeros.len()));
-        file.write_at(at, &zeros[..count])?;
-        at += count as u64;
+    let mut offset = from;
+    while offset < to {
+        let count = usize::try_from(to - offset).map_or(zeros.len(), |n| n.min(zeros.len()));
+        file.write_at(offset, &zeros[..count])?;
+        offset += count as u64;
     }
     Ok(())
 }

@@ -83,7 +83,7 @@ fn skipping_changes_no_read_and_no_event() {
                 let events = std::iter::from_fn(|| watchers.receive(stream))
                     .flat_map(|response| response.events);
                 let changes =
-                    store.kept_changes(from, 0).filter(|change| range.contains(change.key));
+                    store.retained_changes(from, 0).filter(|change| range.contains(change.key));
                 assert!(
                     events.eq(changes.map(|change| change.event(false))),
                     "seed {seed}: {key} from {from}"

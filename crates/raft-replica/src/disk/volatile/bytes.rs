@@ -13,12 +13,12 @@ const SECTOR_BYTES: usize = 512;
 type Sectors = BTreeMap<u64, Box<[u8; SECTOR_BYTES]>>;
 
 pub(super) struct Bytes {
-    below: Box<dyn DiskFile>,
+    inner: Box<dyn DiskFile>,
     /// Unsynced sectors by their number. If the file ends within a sector, the rest of the sector
     /// is zero.
     unsynced: Sectors,
     /// Sectors that a failed sync marked as clean.
-    forgotten: Sectors,
+    marked_clean: Sectors,
     /// The current length of the file.
     len: u64,
     /// The length of the valid content on the underlying disk. Everything after it was truncated.
@@ -28,12 +28,12 @@ pub(super) struct Bytes {
 }
 
 impl Bytes {
-    pub(super) fn new(below: Box<dyn DiskFile>) -> io::Result<Self> {
-        let len = below.len()?;
+    pub(super) fn new(inner: Box<dyn DiskFile>) -> io::Result<Self> {
+        let len = inner.len()?;
         Ok(Self {
-            below,
+            inner,
             unsynced: Sectors::new(),
-            forgotten: Sectors::new(),
+            marked_clean: Sectors::new(),
             len,
             valid_len: len,
             len_changed: false,
@@ -45,7 +45,7 @@ impl Bytes {
     }
 
     pub(super) fn has_other_names(&self) -> io::Result<bool> {
-        self.below.has_other_names()
+        self.inner.has_other_names()
     }
 
     /// Number of unsynced bytes.
@@ -59,7 +59,7 @@ impl Bytes {
 
     /// Whether all content has reached the underlying disk.
     pub(super) fn is_clean(&self) -> bool {
-        self.unsynced.is_empty() && self.forgotten.is_empty() && !self.len_changed
+        self.unsynced.is_empty() && self.marked_clean.is_empty() && !self.len_changed
     }
 
     pub(super) fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
@@ -67,10 +67,10 @@ impl Bytes {
         let count = rest.min(buffer.len());
         let buffer = buffer.get_mut(..count).unwrap_or_default();
         buffer.fill(0);
-        let bytes_below =
+        let inner_bytes =
             usize::try_from(self.valid_len.saturating_sub(offset)).unwrap_or(usize::MAX);
-        self.below.read_at(offset, buffer.get_mut(..bytes_below.min(count)).unwrap_or_default())?;
-        for sectors in [&self.forgotten, &self.unsynced] {
+        self.inner.read_at(offset, buffer.get_mut(..inner_bytes.min(count)).unwrap_or_default())?;
+        for sectors in [&self.marked_clean, &self.unsynced] {
             let last = offset.saturating_add(count as u64).div_ceil(SECTOR);
             for (number, sector) in sectors.range(offset / SECTOR..last) {
                 copy_overlap(buffer, offset, &**sector, number * SECTOR);
@@ -105,7 +105,7 @@ impl Bytes {
             let number = len / SECTOR;
             let kept = usize::try_from(len % SECTOR).unwrap_or(0);
             if kept != 0
-                && (self.unsynced.contains_key(&number) || self.forgotten.contains_key(&number))
+                && (self.unsynced.contains_key(&number) || self.marked_clean.contains_key(&number))
             {
                 let mut sector = self.sector(number)?;
                 sector.get_mut(kept..).unwrap_or_default().fill(0);
@@ -113,7 +113,7 @@ impl Bytes {
             }
             let first_dropped = len.div_ceil(SECTOR);
             drop(self.unsynced.split_off(&first_dropped));
-            drop(self.forgotten.split_off(&first_dropped));
+            drop(self.marked_clean.split_off(&first_dropped));
             self.valid_len = self.valid_len.min(len);
         }
         if self.len != len {
@@ -129,7 +129,7 @@ impl Bytes {
         let mut start = 0;
         for (number, sector) in std::mem::take(&mut self.unsynced) {
             let position = number * SECTOR;
-            if start + run.len() as u64 != position || run.len() >= RUN_MAX {
+            if start + run.len() as u64 != position || run.len() >= WRITE_BYTES_MAX {
                 self.put(start, &run)?;
                 run.clear();
                 start = position;
@@ -138,19 +138,19 @@ impl Bytes {
         }
         self.put(start, &run)?;
         if self.len_changed {
-            self.cut()?;
-            if self.below.len()? < self.len {
-                self.below.set_len(self.len)?;
+            self.truncate_inner()?;
+            if self.inner.len()? < self.len {
+                self.inner.set_len(self.len)?;
             }
             self.valid_len = self.len;
             self.len_changed = false;
         }
-        self.below.sync_data()
+        self.inner.sync_data()
     }
 
     /// Marks all data as clean after a failed sync.
-    pub(super) fn forget(&mut self) {
-        self.forgotten.append(&mut self.unsynced);
+    pub(super) fn fail_sync(&mut self) {
+        self.marked_clean.append(&mut self.unsynced);
         self.len_changed = false;
     }
 
@@ -164,17 +164,14 @@ impl Bytes {
     ) -> io::Result<()> {
         // The patterns. The third one writes all sectors.
         const ANY_SECTORS: u64 = 0;
-        const BEGINNING: u64 = 1;
+        const PREFIX: u64 = 1;
 
         let sectors = offset / SECTOR..offset.saturating_add(len).div_ceil(SECTOR);
         let count = sectors.end.saturating_sub(sectors.start).max(1);
         let pattern = injector.draw(3);
         let writes_prefix = pattern != ANY_SECTORS && injector.writes_back();
-        let end = if pattern == BEGINNING {
-            sectors.start + injector.draw(count + 1)
-        } else {
-            sectors.end
-        };
+        let end =
+            if pattern == PREFIX { sectors.start + injector.draw(count + 1) } else { sectors.end };
         for number in sectors {
             let is_written = if pattern == ANY_SECTORS {
                 injector.writes_back()
@@ -195,16 +192,16 @@ impl Bytes {
         else {
             return Ok(());
         };
-        self.cut()?;
-        self.below.write_at(position, data)?;
+        self.truncate_inner()?;
+        self.inner.write_at(position, data)?;
         self.valid_len = self.valid_len.max(position + data.len() as u64);
         Ok(())
     }
 
     /// Truncates the underlying file to its valid content.
-    fn cut(&mut self) -> io::Result<()> {
-        if self.valid_len < self.below.len()? {
-            self.below.set_len(self.valid_len)?;
+    fn truncate_inner(&mut self) -> io::Result<()> {
+        if self.valid_len < self.inner.len()? {
+            self.inner.set_len(self.valid_len)?;
         }
         Ok(())
     }
@@ -218,7 +215,7 @@ impl Bytes {
 }
 
 /// The maximum size of a write to the underlying disk, in bytes.
-const RUN_MAX: usize = 1 << 20;
+const WRITE_BYTES_MAX: usize = 1 << 20;
 
 /// Copies the overlap of `data` into `target`. `from` and `at` are their positions in the file.
 fn copy_overlap(target: &mut [u8], at: u64, data: &[u8], from: u64) {

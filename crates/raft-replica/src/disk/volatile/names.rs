@@ -35,13 +35,13 @@ enum Change {
 
 /// The underlying name of a file that has no durable name yet. Recovery removes it like any other
 /// temporary file.
-const NAMELESS: &str = "unnamed-";
-const NAMELESS_END: &str = ".tmp";
+const UNNAMED_PREFIX: &str = "unnamed-";
+const UNNAMED_SUFFIX: &str = ".tmp";
 
 impl Names {
-    pub(super) fn list(&self, below: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
-        let mut names = below.list(dir)?;
-        names.retain(|name| !is_nameless(name));
+    pub(super) fn list(&self, inner: &dyn Disk, dir: &Path) -> io::Result<Vec<String>> {
+        let mut names = inner.list(dir)?;
+        names.retain(|name| !is_unnamed(name));
         if let Some(directory) = self.dirs.get(dir) {
             names.retain(|name| !directory.live.contains_key(name));
             let live = directory.live.iter().filter(|(_, inode)| inode.is_some());
@@ -64,7 +64,7 @@ impl Names {
             directory.live.retain(|name, inode| {
                 inode.as_ref().is_some_and(|inode| {
                     let used = Arc::strong_count(inode) > 1;
-                    used || !guard(&inode.bytes).is_clean() || inode.path_below() != path.join(name)
+                    used || !guard(&inode.bytes).is_clean() || inode.inner_path() != path.join(name)
                 })
             });
         }
@@ -101,15 +101,15 @@ impl Directory {
                 is_written[at] = true;
             }
         }
-        let mut left = Vec::new();
+        let mut remaining = Vec::new();
         for (change, is_written) in std::mem::take(&mut self.unsynced).into_iter().zip(is_written) {
             if is_written {
-                change.execute(&*shared.below, dir)?;
+                change.execute(&*shared.inner, dir)?;
             } else {
-                left.push(change);
+                remaining.push(change);
             }
         }
-        self.unsynced = left;
+        self.unsynced = remaining;
         Ok(())
     }
 }
@@ -122,15 +122,15 @@ impl Change {
         }
     }
 
-    fn execute(self, below: &dyn Disk, dir: &Path) -> io::Result<()> {
+    fn execute(self, inner: &dyn Disk, dir: &Path) -> io::Result<()> {
         match self {
             Self::Link(name, inode) | Self::Rename(_, name, inode) => {
-                let path_below = dir.join(name);
-                below.rename(&inode.path_below(), &path_below)?;
-                inode.moved(path_below);
+                let inner_path = dir.join(name);
+                inner.rename(&inode.inner_path(), &inner_path)?;
+                inode.set_inner_path(inner_path);
                 Ok(())
             }
-            Self::Unlink(name) => match below.remove(&dir.join(name)) {
+            Self::Unlink(name) => match inner.remove(&dir.join(name)) {
                 // The name was never durable, because its sync had failed.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
                 removed => removed,
@@ -152,11 +152,11 @@ fn find_in(names: &mut Names, shared: &Arc<DiskState>, path: &Path) -> io::Resul
         Some(None) => return Err(io::ErrorKind::NotFound.into()),
         None => (),
     }
-    let bytes = Bytes::new(shared.below.open(path)?)?;
+    let bytes = Bytes::new(shared.inner.open(path)?)?;
     let inode = inode(
         shared,
         bytes,
-        FileLocation { path_below: path.to_owned(), nameless: false, is_deleted: false },
+        FileLocation { inner_path: path.to_owned(), is_unnamed: false, is_deleted: false },
     );
     names.prune();
     let directory = names.dirs.entry(dir.to_owned()).or_default();
@@ -167,14 +167,14 @@ fn find_in(names: &mut Names, shared: &Arc<DiskState>, path: &Path) -> io::Resul
 pub(super) fn create(shared: &Arc<DiskState>, path: &Path) -> io::Result<Arc<Inode>> {
     let (dir, name) = split(path)?;
     let mut names = shared.names();
-    if names.list(&*shared.below, dir)?.contains(&name) {
+    if names.list(&*shared.inner, dir)?.contains(&name) {
         return Err(io::ErrorKind::AlreadyExists.into());
     }
-    let (path_below, file) = nameless(&*shared.below, dir)?;
+    let (inner_path, file) = create_unnamed(&*shared.inner, dir)?;
     let inode = inode(
         shared,
         Bytes::new(file)?,
-        FileLocation { path_below, nameless: true, is_deleted: false },
+        FileLocation { inner_path, is_unnamed: true, is_deleted: false },
     );
     names.prune();
     let directory = names.dirs.entry(dir.to_owned()).or_default();
@@ -222,17 +222,17 @@ pub(super) fn sync(shared: &DiskState, dir: &Path) -> io::Result<()> {
     if let Some(directory) = names.dirs.get_mut(dir) {
         for change in std::mem::take(&mut directory.unsynced) {
             shared.unsynced.names.fetch_sub(1, Ordering::Relaxed);
-            change.execute(&*shared.below, dir)?;
+            change.execute(&*shared.inner, dir)?;
         }
     }
     names.prune();
     drop(names);
     shared.report_unsynced();
-    shared.below.sync_dir(dir)
+    shared.inner.sync_dir(dir)
 }
 
 /// Drops the unsynced changes after a failed sync. They stay visible, but never become durable.
-pub(super) fn forget(shared: &DiskState, dir: &Path) {
+pub(super) fn fail_sync(shared: &DiskState, dir: &Path) {
     let mut names = shared.names();
     if let Some(directory) = names.dirs.get_mut(dir) {
         directory.has_failed_sync = true;
@@ -244,14 +244,14 @@ pub(super) fn forget(shared: &DiskState, dir: &Path) {
 }
 
 /// Removes files that an earlier process left under a temporary name.
-pub(super) fn sweep(below: &dyn Disk, dir: &Path) {
+pub(super) fn remove_unnamed(inner: &dyn Disk, dir: &Path) {
     // A non-directory has no entries. A file that cannot be removed stays invisible.
-    for name in below.list(dir).unwrap_or_default() {
+    for name in inner.list(dir).unwrap_or_default() {
         let path = dir.join(&name);
-        if is_nameless(&name) {
-            drop(below.remove(&path));
+        if is_unnamed(&name) {
+            drop(inner.remove(&path));
         } else {
-            sweep(below, &path);
+            remove_unnamed(inner, &path);
         }
     }
 }
@@ -265,23 +265,23 @@ fn inode(shared: &Arc<DiskState>, bytes: Bytes, location: FileLocation) -> Arc<I
 }
 
 /// Creates a file on the underlying disk under a temporary name, which `list` hides.
-fn nameless(
-    below: &dyn Disk,
+fn create_unnamed(
+    inner: &dyn Disk,
     dir: &Path,
 ) -> io::Result<(PathBuf, Box<dyn super::super::DiskFile>)> {
     static NEXT: AtomicU64 = AtomicU64::new(0);
     loop {
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
-        let path = dir.join(format!("{NAMELESS}{number}{NAMELESS_END}"));
-        match below.create_new(&path) {
+        let path = dir.join(format!("{UNNAMED_PREFIX}{number}{UNNAMED_SUFFIX}"));
+        match inner.create_new(&path) {
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => (),
             created => return created.map(|file| (path, file)),
         }
     }
 }
 
-fn is_nameless(name: &str) -> bool {
-    name.strip_prefix(NAMELESS).is_some_and(|rest| rest.ends_with(NAMELESS_END))
+fn is_unnamed(name: &str) -> bool {
+    name.strip_prefix(UNNAMED_PREFIX).is_some_and(|rest| rest.ends_with(UNNAMED_SUFFIX))
 }
 
 /// Splits a path into its directory and its name.

@@ -24,13 +24,13 @@ const PROBE_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A peer is considered absent after this many probes without a sign of life, which takes 5 s. The
 /// node counts probes rather than time, because its own process may have been paused.
-const UNANSWERED_MAX: u32 = 50;
+const MISSED_PROBES_MAX: u32 = 50;
 
 /// The lowest term of a probe. The core accepts terms up to twice this.
 const PROBE_TERM_MIN: u64 = 1 << 61;
 
 /// A membership entry later than that of any data directory.
-const EVERY_DISK: LogId = LogId { term: Term(PROBE_TERM_MIN), index: Index(PROBE_TERM_MIN) };
+const ANY_INCARNATION: LogId = LogId { term: Term(PROBE_TERM_MIN), index: Index(PROBE_TERM_MIN) };
 
 /// The result of a driver's last attempt to connect to a peer. Internal: for the server and the
 /// simulator.
@@ -66,13 +66,13 @@ struct InitialMember {
     /// may be restarting, or a firewall may be blocking one direction.
     has_run: bool,
     /// The number of probes since the peer's last sign of life.
-    unanswered: u32,
+    missed_probes: u32,
 }
 
 impl InitialMember {
-    fn note_running(&mut self) {
+    fn mark_running(&mut self) {
         self.has_run = true;
-        self.unanswered = 0;
+        self.missed_probes = 0;
     }
 
     fn is_not_started(&self) -> bool {
@@ -80,13 +80,13 @@ impl InitialMember {
     }
 
     fn is_absent(&self) -> bool {
-        self.is_not_started() || self.unanswered > UNANSWERED_MAX
+        self.is_not_started() || self.missed_probes > MISSED_PROBES_MAX
     }
 }
 
 impl BootstrapGuard {
     /// The initial state, if the node could help to elect a first leader.
-    pub(super) fn of(node: &Node) -> Option<Self> {
+    pub(super) fn for_node(node: &Node) -> Option<Self> {
         let others = node.membership().members().into_iter().filter(|&id| id != node.id());
         let unconfirmed: BTreeMap<_, _> = others.map(|id| (id, InitialMember::default())).collect();
         let guard = Self { unconfirmed, probe_at: node.now(), delayed_messages: BTreeMap::new() };
@@ -117,7 +117,7 @@ impl BootstrapGuard {
         let mut probes = Vec::new();
         for (&to, member) in &mut self.unconfirmed {
             if !member.is_not_started() {
-                member.unanswered = member.unanswered.saturating_add(1);
+                member.missed_probes = member.missed_probes.saturating_add(1);
                 probes.push(probe(node, to));
             }
         }
@@ -151,22 +151,22 @@ impl<S: StateMachine> Replica<S> {
         {
             member.reachability = reachability_of(id);
             if matches!(member.reachability, Reachability::Connected | Reachability::Silent) {
-                member.note_running();
+                member.mark_running();
             }
         }
     }
 
     /// Returns the message if it may be delivered to the core now. Consumes probe responses, and
     /// holds back messages that would advance the first election too early.
-    pub(super) fn screen(&mut self, message: Message) -> Option<Message> {
+    pub(super) fn filter_for_bootstrap(&mut self, message: Message) -> Option<Message> {
         let response = match &message.body {
             Body::PreVoteReply(reply) if reply.asked.0 >= PROBE_TERM_MIN => Some(reply),
             _ => None,
         };
         let node = &*self.node;
-        let is_ours = message.cluster == node.cluster() && message.to == node.id();
+        let is_for_this_node = message.cluster == node.cluster() && message.to == node.id();
         let guard = match &mut self.bootstrap_guard {
-            Some(guard) if is_ours => guard,
+            Some(guard) if is_for_this_node => guard,
             _ if response.is_some() => return None,
             _ => return Some(message),
         };
@@ -176,7 +176,7 @@ impl<S: StateMachine> Replica<S> {
         if !is_from_empty_log(&message.body)
             && let Some(member) = guard.unconfirmed.get_mut(&message.from)
         {
-            member.note_running();
+            member.mark_running();
         }
         if let Some(response) = response {
             if response.granted && response.asked == probe_term(node) {
@@ -234,7 +234,7 @@ fn probe(node: &Node, to: NodeId) -> Message {
     let request = VoteRequest {
         last: LogId::ZERO,
         since: LogId::ZERO,
-        yours: EVERY_DISK,
+        yours: ANY_INCARNATION,
         handed_over: false,
     };
     Message {

@@ -3,12 +3,12 @@
 use bytes::Bytes;
 use raft_core::{Index, Input, Instant, Message, Node, NodeId, Payload, Proposal, Term, Token};
 
-use super::{OWN_TOKEN, Replica};
+use super::{INTERNAL_TOKEN, Replica};
 use crate::envelope::{Content, Envelope, Upgrade};
 use crate::inspection::EntryInspection;
 use crate::random::Random;
 use crate::request::{Outcome, Refused};
-use crate::state::{LEVEL_MAX, LEVEL_OF_NAMES, LEVEL_OF_RULES};
+use crate::state::{LEVEL_MAX, LEVEL_WITH_NAMES, LEVEL_WITH_RULES};
 use crate::state_machine::StateMachine;
 
 /// A leader's summary of its unapplied entries.
@@ -85,8 +85,8 @@ impl<S: StateMachine> Replica<S> {
     /// log. Until the log contains an upgrade or a client entry, it is at least the version at
     /// which this node bootstrapped the cluster.
     pub fn level(&self) -> u32 {
-        let leads = self.is_leader() && self.unapplied.term == self.node.term();
-        let level = if leads { self.level_of_log() } else { self.state.level };
+        let is_leader = self.is_leader() && self.unapplied.term == self.node.term();
+        let level = if is_leader { self.level_at_log_end() } else { self.state.level };
         let has_started = self.state.sessions.has_seen_client_entry();
         if has_started { level } else { level.max(self.bootstrap_level) }
     }
@@ -95,11 +95,11 @@ impl<S: StateMachine> Replica<S> {
     /// [`StateMachine::version`]. As with [`Replica::level`], it may be one that this leader has
     /// already appended to the log, or with which this node is bootstrapping the cluster.
     pub fn rules(&self) -> u32 {
-        let leads = self.is_leader() && self.unapplied.term == self.node.term();
-        let rules = if leads { self.rules_of_log() } else { self.state.rules };
+        let is_leader = self.is_leader() && self.unapplied.term == self.node.term();
+        let rules = if is_leader { self.rules_at_log_end() } else { self.state.rules };
         // If the cluster is already at this node's format version, the node will not choose the
         // state machine version.
-        let level = if leads { self.level_of_log() } else { self.state.level };
+        let level = if is_leader { self.level_at_log_end() } else { self.state.level };
         let has_started =
             self.state.sessions.has_seen_client_entry() || self.bootstrap_level <= level;
         if has_started { rules } else { rules.max(self.bootstrap_rules) }
@@ -114,12 +114,12 @@ impl<S: StateMachine> Replica<S> {
         if self.newest_rules() <= rules_in_use {
             return false;
         }
-        let leads = self.is_leader() && self.unapplied.term == self.node.term();
+        let is_leader = self.is_leader() && self.unapplied.term == self.node.term();
         if rules_in_use < self.rules() {
             return true;
         }
         // Only a leader's `rules` include the unapplied entries. Other nodes must read them.
-        !leads && rules_in_use < UnappliedLog::read(&self.node, self.applied()).rules
+        !is_leader && rules_in_use < UnappliedLog::read(&self.node, self.applied()).rules
     }
 
     /// The random cluster ID, which distinguishes clusters with the same name. 0 until it is
@@ -143,21 +143,21 @@ impl<S: StateMachine> Replica<S> {
     pub fn upgrade(&mut self, now: Instant, token: Token, level: u32) {
         if !self.is_leader() {
             let leader = self.node.leader();
-            self.answer(token, Outcome::Refused(Refused::NotLeader { leader }));
+            self.respond(token, Outcome::Refused(Refused::NotLeader { leader }));
             return;
         }
         if level <= self.state.level && !self.has_new_rules(self.state.level, self.state.rules) {
-            self.answer(token, Outcome::Done);
+            self.respond(token, Outcome::Done);
             return;
         }
         if level > LEVEL_MAX {
             let text =
                 format!("this binary supports format versions up to {LEVEL_MAX}, not {level}");
-            self.answer(token, Outcome::Refused(Refused::Invalid(text)));
+            self.respond(token, Outcome::Refused(Refused::Invalid(text)));
             return;
         }
         if self.rejects_for_disk_full() {
-            self.answer(token, Outcome::Refused(Refused::DiskFull));
+            self.respond(token, Outcome::Refused(Refused::DiskFull));
             return;
         }
         self.prepare_to_lead(now);
@@ -172,22 +172,22 @@ impl<S: StateMachine> Replica<S> {
         }
         if self.unapplied.term != self.node.term() {
             self.unapplied = UnappliedLog::read(&self.node, self.state.applied.index);
-            self.log_time.reach(now, self.unapplied.clock_ms);
-            self.note_inherited_entries();
+            self.log_time.advance_to(now, self.unapplied.clock_ms);
+            self.record_inherited_entries();
         }
         let has_started = self.unapplied.has_started || self.state.sessions.has_seen_client_entry();
-        if !has_started && self.level_of_log() < self.bootstrap_level {
-            self.propose_level(now, OWN_TOKEN, self.bootstrap_level);
+        if !has_started && self.level_at_log_end() < self.bootstrap_level {
+            self.propose_level(now, INTERNAL_TOKEN, self.bootstrap_level);
         }
     }
 
     /// On a leader, the format version at which the next entry will be applied.
-    pub(super) fn level_of_log(&self) -> u32 {
+    pub(super) fn level_at_log_end(&self) -> u32 {
         self.state.level.max(self.unapplied.level)
     }
 
     /// On a leader, the state machine version at which the next entry will be applied.
-    fn rules_of_log(&self) -> u32 {
+    fn rules_at_log_end(&self) -> u32 {
         self.state.rules.max(self.unapplied.rules)
     }
 
@@ -198,17 +198,17 @@ impl<S: StateMachine> Replica<S> {
     /// Whether this binary has a state machine version newer than `rules`, and a cluster at format
     /// version `level` can use it.
     fn has_new_rules(&self, level: u32, rules: u32) -> bool {
-        level >= LEVEL_OF_RULES && rules < self.newest_rules()
+        level >= LEVEL_WITH_RULES && rules < self.newest_rules()
     }
 
     fn propose_level(&mut self, now: Instant, token: Token, level: u32) {
-        let level = level.max(self.level_of_log());
-        let rules = (level >= LEVEL_OF_RULES).then(|| self.newest_rules().into());
-        let machine = Bytes::from(if level >= LEVEL_OF_NAMES { S::NAME } else { "" });
+        let level = level.max(self.level_at_log_end());
+        let rules = (level >= LEVEL_WITH_RULES).then(|| self.newest_rules().into());
+        let machine = Bytes::from(if level >= LEVEL_WITH_NAMES { S::NAME } else { "" });
         let upgrade =
             Upgrade { level: level.into(), cluster_id: self.random.next(), rules, machine };
         let content = Content::Upgrade(upgrade);
-        let data = Envelope { clock_ms: 0, content }.encode(&mut self.packer);
+        let data = Envelope { clock_ms: 0, content }.encode(&mut self.arena);
         let before = self.node.last();
         self.node.step(now, Input::Propose(vec![Proposal { token, data }]));
         if self.node.last() != before {
@@ -223,7 +223,7 @@ impl<S: StateMachine> Replica<S> {
     /// The timestamp for a new entry. The wall clock is only used if no entry has carried one yet.
     pub(super) fn entry_timestamp(&mut self, now: Instant, wall_ms: u64) -> u64 {
         if self.log_time.now(now).is_none() {
-            self.log_time.reach(now, wall_ms.max(1));
+            self.log_time.advance_to(now, wall_ms.max(1));
         }
         self.log_time.now(now).unwrap_or(wall_ms)
     }
@@ -231,15 +231,15 @@ impl<S: StateMachine> Replica<S> {
     /// Fast-forwards log time to `ms`. Internal, for tests.
     #[doc(hidden)]
     pub fn skip_time(&mut self, now: Instant, ms: u64) {
-        self.log_time.reach(now, ms);
+        self.log_time.advance_to(now, ms);
     }
 
     /// Updates log time after an entry has been applied.
-    pub(super) fn note_time(&mut self) {
+    pub(super) fn update_log_time(&mut self) {
         let now = self.node.now();
         let ms = self.state.sessions.clock_ms();
         if self.is_leader() {
-            self.log_time.reach(now, ms);
+            self.log_time.advance_to(now, ms);
         } else {
             self.log_time.follow(now, ms);
         }
@@ -251,12 +251,12 @@ impl<S: StateMachine> Replica<S> {
             return;
         }
         if let Some(mut check) = self.state.checks.take_due(self.node.id()) {
-            if self.level_of_log() < LEVEL_OF_RULES {
+            if self.level_at_log_end() < LEVEL_WITH_RULES {
                 check.digest = None;
             }
             let data =
-                Envelope { clock_ms: 0, content: Content::Check(check) }.encode(&mut self.packer);
-            let proposal = Proposal { token: OWN_TOKEN, data };
+                Envelope { clock_ms: 0, content: Content::Check(check) }.encode(&mut self.arena);
+            let proposal = Proposal { token: INTERNAL_TOKEN, data };
             // This input is not an external event, so it does not advance the node's time.
             self.node.step(Instant::default(), Input::Propose(vec![proposal]));
         }

@@ -21,7 +21,11 @@ pub(super) struct PermissionChanges {
 }
 
 impl PermissionChanges {
-    pub(super) fn note<S: StateMachine>(&mut self, envelope: Option<&Envelope>, outcome: &Outcome) {
+    pub(super) fn record<S: StateMachine>(
+        &mut self,
+        envelope: Option<&Envelope>,
+        outcome: &Outcome,
+    ) {
         if let Some(command) = permission_change::<S>(envelope)
             && let Outcome::Applied { id, result, duplicate: false } = outcome
         {
@@ -38,7 +42,7 @@ impl<S: StateMachine> Replica<S> {
     /// The index, command and result of each permission change in the last turn. Internal.
     #[doc(hidden)]
     pub fn rights_changes(&self) -> &[(Index, Bytes, Bytes)] {
-        &self.rights_changes.last_turn
+        &self.permission_changes.last_turn
     }
 
     /// Whether the log has an unapplied permission change. If it does at startup, the driver must
@@ -48,7 +52,7 @@ impl<S: StateMachine> Replica<S> {
     pub fn has_unapplied_rights(&self) -> bool {
         let unapplied = self.applied().next().0..=self.node.last().index.0;
         let mut entries = unapplied.filter_map(|index| self.node.entry(Index(index)));
-        entries.any(|entry| permission_change::<S>(Envelope::of(entry).as_ref()).is_some())
+        entries.any(|entry| permission_change::<S>(Envelope::from_entry(entry).as_ref()).is_some())
     }
 
     /// Whether the next item of the backlog must become durable first.
@@ -58,7 +62,7 @@ impl<S: StateMachine> Replica<S> {
             Some(Apply::Entries(committed)) => committed
                 .entries
                 .first()
-                .is_some_and(|entry| self.awaits_disk(entry, Envelope::of(entry).as_ref())),
+                .is_some_and(|entry| self.awaits_disk(entry, Envelope::from_entry(entry).as_ref())),
             None => false,
         }
     }

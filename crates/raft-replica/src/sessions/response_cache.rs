@@ -9,38 +9,38 @@ use super::CachedResponse;
 
 /// Write outcomes, sorted by sequence number.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Answers(VecDeque<(u64, CachedResponse)>);
+pub(super) struct ResponseCache(VecDeque<(u64, CachedResponse)>);
 
-impl Answers {
+impl ResponseCache {
     pub(super) fn len(&self) -> usize {
         self.0.len()
     }
 
     pub(super) fn get(&self, sequence: u64) -> Option<&CachedResponse> {
         let position = self.position(sequence).ok()?;
-        self.0.get(position).map(|(_, fate)| fate)
+        self.0.get(position).map(|(_, cached)| cached)
     }
 
     pub(super) fn get_mut(&mut self, sequence: u64) -> Option<&mut CachedResponse> {
         let position = self.position(sequence).ok()?;
-        self.0.get_mut(position).map(|(_, fate)| fate)
+        self.0.get_mut(position).map(|(_, cached)| cached)
     }
 
     /// Inserts a response, replacing any with the same sequence number.
-    pub(super) fn insert(&mut self, sequence: u64, fate: CachedResponse) {
+    pub(super) fn insert(&mut self, sequence: u64, cached: CachedResponse) {
         match self.position(sequence) {
-            Ok(position) => self.0[position] = (sequence, fate),
-            Err(position) => self.0.insert(position, (sequence, fate)),
+            Ok(position) => self.0[position] = (sequence, cached),
+            Err(position) => self.0.insert(position, (sequence, cached)),
         }
     }
 
     /// Removes the first response if its sequence number is less than `sequence`.
     pub(super) fn pop_before(&mut self, sequence: u64) -> Option<CachedResponse> {
-        self.0.pop_front_if(|(first, _)| *first < sequence).map(|(_, fate)| fate)
+        self.0.pop_front_if(|(first, _)| *first < sequence).map(|(_, cached)| cached)
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (u64, &CachedResponse)> {
-        self.0.iter().map(|(sequence, fate)| (*sequence, fate))
+        self.0.iter().map(|(sequence, cached)| (*sequence, cached))
     }
 
     /// The position of a response, or else its insertion point.
@@ -63,19 +63,19 @@ mod tests {
 
     #[test]
     fn keeps_the_order_of_the_sequence_numbers() {
-        let fate = |index| CachedResponse {
+        let cached = |index| CachedResponse {
             at: LogId::new(Term(1), Index(index)),
             result: Some(Bytes::new()),
         };
-        let mut answers = Answers::default();
+        let mut responses = ResponseCache::default();
         for (index, sequence) in (1..).zip([4, 2, 9, 7, 2]) {
-            answers.insert(sequence, fate(index));
+            responses.insert(sequence, cached(index));
         }
         let kept: Vec<(u64, u64)> =
-            answers.iter().map(|(sequence, fate)| (sequence, fate.at.index.0)).collect();
+            responses.iter().map(|(sequence, cached)| (sequence, cached.at.index.0)).collect();
         assert_eq!(kept, [(2, 5), (4, 1), (7, 4), (9, 3)]);
-        assert_eq!((answers.get(7), answers.get(8)), (Some(&fate(4)), None));
-        assert_eq!((answers.pop_before(4), answers.pop_before(4)), (Some(fate(5)), None));
-        assert_eq!(answers.len(), 3);
+        assert_eq!((responses.get(7), responses.get(8)), (Some(&cached(4)), None));
+        assert_eq!((responses.pop_before(4), responses.pop_before(4)), (Some(cached(5)), None));
+        assert_eq!(responses.len(), 3);
     }
 }

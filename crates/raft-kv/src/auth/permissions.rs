@@ -47,7 +47,7 @@ impl Grants {
             let grants_kind = |grant: &&Permission| {
                 [kind, Type::Readwrite].map(i32::from).contains(&grant.perm_type)
             };
-            merged(permissions.iter().filter(grants_kind).map(range_of).collect())
+            merge_ranges(permissions.iter().filter(grants_kind).map(permission_range).collect())
         });
         Self { permissions, read, write }
     }
@@ -68,7 +68,7 @@ impl Grants {
     }
 }
 
-fn range_of(permission: &Permission) -> (Bytes, End) {
+fn permission_range(permission: &Permission) -> (Bytes, End) {
     let Permission { key, range_end, .. } = permission;
     match (&**key, &**range_end) {
         // etcd's notation for all keys. Proposals and unbounded ranges in `raft.v1` also need the
@@ -81,7 +81,7 @@ fn range_of(permission: &Permission) -> (Bytes, End) {
     }
 }
 
-fn merged(mut ranges: Vec<(Bytes, End)>) -> Vec<(Bytes, End)> {
+fn merge_ranges(mut ranges: Vec<(Bytes, End)>) -> Vec<(Bytes, End)> {
     ranges.retain(|(first, end)| end.is_after(first));
     ranges.sort_unstable();
     ranges.dedup_by(|(first, end), (_, earlier_end)| {
@@ -119,13 +119,13 @@ impl Rights {
             range_end: prefix_end(prefix),
         };
         let read = read.iter().map(|prefix| for_prefix(Type::Read, prefix.as_ref()));
-        Self::of(
+        Self::from_permissions(
             read.chain(write.iter().map(|prefix| for_prefix(Type::Write, prefix.as_ref())))
                 .collect(),
         )
     }
 
-    pub(super) fn of(permissions: Vec<Permission>) -> Self {
+    pub(super) fn from_permissions(permissions: Vec<Permission>) -> Self {
         Self::Limited(smallvec![Arc::new(Grants::new(permissions))])
     }
 
@@ -204,17 +204,17 @@ impl Rights {
 
     /// Authorizes a command.
     pub fn decide_command(&self, command: &Command) -> Decision {
-        self.decide(command.view())
+        self.authorize(command.view())
     }
 
-    pub(crate) fn decide(&self, command: CommandRef<'_>) -> Decision {
+    pub(crate) fn authorize(&self, command: CommandRef<'_>) -> Decision {
         match command {
             CommandRef::Put { key, .. }
             | CommandRef::Delete { key }
-            | CommandRef::Append { key, .. } => self.decide_write(key),
-            CommandRef::Cas { key, .. } => self.decide_swap(key),
+            | CommandRef::Append { key, .. } => self.authorize_write(key),
+            CommandRef::Cas { key, .. } => self.authorize_cas(key),
             // A proposal has no key, so it requires write permission on the empty key.
-            CommandRef::Propose { .. } => self.decide_write(b""),
+            CommandRef::Propose { .. } => self.authorize_write(b""),
         }
     }
 
@@ -232,13 +232,13 @@ impl Rights {
         self.check(range, KeyUse::Read).or(Err("may not read these keys"))
     }
 
-    fn decide_write(&self, key: &[u8]) -> Decision {
+    fn authorize_write(&self, key: &[u8]) -> Decision {
         self.check(KeyRange::new(key, &[]), KeyUse::Write).or(Err("may not write this key"))
     }
 
     /// A compare-and-swap response can reveal the current value.
-    fn decide_swap(&self, key: &[u8]) -> Decision {
-        self.decide_write(key)?;
+    fn authorize_cas(&self, key: &[u8]) -> Decision {
+        self.authorize_write(key)?;
         let read = self.check(KeyRange::new(key, &[]), KeyUse::Read);
         read.or(Err("may not read this key, which `cas` needs"))
     }
