@@ -29,7 +29,7 @@ use rustix::mm::{Advice, madvise};
 pub struct Allocator;
 
 /// The maximum size of a small block.
-const SMALL_MAX: usize = 32 << 10;
+const SMALL_BLOCK_BYTES_MAX: usize = 32 << 10;
 
 #[expect(unsafe_code, reason = "an allocator has no safe interface")]
 // SAFETY: each block goes back to the allocator that it came from, because the layout of a block
@@ -89,7 +89,7 @@ unsafe impl GlobalAlloc for Allocator {
 
 #[inline]
 fn is_small(layout: Layout) -> bool {
-    layout.size() <= SMALL_MAX
+    layout.size() <= SMALL_BLOCK_BYTES_MAX
 }
 
 /// The position of `mi_option_purge_delay` among mimalloc's options, in versions 2 and 3.
@@ -98,36 +98,36 @@ const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
 /// The system allocator's mmap threshold: blocks of at least this size are returned to the kernel
 /// when freed. This is the maximum value.
 #[cfg(target_env = "gnu")]
-const MAPPED_MIN: libc::c_int = 32 << 20;
+const MMAP_THRESHOLD: libc::c_int = 32 << 20;
 
 /// How many bytes at the start of the heap use small pages.
-const SMALL_PAGES: usize = 256 << 20;
+const SMALL_PAGE_REGION_BYTES: usize = 256 << 20;
 
 /// The size and alignment of a huge page.
-const HUGE_PAGE: usize = 2 << 20;
+const HUGE_PAGE_BYTES: usize = 2 << 20;
 
 /// How long mimalloc retains freed memory: 24 days. With an infinite delay, it would not track
 /// which memory it can release on demand.
-const KEPT_MS: libc::c_long = i32::MAX as libc::c_long;
+const RETENTION_MS: libc::c_long = i32::MAX as libc::c_long;
 
 /// Applies the settings. [`Allocator`] must be the global allocator, and the process must still be
 /// single-threaded.
 pub(crate) fn configure() {
-    keep_freed_memory();
+    retain_freed_memory();
     start_with_small_pages();
 }
 
 /// Retains freed memory for reuse. All threads share one arena for large blocks.
 #[expect(unsafe_code, reason = "allocator options have no safe interface")]
-fn keep_freed_memory() {
+fn retain_freed_memory() {
     // SAFETY: the function accepts any number and only stores it, and no other thread exists yet.
-    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, KEPT_MS) };
+    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, RETENTION_MS) };
     #[cfg(target_env = "gnu")]
     // SAFETY: the function accepts any number, and no other thread exists yet.
     unsafe {
         libc::mallopt(libc::M_ARENA_MAX, 1);
         libc::mallopt(libc::M_TRIM_THRESHOLD, -1);
-        libc::mallopt(libc::M_MMAP_THRESHOLD, MAPPED_MIN);
+        libc::mallopt(libc::M_MMAP_THRESHOLD, MMAP_THRESHOLD);
     }
 }
 
@@ -138,8 +138,8 @@ fn start_with_small_pages() {
     // The allocator has already reserved its first gigabyte, and fills it from the start.
     let first = Box::new(0_u8);
     let first = std::ptr::from_ref(first.as_ref());
-    let begin = first.wrapping_byte_sub(first.addr() % HUGE_PAGE).cast_mut().cast();
+    let heap_start = first.wrapping_byte_sub(first.addr() % HUGE_PAGE_BYTES).cast_mut().cast();
     // SAFETY: this advice does not change the content of any memory, and the kernel skips unmapped
     // pages.
-    let _ignored = unsafe { madvise(begin, SMALL_PAGES, Advice::LinuxNoHugepage) };
+    let _ignored = unsafe { madvise(heap_start, SMALL_PAGE_REGION_BYTES, Advice::LinuxNoHugepage) };
 }

@@ -40,9 +40,9 @@ use self::replay::Replay;
 use self::reset::Reset;
 use self::restore::Restore;
 use crate::error::ServerError;
-use crate::logging::{self, Lines, LogFormat, LogLevel};
+use crate::logging::{self, LogFormat, LogLevel, LogWriter};
 use crate::process::fatal;
-use crate::process::file_owner::follow_owner_of;
+use crate::process::file_owner::adopt_file_owner;
 use crate::program;
 use crate::service::Services;
 use crate::start::{self, ServerBuilder};
@@ -54,8 +54,8 @@ const HEADINGS: [Heading; 3] = [
 ];
 
 /// Help headings for the node options.
-const LOG: &str = "Log options";
-const DIAGNOSIS: &str = "Debugging and testing options";
+const LOG_HEADING: &str = "Log options";
+const DEBUG_HEADING: &str = "Debugging and testing options";
 
 const AFTER_HELP: &str = "\
 Examples:
@@ -126,7 +126,7 @@ enum Command {
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 struct Serve {
-    /// Run a single node without a cluster file, to try it out
+    /// Run a single node for development, without a cluster file
     ///
     /// The node listens on 127.0.0.1 only, and stores its data in .raft/dev-node. Its client port
     /// is 7101, or a free port if the default ports are in use on first start. `raft-client` finds
@@ -161,12 +161,12 @@ struct Serve {
 
     /// Record all node inputs to a new file in DIR, for `raft-server replay`. This costs CPU time,
     /// and the file grows without bound, faster than the WAL. A crash loses up to the last 250 ms
-    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DIAGNOSIS)]
+    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DEBUG_HEADING)]
     record: Option<PathBuf>,
 
     /// Ignore state hash checks from node N. Use this if nodes exit because their state diverges
     /// from N's, and N is the one at fault. Can be repeated
-    #[arg(long, value_name = "N", hide_short_help = true, help_heading = DIAGNOSIS)]
+    #[arg(long, value_name = "N", hide_short_help = true, help_heading = DEBUG_HEADING)]
     distrust: Vec<u64>,
 
     /// Connect to node N at this address, such as a proxy or tunnel, overriding the cluster file
@@ -176,16 +176,16 @@ struct Serve {
 
     /// Inject disk faults, for testing. Unsynced data is lost when the process exits, and the disk
     /// fails as specified in DIR/control.json. DIR/ledger.json counts the faults
-    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DIAGNOSIS)]
+    #[arg(long, value_name = "DIR", hide_short_help = true, help_heading = DEBUG_HEADING)]
     debug_faults: Option<PathBuf>,
 
     /// The log level [default: info; RUST_LOG can set per-module levels]
-    #[arg(long, value_name = "LEVEL", hide_short_help = true, help_heading = LOG)]
+    #[arg(long, value_name = "LEVEL", hide_short_help = true, help_heading = LOG_HEADING)]
     log_level: Option<LogLevel>,
 
     /// The log format
     #[arg(long, value_name = "FORMAT", default_value = "text", hide_short_help = true,
-          help_heading = LOG)]
+          help_heading = LOG_HEADING)]
     log_format: LogFormat,
 }
 
@@ -193,7 +193,7 @@ struct Serve {
 const CONNECTION_THREADS_MAX: usize = 64;
 
 /// The hint for a user who has no cluster file yet.
-const DEV: &str = "`raft-server --dev` runs a single node without a cluster file";
+const DEV_HINT: &str = "`raft-server --dev` runs a single node without a cluster file";
 
 /// The entry point of a server binary for the given state machine.
 ///
@@ -205,12 +205,12 @@ const DEV: &str = "`raft-server --dev` runs a single node without a cluster file
 pub fn main<S: StateMachine + Default>() -> ExitCode {
     fatal::abort_on_panic();
     raft_console::static_nss::resolve_without_plugins();
-    let done = etcd::run::<S>().unwrap_or_else(|| Cli::from_process_args::<S>().run::<S>());
-    let code = done.unwrap_or_else(|Failure { code, error, hint }| {
+    let result = etcd::run::<S>().unwrap_or_else(|| Cli::from_process_args::<S>().run::<S>());
+    let code = result.unwrap_or_else(|Failure { code, error, hint }| {
         fatal::report_exit(fatal::Cause::Other, &error);
         report("error", error);
         if let Some(hint) = hint {
-            report("hint", program::named(&hint));
+            report("hint", program::with_binary_name(&hint));
         }
         code.into()
     });
@@ -220,14 +220,14 @@ pub fn main<S: StateMachine + Default>() -> ExitCode {
 
 impl Cli {
     /// The command-line definition for this state machine.
-    fn described<S: StateMachine>() -> clap::Command {
-        help::adapt(Self::command(), Services::of::<S>())
+    fn definition<S: StateMachine>() -> clap::Command {
+        help::adapt(Self::command(), Services::for_machine::<S>())
     }
 
     /// Parses the process arguments, or prints help or an error and exits.
     fn from_process_args<S: StateMachine>() -> Self {
         let args: Vec<_> = std::env::args_os().collect();
-        let matches = command_line::matches(Self::described::<S>, &HEADINGS, &args);
+        let matches = command_line::matches(Self::definition::<S>, &HEADINGS, &args);
         let parsed = matches.and_then(|matches| Self::from_arg_matches(&matches));
         parsed.unwrap_or_else(|error| error.exit())
     }
@@ -242,10 +242,10 @@ impl Cli {
             Some(Command::Reset(reset)) => reset.run(),
             Some(Command::Probe(probe)) => probe.run(),
             Some(Command::Completions(completions)) => {
-                emit(&completions.run(Self::described::<S>())).map(|()| ExitCode::SUCCESS)
+                emit(&completions.run(Self::definition::<S>())).map(|()| ExitCode::SUCCESS)
             }
             Some(Command::Man(pages)) => pages
-                .run(Self::described::<S>())
+                .run(Self::definition::<S>())
                 .and_then(|page| emit(&page))
                 .map(|()| ExitCode::SUCCESS),
             None => self.serve.run::<S>(),
@@ -261,7 +261,7 @@ impl Serve {
             Some(id) => NodeId(id),
             None => id_from_environment()?,
         };
-        process.begin(self.log_level, self.log_format)?;
+        process.init(self.log_level, self.log_format)?;
         let dial = dial_overrides(id, self.dial)?;
         let (config, _dev_lock) = if self.dev {
             let (config, lock) = dev::cluster()?;
@@ -274,7 +274,7 @@ impl Serve {
         if let Some(node) =
             config.node(id).cloned().or_else(|| config.newcomer(id, self.addr.as_deref()).ok())
         {
-            follow_owner_of(&node.data_dir);
+            adopt_file_owner(&node.data_dir);
         }
         let options = ServerBuilder {
             joins: self.join,
@@ -308,8 +308,8 @@ impl NodeProcess {
     }
 
     /// Sets up signal handling and logging.
-    fn begin(&self, level: Option<LogLevel>, format: LogFormat) -> Result<(), Failure> {
-        listen_to_signals(self.stop.clone(), self.serving.clone())?;
+    fn init(&self, level: Option<LogLevel>, format: LogFormat) -> Result<(), Failure> {
+        spawn_signal_handler(self.stop.clone(), self.serving.clone())?;
         logging::init(level, format).map_err(Failure::usage)?;
         if let Err(error) = &self.exit_file {
             tracing::warn!(%error, "cannot use RAFT_EXIT_FILE: continuing without it");
@@ -350,7 +350,7 @@ impl NodeProcess {
 fn id_from_environment() -> Result<NodeId, Failure> {
     let text = std::env::var_os("RAFT_ID").unwrap_or_default();
     if text.is_empty() {
-        let hint = format!("set --id or RAFT_ID. {DEV}");
+        let hint = format!("set --id or RAFT_ID. {DEV_HINT}");
         return Err(Failure::usage("--id is missing").hint(hint));
     }
     let id = text.to_str().and_then(|text| text.parse().ok()).filter(|&id| id > 0);
@@ -363,8 +363,8 @@ fn id_from_environment() -> Result<NodeId, Failure> {
 fn threads_from_environment() -> Result<Option<usize>, Failure> {
     let text = std::env::var_os("RAFT_CONNECTION_THREADS").filter(|text| !text.is_empty());
     let parse = |text: OsString| {
-        let wrong = |why| format!("RAFT_CONNECTION_THREADS is `{}`: {why}", text.display());
-        parse_threads(&text.to_string_lossy()).map_err(|why| Failure::usage(wrong(why)))
+        let message = |reason| format!("RAFT_CONNECTION_THREADS is `{}`: {reason}", text.display());
+        parse_threads(&text.to_string_lossy()).map_err(|reason| Failure::usage(message(reason)))
     };
     text.map(parse).transpose()
 }
@@ -394,9 +394,9 @@ fn dial_overrides(
             let error = format!("--dial {}={address}: a node cannot dial itself", id.0);
             return Err(Failure::usage(error).hint("remove this option"));
         }
-        if let Some(before) = dial_overrides.insert(id, address.clone()) {
+        if let Some(previous) = dial_overrides.insert(id, address.clone()) {
             let error =
-                format!("--dial has two addresses for node {}: {before} and {address}", id.0);
+                format!("--dial has two addresses for node {}: {previous} and {address}", id.0);
             return Err(Failure::usage(error).hint("remove one of them"));
         }
     }
@@ -404,14 +404,14 @@ fn dial_overrides(
 }
 
 /// Reads the cluster file at the given path or at one of the default paths.
-fn load_config(named: Option<&Path>) -> Result<ClusterSpec, Failure> {
-    let path = ClusterSpec::locate(named)?.ok_or_else(|| {
+fn load_config(explicit_path: Option<&Path>) -> Result<ClusterSpec, Failure> {
+    let path = ClusterSpec::locate(explicit_path)?.ok_or_else(|| {
         Failure::usage(
             "no cluster file: this directory has no cluster.yaml or configs/cluster.yaml",
         )
-        .hint(format!("specify one with --config FILE or RAFT_CONFIG. {DEV}"))
+        .hint(format!("specify one with --config FILE or RAFT_CONFIG. {DEV_HINT}"))
     })?;
-    match ClusterSpec::substitution(named) {
+    match ClusterSpec::substitution(explicit_path) {
         // Only a node sets up logging, and all its output must use the log format.
         Some(note) if tracing::dispatcher::has_been_set() => tracing::info!("{note}"),
         Some(note) => report("note", note),
@@ -426,7 +426,10 @@ fn load_config(named: Option<&Path>) -> Result<ClusterSpec, Failure> {
 /// main thread is reading a long WAL or is blocked on a slow disk.
 ///
 /// Call this before spawning any other thread, because threads inherit the signal mask.
-fn listen_to_signals(stop: CancellationToken, serving: CancellationToken) -> Result<(), Failure> {
+fn spawn_signal_handler(
+    stop: CancellationToken,
+    serving: CancellationToken,
+) -> Result<(), Failure> {
     let signals = SigSet::from_iter([Signal::SIGTERM, Signal::SIGINT]);
     signals
         .thread_block()
@@ -477,12 +480,12 @@ async fn ignore_sighup() -> io::Result<()> {
 /// Writes the result of a command to standard output.
 fn emit(text: &str) -> Result<(), Failure> {
     let mut stdout = io::stdout().lock();
-    written(stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()))
+    check_stdout_write(stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()))
 }
 
 /// Checks the result of a write to standard output. A broken pipe is not an error: the reader has
 /// seen enough.
-fn written(result: io::Result<()>) -> Result<(), Failure> {
+fn check_stdout_write(result: io::Result<()>) -> Result<(), Failure> {
     match result {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             let error = format!("could not write to standard output: {error}");
@@ -494,8 +497,8 @@ fn written(result: io::Result<()>) -> Result<(), Failure> {
 
 /// Prints a line for the operator after any queued log lines. Errors are ignored: without stderr,
 /// there is nowhere to report them.
-fn report(what: &str, text: impl Display) {
-    drop(Lines.write_all(format!("{what}: {text}\n").as_bytes()));
+fn report(label: &str, text: impl Display) {
+    drop(LogWriter.write_all(format!("{label}: {text}\n").as_bytes()));
 }
 
 impl From<ServerError> for Failure {

@@ -42,12 +42,12 @@ pub async fn run<S: StateMachine + Default>(
     let config = config.to_spec().map_err(|error| {
         let reason = format!("the cluster file changed during startup: {error}");
         let hint = error.hint().unwrap_or("correct the cluster file").to_owned();
-        StartError::of(ServerError::Settings { reason, hint }, &address)
+        StartError::from_server_error(ServerError::Settings { reason, hint }, &address)
     })?;
     let (joins, join_address) = (join.is_some(), join.flatten());
     let node = ServerBuilder::new(config, id);
     let node = ServerBuilder { joins, join_address, record, distrust, dial, debug_faults, ..node };
-    node.run::<S>(stop).await.map_err(|error| StartError::of(error, &address))
+    node.run::<S>(stop).await.map_err(|error| StartError::from_server_error(error, &address))
 }
 
 #[deprecated(note = "use `recover`")]
@@ -83,17 +83,17 @@ pub enum StartError {
     Thread(io::Error),
 }
 
-fn inside(error: &io::Error) -> Option<&ServerError> {
+fn wrapped_error(error: &io::Error) -> Option<&ServerError> {
     error.get_ref()?.downcast_ref()
 }
 
 fn describe(step: &str, error: &io::Error) -> String {
-    inside(error).map_or_else(|| format!("{step}: {error}"), ToString::to_string)
+    wrapped_error(error).map_or_else(|| format!("{step}: {error}"), ToString::to_string)
 }
 
 impl StartError {
     /// `address` is the node's peer address.
-    fn of(error: ServerError, address: &str) -> Self {
+    fn from_server_error(error: ServerError, address: &str) -> Self {
         match error {
             ServerError::UnknownNode { id, file, known } => Self::UnknownNode { id, file, known },
             ServerError::Newcomer { id, addr, error } => Self::Newcomer { id, addr, error },
@@ -116,7 +116,7 @@ impl StartError {
 
     pub fn hint(&self) -> Option<String> {
         if let Self::Listen { error, .. } | Self::Thread(error) = self
-            && let Some(error) = inside(error)
+            && let Some(error) = wrapped_error(error)
         {
             return error.hint();
         }

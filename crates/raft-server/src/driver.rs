@@ -53,10 +53,10 @@ use self::inspections::StoreGauges;
 use self::requests::{Requests, send_reply};
 use self::shutdown::Stopping;
 use self::trace::TraceRecorder;
-pub(crate) use self::watchdog::STALLED_AFTER;
+pub(crate) use self::watchdog::STALL_THRESHOLD;
 use self::watchdog::Watchdog;
-use crate::handle::{DriverChannels, Inquiry, NodeView, RequestError};
-use crate::identity::{ClusterIdentity, used};
+use crate::handle::{DriverChannels, DriverQuery, NodeView, RequestError};
+use crate::identity::{ClusterIdentity, active_versions};
 use crate::latency::{StdInstant, WriteLatency};
 use crate::memory::budget::MemoryBudget;
 use crate::process::clock::{Clock, wall_ms};
@@ -76,7 +76,7 @@ pub(crate) struct Driver<S: StateMachine> {
     inbox: Inbox<S>,
     outputs: Outputs<S>,
     clock: Clock,
-    /// A timer that fires at the next deadline or earlier. See [`Driver::arm`].
+    /// A timer that fires at the next deadline or earlier. See [`Driver::arm_timer`].
     timer: Pin<Box<Sleep>>,
     /// When the timer fires, or `None` if it has fired. A fired timer stays ready, so a driver that
     /// waited for it again would never sleep.
@@ -93,21 +93,21 @@ pub(crate) struct Driver<S: StateMachine> {
     /// AppendEntries held back until the log has capacity.
     held_appends: HeldAppends,
     /// Jobs to submit to the WAL writer after this turn.
-    unwritten: Vec<(Persist, JobTimes)>,
+    pending_wal_jobs: Vec<(Persist, JobTimes)>,
     /// Whether this turn queued messages, which should be sent before the write starts.
     has_queued_messages: bool,
     /// Status requests to serve after this turn.
-    inquirers: Vec<Inquiry>,
+    pending_queries: Vec<DriverQuery>,
     trace: Option<TraceRecorder>,
-    /// See [`Inquiry::TimeOffset`].
+    /// See [`DriverQuery::TimeOffset`].
     time_offset_ms: u64,
     watchdog: Watchdog,
     snapshot_watchdog: Watchdog,
     /// The last log index at startup.
-    last_at_start: Index,
+    last_index_at_startup: Index,
     /// What leaders have reported about the end of the log.
     leader_commit: LeaderCommit,
-    /// The latest PreVote request and its arrival time. See [`Driver::on_gone`].
+    /// The latest PreVote request and its arrival time. See [`Driver::on_peer_exit`].
     pre_vote: Option<(Instant, Message)>,
     /// When the first entries from a leader arrived in this turn, if there were any.
     entries_arrived_at: Option<StdInstant>,
@@ -116,7 +116,7 @@ pub(crate) struct Driver<S: StateMachine> {
     /// The commit index before this turn.
     committed: Index,
     /// Cancelled once the leadership transfer has finished. The node then stops serving clients.
-    leave: CancellationToken,
+    stop_serving: CancellationToken,
     /// Graceful shutdown progress, or `None` if the node is not shutting down.
     stopping: Option<Stopping>,
     /// Whether a leadership transfer is in progress. Requests then wait for the next leader.
@@ -125,14 +125,14 @@ pub(crate) struct Driver<S: StateMachine> {
 
 /// The receiving ends of the driver's channels.
 pub(crate) struct Inbox<S: StateMachine> {
-    pub(crate) ends: DriverChannels,
+    pub(crate) channels: DriverChannels,
     /// Batches of messages from peers. If the channel is full, the node stops reading the peer's
     /// stream, and the flow-control window fills.
     pub(crate) peers: mpsc::Receiver<Vec<Message>>,
     /// Results from the disk threads. If the channel is full, the thread blocks.
     pub(crate) completions: mpsc::Receiver<Completion<S>>,
     /// Peers whose processes have exited. If the channel is full, the report is dropped.
-    pub(crate) gone: mpsc::Receiver<NodeId>,
+    pub(crate) peer_exits: mpsc::Receiver<NodeId>,
     /// Health checks. They use a dedicated channel so that other requests cannot delay them. If it
     /// is full, the next check waits.
     pub(crate) health_queries: mpsc::Receiver<HealthQuery>,
@@ -158,7 +158,7 @@ struct TurnTimes {
 }
 
 /// The maximum number of events per type in a turn, so that no type starves the others.
-const ARRIVALS_MAX: usize = 1024;
+const EVENTS_PER_TURN_MAX: usize = 1024;
 
 /// With this many pending WAL jobs, the driver delays writes and rejects admin requests. Reads
 /// continue. Peer messages have higher limits: see [`Watchdog::admits`].
@@ -169,13 +169,14 @@ const CAPACITY_POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// How long a follower may reconsider a PreVote request. Followers detect the leader's exit within
 /// this time of each other.
-const PRE_VOTE_FRESH: Duration = Duration::from_millis(50);
+const PRE_VOTE_REPLAY_WINDOW: Duration = Duration::from_millis(50);
 
-/// Longer turns log a warning. A normal turn takes microseconds, or milliseconds under heavy load.
-const TURN_LONG: Duration = Duration::from_millis(100);
+/// A turn that takes at least this long is logged as a warning. A normal turn takes microseconds,
+/// or milliseconds under heavy load.
+const SLOW_TURN_WARN_THRESHOLD: Duration = Duration::from_millis(100);
 
-/// Longer turns are logged at debug level, because clients notice them.
-const TURN_NOTABLE: Duration = Duration::from_millis(10);
+/// A turn that takes at least this long is logged at debug level, because clients notice the delay.
+const SLOW_TURN_DEBUG_THRESHOLD: Duration = Duration::from_millis(10);
 
 impl<S: StateMachine> Driver<S> {
     /// Creates a driver.
@@ -186,13 +187,13 @@ impl<S: StateMachine> Driver<S> {
         clock: Clock,
         counters: Arc<Counters>,
         rejoin_commands: String,
-        leave: CancellationToken,
+        stop_serving: CancellationToken,
     ) -> Self {
         let me = replica.node().id();
-        let view = *inbox.ends.view.borrow();
-        outputs.address_book.learn(replica.node().membership());
+        let view = *inbox.channels.view.borrow();
+        outputs.address_book.update_members(replica.node().membership());
         Self {
-            last_at_start: replica.node().last().index,
+            last_index_at_startup: replica.node().last().index,
             trace: TraceRecorder::after_restart(replica.node(), clock.now()),
             me,
             replica,
@@ -209,9 +210,9 @@ impl<S: StateMachine> Driver<S> {
             proposals: Vec::new(),
             delayed: DelayedWrites::default(),
             held_appends: HeldAppends::default(),
-            unwritten: Vec::new(),
+            pending_wal_jobs: Vec::new(),
             has_queued_messages: false,
-            inquirers: Vec::new(),
+            pending_queries: Vec::new(),
             time_offset_ms: 0,
             watchdog: Watchdog::default(),
             snapshot_watchdog: Watchdog::default(),
@@ -220,7 +221,7 @@ impl<S: StateMachine> Driver<S> {
             entries_arrived_at: None,
             announce_at: None,
             committed: Index(0),
-            leave,
+            stop_serving,
             stopping: None,
             is_transferring: false,
         }
@@ -230,8 +231,8 @@ impl<S: StateMachine> Driver<S> {
     pub(crate) async fn run(mut self, stop: CancellationToken) {
         while !self.is_done() {
             self.next_event(&stop).await;
-            let before = self.clock.now();
-            self.gather();
+            let started_at = self.clock.now();
+            self.drain_events();
             self.turn();
             if self.can_route_requests() && self.unpark() {
                 self.turn();
@@ -244,26 +245,26 @@ impl<S: StateMachine> Driver<S> {
             if self.advance_shutdown() {
                 self.turn();
             }
-            self.log_long_turn(before);
+            self.log_slow_turn(started_at);
             self.write().await;
         }
 
-        self.stop_waiting();
-        self.requests.stop_all();
-        self.inbox.ends.requests.close();
-        while let Some(request) = self.inbox.ends.requests.recv().await {
+        self.reject_queued();
+        self.requests.fail_all();
+        self.inbox.channels.requests.close();
+        while let Some(request) = self.inbox.channels.requests.recv().await {
             request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
     }
 
     /// Logs a slow turn. Turns never block, so a slow one means that the node is CPU-bound, which
     /// also delays its heartbeats.
-    fn log_long_turn(&self, before: Instant) {
-        let length = self.clock.now().since(before);
-        if length >= TURN_LONG {
-            tracing::warn!(node = %self.me, ms = length.as_millis(), "the main thread was busy, so heartbeats may be late");
-        } else if length >= TURN_NOTABLE {
-            tracing::debug!(node = %self.me, ms = length.as_millis(), "the main thread was busy");
+    fn log_slow_turn(&self, started_at: Instant) {
+        let elapsed = self.clock.now().since(started_at);
+        if elapsed >= SLOW_TURN_WARN_THRESHOLD {
+            tracing::warn!(node = %self.me, ms = elapsed.as_millis(), "the main thread was busy, so heartbeats may be late");
+        } else if elapsed >= SLOW_TURN_DEBUG_THRESHOLD {
+            tracing::debug!(node = %self.me, ms = elapsed.as_millis(), "the main thread was busy");
         }
     }
 
@@ -273,74 +274,74 @@ impl<S: StateMachine> Driver<S> {
     /// must not wait.
     fn can_route_requests(&self) -> bool {
         let node = self.replica.node();
-        let left = node.is_removed() || !node.membership().contains(self.me);
-        let settled = self.view.leader.is_some() || left;
-        settled && !self.is_transferring
+        let is_removed = node.is_removed() || !node.membership().contains(self.me);
+        let can_route = self.view.leader.is_some() || is_removed;
+        can_route && !self.is_transferring
     }
 
     /// Waits for the first event or deadline.
     async fn next_event(&mut self, stop: &CancellationToken) {
-        self.arm();
+        self.arm_timer();
         self.refresh_append_capacity();
-        let ends = &mut self.inbox.ends;
+        let channels = &mut self.inbox.channels;
         tokio::select! {
             biased;
             () = stop.cancelled(), if self.stopping.is_none() => self.on_stop(),
             Some(done) = self.inbox.completions.recv() => self.on_completion(done),
             Some(batch) = self.inbox.peers.recv() => self.on_messages(batch),
-            Some(peer) = self.inbox.gone.recv() => self.on_gone(peer),
+            Some(peer) = self.inbox.peer_exits.recv() => self.on_peer_exit(peer),
             Some(query) = self.inbox.health_queries.recv() => self.on_health_query(query),
-            Some(inquiry) = ends.inquiries.recv() => self.inquirers.push(inquiry),
-            Some(request) = ends.requests.recv() => self.on_request(request),
+            Some(query) = channels.queries.recv() => self.pending_queries.push(query),
+            Some(request) = channels.requests.recv() => self.on_request(request),
             () = &mut self.timer => self.timer_at = None,
         }
     }
 
     /// Drains the events that are already queued.
-    fn gather(&mut self) {
+    fn drain_events(&mut self) {
         self.submit_delayed();
         self.receive_held();
-        for _ in 0..ARRIVALS_MAX {
+        for _ in 0..EVENTS_PER_TURN_MAX {
             let Ok(done) = self.inbox.completions.try_recv() else { break };
             self.on_completion(done);
         }
-        for _ in 0..ARRIVALS_MAX {
+        for _ in 0..EVENTS_PER_TURN_MAX {
             let Ok(batch) = self.inbox.peers.try_recv() else { break };
             self.on_messages(batch);
         }
         while let Ok(query) = self.inbox.health_queries.try_recv() {
             self.on_health_query(query);
         }
-        for _ in 0..ARRIVALS_MAX {
-            let Ok(inquiry) = self.inbox.ends.inquiries.try_recv() else { break };
-            self.inquirers.push(inquiry);
+        for _ in 0..EVENTS_PER_TURN_MAX {
+            let Ok(query) = self.inbox.channels.queries.try_recv() else { break };
+            self.pending_queries.push(query);
         }
-        let mut remaining = ARRIVALS_MAX;
+        let mut remaining = EVENTS_PER_TURN_MAX;
         while remaining != 0
-            && let Ok(request) = self.inbox.ends.requests.try_recv()
+            && let Ok(request) = self.inbox.channels.requests.try_recv()
         {
-            remaining = remaining.saturating_sub(request.reply_channel.unanswered());
+            remaining = remaining.saturating_sub(request.reply_channel.pending_count());
             self.on_request(request);
         }
     }
 
-    /// Has the replica process the events, and executes the resulting effects in order.
+    /// Steps the replica and executes the resulting effects in order.
     fn turn(&mut self) {
         let now = self.clock.now();
         self.requests.expire(now);
         self.watch_disk(now);
         self.outputs.budget.begin_turn(&mut self.replica);
 
-        // Give the replica the proposals and the time.
+        // Submit the proposals and tick.
         if !self.proposals.is_empty() {
             let proposals = std::mem::take(&mut self.proposals);
-            self.requests.proposed(StdInstant::now(), &self.outputs.stages);
+            self.requests.record_proposed(StdInstant::now(), &self.outputs.stages);
             if self.time_offset_ms > 0 {
                 self.replica.skip_time(now, wall_ms().saturating_add(self.time_offset_ms));
             }
             self.replica.propose_for(now, wall_ms(), proposals);
         }
-        self.note_reachability();
+        self.update_reachability();
         if self.replica.next_deadline() <= now {
             self.replica.tick(now);
         }
@@ -351,14 +352,17 @@ impl<S: StateMachine> Driver<S> {
         let times = self.record_apply_time(started_at);
         self.outputs.budget.publish(&self.replica.memory_use(), self.replica.room());
         self.outputs.budget.check_quota(self.replica.applied() == self.replica.node().last().index);
-        self.outputs.identity.learn(self.replica.cluster_id(), used(&self.replica));
+        self.outputs.identity.update(self.replica.cluster_id(), active_versions(&self.replica));
         if let Some(divergence) = self.replica.divergence() {
-            fatal::end(Cause::Diverged, format_args!("{divergence}; {}", divergence.hint(self.me)));
+            fatal::exit(
+                Cause::Diverged,
+                format_args!("{divergence}; {}", divergence.hint(self.me)),
+            );
         }
         self.trace.take_if(|trace| trace.ends_at < now);
         if let Some(trace) = &mut self.trace {
-            trace.note_turn(self.replica.node(), &events);
-            trace.note_sent(&send);
+            trace.record_turn(self.replica.node(), &events);
+            trace.record_sent(&send);
         }
 
         // Send the messages, and queue the write.
@@ -366,12 +370,12 @@ impl<S: StateMachine> Driver<S> {
         self.outputs.peers.send(send);
         self.announce_commit(now);
         if let Some(persist) = persist {
-            self.watchdog.started(now, persist.seq);
+            self.watchdog.record_started(now, persist.seq);
             let job_times = JobTimes {
                 requested_at: times.finished_at,
                 entries_arrived_at: self.entries_arrived_at,
             };
-            self.unwritten.push((persist, job_times));
+            self.pending_wal_jobs.push((persist, job_times));
         }
         self.entries_arrived_at = None;
 
@@ -380,11 +384,11 @@ impl<S: StateMachine> Driver<S> {
         self.publish(events);
         self.publish_applied();
         self.log_user_changes();
-        for answer in answers {
-            self.inspect(&answer);
-            self.requests.answer(answer, times, &self.outputs.stages);
+        for response in answers {
+            self.inspect(&response);
+            self.requests.respond(response, times, &self.outputs.stages);
         }
-        self.keep_unread_history();
+        self.retain_watched_history();
 
         for job in snapshots {
             self.counters.count_received(job.received_bytes());
@@ -393,29 +397,29 @@ impl<S: StateMachine> Driver<S> {
                 "at most one snapshot build and one chunk per peer are in flight"
             );
         }
-        self.serve_inquiries(now);
+        self.serve_queries(now);
     }
 
-    fn serve_inquiries(&mut self, now: Instant) {
-        if !self.inquirers.is_empty() {
-            self.outputs.identity.note_unmet(self.replica.node().unmet_founders());
+    fn serve_queries(&mut self, now: Instant) {
+        if !self.pending_queries.is_empty() {
+            self.outputs.identity.set_uncontacted_members(self.replica.node().unmet_founders());
         }
-        for inquiry in self.inquirers.drain(..) {
-            match inquiry {
-                Inquiry::Status(reply) => {
+        for query in self.pending_queries.drain(..) {
+            match query {
+                DriverQuery::Status(reply) => {
                     send_reply(reply, (self.replica.status(now), self.replica.digest()));
                 }
-                Inquiry::Trace { all, reply } => {
+                DriverQuery::Trace { all, reply } => {
                     let trace = self.trace.get_or_insert_default();
                     trace.records_all = all;
                     send_reply(reply, trace.read(self.replica.node(), now));
                 }
-                Inquiry::TimeOffset(ms, reply) => {
+                DriverQuery::TimeOffset(ms, reply) => {
                     self.time_offset_ms = ms;
                     send_reply(reply, ());
                 }
-                Inquiry::Machine(_) if self.replica.is_loading() => (),
-                Inquiry::Machine(read) => read(self.replica.applied(), self.replica.machine()),
+                DriverQuery::Machine(_) if self.replica.is_loading() => (),
+                DriverQuery::Machine(read) => read(self.replica.applied(), self.replica.machine()),
             }
         }
     }
@@ -436,18 +440,18 @@ impl<S: StateMachine> Driver<S> {
     /// followers write in parallel: a commit has to wait for a follower anyway.
     async fn write(&mut self) {
         let sends_first =
-            std::mem::take(&mut self.has_queued_messages) && !self.unwritten.is_empty();
+            std::mem::take(&mut self.has_queued_messages) && !self.pending_wal_jobs.is_empty();
         if self.replica.has_more_results() {
             // Let the connections send the results of this turn and read their sockets before the
             // next turn. A separate task yields, because the driver's expired timer would wake the
             // driver's own task before the runtime has checked the sockets.
             JoinSet::from_iter([tokio::task::yield_now()]).join_all().await;
-        } else if sends_first || !self.inbox.ends.requests.is_empty() {
+        } else if sends_first || !self.inbox.channels.requests.is_empty() {
             // Let every ready task run. Without this yield, a steady stream of requests from other
             // threads could starve them.
             tokio::task::yield_now().await;
         }
-        for (persist, job_times) in self.unwritten.drain(..) {
+        for (persist, job_times) in self.pending_wal_jobs.drain(..) {
             assert!(
                 self.outputs.jobs.push(writer::Job::Persist(persist, job_times)).is_ok(),
                 "the driver stops admitting work long before the writer's queue is full"
@@ -463,19 +467,19 @@ impl<S: StateMachine> Driver<S> {
         }
         self.view = self.view.with_membership(self.replica.node());
         if self.view != before {
-            self.inbox.ends.view.send_replace(self.view);
-            self.inbox.ends.signals.publish_view(self.view);
+            self.inbox.channels.view.send_replace(self.view);
+            self.inbox.channels.signals.publish_view(self.view);
         }
     }
 
     fn on_events(&mut self, events: Vec<Event>) {
         for event in &events {
-            self.leader_commit.note(event, self.replica.node().leader());
+            self.leader_commit.on_event(event, self.replica.node().leader());
             match event {
                 Event::Transferring { .. } => self.is_transferring = true,
                 Event::TransferFailed { .. } | Event::Became { .. } => self.is_transferring = false,
                 Event::MembershipChanged { membership } => {
-                    self.outputs.address_book.learn(membership);
+                    self.outputs.address_book.update_members(membership);
                 }
                 _ => (),
             }
@@ -485,9 +489,9 @@ impl<S: StateMachine> Driver<S> {
         };
         let has_timeout = events.iter().any(is_timeout);
         let view = self.reporter.report(self.view, events, self.replica.node().last());
-        self.reporter.report_awaited(&self.replica.awaited_founders(), view.role);
+        self.reporter.log_pending_initial_members(&self.replica.awaited_founders(), view.role);
         if has_timeout {
-            self.report_absent_voters();
+            self.log_unreachable_voters();
         }
         if self.view.role == RoleName::PreCandidate && view.role != RoleName::PreCandidate {
             self.outputs.peers.withdraw_pre_votes();
@@ -498,13 +502,13 @@ impl<S: StateMachine> Driver<S> {
         self.view = view;
     }
 
-    fn report_absent_voters(&mut self) {
+    fn log_unreachable_voters(&mut self) {
         let voters = &self.replica.node().membership().voters;
-        let is_absent = |id: &NodeId| {
+        let is_unreachable = |id: &NodeId| {
             *id != self.me && self.outputs.peers.reachability(*id) != Reachability::Connected
         };
-        let absent = voters.iter().copied().filter(is_absent).collect();
-        self.reporter.report_absent(voters.len(), absent);
+        let unreachable = voters.iter().copied().filter(is_unreachable).collect();
+        self.reporter.log_unreachable(voters.len(), unreachable);
     }
 
     fn on_completion(&mut self, done: Completion<S>) {
@@ -512,7 +516,7 @@ impl<S: StateMachine> Driver<S> {
         match done {
             Completion::Persisted { seq, then_send } => {
                 if let Some(trace) = &mut self.trace {
-                    trace.note_sent(&then_send);
+                    trace.record_sent(&then_send);
                 }
                 self.outputs.peers.send(then_send);
                 self.on_persisted(now, seq);
@@ -543,21 +547,21 @@ impl<S: StateMachine> Driver<S> {
 
     /// Reports peer reachability to a replica with an empty log, whose first election depends on
     /// it.
-    fn note_reachability(&mut self) {
+    fn update_reachability(&mut self) {
         self.replica.note_reachability(|peer| self.outputs.peers.reachability(peer));
     }
 
     fn on_messages(&mut self, batch: Vec<Message>) {
-        self.note_reachability();
+        self.update_reachability();
         let now = self.clock.now();
         for message in batch {
             if !self.watchdog.admits(&message.body) {
                 continue;
             }
             self.leader_commit.on_message(&message);
-            self.outputs.peers.note_reply(&message);
+            self.outputs.peers.record_reply(&message);
             if let Some(trace) = &mut self.trace {
-                trace.note_received(&message);
+                trace.record_received(&message);
             }
             if matches!(message.body, Body::PreVote(_)) {
                 self.pre_vote = Some((now, message.clone()));
@@ -575,14 +579,14 @@ impl<S: StateMachine> Driver<S> {
         match &mut self.trace {
             Some(trace) if matches!(message.body, Body::PreVote(_) | Body::Vote(_)) => {
                 self.replica.receive(now, message.clone());
-                trace.note_decision(self.replica.node(), &message);
+                trace.record_decision(self.replica.node(), &message);
             }
             _ => self.replica.receive(now, message),
         }
     }
 
     /// Tells the replica that a peer's process has exited.
-    fn on_gone(&mut self, peer: NodeId) {
+    fn on_peer_exit(&mut self, peer: NodeId) {
         // Process the peer's queued messages first, or they would later be taken as a sign that it
         // is alive.
         while let Ok(batch) = self.inbox.peers.try_recv() {
@@ -596,16 +600,16 @@ impl<S: StateMachine> Driver<S> {
         // duplicate messages too.
         if was_leader
             && let Some((at, request)) = self.pre_vote.take()
-            && now.since(at) < PRE_VOTE_FRESH
+            && now.since(at) < PRE_VOTE_REPLAY_WINDOW
         {
             self.receive(now, request);
         }
     }
 
-    /// Arms the timer, even without a deadline. A pending timer is only ever moved earlier. Most
+    /// Arms the timer for the earliest deadline. A pending timer is only ever moved earlier. Most
     /// messages push the deadline back, and one spurious wake-up is cheaper than resetting the
     /// timer for each.
-    fn arm(&mut self) {
+    fn arm_timer(&mut self) {
         let stop_at = self.stopping.map(Stopping::next_deadline);
         let poll_at = (!self.delayed.is_empty() || !self.held_appends.is_empty())
             .then(|| self.clock.now().after(CAPACITY_POLL_INTERVAL));

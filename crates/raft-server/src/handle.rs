@@ -43,7 +43,7 @@ use crate::latency::WriteLatency;
 #[derive(Clone, Debug)]
 pub(crate) struct Handle {
     requests: mpsc::Sender<ClientRequest>,
-    inquiries: mpsc::Sender<Inquiry>,
+    queries: mpsc::Sender<DriverQuery>,
     view: watch::Receiver<NodeView>,
     signals: Arc<StoreSignals>,
     /// The memory budget for in-flight commands and queries.
@@ -63,7 +63,7 @@ pub(crate) struct Handle {
 pub(crate) struct Pending {
     receiver: oneshot::Receiver<ReplyMessage>,
     /// The error to return if the driver exits without responding.
-    lost: RequestError,
+    error_if_lost: RequestError,
     stages: Arc<WriteLatency>,
     responses: Arc<ResponseCounters>,
     kind: OperationKind,
@@ -71,7 +71,7 @@ pub(crate) struct Pending {
 }
 
 /// A request that the driver serves at the end of a turn, regardless of the node's role.
-pub(crate) enum Inquiry {
+pub(crate) enum DriverQuery {
     /// Requests the node's status, and the state machine digest at the same index.
     Status(oneshot::Sender<(Status, Option<u64>)>),
     /// Requests the trace. With `all`, the node records every append and heartbeat from now on.
@@ -106,7 +106,7 @@ pub(crate) struct NodeView {
 #[derive(Debug)]
 pub(crate) struct DriverChannels {
     pub(crate) requests: mpsc::Receiver<ClientRequest>,
-    pub(crate) inquiries: mpsc::Receiver<Inquiry>,
+    pub(crate) queries: mpsc::Receiver<DriverQuery>,
     pub(crate) view: watch::Sender<NodeView>,
     pub(crate) signals: Arc<StoreSignals>,
 }
@@ -114,25 +114,25 @@ pub(crate) struct DriverChannels {
 /// The capacity of the request channel. When it is full, requests are rejected as overloaded.
 const REQUESTS_MAX: usize = 8192;
 
-/// The capacity of the inquiry channel. When it is full, senders wait.
-const INQUIRIES_MAX: usize = 64;
+/// The capacity of the query channel. When it is full, senders wait.
+const QUERIES_MAX: usize = 64;
 
 /// The maximum memory budget for in-flight requests. When it is exhausted, requests are rejected as
 /// overloaded.
 const BYTES_MAX: usize = 240 << 20;
 
 /// Additional memory reserved for small requests, so that large ones cannot starve them.
-const SMALL_BYTES_MAX: usize = 16 << 20;
+const SMALL_RESERVE_BYTES_MAX: usize = 16 << 20;
 
 /// The maximum size of a small request.
-pub(crate) const SMALL_MAX: usize = 4 << 10;
+pub(crate) const SMALL_REQUEST_BYTES_MAX: usize = 4 << 10;
 
 /// The memory overhead per request, on top of its payload.
-const OVERHEAD: usize = 256;
+const REQUEST_OVERHEAD_BYTES: usize = 256;
 
 impl NodeView {
     /// Creates the view of this node.
-    pub(crate) fn of(node: &Node) -> Self {
+    pub(crate) fn from_node(node: &Node) -> Self {
         let view = Self {
             role: node.role(),
             term: node.term(),
@@ -149,9 +149,9 @@ impl NodeView {
     pub(crate) fn with_membership(self, node: &Node) -> Self {
         let members = node.membership();
         // After a restart, a node no longer knows that its removal was committed.
-        let left = !members.is_empty() && !members.contains(node.id());
+        let is_unlisted = !members.is_empty() && !members.contains(node.id());
         let members_as_of = node.membership_as_of().index;
-        let removed = left || node.is_removed();
+        let removed = is_unlisted || node.is_removed();
         let is_member = !removed && members.contains(node.id());
         // Only voters count here. A newly added learner has yet to hear from the leader that the
         // configuration refers to its data directory.
@@ -172,7 +172,7 @@ impl Future for Pending {
                 }
                 result
             }
-            Err(_gone) => Err(self.lost.clone()),
+            Err(_closed) => Err(self.error_if_lost.clone()),
         };
         self.responses.count(self.kind, result.as_ref().err());
         Poll::Ready(result)
@@ -189,16 +189,16 @@ impl Handle {
         stages: Arc<WriteLatency>,
     ) -> (Self, DriverChannels) {
         let (requests, requests_receiver) = mpsc::channel(REQUESTS_MAX);
-        let (inquiries, inquiries_receiver) = mpsc::channel(INQUIRIES_MAX);
+        let (queries, queries_receiver) = mpsc::channel(QUERIES_MAX);
         let signals = Arc::new(StoreSignals::new(view));
         let (view_sender, view) = watch::channel(view);
         // A single request must always fit.
-        let request_max = command_bytes_max.saturating_add(OVERHEAD);
+        let request_max = command_bytes_max.saturating_add(REQUEST_OVERHEAD_BYTES);
         let bytes_max = memory.map(move |bytes| bytes.clamp(request_max, BYTES_MAX));
-        let small_max = memory.map(|bytes| SMALL_BYTES_MAX.min(bytes / 2));
+        let small_max = memory.map(|bytes| SMALL_RESERVE_BYTES_MAX.min(bytes / 2));
         let handle = Self {
             requests,
-            inquiries,
+            queries,
             view,
             signals: Arc::clone(&signals),
             bytes: Arc::new(LimitedSemaphore::new(bytes_max)),
@@ -208,13 +208,13 @@ impl Handle {
             stages,
             responses: Arc::default(),
         };
-        let ends = DriverChannels {
+        let channels = DriverChannels {
             requests: requests_receiver,
-            inquiries: inquiries_receiver,
+            queries: queries_receiver,
             view: view_sender,
             signals,
         };
-        (handle, ends)
+        (handle, channels)
     }
 
     /// Appends a command to the log and waits for its result.
@@ -231,9 +231,9 @@ impl Handle {
         replies: BatchReplies,
         stream: u64,
     ) -> Option<OwnedSemaphorePermit> {
-        let queue_slots = take(&self.batched, replies.unanswered());
+        let queue_slots = try_acquire(&self.batched, replies.pending_count());
         let reply_channel = ReplyChannel::Batch(replies);
-        let taken = match batch {
+        let enqueued = match batch {
             Ok(batch) if queue_slots.is_some() => {
                 let request = ClientRequest::new(batch, reply_channel);
                 self.enqueue(ClientRequest {
@@ -245,7 +245,7 @@ impl Handle {
             Ok(_) => Err((RequestError::Replica(Refused::Overloaded), reply_channel)),
             Err(error) => Err((error, reply_channel)),
         };
-        taken.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
+        enqueued.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
     }
 
     /// Whether there is currently capacity for a batch of this many requests and bytes.
@@ -301,20 +301,20 @@ impl Handle {
 
     /// Changes the membership.
     pub(crate) async fn change_membership(&self, change: MembershipChange) -> RequestResult {
-        let lost = RequestError::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::ChangeMembership(Box::new(change)), lost)?.await
+        let error_if_lost = RequestError::Replica(Refused::OutcomeUnknown);
+        self.send(Operation::ChangeMembership(Box::new(change)), error_if_lost)?.await
     }
 
     /// Transfers leadership.
     pub(crate) async fn transfer(&self, to: Option<NodeId>) -> RequestResult {
-        let lost = RequestError::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::Transfer { to }, lost)?.await
+        let error_if_lost = RequestError::Replica(Refused::OutcomeUnknown);
+        self.send(Operation::Transfer { to }, error_if_lost)?.await
     }
 
     /// Raises the cluster's format version, if all members support the new one.
     pub(crate) async fn upgrade(&self) -> RequestResult {
-        let lost = RequestError::Replica(Refused::OutcomeUnknown);
-        self.send(Operation::Upgrade, lost)?.await
+        let error_if_lost = RequestError::Replica(Refused::OutcomeUnknown);
+        self.send(Operation::Upgrade, error_if_lost)?.await
     }
 
     /// Requests a snapshot that includes every write acknowledged before this call. This can take a
@@ -331,21 +331,21 @@ impl Handle {
     /// Like [`Handle::status`], with the digest of the state machine, if it has one.
     pub(crate) async fn status_and_digest(&self) -> Option<(Status, Option<u64>)> {
         let (sender, status) = oneshot::channel();
-        self.inquiries.send(Inquiry::Status(sender)).await.ok()?;
+        self.queries.send(DriverQuery::Status(sender)).await.ok()?;
         status.await.ok()
     }
 
     /// Returns the node's latest steps, messages and entries. `None` if the node is stopping.
     pub(crate) async fn trace(&self, all: bool) -> Option<raft_api::pb::GetMessageTraceResponse> {
         let (reply, trace) = oneshot::channel();
-        self.inquiries.send(Inquiry::Trace { all, reply }).await.ok()?;
+        self.queries.send(DriverQuery::Trace { all, reply }).await.ok()?;
         trace.await.ok()
     }
 
-    /// See [`Inquiry::TimeOffset`]. `None` if the node is stopping.
+    /// See [`DriverQuery::TimeOffset`]. `None` if the node is stopping.
     pub(crate) async fn set_time_offset(&self, ms: u64) -> Option<()> {
         let (sender, done) = oneshot::channel();
-        self.inquiries.send(Inquiry::TimeOffset(ms, sender)).await.ok()?;
+        self.queries.send(DriverQuery::TimeOffset(ms, sender)).await.ok()?;
         done.await.ok()
     }
 
@@ -361,7 +361,7 @@ impl Handle {
                 machine.downcast_ref().expect("the caller started the node with this type");
             drop(sender.send((applied, read(machine))));
         };
-        self.inquiries.send(Inquiry::Machine(Box::new(reader))).await.ok()?;
+        self.queries.send(DriverQuery::Machine(Box::new(reader))).await.ok()?;
         result.await.ok()
     }
 
@@ -385,19 +385,23 @@ impl Handle {
         self.view.clone()
     }
 
-    /// Submits an operation to the driver. It fails with `lost` if the driver exits without
-    /// responding.
-    fn send(&self, operation: Operation, lost: RequestError) -> Result<Pending, RequestError> {
+    /// Submits an operation to the driver. It fails with `error_if_lost` if the driver exits
+    /// without responding.
+    fn send(
+        &self,
+        operation: Operation,
+        error_if_lost: RequestError,
+    ) -> Result<Pending, RequestError> {
         let kind = operation.kind();
         let (sender, receiver) = oneshot::channel();
-        let taken = self.check_size(operation.bytes()).and_then(|()| {
+        let enqueued = self.check_size(operation.bytes()).and_then(|()| {
             let request = ClientRequest::new(operation, ReplyChannel::Task(sender));
             self.enqueue(request).map_err(|(error, _reply_channel)| error)
         });
-        let permit = taken.inspect_err(|error| self.responses.count(kind, Some(error)))?;
+        let permit = enqueued.inspect_err(|error| self.responses.count(kind, Some(error)))?;
         let stages = Arc::clone(&self.stages);
         let responses = Arc::clone(&self.responses);
-        Ok(Pending { receiver, lost, stages, responses, kind, _permit: permit })
+        Ok(Pending { receiver, error_if_lost, stages, responses, kind, _permit: permit })
     }
 
     /// Submits a call to the driver. The responder receives the result, even if the call is
@@ -409,11 +413,11 @@ impl Handle {
     ) -> Option<OwnedSemaphorePermit> {
         let bytes = operation.bytes();
         let reply_channel = ReplyChannel::Call(responder);
-        let taken = match self.check_size(bytes) {
+        let enqueued = match self.check_size(bytes) {
             Ok(()) => self.enqueue(ClientRequest::new(operation, reply_channel)),
             Err(error) => Err((error, reply_channel)),
         };
-        taken.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
+        enqueued.map_err(|(error, reply_channel)| reply_channel.send_reply(Err(error))).ok()
     }
 
     /// Reserves memory for a request and queues it for the driver. On failure, returns the reply
@@ -422,9 +426,10 @@ impl Handle {
         &self,
         request: ClientRequest,
     ) -> Result<OwnedSemaphorePermit, (RequestError, ReplyChannel)> {
-        let (cost, is_small) = cost(request.reply_channel.unanswered(), request.operation.bytes());
-        let small = || take(self.small_bytes.current(), cost).filter(|_| is_small);
-        let Some(permit) = take(self.bytes.current(), cost).or_else(small) else {
+        let (cost, is_small) =
+            cost(request.reply_channel.pending_count(), request.operation.bytes());
+        let small = || try_acquire(self.small_bytes.current(), cost).filter(|_| is_small);
+        let Some(permit) = try_acquire(self.bytes.current(), cost).or_else(small) else {
             return Err((RequestError::Replica(Refused::Overloaded), request.reply_channel));
         };
         match self.requests.try_send(request) {
@@ -447,12 +452,12 @@ impl Handle {
 
 /// Returns the memory cost of these requests, and whether all of them are small.
 fn cost(requests: usize, bytes: usize) -> (usize, bool) {
-    let cost = bytes.saturating_add(requests * OVERHEAD);
+    let cost = bytes.saturating_add(requests * REQUEST_OVERHEAD_BYTES);
     // Only small requests share a batch.
-    (cost, requests > 1 || cost <= SMALL_MAX)
+    (cost, requests > 1 || cost <= SMALL_REQUEST_BYTES_MAX)
 }
 
-fn take(limit: &Arc<Semaphore>, count: usize) -> Option<OwnedSemaphorePermit> {
+fn try_acquire(limit: &Arc<Semaphore>, count: usize) -> Option<OwnedSemaphorePermit> {
     Arc::clone(limit).try_acquire_many_owned(u32::try_from(count).ok()?).ok()
 }
 

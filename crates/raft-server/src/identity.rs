@@ -31,7 +31,7 @@ pub(crate) struct ClusterIdentity {
     rules_max: AtomicU32,
     peers: Mutex<BTreeMap<NodeId, Peer>>,
     /// The initial members that have never taken part in the cluster.
-    unmet: Mutex<Vec<NodeId>>,
+    uncontacted_members: Mutex<Vec<NodeId>>,
     /// Whether this process is the first on a copy of a data directory.
     is_copy: AtomicBool,
     /// Whether remote processes can connect without a certificate, although the cluster file has
@@ -48,7 +48,7 @@ pub(crate) struct ClusterIdentity {
 #[derive(Debug, Default)]
 struct Peer {
     /// The newest format and state machine versions that the peer supports, as last announced.
-    supports: Option<Supported>,
+    versions: Option<Versions>,
     /// Why the last connection attempt rejected the process at the peer's address, if it did.
     mismatch: Option<String>,
     /// Whether clients of the node are waiting for entries to be applied.
@@ -57,26 +57,27 @@ struct Peer {
 
 /// The newest supported format version and state machine version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Supported {
+pub(crate) struct Versions {
     pub(crate) level: u32,
     pub(crate) rules: u32,
 }
 
-impl Supported {
+impl Versions {
     /// The versions announced by another process. Older binaries announce 0 instead of 1.
     pub(crate) fn announced(process: &pb::PeerProcess) -> Self {
         Self { level: process.level.max(1), rules: process.rules.max(1) }
     }
 
-    /// Whether a binary that supports `self` can be a member of a cluster that uses `used`.
-    pub(crate) fn covers(self, used: Self) -> bool {
-        used.level <= self.level && used.rules <= self.rules
+    /// Whether a binary that supports `self` can be a member of a cluster that uses
+    /// `required`.
+    pub(crate) fn covers(self, required: Self) -> bool {
+        required.level <= self.level && required.rules <= self.rules
     }
 }
 
 /// Returns what a binary must support to be a member of the replica's cluster.
-pub(crate) fn used<S: StateMachine>(replica: &Replica<S>) -> Supported {
-    Supported { level: replica.level(), rules: replica.rules() }
+pub(crate) fn active_versions<S: StateMachine>(replica: &Replica<S>) -> Versions {
+    Versions { level: replica.level(), rules: replica.rules() }
 }
 
 impl ClusterIdentity {
@@ -91,7 +92,7 @@ impl ClusterIdentity {
             rules: AtomicU32::new(1),
             rules_max: AtomicU32::new(1),
             peers: Mutex::default(),
-            unmet: Mutex::default(),
+            uncontacted_members: Mutex::default(),
             is_copy: AtomicBool::new(false),
             is_open: AtomicBool::new(false),
             has_watchers: AtomicBool::new(false),
@@ -100,24 +101,24 @@ impl ClusterIdentity {
     }
 
     /// Updates the cluster ID and versions from the replica.
-    pub(crate) fn learn(&self, cluster_id: u64, Supported { level, rules }: Supported) {
+    pub(crate) fn update(&self, cluster_id: u64, Versions { level, rules }: Versions) {
         self.cluster_id.store(cluster_id, Ordering::Relaxed);
         self.level.store(level, Ordering::Relaxed);
         self.rules.store(rules, Ordering::Relaxed);
     }
 
     /// Stores the newest state machine version that this binary supports.
-    pub(crate) fn note_newest_rules(&self, rules: u32) {
+    pub(crate) fn set_rules_max(&self, rules: u32) {
         self.rules_max.store(rules, Ordering::Relaxed);
     }
 
     /// Returns the versions that this binary supports.
-    pub(crate) fn supported(&self) -> Supported {
-        Supported { level: LEVEL_MAX, rules: self.rules_max.load(Ordering::Relaxed) }
+    pub(crate) fn supported(&self) -> Versions {
+        Versions { level: LEVEL_MAX, rules: self.rules_max.load(Ordering::Relaxed) }
     }
 
     /// Stores the cluster ID found in the log at startup.
-    pub(crate) fn note_logged_id(&self, id: u64) {
+    pub(crate) fn set_logged_id(&self, id: u64) {
         self.logged_id.store(id, Ordering::Relaxed);
     }
 
@@ -133,7 +134,7 @@ impl ClusterIdentity {
     }
 
     /// Records that this process is the first on a copy of a data directory.
-    pub(crate) fn note_copy(&self) {
+    pub(crate) fn mark_as_copy(&self) {
         self.is_copy.store(true, Ordering::Relaxed);
     }
 
@@ -143,7 +144,7 @@ impl ClusterIdentity {
     }
 
     /// Records that processes on other machines can connect without a certificate.
-    pub(crate) fn note_open(&self) {
+    pub(crate) fn mark_as_open(&self) {
         self.is_open.store(true, Ordering::Relaxed);
     }
 
@@ -154,7 +155,7 @@ impl ClusterIdentity {
     }
 
     /// Stores whether clients of this process are waiting for entries to be applied.
-    pub(crate) fn note_watchers(&self, has_watchers: bool) {
+    pub(crate) fn set_has_watchers(&self, has_watchers: bool) {
         self.has_watchers.store(has_watchers, Ordering::Relaxed);
     }
 
@@ -164,7 +165,7 @@ impl ClusterIdentity {
     }
 
     /// Stores whether clients of this peer are waiting for entries to be applied.
-    pub(crate) fn note_peer_watchers(&self, peer: NodeId, has_watchers: bool) {
+    pub(crate) fn set_peer_has_watchers(&self, peer: NodeId, has_watchers: bool) {
         self.peers.lock().entry(peer).or_default().has_watchers = has_watchers;
     }
 
@@ -174,18 +175,18 @@ impl ClusterIdentity {
     }
 
     /// Stores the initial members that have never taken part in the cluster.
-    pub(crate) fn note_unmet(&self, members: Vec<NodeId>) {
-        *self.unmet.lock() = members;
+    pub(crate) fn set_uncontacted_members(&self, members: Vec<NodeId>) {
+        *self.uncontacted_members.lock() = members;
     }
 
     /// Returns the initial members that have never taken part in the cluster, as of the last status
     /// request.
-    pub(crate) fn unmet(&self) -> Vec<NodeId> {
-        self.unmet.lock().clone()
+    pub(crate) fn uncontacted_members(&self) -> Vec<NodeId> {
+        self.uncontacted_members.lock().clone()
     }
 
     /// Whether this node knows the cluster's random ID.
-    pub(crate) fn knows_cluster_id(&self) -> bool {
+    pub(crate) fn has_cluster_id(&self) -> bool {
         self.cluster_id() != 0
     }
 
@@ -203,37 +204,37 @@ impl ClusterIdentity {
 
     /// Returns the cluster's format version and state machine version. This process must not talk
     /// to a peer that does not support them, because the peer could not read or apply the entries.
-    pub(crate) fn used(&self) -> Supported {
+    pub(crate) fn active_versions(&self) -> Versions {
         let load = |number: &AtomicU32| number.load(Ordering::Relaxed);
-        Supported { level: load(&self.level), rules: load(&self.rules) }
+        Versions { level: load(&self.level), rules: load(&self.rules) }
     }
 
     /// Stores the versions that a peer supports. The transport calls this for every process that it
     /// accepts.
-    pub(crate) fn note_peer(&self, peer: NodeId, supports: Supported) {
-        self.peers.lock().entry(peer).or_default().supports = Some(supports);
+    pub(crate) fn set_peer_versions(&self, peer: NodeId, versions: Versions) {
+        self.peers.lock().entry(peer).or_default().versions = Some(versions);
     }
 
     /// Stores the result of the last connection attempt: why the process at the peer's address was
     /// rejected, or `None` if it was accepted or nothing responded.
-    pub(crate) fn note_mismatch(&self, peer: NodeId, why: Option<String>) {
-        self.peers.lock().entry(peer).or_default().mismatch = why;
+    pub(crate) fn set_mismatch(&self, peer: NodeId, reason: Option<String>) {
+        self.peers.lock().entry(peer).or_default().mismatch = reason;
     }
 
     /// Returns why the process at a peer's address was rejected, if it was.
-    pub(crate) fn mismatch_of(&self, peer: NodeId) -> Option<String> {
+    pub(crate) fn peer_mismatch(&self, peer: NodeId) -> Option<String> {
         self.peers.lock().get(&peer).and_then(|peer| peer.mismatch.clone())
     }
 
-    /// Returns what blocks an upgrade, or `None` if all `others` are known to support `wanted`.
+    /// Returns what blocks an upgrade, or `None` if all `others` are known to support `target`.
     pub(crate) fn upgrade_blocker(
         &self,
-        wanted: Supported,
+        target: Versions,
         others: impl IntoIterator<Item = NodeId>,
     ) -> Option<String> {
         let peers = self.peers.lock();
-        let upgrade_blocker = |peer: NodeId| match peers.get(&peer).and_then(|peer| peer.supports) {
-            Some(supports) if supports.covers(wanted) => None,
+        let upgrade_blocker = |peer: NodeId| match peers.get(&peer).and_then(|peer| peer.versions) {
+            Some(versions) if versions.covers(target) => None,
             Some(_) => Some(format!("{peer} is running an older version")),
             None => Some(format!(
                 "{peer} has not been heard from, so it may be running an older version"
@@ -251,11 +252,11 @@ mod tests {
     #[test]
     fn every_member_must_support_an_upgrade() {
         let identity = ClusterIdentity::for_new_process();
-        let wanted = Supported { level: 2, rules: 5 };
-        let upgrade_blocker = || identity.upgrade_blocker(wanted, [NodeId(2), NodeId(3)]);
+        let target = Versions { level: 2, rules: 5 };
+        let upgrade_blocker = || identity.upgrade_blocker(target, [NodeId(2), NodeId(3)]);
         let note = |node, level, rules| {
             let process = pb::PeerProcess { level, rules, ..pb::PeerProcess::default() };
-            identity.note_peer(NodeId(node), Supported::announced(&process));
+            identity.set_peer_versions(NodeId(node), Versions::announced(&process));
         };
         note(2, 0, 0);
         let expected = "n2 is running an older version; n3 has not been heard from, so it may be running an \
@@ -273,6 +274,6 @@ mod tests {
                 "it was rolled back"
             );
         }
-        assert_eq!(identity.upgrade_blocker(wanted, []), None);
+        assert_eq!(identity.upgrade_blocker(target, []), None);
     }
 }

@@ -12,7 +12,7 @@ use hdrhistogram::serialization::{Serializer as _, V2Serializer};
 use parking_lot::Mutex;
 use raft_api::pb;
 
-pub(crate) use self::buckets::{BucketCounts, LIMITS, LatencyBuckets};
+pub(crate) use self::buckets::{BUCKET_BOUNDS, BucketCounts, LatencyBuckets};
 
 /// A point in time on the process's clock. The replica receives times as [`raft_core::Instant`]
 /// instead.
@@ -60,7 +60,7 @@ const TIME_MIN: Duration = Duration::from_nanos(100);
 const TIME_MAX: Duration = Duration::from_mins(1);
 
 /// Two significant digits, which means an error of at most 1 %.
-const DIGITS: u8 = 2;
+const SIGNIFICANT_DIGITS: u8 = 2;
 
 impl Default for WriteLatency {
     fn default() -> Self {
@@ -96,7 +96,8 @@ impl WriteLatency {
 
 impl LatencyHistogram {
     fn new(name: &'static str) -> Self {
-        let times = Histogram::new_with_bounds(nanos(TIME_MIN), nanos(TIME_MAX), DIGITS);
+        let times =
+            Histogram::new_with_bounds(nanos(TIME_MIN), nanos(TIME_MAX), SIGNIFICANT_DIGITS);
         let times = Mutex::new(times.expect("the bounds are far apart"));
         Self { name, times, buckets: LatencyBuckets::default() }
     }
@@ -117,14 +118,14 @@ impl LatencyHistogram {
     }
 
     /// Records several samples, locking only once.
-    pub(crate) fn record_all(&self, all: impl IntoIterator<Item = Duration>) {
-        self.record_counted(all.into_iter().map(|time| (time, 1)));
+    pub(crate) fn record_all(&self, samples: impl IntoIterator<Item = Duration>) {
+        self.record_counted(samples.into_iter().map(|time| (time, 1)));
     }
 
     /// Records several samples, each weighted by a write count.
-    pub(crate) fn record_counted(&self, all: impl IntoIterator<Item = (Duration, u64)>) {
+    pub(crate) fn record_counted(&self, samples: impl IntoIterator<Item = (Duration, u64)>) {
         let mut times = self.times.lock();
-        for (time, count) in all {
+        for (time, count) in samples {
             times.saturating_record_n(nanos(time), count);
             self.buckets.add(time, count);
         }

@@ -7,7 +7,7 @@ use std::io::{IsTerminal as _, stderr};
 
 use tracing_subscriber::EnvFilter;
 
-pub(crate) use self::stderr::{Lines, flush};
+pub(crate) use self::stderr::{LogWriter, flush};
 
 /// The log format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
@@ -65,7 +65,7 @@ pub fn init(level: Option<LogLevel>, format: LogFormat) -> Result<(), String> {
         .map_err(|error| format!("RUST_LOG={directives} is not a valid log filter: {error}"))?;
     let builder = tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(|| Lines)
+        .with_writer(|| LogWriter)
         // A line that cannot be written is lost. Otherwise `tracing` would report the error to
         // stderr, and panic if that failed too.
         .log_internal_errors(false)

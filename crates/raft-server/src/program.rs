@@ -7,26 +7,26 @@ pub(crate) const OWN_NAME: &str = env!("CARGO_PKG_NAME");
 const OWN_VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The name and full version of a custom binary.
-static OTHER: OnceLock<(&str, String)> = OnceLock::new();
+static CUSTOM_BINARY: OnceLock<(&str, String)> = OnceLock::new();
 
 /// Sets the name and the version of this process. Only the first call has an effect.
 pub(crate) fn set(name: &'static str, version: &str) {
     if (name, version) != (OWN_NAME, OWN_VERSION) {
-        OTHER.get_or_init(|| (name, format!("{version} ({OWN_NAME} {OWN_VERSION})")));
+        CUSTOM_BINARY.get_or_init(|| (name, format!("{version} ({OWN_NAME} {OWN_VERSION})")));
     }
 }
 
 pub(crate) fn name() -> &'static str {
-    OTHER.get().map_or(OWN_NAME, |(name, _)| name)
+    CUSTOM_BINARY.get().map_or(OWN_NAME, |(name, _)| name)
 }
 
 /// A custom binary's version includes this crate's: `0.3.0 (raft-server 0.1.4)`.
 pub(crate) fn version() -> &'static str {
-    OTHER.get().map_or(OWN_VERSION, |(_, version)| version)
+    CUSTOM_BINARY.get().map_or(OWN_VERSION, |(_, version)| version)
 }
 
 /// Substitutes the binary's name into commands quoted in a hint, such as `raft-server recover`,
 /// because only a state machine's own binary accepts its data. Paths are left unchanged.
-pub(crate) fn named(hint: &str) -> String {
+pub(crate) fn with_binary_name(hint: &str) -> String {
     hint.replace(&format!("`{OWN_NAME} "), &format!("`{} ", name()))
 }

@@ -104,7 +104,7 @@ pub(crate) enum Services {
 
 impl Services {
     /// Selects the services for this state machine.
-    pub(crate) fn of<S: StateMachine>() -> Self {
+    pub(crate) fn for_machine<S: StateMachine>() -> Self {
         if TypeId::of::<S>() == TypeId::of::<KvStore>() { Self::WithKv } else { Self::General }
     }
 }
@@ -169,50 +169,56 @@ impl ServiceContext {
     }
 
     /// Builds an error header.
-    pub(crate) fn refused(&self, error: RequestError) -> pb::Header {
-        let (header, _reason) = self.refused_with_reason(error);
+    pub(crate) fn error_header(&self, error: RequestError) -> pb::Header {
+        let (header, _reason) = self.error_header_with_reason(error);
         header
     }
 
     /// Converts the result of a write.
-    pub(super) fn proposed(&self, result: RequestResult) -> Result<ProposeAnswer, Status> {
+    pub(super) fn propose_response(&self, result: RequestResult) -> Result<ProposeAnswer, Status> {
         match result {
             Ok(Outcome::Applied { id, result, duplicate }) => {
                 Ok(ProposeAnswer::done(self.header(id.index), result, duplicate))
             }
-            Ok(other) => Err(mismatch(&other)),
+            Ok(other) => Err(unexpected_outcome(&other)),
             Err(error) => {
-                let (header, reason) = self.refused_with_reason(error);
+                let (header, reason) = self.error_header_with_reason(error);
                 Ok(ProposeAnswer::refused(header, reason))
             }
         }
     }
 
     /// Converts the result of opening a session.
-    pub(super) fn opened(&self, result: RequestResult) -> Result<pb::OpenSessionResponse, Status> {
+    pub(super) fn open_session_response(
+        &self,
+        result: RequestResult,
+    ) -> Result<pb::OpenSessionResponse, Status> {
         let (header, session_id) = match result {
             Ok(Outcome::SessionOpened { id, session }) => (self.header(id.index), session),
-            Ok(other) => return Err(mismatch(&other)),
-            Err(error) => (self.refused(error), 0),
+            Ok(other) => return Err(unexpected_outcome(&other)),
+            Err(error) => (self.error_header(error), 0),
         };
         Ok(pb::OpenSessionResponse { header: Some(header), session_id })
     }
 
     /// Converts the result of a read.
-    pub(super) fn queried(&self, result: RequestResult) -> Result<pb::QueryResponse, Status> {
+    pub(super) fn query_response(
+        &self,
+        result: RequestResult,
+    ) -> Result<pb::QueryResponse, Status> {
         let (header, result) = match result {
             Ok(Outcome::Read { applied, result }) => (self.header(applied), result),
-            Ok(other) => return Err(mismatch(&other)),
-            Err(error) => (self.refused(error), bytes::Bytes::new()),
+            Ok(other) => return Err(unexpected_outcome(&other)),
+            Err(error) => (self.error_header(error), bytes::Bytes::new()),
         };
         Ok(pb::QueryResponse { header: Some(header), result })
     }
 
     /// Explains that a new member is not catching up because another process is at its address, if
     /// that is the case.
-    fn why_behind(&self, why: MembershipRefusal) -> Option<String> {
-        let MembershipRefusal::Behind { id } = why else { return None };
-        let mismatch = self.node.identity.mismatch_of(id)?;
+    fn mismatch_message(&self, cause: MembershipRefusal) -> Option<String> {
+        let MembershipRefusal::Behind { id } = cause else { return None };
+        let mismatch = self.node.identity.peer_mismatch(id)?;
         Some(format!(
             "{id} stays a learner, because the leader rejects the process at its address: {mismatch}"
         ))
@@ -228,7 +234,7 @@ impl ServiceContext {
 
     /// Explains why there was no space for a write. An exhausted quota reuses the disk-full code,
     /// because all client versions understand it.
-    fn full_message(&self, reason: Reason) -> String {
+    fn no_space_message(&self, reason: Reason) -> String {
         if reason != Reason::OverQuota {
             return format!("the disk of {} is full: nothing was written", self.node.id);
         }
@@ -239,13 +245,13 @@ impl ServiceContext {
     }
 
     /// Builds an error header, and returns it with the [`Reason`].
-    pub(crate) fn refused_with_reason(&self, error: RequestError) -> (pb::Header, Reason) {
+    pub(crate) fn error_header_with_reason(&self, error: RequestError) -> (pb::Header, Reason) {
         let reason = match error {
             RequestError::Denied(reason, _) => reason,
             RequestError::Replica(Refused::DiskFull)
                 if self.node.stats.space() == Space::Enough =>
             {
-                self.node.budget.note_quota_rejection();
+                self.node.budget.record_quota_rejection();
                 Reason::OverQuota
             }
             _ => Reason::Other,
@@ -271,7 +277,7 @@ impl ServiceContext {
         let me = self.node.id;
         let view = self.handle.view();
         // Without this check, a non-leader could redirect the client to itself in a loop.
-        let elsewhere = view.leader.filter(|&leader| leader != me || view.role == RoleName::Leader);
+        let redirect = view.leader.filter(|&leader| leader != me || view.role == RoleName::Leader);
         match error {
             RequestError::Replica(Refused::NotLeader { leader }) => {
                 let (refusal, message) = match leader {
@@ -287,41 +293,41 @@ impl ServiceContext {
                 (refusal, message, leader)
             }
             RequestError::Replica(Refused::Overloaded) => {
-                (pb::Refusal::Overloaded, "too many pending requests".to_owned(), elsewhere)
+                (pb::Refusal::Overloaded, "too many pending requests".to_owned(), redirect)
             }
             RequestError::Replica(Refused::DiskFull) => {
-                (pb::Refusal::DiskFull, self.full_message(reason), elsewhere)
+                (pb::Refusal::DiskFull, self.no_space_message(reason), redirect)
             }
             RequestError::Replica(Refused::OutcomeUnknown) => {
                 let message = "the leader stepped down or stopped before the outcome was known";
-                (pb::Refusal::OutcomeUnknown, message.to_owned(), elsewhere)
+                (pb::Refusal::OutcomeUnknown, message.to_owned(), redirect)
             }
             RequestError::Replica(Refused::SessionUnknown) => {
                 let message =
                     "the session does not exist, has expired, or belongs to another client";
-                (pb::Refusal::SessionUnknown, message.to_owned(), elsewhere)
+                (pb::Refusal::SessionUnknown, message.to_owned(), redirect)
             }
             RequestError::Replica(Refused::SessionStale) => {
                 let message = "the result for this sequence number is no longer stored";
-                (pb::Refusal::SessionStale, message.to_owned(), elsewhere)
+                (pb::Refusal::SessionStale, message.to_owned(), redirect)
             }
             RequestError::Replica(Refused::Transferring { to }) => {
                 let message = format!("leadership is being transferred to {to}");
                 (pb::Refusal::Transferring, message, Some(to))
             }
-            RequestError::Replica(Refused::Membership(why)) => {
-                let (refusal, message) = membership_refusal(why);
-                (refusal, self.why_behind(why).unwrap_or(message), elsewhere)
+            RequestError::Replica(Refused::Membership(cause)) => {
+                let (refusal, message) = membership_error(cause);
+                (refusal, self.mismatch_message(cause).unwrap_or(message), redirect)
             }
-            RequestError::Replica(Refused::Transfer(why)) => {
-                (pb::Refusal::Transfer, transfer_refusal(why, None), elsewhere)
+            RequestError::Replica(Refused::Transfer(cause)) => {
+                (pb::Refusal::Transfer, transfer_error_message(cause, None), redirect)
             }
-            RequestError::Replica(Refused::Invalid(why)) | RequestError::Denied(_, why) => {
-                (pb::Refusal::Invalid, why, elsewhere)
+            RequestError::Replica(Refused::Invalid(cause)) | RequestError::Denied(_, cause) => {
+                (pb::Refusal::Invalid, cause, redirect)
             }
             RequestError::TooLarge { bytes, max } => {
                 let message = format!("{bytes} bytes exceed the limit of {max}");
-                (pb::Refusal::TooLarge, message, elsewhere)
+                (pb::Refusal::TooLarge, message, redirect)
             }
             RequestError::NoState => {
                 let message =
@@ -336,8 +342,8 @@ impl ServiceContext {
     }
 }
 
-fn membership_refusal(why: MembershipRefusal) -> (pb::Refusal, String) {
-    let (refusal, message) = match why {
+fn membership_error(cause: MembershipRefusal) -> (pb::Refusal, String) {
+    let (refusal, message) = match cause {
         MembershipRefusal::Senseless => (
             pb::Refusal::MembershipSenseless,
             "a configuration needs at least one voter, and each member exactly one role",
@@ -372,9 +378,9 @@ fn membership_refusal(why: MembershipRefusal) -> (pb::Refusal, String) {
 }
 
 /// Explains why a leadership transfer failed. `to` is the requested target.
-pub(crate) fn transfer_refusal(why: TransferRefusal, to: Option<NodeId>) -> String {
+pub(crate) fn transfer_error_message(cause: TransferRefusal, to: Option<NodeId>) -> String {
     let to = to.map_or_else(|| "the transfer target".to_owned(), |to| to.to_string());
-    match why {
+    match cause {
         TransferRefusal::InProgress => "a leadership transfer is already in progress".to_owned(),
         TransferRefusal::NotAVoter => format!("{to} is not a voter"),
         TransferRefusal::Silent => format!("{to} has not responded recently"),
@@ -400,7 +406,7 @@ pub(crate) fn consistency(wire: i32) -> Consistency {
 }
 
 /// The error for an outcome that does not match the request type.
-pub(crate) fn mismatch(outcome: &Outcome) -> Status {
+pub(crate) fn unexpected_outcome(outcome: &Outcome) -> Status {
     tracing::error!(?outcome, "the result does not match the request");
     Status::internal("the result does not match the request")
 }
@@ -410,7 +416,7 @@ pub(crate) fn command(
     command: bytes::Bytes,
     session: Option<pb::Session>,
 ) -> Result<RequestKind, RequestError> {
-    let invalid = |why: &str| Err(RequestError::Replica(Refused::Invalid(why.to_owned())));
+    let invalid = |cause: &str| Err(RequestError::Replica(Refused::Invalid(cause.to_owned())));
     let session = match session {
         None => None,
         Some(pb::Session { sequence: 0, .. }) => {

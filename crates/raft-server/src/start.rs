@@ -27,7 +27,7 @@
 //!
 //! | from | to | content |
 //! |---|---|---|
-//! | services | driver | requests and inquiries, each with a response channel |
+//! | services | driver | requests and queries, each with a response channel |
 //! | streams from peers | driver | batches of Raft messages |
 //! | dialers | driver | peers whose processes have exited |
 //! | `http` | driver | health queries |
@@ -61,11 +61,13 @@ use tokio_util::task::TaskTracker;
 
 use self::addresses::{BoundAddresses, describe};
 pub use self::builder::ServerBuilder;
-use self::data_dir::{identify, note_origin, open, open_error, report_cut, warn_if_slow};
+use self::data_dir::{
+    check_and_record_origin, identify, log_wal_truncation, open, open_error, warn_if_slow,
+};
 pub(crate) use self::joining::{first_start, query_members};
 pub(crate) use self::preflight::check_memory;
 pub(crate) use self::running::panic_error;
-use self::running::{FLUSH_MAX, OpenPorts, OpenedNode, Running};
+use self::running::{FLUSH_TIMEOUT, OpenPorts, OpenedNode, Running};
 use crate::error::ServerError;
 use crate::memory::budget::MemoryBudget;
 use crate::monitor::http;
@@ -90,7 +92,7 @@ pub(crate) async fn run<S: StateMachine + Default>(
     serving: CancellationToken,
 ) -> Result<(), ServerError> {
     preflight::check_settings(&options.config)?;
-    preflight::check_auth(&options.config, Services::of::<S>())?;
+    preflight::check_auth(&options.config, Services::for_machine::<S>())?;
 
     let mut disk = None;
     loop {
@@ -118,15 +120,15 @@ pub(crate) async fn run<S: StateMachine + Default>(
 /// Waits for a stopped node's threads to release the data directory, unless the disk hangs.
 pub(crate) async fn wait_for_threads(threads: &TaskTracker) {
     threads.close();
-    drop(timeout(FLUSH_MAX, threads.wait()).await);
+    drop(timeout(FLUSH_TIMEOUT, threads.wait()).await);
 }
 
 /// Starts a node, and runs it until it is stopped or asked to bootstrap a cluster. The first run
-/// stores its disk in `kept_disk`, and later runs use the same disk.
+/// stores its disk in `cached_disk`, and later runs use the same disk.
 async fn run_once<S: StateMachine + Default>(
     options: &ServerBuilder,
     node: &NodeConfig,
-    kept_disk: &mut Option<Arc<dyn Disk>>,
+    cached_disk: &mut Option<Arc<dyn Disk>>,
     lifecycle: &Arc<Lifecycle>,
     serving: &CancellationToken,
 ) -> Result<(), ServerError> {
@@ -136,8 +138,8 @@ async fn run_once<S: StateMachine + Default>(
     // Read the certificates, determine the limits, and check that the node may start.
     let security = preflight::security(config, id)?;
     let clock = Clock::start();
-    let enforces_budget = options.owns_process && Services::of::<S>() == Services::WithKv;
-    let budget = Arc::new(MemoryBudget::of(config, node).enforced_if(enforces_budget));
+    let enforces_budget = options.owns_process && Services::for_machine::<S>() == Services::WithKv;
+    let budget = Arc::new(MemoryBudget::from_config(config, node).enforced_if(enforces_budget));
     let limits = Limits::raise(connection_threads::count(options, node, &budget))?;
     if options.joins && options.join_address.is_none() {
         preflight::check_address(config, node).await?;
@@ -160,19 +162,19 @@ async fn run_once<S: StateMachine + Default>(
             .map_err(ServerError::Thread)?;
 
     // Read the snapshot and the WAL.
-    let recording = options.record.clone().map(|dir| record_into(dir, id)).transpose()?;
+    let recording = options.record.clone().map(|dir| start_recording(dir, id)).transpose()?;
     let sink = recording.as_ref().map(Recording::sink);
-    let disk = reuse_or_create_disk(kept_disk, options, node)?;
+    let disk = reuse_or_create_disk(cached_disk, options, node)?;
     let opened = warn_if_slow(id, || open::<S>(options, node, &disk, sink, clock, &budget))
         .map_err(|error| open_error(error, config, node))?;
 
     // Determine the node's identity, and whether its data directory is a copy.
     let identity = Arc::new(identify(&opened.replica));
     let me = LocalNode::new(config, id, opened.report.incarnation, identity, security);
-    preflight::check_alone(&me, node, opened.replica.node().membership()).await?;
+    preflight::check_no_duplicate(&me, node, opened.replica.node().membership()).await?;
     // The fault-injecting disk has its own view of the directory.
     if options.debug_faults.is_none() {
-        note_origin(node, &me.identity);
+        check_and_record_origin(node, &me.identity);
     }
 
     // Open the ports.
@@ -180,18 +182,18 @@ async fn run_once<S: StateMachine + Default>(
     preflight::warn_about_ports(config, node, &bound, &me.identity).await;
     let ports = open_ports(options, peers, clients, &limits, &budget)?;
     preflight::warn_about_settings(config, id);
-    report_cut(id, &opened.report);
+    log_wal_truncation(id, &opened.report);
 
     // Start the disk threads, and connect the driver to them and to the network.
     let report = opened.report.clone();
-    let waits_to_join = opened.replica.node().membership().is_empty();
+    let is_waiting_to_join = opened.replica.node().membership().is_empty();
     let opened = OpenedNode { node: node.clone(), me, opened, budget, clock };
     let running = Running::start(options, opened, Arc::clone(lifecycle), health_queries)?;
     instruments.get_or_init(|| running.instruments(&ports));
 
     // All threads are running and the ports are open, so startup can no longer fail.
     log_ready(config, node, &bound, &report, limits.threads);
-    if waits_to_join && options.etcd_flags.is_none() {
+    if is_waiting_to_join && options.etcd_flags.is_none() {
         log_waiting(node);
     }
     options.handle.get_or_init(|| running.context.handle.clone());
@@ -206,18 +208,18 @@ async fn run_once<S: StateMachine + Default>(
     result
 }
 
-/// Returns the disk of an earlier run. The first run creates the disk and stores it in `kept`.
+/// Returns the disk of an earlier run. The first run creates the disk and stores it in `cached`.
 fn reuse_or_create_disk(
-    kept: &mut Option<Arc<dyn Disk>>,
+    cached: &mut Option<Arc<dyn Disk>>,
     options: &ServerBuilder,
     node: &NodeConfig,
 ) -> Result<Arc<dyn Disk>, ServerError> {
-    if let Some(disk) = kept {
+    if let Some(disk) = cached {
         return Ok(Arc::clone(disk));
     }
     let faults = options.debug_faults.as_deref();
     let disk = fault_injection::disk(Arc::<NodeDisk>::default(), node, faults)?;
-    *kept = Some(Arc::clone(&disk));
+    *cached = Some(Arc::clone(&disk));
     Ok(disk)
 }
 
@@ -272,7 +274,7 @@ pub(crate) fn unknown_node(config: &ClusterSpec, id: NodeId) -> ServerError {
     ServerError::UnknownNode { id: id.0, file, known }
 }
 
-fn record_into(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
+fn start_recording(dir: PathBuf, id: NodeId) -> Result<Recording, ServerError> {
     Recording::start(&dir, id).map_err(|error| ServerError::Record { dir, error })
 }
 

@@ -41,11 +41,11 @@ use tokio::sync::{mpsc, watch};
 use self::address_book::SharedAddressBook;
 use self::fence::PeerFence;
 use self::inbound::Inbound;
-use self::outbound::Dialing;
+use self::outbound::DialerManager;
 use self::outbox::Outbox;
 use self::security::Security;
 use self::with_sender::WithSender;
-use crate::identity::{ClusterIdentity, Supported};
+use crate::identity::{ClusterIdentity, Versions};
 use crate::latency::BucketCounts;
 use crate::memory::budget::MemoryBudget;
 
@@ -59,7 +59,7 @@ pub(crate) struct Peers {
 /// The tasks that connect a node with its peers.
 pub(crate) struct Network {
     pub(crate) inbound: Inbound,
-    pub(crate) dialing: Dialing,
+    pub(crate) dialing: DialerManager,
     pub(crate) copies: copies::Watch,
 }
 
@@ -123,12 +123,12 @@ pub(crate) fn frame_bytes_max(command_bytes_max: usize) -> usize {
 
 /// The maximum entry or snapshot bytes in flight between this node and a peer.
 pub(crate) fn inflight_bytes_max(budget: &MemoryBudget) -> usize {
-    INFLIGHT_BYTES_MAX.min(budget.for_buffers() / 2)
+    INFLIGHT_BYTES_MAX.min(budget.buffer_bytes_max() / 2)
 }
 
 impl Network {
     /// Creates the tasks of a node that its peers reach at `contact`. They pass received messages
-    /// to `driver`, and report to `gone` the peers whose processes have exited.
+    /// to `driver`, and report to `peer_exits` the peers whose processes have exited.
     pub(crate) fn new(
         me: LocalNode,
         contact: NodeAddresses,
@@ -136,7 +136,7 @@ impl Network {
         peers: Peers,
         frame_bytes_max: usize,
         driver: mpsc::Sender<Vec<Message>>,
-        gone: mpsc::Sender<NodeId>,
+        peer_exits: mpsc::Sender<NodeId>,
     ) -> Self {
         let fence = PeerFence::default();
         let suspected_duplicate = watch::Sender::new(String::new());
@@ -146,14 +146,14 @@ impl Network {
             address_book: Arc::clone(&address_book),
             suspected_duplicate: suspected_duplicate.subscribe(),
         };
-        let dialing = Dialing {
+        let dialing = DialerManager {
             me: me.clone(),
             contact,
             address_book: Arc::clone(&address_book),
             peers: peers.clone(),
             fence: fence.clone(),
             frame_bytes_max,
-            gone,
+            peer_exits,
             suspected_duplicate,
         };
         Self { inbound: Inbound::new(me, address_book, peers, fence, driver), dialing, copies }
@@ -253,7 +253,7 @@ impl LocalNode {
             let name = &self.cluster_name;
             return Err(format!("{callee} belongs to another cluster that is also named {name}"));
         }
-        if !Supported::announced(process).covers(self.identity.used()) {
+        if !Versions::announced(process).covers(self.identity.active_versions()) {
             return Err(format!(
                 "{peer} is running an older version that cannot read this cluster's log: upgrade \
                  it first"
@@ -287,11 +287,11 @@ impl Peers {
     }
 
     /// Measures the round trip to the sender, if this is the reply to a heartbeat.
-    pub(crate) fn note_reply(&self, message: &Message) {
+    pub(crate) fn record_reply(&self, message: &Message) {
         if let Body::HeartbeatReply(reply) = &message.body
             && let Some(outbox) = self.outboxes.read().get(&message.from)
         {
-            outbox.note_reply(message.term, reply.round);
+            outbox.record_reply(message.term, reply.round);
         }
     }
 

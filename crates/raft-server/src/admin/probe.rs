@@ -13,9 +13,10 @@ use std::time::Duration;
 
 use raft_replica::DiskError;
 
-pub(crate) use self::disk::{BLOCK_BYTES_MAX, syncs};
+pub(crate) use self::disk::{BLOCK_BYTES_MAX, measure_syncs};
 pub(crate) use self::loopback::{
-    MESSAGE_BYTES, Placement, between_processes, between_threads, echo_on_stdin,
+    MESSAGE_BYTES, Placement, echo_on_stdin, measure_process_round_trips,
+    measure_thread_round_trips,
 };
 
 /// An error that prevents the measurement.
@@ -42,7 +43,7 @@ pub(crate) enum ProbeError {
 
 /// A flag that stops the measurement. It is checked before every sync and round trip.
 #[derive(Debug, Default)]
-pub(crate) struct Stop(AtomicBool);
+pub(crate) struct StopFlag(AtomicBool);
 
 /// Latency and throughput statistics.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -54,8 +55,8 @@ pub(crate) struct LatencyStats {
     pub(crate) per_s: f64,
 }
 
-impl Stop {
-    pub(crate) fn now(&self) {
+impl StopFlag {
+    pub(crate) fn set(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
@@ -70,14 +71,15 @@ impl LatencyStats {
         samples.sort_unstable();
         let count = samples.len();
         // Nearest-rank percentile.
-        let at = |percent: usize| samples[(count * percent).div_ceil(100).clamp(1, count) - 1];
+        let percentile =
+            |percent: usize| samples[(count * percent).div_ceil(100).clamp(1, count) - 1];
         #[expect(clippy::cast_precision_loss, reason = "the sample count is small")]
         let per_s = count as f64 / total.as_secs_f64();
-        Self { p50: at(50), p99: at(99), max: at(100), per_s }
+        Self { p50: percentile(50), p99: percentile(99), max: percentile(100), per_s }
     }
 }
 
-fn cannot_probe(dir: &Path) -> impl FnOnce(io::Error) -> ProbeError {
+fn dir_error(dir: &Path) -> impl FnOnce(io::Error) -> ProbeError {
     move |source| ProbeError::Dir { dir: dir.to_owned(), source }
 }
 

@@ -2,8 +2,8 @@
 //! loss.
 
 mod etcd_snapshot;
+mod install;
 mod piped;
-mod place;
 mod reset;
 mod restore;
 
@@ -21,9 +21,9 @@ use raft_replica::{
 use crate::error::{RecoveryError, ServerError};
 
 pub(crate) use self::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
+pub(crate) use self::install::{missing_dirs, remove_empty};
 pub(crate) use self::piped::BackupSource;
-pub(crate) use self::place::{missing_dirs, remove_empty};
-pub(crate) use self::reset::{FormerContent, reset};
+pub(crate) use self::reset::{PreviousContent, reset};
 pub(crate) use self::restore::{
     EtcdSummary, RestoreError, RestoreOptions, RestoredCluster, hint_for, restore,
 };
@@ -66,13 +66,13 @@ pub(crate) fn from_survivor<S: StateMachine + Default>(
     let in_place = is_same_dir(&member.data_dir, &data_dir);
     let new = new_cluster(config, member);
     let read_only: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
-    let fill = |into: &Path| {
-        Ok(force_new_cluster((&read_only, &data_dir), (&disk, into), new, S::default)?)
+    let fill = |staging_dir: &Path| {
+        Ok(force_new_cluster((&read_only, &data_dir), (&disk, staging_dir), new, S::default)?)
     };
     let (state, backup) = if in_place {
-        place::replace::<_, RecoveryError>(&data_dir, fill)?
+        install::replace::<_, RecoveryError>(&data_dir, fill)?
     } else {
-        (place::create(&member.data_dir, Some(&data_dir), fill)?, data_dir.clone())
+        (install::create(&member.data_dir, Some(&data_dir), fill)?, data_dir.clone())
     };
     Ok(Recovered { state, data_dir: member.data_dir.clone(), backup })
 }
@@ -84,14 +84,14 @@ pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
     let Ok(inspection) = inspect(&disk, data_dir) else { return false };
     let Some(identity) = &inspection.identity else { return false };
     let Ok(member) = first_member(config, identity.node) else { return false };
-    let is_alone = inspection
+    let is_only_member = inspection
         .membership()
         .is_some_and(|membership| membership.members() == [member.id].into());
     is_same_dir(&member.data_dir, data_dir)
         && identity.cluster == config.cluster_id()
         && identity.bootstrap.is_empty()
         && inspection.problems.is_empty()
-        && is_alone
+        && is_only_member
 }
 
 /// Whether a cluster may depend on the data in this directory.
@@ -99,7 +99,7 @@ pub(crate) fn is_recovered(data_dir: &Path, config: &ClusterSpec) -> bool {
 /// False if the node has only ever waited to join, or has not run since a restore. The absence of a
 /// vote proves the latter, because a sole member votes for itself before doing anything else.
 pub(crate) fn has_served(dir: &Path) -> bool {
-    if !place::has_identity(dir) {
+    if !install::has_identity(dir) {
         return false;
     }
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
@@ -121,7 +121,10 @@ fn is_same_dir(one: &Path, other: &Path) -> bool {
 /// Returns node `id` if the cluster file lists it first. This ensures that only one of the machines
 /// sharing a file can bootstrap the new cluster.
 fn first_member(config: &ClusterSpec, id: NodeId) -> Result<&NodeConfig, RecoveryError> {
-    config.first_node().filter(|node| node.id == id).ok_or_else(|| wrong_nodes(config, id.0))
+    config
+        .first_node()
+        .filter(|node| node.id == id)
+        .ok_or_else(|| not_first_node_error(config, id.0))
 }
 
 /// The settings for a new cluster whose only member is `member`.
@@ -150,7 +153,7 @@ fn disk_error(op: &'static str, path: &Path, error: io::Error) -> RecoveryError 
     ForceNewClusterError::from(StorageError::from(DiskError::new(op, path, error))).into()
 }
 
-fn wrong_nodes(config: &ClusterSpec, node: u64) -> RecoveryError {
+fn not_first_node_error(config: &ClusterSpec, node: u64) -> RecoveryError {
     let named: Vec<_> = config.nodes.iter().map(|node| node.id.0.to_string()).collect();
     let file = config.path.display().to_string();
     RecoveryError::Nodes { file, named: named.join(", "), node }

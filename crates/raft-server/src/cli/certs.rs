@@ -53,11 +53,11 @@ pub(super) struct Certs {
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
-    /// A member or a new node that is not in the cluster file. Can be repeated
+    /// Also issue a certificate for node N, which is not in the cluster file. Can be repeated
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     node: Vec<u64>,
 
-    /// Add a new CA, which issues certificates starting with the next run
+    /// Add a new trusted CA. The next run of this command reissues the certificates with it
     #[arg(long, conflicts_with_all = ["clients", "remove_old_authority"])]
     new_authority: bool,
 
@@ -92,11 +92,8 @@ impl Certs {
                 (default_dir(&config.path), config.name.clone())
             }
             _ => {
-                return Err(Failure::usage(format!(
-                    "`{}` is not valid in a certificate name",
-                    config.name
-                ))
-                .hint(format!(
+                let error = format!("`{}` is not valid in a certificate name", config.name);
+                return Err(Failure::usage(error).hint(format!(
                     "add `tls: {{dir: {DIR}, name: NAME}}` to {}",
                     config.path.display()
                 )));
@@ -110,10 +107,10 @@ impl Certs {
         }
         if let TlsMode::On(files) = &config.tls {
             for hosts in nodes.values_mut() {
-                hosts.extend(files.hosts.iter().map(|host| bare(host)));
+                hosts.extend(files.hosts.iter().map(|host| normalise_host(host)));
             }
         }
-        let wanted = CertificatePlan {
+        let plan = CertificatePlan {
             dir,
             cluster,
             nodes: nodes.into_iter().collect(),
@@ -124,18 +121,18 @@ impl Certs {
             (_, true) => Change::RemoveOldCas,
             _ => Change::Renew,
         };
-        let done = issue(&wanted, change)
+        let report = issue(&plan, change)
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
 
-        let mut text = describe(&wanted, &done, change);
-        text.push_str(&left_out(&done));
+        let mut text = describe(&plan, &report, change);
+        text.push_str(&describe_skipped(&report));
         if config.tls == TlsMode::Unset {
             text.push_str(&enable_tls(&config)?);
         }
         let rules = &config.access;
         let is_unlisted =
             |client: &&String| rules.as_ref().is_some_and(|access| !access.contains_key(*client));
-        for client in wanted.clients.iter().filter(is_unlisted) {
+        for client in plan.clients.iter().filter(is_unlisted) {
             writeln!(
                 text,
                 "{client} has no permissions yet: add it to `access` in the cluster file."
@@ -153,34 +150,36 @@ fn default_dir(file: &Path) -> PathBuf {
 
 /// The host names and addresses of a node.
 fn hosts(node: &NodeConfig) -> BTreeSet<String> {
-    let host = |address: &String| bare(address.rsplit_once(':').map_or(address, |(host, _)| host));
+    let host = |address: &String| {
+        normalise_host(address.rsplit_once(':').map_or(address, |(host, _)| host))
+    };
     [&node.peer, &node.client].into_iter().filter(|address| !address.is_empty()).map(host).collect()
 }
 
 /// Normalises a host for use in a certificate.
-fn bare(host: &str) -> String {
+fn normalise_host(host: &str) -> String {
     host.trim_matches(['[', ']']).to_ascii_lowercase()
 }
 
 /// Describes what was done, and what the operator must do with the files.
-fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> String {
+fn describe(plan: &CertificatePlan, report: &IssueReport, change: Change) -> String {
     let mut out = String::new();
     let mut line = |text: String| writeln!(out, "{text}").expect("writing to a String cannot fail");
-    let dir = wanted.dir.display();
-    if done.written.is_empty() {
-        let has_others = !done.unlisted.is_empty() || !done.ignored.is_empty();
-        let which = if has_others { "the required" } else { "all" };
-        line(format!("{which} certificates in {dir} are valid: nothing was changed"));
+    let dir = plan.dir.display();
+    if report.written.is_empty() {
+        let has_others = !report.unlisted.is_empty() || !report.ignored.is_empty();
+        let scope = if has_others { "the required" } else { "all" };
+        line(format!("{scope} certificates in {dir} are valid: nothing was changed"));
         return out;
     }
     let name = |path: &PathBuf| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-    let names: Vec<String> = done.written.iter().map(name).collect();
+    let names: Vec<String> = report.written.iter().map(name).collect();
     line(format!("wrote to {dir}: {}", names.join(" ")));
-    if wanted.nodes.len() > 1
-        && done.written.iter().any(|path| path.extension() == Some("crt".as_ref()))
+    if plan.nodes.len() > 1
+        && report.written.iter().any(|path| path.extension() == Some("crt".as_ref()))
     {
         line("If the nodes run on other machines, copy to each of them:".to_owned());
-        for (id, _) in &wanted.nodes {
+        for (id, _) in &plan.nodes {
             line(format!("  {id}: ca.crt {id}.crt {id}.key"));
         }
     }
@@ -188,13 +187,13 @@ fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> Str
         "Give each client its .pem file, and each operator admin.pem. Never copy ca.key."
             .to_owned(),
     );
-    if done.has_pending_ca {
-        line(program::named(
+    if report.has_pending_ca {
+        line(program::with_binary_name(
             "The new CA is not issuing certificates yet. Once all nodes and clients have their \
              new files, rerun `raft-server certs`.",
         ));
-    } else if change == Change::Renew && done.ca_count > 1 {
-        line(program::named(
+    } else if change == Change::Renew && report.ca_count > 1 {
+        line(program::with_binary_name(
             "The old CA is still trusted. Once all nodes and clients have their new files, run \
              `raft-server certs --remove-old-authority`.",
         ));
@@ -203,15 +202,15 @@ fn describe(wanted: &CertificatePlan, done: &IssueReport, change: Change) -> Str
 }
 
 /// Lists the files that were not renewed.
-fn left_out(done: &IssueReport) -> String {
-    let nodes = done.unlisted.iter().map(|id| {
+fn describe_skipped(report: &IssueReport) -> String {
+    let nodes = report.unlisted.iter().map(|id| {
         format!(
             "{id}.crt was not renewed because {id} is not in the cluster file. If it is a member, add \
              `--node {}`.\n",
             id.0
         )
     });
-    let files = done.ignored.iter().map(|file| {
+    let files = report.ignored.iter().map(|file| {
         format!("{file} was ignored because it is not a valid client file for that name.\n")
     });
     nodes.chain(files).collect()

@@ -19,10 +19,10 @@ const DIR: &str = ".raft/dev-node";
 /// reused, because the Raft log records the addresses.
 pub(super) fn cluster() -> Result<(ClusterSpec, File), Failure> {
     let lock = fs::create_dir_all(DIR).and_then(|()| File::open(DIR));
-    let lock = lock.map_err(|error| unwritable(&error))?;
+    let lock = lock.map_err(|error| write_error(&error))?;
     lock.try_lock().map_err(|error| match error {
-        TryLockError::WouldBlock => already_running(),
-        TryLockError::Error(error) => unwritable(&error),
+        TryLockError::WouldBlock => already_running_error(),
+        TryLockError::Error(error) => write_error(&error),
     })?;
     let file = Path::new(DIR).join("cluster.yaml");
     if !fs::read(&file).is_ok_and(|text| text.starts_with(MADE_BY_DEV.as_bytes())) {
@@ -31,9 +31,9 @@ pub(super) fn cluster() -> Result<(ClusterSpec, File), Failure> {
     let config = ClusterSpec::load(&file)?;
     // `chaos-ctl up` can run the same cluster file.
     if discovery::is_run(&config) {
-        return Err(already_running());
+        return Err(already_running_error());
     }
-    discovery::record_run(&config).map_err(|error| unwritable(&error))?;
+    discovery::record_run(&config).map_err(|error| write_error(&error))?;
     if let Ok(Some(unused)) = ClusterSpec::locate(None) {
         tracing::info!("--dev does not use the cluster file {}", unused.display());
     }
@@ -41,7 +41,7 @@ pub(super) fn cluster() -> Result<(ClusterSpec, File), Failure> {
     Ok((config, lock))
 }
 
-fn already_running() -> Failure {
+fn already_running_error() -> Failure {
     let hint = "`raft-client status` shows it. For a second node, use another directory";
     let error = "a --dev node is already running in this directory".to_owned();
     Failure::usage(error).hint(hint)
@@ -61,10 +61,10 @@ fn create(file: &Path) -> Result<(), Failure> {
          storage: {{dir: 'n{{id}}'}}\n\
          runner: {{logs: {{dir: logs}}}}\n"
     );
-    raft_console::files::write_whole(file, yaml.as_bytes()).map_err(|error| unwritable(&error))
+    raft_console::files::write_whole(file, yaml.as_bytes()).map_err(|error| write_error(&error))
 }
 
-fn unwritable(error: &io::Error) -> Failure {
+fn write_error(error: &io::Error) -> Failure {
     Failure::usage(format!("could not write to {DIR}: {error}"))
         .hint("start the node in a writable directory")
 }

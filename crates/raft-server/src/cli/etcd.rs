@@ -15,7 +15,7 @@ use raft_replica::{Identity, LockError, ReadOnlyDisk, StateMachine};
 
 use super::{NodeProcess, emit};
 use crate::logging::{LogFormat, LogLevel};
-use crate::process::file_owner::follow_owner_of;
+use crate::process::file_owner::adopt_file_owner;
 use crate::security::certificates::ports::write_self_signed;
 use crate::service::Services;
 use crate::start::{self, ServerBuilder};
@@ -24,7 +24,9 @@ use crate::start::{self, ServerBuilder};
 pub(super) fn run<S: StateMachine + Default>() -> Option<Result<ExitCode, Failure>> {
     let arguments: Vec<_> = std::env::args_os().collect();
     let environment: Environment = std::env::vars_os().collect();
-    if Services::of::<S>() != Services::WithKv || !flags::is_selected(&arguments, &environment) {
+    if Services::for_machine::<S>() != Services::WithKv
+        || !flags::is_selected(&arguments, &environment)
+    {
         return None;
     }
     Some(flags::parse(&arguments[1..], &environment).and_then(|invocation| match invocation {
@@ -54,7 +56,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     });
     let format = if flags.logs_json() { LogFormat::Json } else { LogFormat::Text };
     let process = NodeProcess::new();
-    process.begin(level, format)?;
+    process.init(level, format)?;
     if !flags.ignored().is_empty() {
         tracing::info!("these etcd settings have no effect: {}", flags.ignored().join(", "));
     }
@@ -62,7 +64,7 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
         tracing::warn!("{warning}");
     }
 
-    follow_owner_of(&flags.node_dir());
+    adopt_file_owner(&flags.node_dir());
     // Bail out if a member is running in this directory, to avoid overwriting its cluster file.
     // Other lock errors are reported during startup.
     if let Ok(Some(DirUser { pid })) = ReadOnlyDisk::user(&flags.node_dir()) {
@@ -70,17 +72,18 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
     }
     flags.refuse_misplaced_data()?;
     for (path, hosts) in flags.automatic_certificates() {
-        let failed = |error| Failure::usage(format!("could not write {}: {error}", path.display()));
-        write_self_signed(&path, hosts).map_err(failed)?;
+        let write_error =
+            |error| Failure::usage(format!("could not write {}: {error}", path.display()));
+        write_self_signed(&path, hosts).map_err(write_error)?;
     }
     if let Some(takeover) = flags.take_over()? {
         recovery::take_over::<S>(&flags, takeover)?;
-    } else if flags.forces_new_cluster() && identity_in(&flags.node_dir())?.is_some() {
+    } else if flags.forces_new_cluster() && load_identity(&flags.node_dir())?.is_some() {
         recovery::force_new_cluster::<S>(&flags)?;
     }
 
     // Only an initial member with a new directory takes its membership from the file.
-    let (stored, joins) = match identity_in(&flags.node_dir())? {
+    let (stored, joins) = match load_identity(&flags.node_dir())? {
         Some(identity) => (Some(stored_member(identity)), true),
         None => match start::first_start(&flags)? {
             FirstStart::Found => (None, false),
@@ -96,12 +99,12 @@ fn serve<S: StateMachine + Default>(mut flags: Flags) -> Result<ExitCode, Failur
 }
 
 /// The node directory, if `dir` is the `--data-dir` of a member started with etcd's flags.
-pub(super) fn node_dir_in(dir: &Path) -> Option<PathBuf> {
+pub(super) fn nested_node_dir(dir: &Path) -> Option<PathBuf> {
     let inner = dir.join("raft");
     (inner.join("IDENTITY").exists() && !dir.join("IDENTITY").exists()).then_some(inner)
 }
 
-pub(super) fn identity_in(dir: &Path) -> Result<Option<Identity>, Failure> {
+pub(super) fn load_identity(dir: &Path) -> Result<Option<Identity>, Failure> {
     Identity::load(&ReadOnlyDisk, dir)
         .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))
 }

@@ -76,31 +76,31 @@ impl Inspect {
         if (self.data_dir.is_file() || BackupSource::is_pipe(&self.data_dir)) && !self.entries {
             return backup::run::<S>(&self.data_dir, &self.json);
         }
-        let services = Services::of::<S>();
-        let inner = super::etcd::node_dir_in(&self.data_dir);
-        let report = examine::<S>(inner.as_ref().unwrap_or(&self.data_dir))
+        let services = Services::for_machine::<S>();
+        let inner = super::etcd::nested_node_dir(&self.data_dir);
+        let report = build_report::<S>(inner.as_ref().unwrap_or(&self.data_dir))
             .map_err(|error| Failure::usage(&error).maybe_hint(error.hint()))?;
-        if holds_nothing(&report.inspection) {
+        if has_no_node_files(&report.inspection) {
             let dir = self.data_dir.display();
             let none = format!("{dir} contains no node data");
             let problem = report.inspection.problems.first();
             return Err(Failure::usage(problem.map_or(none, ToString::to_string))
                 .hint("see storage.dir in the cluster file for the data directory path"));
         }
-        let shown = if self.entries {
-            entries::show(&report, services)
+        let output = if self.entries {
+            entries::render(&report, services)
         } else if self.json.is_set() {
-            format!("{:#}\n", json::show(&report))
+            format!("{:#}\n", json::render(&report))
         } else {
-            text::show(&report)
+            text::render(&report)
         };
-        super::emit(&shown)?;
+        super::emit(&output)?;
         let is_intact = report.inspection.problems.is_empty() && report.inspection.flaws.is_empty();
         Ok(if is_intact { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }
 }
 
-fn examine<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
+fn build_report<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let mut attempts = 0;
     loop {
@@ -128,14 +128,14 @@ fn examine<S: StateMachine>(data_dir: &Path) -> Result<Report, StorageError> {
 
 /// Whether the directory contains no node files. A report about it would contain only default
 /// values.
-fn holds_nothing(inspection: &Inspection) -> bool {
+fn has_no_node_files(inspection: &Inspection) -> bool {
     let Inspection { identity, log, snapshots, .. } = inspection;
     identity.is_none() && log.segments.is_empty() && log.unread.is_empty() && snapshots.is_empty()
 }
 
 /// The current incarnation of each peer. A peer that was removed and added again may have had
 /// another incarnation before.
-fn known(inspection: &Inspection) -> BTreeMap<NodeId, Incarnation> {
+fn peer_incarnations(inspection: &Inspection) -> BTreeMap<NodeId, Incarnation> {
     // Earlier memberships of a node come first, so the map keeps its latest incarnation.
     let peers = inspection.log.hard_state.peers.iter();
     peers.map(|(member, incarnation)| (member.node, *incarnation)).collect()

@@ -13,7 +13,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 use super::{Failure, ProgramExit};
 use crate::admin::probe;
-use crate::admin::probe::{LatencyStats, MESSAGE_BYTES, Placement, ProbeError, Stop};
+use crate::admin::probe::{LatencyStats, MESSAGE_BYTES, Placement, ProbeError, StopFlag};
 
 /// Measure disk and loopback latency
 ///
@@ -29,10 +29,10 @@ pub(super) struct Probe {
     dir: Option<PathBuf>,
 
     /// The size of each write, for example 4KiB or 1MiB
-    #[arg(long, value_name = "SIZE", default_value = "4KiB", value_parser = block)]
+    #[arg(long, value_name = "SIZE", default_value = "4KiB", value_parser = parse_block_size)]
     size: u64,
 
-    /// The number of fsyncs per writer, and of round trips
+    /// The number of samples: fsyncs per writer and round trips per test
     #[arg(short = 'n', long, value_name = "N", default_value = "2000", value_parser = count)]
     count: u64,
 
@@ -53,14 +53,15 @@ struct ProbeReport {
     processes: Vec<(Placement, Option<LatencyStats>)>,
 }
 
-const PLACEMENTS: [Placement; 3] = [Placement::Anywhere, Placement::Together, Placement::Apart];
+const PLACEMENTS: [Placement; 3] =
+    [Placement::Unpinned, Placement::SameCpu, Placement::SeparateCpus];
 
 /// The concurrent writer counts: one WAL, and three WALs sharing a disk.
 const WRITERS: [usize; 2] = [1, 3];
 
 const COUNT_MAX: u64 = 1_000_000;
 
-fn block(text: &str) -> Result<u64, String> {
+fn parse_block_size(text: &str) -> Result<u64, String> {
     let ByteSize(bytes) = text.parse().map_err(|error: UnitError| error.to_string())?;
     let max = probe::BLOCK_BYTES_MAX;
     if !(1..=max).contains(&bytes) {
@@ -85,24 +86,24 @@ impl Probe {
             return echoed.map(|()| ExitCode::SUCCESS).map_err(failed);
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| could_not_start(&error))?;
-        let stop = Arc::new(Stop::default());
-        let measuring = {
+        let runtime = runtime.map_err(|error| startup_error(&error))?;
+        let stop = Arc::new(StopFlag::default());
+        let measurement = {
             let stop = Arc::clone(&stop);
             let dir = dir.clone();
             move || measure(&dir, self.size, self.count, &stop)
         };
         let measured = runtime.block_on(async {
-            let listen = |kind| signal(kind).map_err(|error| could_not_start(&error));
+            let listen = |kind| signal(kind).map_err(|error| startup_error(&error));
             let mut terminate = listen(SignalKind::terminate())?;
             let mut interrupt = listen(SignalKind::interrupt())?;
-            let mut measured = tokio::task::spawn_blocking(measuring);
+            let mut measured = tokio::task::spawn_blocking(measurement);
             loop {
                 tokio::select! {
-                    done = &mut measured => return Ok::<_, Failure>(done.expect("a panic aborts the process")),
+                    result = &mut measured => return Ok::<_, Failure>(result.expect("a panic aborts the process")),
                     // The measurement stops after the current sync and removes its files.
-                    _ = terminate.recv() => stop.now(),
-                    _ = interrupt.recv() => stop.now(),
+                    _ = terminate.recv() => stop.set(),
+                    _ = interrupt.recv() => stop.set(),
                 }
             }
         })?;
@@ -111,24 +112,25 @@ impl Probe {
             Err(ProbeError::Stopped) => return Ok(ProgramExit::Interrupted.into()),
             Err(error) => return Err(error.into()),
         };
-        let shown = if self.json.is_set() {
+        let output = if self.json.is_set() {
             format!("{:#}\n", report.json(&dir, self.size, self.count))
         } else {
             report.text(&dir, self.size)
         };
-        super::emit(&shown)?;
+        super::emit(&output)?;
         Ok(ExitCode::SUCCESS)
     }
 }
 
-fn measure(dir: &Path, size: u64, count: u64, stop: &Stop) -> Result<ProbeReport, ProbeError> {
-    let sync = |writers| Ok((writers, probe::syncs(dir, size, count, writers, stop)?));
+fn measure(dir: &Path, size: u64, count: u64, stop: &StopFlag) -> Result<ProbeReport, ProbeError> {
+    let sync = |writers| Ok((writers, probe::measure_syncs(dir, size, count, writers, stop)?));
     let echo_args = ["disk-probe", "--answer"];
-    let processes =
-        |placement| Ok((placement, probe::between_processes(&echo_args, placement, count, stop)?));
+    let processes = |placement| {
+        Ok((placement, probe::measure_process_round_trips(&echo_args, placement, count, stop)?))
+    };
     Ok(ProbeReport {
         syncs: WRITERS.into_iter().map(sync).collect::<Result<_, ProbeError>>()?,
-        threads: probe::between_threads(count, stop)?,
+        threads: probe::measure_thread_round_trips(count, stop)?,
         processes: PLACEMENTS.into_iter().map(processes).collect::<Result<_, ProbeError>>()?,
     })
 }
@@ -138,11 +140,11 @@ impl ProbeReport {
     /// follower, and an fsync.
     fn write_latency_min(&self) -> Duration {
         let (_, sync) = self.syncs.first().expect("one writer was measured");
-        let trip = self.between(Placement::Anywhere).expect("this placement pins no CPU");
+        let trip = self.process_stats(Placement::Unpinned).expect("this placement pins no CPU");
         2 * trip.p50 + sync.p50
     }
 
-    fn between(&self, placement: Placement) -> Option<&LatencyStats> {
+    fn process_stats(&self, placement: Placement) -> Option<&LatencyStats> {
         let mut all = self.processes.iter();
         all.find(|(measured, _)| *measured == placement).and_then(|(_, stats)| stats.as_ref())
     }
@@ -162,27 +164,27 @@ impl ProbeReport {
         ));
         for (placement, stats) in &self.processes {
             let name = match placement {
-                Placement::Anywhere => "two processes",
-                Placement::Together => "on one CPU",
-                Placement::Apart => "on two CPUs",
+                Placement::Unpinned => "two processes",
+                Placement::SameCpu => "on one CPU",
+                Placement::SeparateCpus => "on two CPUs",
             };
             let name = format!("{MESSAGE_BYTES} B round trip, {name}");
             let none = || ["-"; 4].map(str::to_owned);
             lines.push(line(&name, &stats.as_ref().map_or_else(none, columns)));
         }
         let floor = self.write_latency_min().as_micros();
-        let means = "two inter-process round trips and one fsync";
-        lines.push(format!("minimum write latency: {floor} us ({means}, p50)\n"));
+        let formula = "two inter-process round trips and one fsync";
+        lines.push(format!("minimum write latency: {floor} us ({formula}, p50)\n"));
         lines.concat()
     }
 
     fn json(&self, dir: &Path, size: u64, count: u64) -> Value {
         let syncs = self.syncs.iter().map(|(writers, stats)| {
-            let mut shown = object(stats);
-            shown["writers"] = json!(writers);
-            shown
+            let mut output = stats_json(stats);
+            output["writers"] = json!(writers);
+            output
         });
-        let between = |placement| self.between(placement).map(object);
+        let process_stats = |placement| self.process_stats(placement).map(stats_json);
         json!({
             "dir": dir.display().to_string(),
             "block_bytes": size,
@@ -190,10 +192,10 @@ impl ProbeReport {
             "sync": syncs.collect::<Vec<Value>>(),
             "round_trip": {
                 "bytes": MESSAGE_BYTES,
-                "threads": object(&self.threads),
-                "processes": between(Placement::Anywhere),
-                "one_processor": between(Placement::Together),
-                "two_processors": between(Placement::Apart),
+                "threads": stats_json(&self.threads),
+                "processes": process_stats(Placement::Unpinned),
+                "one_processor": process_stats(Placement::SameCpu),
+                "two_processors": process_stats(Placement::SeparateCpus),
             },
             "floor_us": micros(self.write_latency_min()),
         })
@@ -211,7 +213,7 @@ fn columns(stats: &LatencyStats) -> [String; 4] {
     [p50, p99, max, format!("{per_s:.0}")]
 }
 
-fn object(stats: &LatencyStats) -> Value {
+fn stats_json(stats: &LatencyStats) -> Value {
     let LatencyStats { p50, p99, max, per_s } = *stats;
     json!({
         "p50_us": micros(p50),
@@ -227,7 +229,7 @@ fn micros(duration: Duration) -> f64 {
     tenths_of_micros / 10.0
 }
 
-fn could_not_start(error: &io::Error) -> Failure {
+fn startup_error(error: &io::Error) -> Failure {
     Failure::usage(format!("could not start: {error}"))
 }
 

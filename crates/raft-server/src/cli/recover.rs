@@ -12,7 +12,7 @@ use raft_core::{LogId, NodeId};
 use raft_replica::{Disk, Inspection, ReadOnlyDisk, StateMachine, inspect};
 
 use super::Failure;
-use super::etcd::{identity_in, node_dir_in};
+use super::etcd::{load_identity, nested_node_dir};
 use super::restore::{EtcdFlags, NEXT_STEPS_WITH_FLAGS, reserve_member_dir};
 use crate::admin::recover::{Recovered, is_recovered, recover};
 use crate::program;
@@ -53,12 +53,12 @@ pub(super) struct Recover {
     #[arg(value_name = "DATA_DIR")]
     survivor: PathBuf,
 
-    /// The cluster file of the new cluster, which lists this node first [default: ./cluster.yaml or
-    /// ./configs/cluster.yaml; env: RAFT_CONFIG]
+    /// The new cluster's configuration file. It must list this node first [default: ./cluster.yaml
+    /// or ./configs/cluster.yaml; env: RAFT_CONFIG]
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 
-    /// Confirm that acknowledged writes that this node had not received may be lost
+    /// Accept the loss of any acknowledged writes that were not replicated to this node
     #[arg(long)]
     accept_data_loss: bool,
 
@@ -69,14 +69,14 @@ pub(super) struct Recover {
 impl Recover {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let Self { survivor, config, accept_data_loss, mut etcd } = self;
-        let inner = node_dir_in(&survivor);
+        let inner = nested_node_dir(&survivor);
         if inner.is_some() {
             etcd.data_dir.get_or_insert_with(|| survivor.clone());
         }
         let dir = inner.unwrap_or(survivor);
         let has_etcd_flags = etcd != EtcdFlags::default()
             && config.is_none()
-            && Services::of::<S>() == Services::WithKv;
+            && Services::for_machine::<S>() == Services::WithKv;
         let file = if has_etcd_flags { None } else { Some(super::load_config(config.as_deref())?) };
         if let Some(config) = file.as_ref().filter(|config| is_recovered(&dir, config)) {
             print(&format!(
@@ -95,7 +95,7 @@ impl Recover {
             Some(config) => config,
             // A missing identity is reported by the recovery itself.
             None => etcd.recovered_cluster(
-                identity_in(&dir)?.map_or(NodeId(1), |identity| identity.node),
+                load_identity(&dir)?.map_or(NodeId(1), |identity| identity.node),
             )?,
         };
         let mut recovered = recover::<S>(&dir, &config)?;
@@ -145,12 +145,12 @@ fn preview(data_dir: &Path) -> Result<String, Failure> {
         "- Writes that {node} had not received would be lost, even if the old cluster had acknowledged them."
     ));
     if snapshot < last {
-        let which = match snapshot {
+        let subject = match snapshot {
             LogId::ZERO => "The last writes".to_owned(),
             LogId { index, .. } => format!("Writes after entry {index}"),
         };
         write(format!(
-            "- {which} may include some that the old cluster had not committed. The new cluster would keep them."
+            "- {subject} may include some that the old cluster had not committed. The new cluster would keep them."
         ));
     }
     Ok(out)

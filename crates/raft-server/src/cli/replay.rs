@@ -33,15 +33,15 @@ const CHUNK_BYTES: usize = 1 << 20;
 
 impl Replay {
     pub(super) fn run(self) -> Result<ExitCode, Failure> {
-        let unreadable = |error: io::Error| {
+        let read_error = |error: io::Error| {
             Failure::usage(format!("cannot read {}: {error}", self.file.display()))
         };
-        let mut file = File::open(&self.file).map_err(unreadable)?;
+        let mut file = File::open(&self.file).map_err(read_error)?;
         let mut trace = Trace::new(self.trace);
         let mut player = Player::new();
         let mut chunk = vec![0; CHUNK_BYTES];
         let replayed = loop {
-            let len = file.read(&mut chunk).map_err(unreadable)?;
+            let len = file.read(&mut chunk).map_err(read_error)?;
             let Some(read) = chunk.get(..len).filter(|read| !read.is_empty()) else {
                 break player.finish();
             };
@@ -52,9 +52,11 @@ impl Replay {
         trace.flush();
         match replayed {
             Ok(summary) => {
-                super::written(trace.written)?;
+                super::check_stdout_write(trace.write_result)?;
                 let mut out = io::stdout();
-                super::written(print_summary(&mut out, &summary).and_then(|()| out.flush()))?;
+                super::check_stdout_write(
+                    print_summary(&mut out, &summary).and_then(|()| out.flush()),
+                )?;
                 Ok(ExitCode::SUCCESS)
             }
             Err(error) => {
@@ -91,7 +93,7 @@ fn print_error(file: &Path, error: &ReplayError) {
     } else {
         "use an unmodified file written by `raft-server --record`"
     };
-    super::report("hint", program::named(hint));
+    super::report("hint", program::with_binary_name(hint));
 }
 
 /// Prints the steps of a replay.
@@ -99,45 +101,45 @@ struct Trace {
     /// `None` if tracing is disabled, or after an error.
     out: Option<BufWriter<io::Stdout>>,
     /// The error that ended the trace.
-    written: io::Result<()>,
+    write_result: io::Result<()>,
     /// The last printed state of the node.
     outline: String,
     start: Instant,
 }
 
 impl Trace {
-    fn new(wanted: bool) -> Self {
-        let out = wanted.then(|| BufWriter::new(io::stdout()));
-        Self { out, written: Ok(()), outline: String::new(), start: Instant::default() }
+    fn new(is_enabled: bool) -> Self {
+        let out = is_enabled.then(|| BufWriter::new(io::stdout()));
+        Self { out, write_result: Ok(()), outline: String::new(), start: Instant::default() }
     }
 
     /// Prints one replay event. A step could panic, so the output is flushed before each step.
     fn on_moment(&mut self, moment: &Moment<'_>) {
         let Some(out) = &mut self.out else { return };
-        self.written = print(out, &mut self.outline, &mut self.start, moment);
-        if self.written.is_err() {
+        self.write_result = print(out, &mut self.outline, &mut self.start, moment);
+        if self.write_result.is_err() {
             self.out = None;
         }
     }
 
     fn flush(&mut self) {
         if let Some(out) = &mut self.out {
-            self.written = out.flush();
+            self.write_result = out.flush();
         }
     }
 }
 
 fn print(
     out: &mut impl Write,
-    known: &mut String,
+    last_outline: &mut String,
     start: &mut Instant,
     moment: &Moment<'_>,
 ) -> io::Result<()> {
     match moment {
         Moment::Start { node, version, now } => {
             *start = *now;
-            *known = outline(node);
-            writeln!(out, "recorded by version {version}: {known}")
+            *last_outline = outline(node);
+            writeln!(out, "recorded by version {version}: {last_outline}")
         }
         Moment::Step { number, now, input, .. } => {
             let seconds = now.since(*start).as_secs_f64();
@@ -147,9 +149,9 @@ fn print(
         Moment::Turn { node, effects } => {
             print_effects(out, effects)?;
             let outline = outline(node);
-            if *known != outline {
+            if *last_outline != outline {
                 writeln!(out, "        = {outline}")?;
-                *known = outline;
+                *last_outline = outline;
             }
             Ok(())
         }
@@ -179,8 +181,8 @@ fn print_effects(out: &mut impl Write, effects: &Effects) -> io::Result<()> {
     for token in done {
         writeln!(out, "        > #{} is done", token.0)?;
     }
-    for (token, refusal) in refused {
-        writeln!(out, "        > reject #{}: {refusal}", token.0)?;
+    for (token, reason) in refused {
+        writeln!(out, "        > reject #{}: {reason}", token.0)?;
     }
     for command in snapshots {
         writeln!(out, "        > {command}")?;

@@ -7,7 +7,7 @@ use raft_core::NodeId;
 
 use super::Failure;
 use super::recover::print;
-use crate::admin::recover::{FormerContent, reset};
+use crate::admin::recover::{PreviousContent, reset};
 use crate::error::ServerError;
 use crate::start::unknown_node;
 
@@ -26,8 +26,8 @@ pub(super) struct Reset {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     id: u64,
 
-    /// The cluster file of the new cluster [default: ./cluster.yaml or ./configs/cluster.yaml; env:
-    /// RAFT_CONFIG]
+    /// The new cluster's configuration file [default: ./cluster.yaml or ./configs/cluster.yaml;
+    /// env: RAFT_CONFIG]
     #[arg(short = 'f', long, value_name = "FILE")]
     config: Option<PathBuf>,
 }
@@ -43,11 +43,11 @@ impl Reset {
         let name = &config.name;
         let ready = format!("{id} has an empty data directory for cluster `{name}`.\n");
         print(&match reset(&config, node).map_err(ServerError::from)? {
-            FormerContent::Nothing => ready,
-            FormerContent::OtherCluster(kept) => {
-                format!("{ready}The old data directory is kept as {}\n", kept.display())
+            PreviousContent::Nothing => ready,
+            PreviousContent::OtherCluster(old_dir) => {
+                format!("{ready}The old data directory is kept as {}\n", old_dir.display())
             }
-            FormerContent::OwnCluster => format!(
+            PreviousContent::OwnCluster => format!(
                 "{} already belongs to cluster `{name}`: nothing was changed.\n\
                  If that is the old cluster, change `cluster.name` in {}\n",
                 node.data_dir.display(),

@@ -48,7 +48,7 @@ Then add each remaining member with `etcdctl member add`, and start it with an e
 /// directory.
 ///
 /// Exit code: 0 the new cluster was created, 2 it was not. A rejected etcd snapshot leaves nothing
-/// behind. After any other failure, the node will not start with an empty store.
+/// behind. Any other failure prevents the node from starting with an empty store.
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, clap::Args)]
 #[command(after_long_help = format!("{AFTER_HELP}\n\n{EXAMPLE_WITH_FLAGS}"))]
@@ -62,8 +62,8 @@ pub(super) struct Restore {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..), conflicts_with = "etcd")]
     id: Option<u64>,
 
-    /// The cluster file of the new cluster, which lists this node first [default: ./cluster.yaml or
-    /// ./configs/cluster.yaml; env: RAFT_CONFIG]
+    /// The new cluster's configuration file. It must list this node first [default: ./cluster.yaml
+    /// or ./configs/cluster.yaml; env: RAFT_CONFIG]
     #[arg(short = 'f', long, value_name = "FILE", requires = "id")]
     config: Option<PathBuf>,
 
@@ -72,8 +72,9 @@ pub(super) struct Restore {
     #[arg(long)]
     without_auth: bool,
 
-    /// Do not verify the etcd snapshot's checksum. A data directory's member/snap/db has none, and
-    /// is missing the latest writes unless the member shut down cleanly
+    /// Do not verify the etcd snapshot's checksum. Needed for member/snap/db from an etcd data
+    /// directory, which has no checksum. That file may be missing the latest writes unless the
+    /// member shut down cleanly
     #[arg(long, hide_short_help = true, value_name = "BOOL", num_args = 0..=1, require_equals = true,
           default_missing_value = "true", value_parser = BoolishValueParser::new())]
     skip_hash_check: Option<bool>,
@@ -94,7 +95,7 @@ impl Restore {
     pub(super) fn run<S: StateMachine + Default>(self) -> Result<ExitCode, Failure> {
         let (config, id) = match self.id {
             Some(id) => (super::load_config(self.config.as_deref())?, NodeId(id)),
-            None if Services::of::<S>() != Services::WithKv => {
+            None if Services::for_machine::<S>() != Services::WithKv => {
                 return Err(
                     Failure::usage("this binary does not support etcd flags").hint("set --id")
                 );
@@ -172,11 +173,11 @@ fn describe(
     config: &ClusterSpec,
     steps: &str,
 ) -> String {
-    let RestoredCluster { state, data_dir, from_etcd, kept } = restored;
-    let kept = kept.as_ref().map_or_else(String::new, |kept| {
+    let RestoredCluster { state, data_dir, from_etcd, old_dir } = restored;
+    let old_dir = old_dir.as_ref().map_or_else(String::new, |old_dir| {
         format!(
             "The previous directory, which never served clients, is kept as {}\n",
-            kept.display()
+            old_dir.display()
         )
     });
     let items = state.items;
@@ -211,7 +212,7 @@ fn describe(
         "{node} is now the only member of the new cluster `{name}`{cluster_id}.\n\
          It has {content}.\n\
          Its data directory is {dir}\n\
-         {kept}\n\
+         {old_dir}\n\
          {steps}{upgrade}",
         dir = data_dir.display(),
         node = state.node,

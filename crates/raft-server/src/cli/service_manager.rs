@@ -11,7 +11,7 @@ use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 /// How long an unresponsive service manager can delay shutdown.
-const STOPPING_MAX: Duration = Duration::from_millis(100);
+const STOP_NOTIFY_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Reports readiness once the node is serving.
 pub(super) async fn report_ready(serving: CancellationToken) {
@@ -22,7 +22,7 @@ pub(super) async fn report_ready(serving: CancellationToken) {
 
 /// Reports that the node is shutting down.
 pub(super) fn report_stopping() {
-    report("STOPPING=1\n", Some(STOPPING_MAX));
+    report("STOPPING=1\n", Some(STOP_NOTIFY_TIMEOUT));
 }
 
 fn report(state: &str, timeout: Option<Duration>) {

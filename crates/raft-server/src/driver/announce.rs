@@ -11,18 +11,18 @@ use raft_replica::StateMachine;
 use super::Driver;
 
 /// The maximum delay before other followers are notified of a commit.
-const DELAY: Duration = Duration::from_millis(5);
+const ANNOUNCE_DELAY: Duration = Duration::from_millis(5);
 
 impl<S: StateMachine> Driver<S> {
     /// Sends the announcements that are due after a turn.
     pub(super) fn announce_commit(&mut self, now: Instant) {
         if self.replica.has_unannounced_commit() {
-            let is_late = *self.announce_at.get_or_insert(now.after(DELAY)) <= now;
+            let is_due = *self.announce_at.get_or_insert(now.after(ANNOUNCE_DELAY)) <= now;
             let identity = &self.outputs.identity;
             let messages =
-                self.replica.announce_commit(|to| is_late || identity.peer_has_watchers(to));
+                self.replica.announce_commit(|to| is_due || identity.peer_has_watchers(to));
             if let Some(trace) = &mut self.trace {
-                trace.note_sent(&messages);
+                trace.record_sent(&messages);
             }
             self.outputs.peers.send(messages);
         }

@@ -13,13 +13,13 @@ use raft_core::Instant;
 use raft_replica::Refused;
 
 use self::window::LargeWindow;
-use crate::handle::{ClientRequest, Operation, RequestError, SMALL_MAX};
+use crate::handle::{ClientRequest, Operation, RequestError, SMALL_REQUEST_BYTES_MAX};
 use crate::memory::budget::MemoryBudget;
 
 /// The byte limit for large writes per turn. The next turn follows immediately. This pipelines a
 /// burst: the followers and the disk start on the first writes while the leader is still processing
 /// the rest.
-const LARGE_IN_TURN_MAX: usize = 1 << 20;
+const LARGE_BYTES_PER_TURN_MAX: usize = 1 << 20;
 
 /// The interval at which the driver removes expired and abandoned writes.
 const SWEEP_INTERVAL: Duration = Duration::from_millis(10);
@@ -74,33 +74,35 @@ impl Default for DelayedWrites {
 /// The size of a large write, or 0 for other requests.
 pub(super) fn large_bytes(operation: &Operation) -> usize {
     match operation {
-        Operation::Propose(writes) if writes[0].bytes() > SMALL_MAX => writes[0].bytes(),
+        Operation::Propose(writes) if writes[0].bytes() > SMALL_REQUEST_BYTES_MAX => {
+            writes[0].bytes()
+        }
         _ => 0,
     }
 }
 
 impl DelayedWrites {
-    /// Updates the limits for a new turn. `in_progress` is the total size of in-flight large
+    /// Updates the limits for a new turn. `in_flight` is the total size of in-flight large
     /// writes.
-    pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_progress: usize) {
+    pub(super) fn begin_turn(&mut self, now: Instant, budget: &MemoryBudget, in_flight: usize) {
         self.now = now;
         self.large_bytes_in_turn = 0;
         self.capacity_for_small = budget.capacity_for_small();
         self.capacity_for_large = budget.capacity_for_large();
-        self.window_max = budget.for_buffers();
+        self.window_max = budget.buffer_bytes_max();
         self.expire(now);
-        self.window.note_load(now, in_progress, self.large.len());
+        self.window.record_load(now, in_flight, self.large.len());
     }
 
-    /// See [`LargeWindow::note_commit_time`].
-    pub(super) fn note_commit_time(&mut self, commit_time: Duration) {
-        self.window.note_commit_time(commit_time);
+    /// See [`LargeWindow::record_commit_time`].
+    pub(super) fn record_commit_time(&mut self, commit_time: Duration) {
+        self.window.record_commit_time(commit_time);
     }
 
     /// Accounts for an appended write with the given size and memory footprint.
-    pub(super) fn note_appended(&mut self, bytes: usize, memory: u64) {
-        if bytes <= SMALL_MAX {
-            self.window.note_small_write(self.now);
+    pub(super) fn record_appended(&mut self, bytes: usize, memory: u64) {
+        if bytes <= SMALL_REQUEST_BYTES_MAX {
+            self.window.record_small_write(self.now);
         } else {
             self.large_bytes_in_turn += bytes;
         }
@@ -108,15 +110,15 @@ impl DelayedWrites {
         self.capacity_for_large = self.capacity_for_large.saturating_sub(memory);
     }
 
-    /// Whether a write must be delayed. `in_progress` is the total size of in-flight large writes.
-    pub(super) fn must_delay(&self, request: &ClientRequest, in_progress: usize) -> bool {
+    /// Whether a write must be delayed. `in_flight` is the total size of in-flight large writes.
+    pub(super) fn must_delay(&self, request: &ClientRequest, in_flight: usize) -> bool {
         if self.follows_large(request) {
             return true;
         }
         if large_bytes(&request.operation) == 0 {
             return !self.small.is_empty() || self.capacity_for_small == 0;
         }
-        !self.large.is_empty() || !self.has_capacity_for_large(in_progress)
+        !self.large.is_empty() || !self.has_capacity_for_large(in_flight)
     }
 
     /// Queues a write.
@@ -135,13 +137,13 @@ impl DelayedWrites {
     }
 
     /// Removes and returns the next write that the leader can append now. Small writes come first.
-    pub(super) fn take(&mut self, in_progress: usize) -> Option<ClientRequest> {
+    pub(super) fn take(&mut self, in_flight: usize) -> Option<ClientRequest> {
         if self.capacity_for_small != 0
             && let Some(delayed) = self.small.pop_front()
         {
             return Some(delayed.request);
         }
-        if self.has_capacity_for_large(in_progress) { self.take_large() } else { None }
+        if self.has_capacity_for_large(in_flight) { self.take_large() } else { None }
     }
 
     /// Removes and returns any write.
@@ -157,11 +159,11 @@ impl DelayedWrites {
         }
         self.swept_at = now;
         let is_expired =
-            |write: &DelayedWrite| write.deadline <= now || write.request.reply_channel.is_gone();
+            |write: &DelayedWrite| write.deadline <= now || write.request.reply_channel.is_closed();
         let small = remove_all(&mut self.small, is_expired);
         let large = remove_all(&mut self.large, is_expired);
         for delayed in &large {
-            self.leave_stream(&delayed.request);
+            self.decrement_stream_count(&delayed.request);
         }
         for DelayedWrite { request, .. } in small.into_iter().chain(large) {
             request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Overloaded)));
@@ -173,7 +175,7 @@ impl DelayedWrites {
         self.small
             .iter()
             .chain(&self.large)
-            .map(|write| write.request.reply_channel.unanswered())
+            .map(|write| write.request.reply_channel.pending_count())
             .sum()
     }
 
@@ -182,11 +184,11 @@ impl DelayedWrites {
         self.small.is_empty() && self.large.is_empty()
     }
 
-    fn has_capacity_for_large(&self, in_progress: usize) -> bool {
+    fn has_capacity_for_large(&self, in_flight: usize) -> bool {
         let max = self.window.bytes(self.now).min(self.window_max);
         self.capacity_for_large != 0
-            && in_progress < max
-            && self.large_bytes_in_turn < LARGE_IN_TURN_MAX
+            && in_flight < max
+            && self.large_bytes_in_turn < LARGE_BYTES_PER_TURN_MAX
     }
 
     /// Whether an earlier write from the same stream is queued in `large`.
@@ -196,12 +198,12 @@ impl DelayedWrites {
 
     fn take_large(&mut self) -> Option<ClientRequest> {
         let request = self.large.pop_front()?.request;
-        self.leave_stream(&request);
+        self.decrement_stream_count(&request);
         Some(request)
     }
 
     /// Records that a write has left `large`.
-    fn leave_stream(&mut self, request: &ClientRequest) {
+    fn decrement_stream_count(&mut self, request: &ClientRequest) {
         if let Some(stream) = request.stream
             && let Some(count) = self.streams.get_mut(&stream)
         {
@@ -254,13 +256,13 @@ mod tests {
     /// Submits the writes, and returns the sizes of those that were not delayed.
     fn send(
         writes: &mut DelayedWrites,
-        in_progress: usize,
+        in_flight: usize,
         all: &[(usize, Option<u64>)],
     ) -> Vec<usize> {
         let mut appended = Vec::new();
         for &(len, stream) in all {
             let request = write(len, stream);
-            if writes.must_delay(&request, in_progress) {
+            if writes.must_delay(&request, in_flight) {
                 writes.push(Instant(0), request);
             } else {
                 appended.push(len);
@@ -269,8 +271,8 @@ mod tests {
         appended
     }
 
-    fn take_all(writes: &mut DelayedWrites, in_progress: usize) -> Vec<usize> {
-        std::iter::from_fn(|| writes.take(in_progress))
+    fn take_all(writes: &mut DelayedWrites, in_flight: usize) -> Vec<usize> {
+        std::iter::from_fn(|| writes.take(in_flight))
             .map(|request| request.operation.bytes())
             .collect()
     }
@@ -288,9 +290,9 @@ mod tests {
 
         let half = 4 << 20;
         assert_eq!(send(&mut writes, half, &[(10_000, None)]), [10_000]);
-        writes.note_appended(1, 1);
+        writes.record_appended(1, 1);
         assert!(send(&mut writes, half, &[(10_000, None)]).is_empty(), "small writes come first");
-        writes.note_commit_time(Duration::from_millis(60));
+        writes.record_commit_time(Duration::from_millis(60));
         assert_eq!(take_all(&mut writes, half), [10_000], "except over a WAN");
     }
 
@@ -300,14 +302,14 @@ mod tests {
         let budget = MemoryBudget::new(u64::MAX, u64::MAX);
         let mut writes = DelayedWrites::default();
         for _ in 0..5 {
-            writes.push(Instant(0), write(LARGE_IN_TURN_MAX / 2, None));
+            writes.push(Instant(0), write(LARGE_BYTES_PER_TURN_MAX / 2, None));
         }
         let mut turns = Vec::new();
         while !writes.is_empty() {
             writes.begin_turn(Instant(0), &budget, 0);
             let sizes = std::iter::from_fn(|| {
                 let bytes = writes.take(0)?.operation.bytes();
-                writes.note_appended(bytes, 0);
+                writes.record_appended(bytes, 0);
                 Some(bytes)
             });
             turns.push(sizes.count());
@@ -337,12 +339,12 @@ mod tests {
         let hours = Duration::from_hours;
         for len in [1, 10_000] {
             let mut writes = DelayedWrites::default();
-            let [mut long_wait, mut short_wait, gone] = [4, 2, 4].map(|delay_max| {
+            let [mut long_wait, mut short_wait, peer_exits] = [4, 2, 4].map(|delay_max| {
                 let (request, receiver) = write_with_delay_max(len, hours(delay_max));
                 writes.push(Instant(0), ClientRequest { stream: Some(1), ..request });
                 receiver
             });
-            drop(gone);
+            drop(peer_exits);
             writes.expire(Instant(0).after(hours(1)));
             assert_eq!(writes.len(), 2);
             writes.expire(Instant(0).after(hours(3)));
@@ -358,9 +360,9 @@ mod tests {
     fn large_writes_in_progress_stay_within_the_memory() {
         let budget = MemoryBudget::new(16 << 20, u64::MAX);
         let mut writes = DelayedWrites::default();
-        writes.note_commit_time(Duration::from_secs(1));
+        writes.record_commit_time(Duration::from_secs(1));
         writes.begin_turn(Instant(0), &budget, 0);
-        assert_eq!(send(&mut writes, budget.for_buffers() - 1, &[(10_000, None)]), [10_000]);
-        assert!(send(&mut writes, budget.for_buffers(), &[(10_000, None)]).is_empty());
+        assert_eq!(send(&mut writes, budget.buffer_bytes_max() - 1, &[(10_000, None)]), [10_000]);
+        assert!(send(&mut writes, budget.buffer_bytes_max(), &[(10_000, None)]).is_empty());
     }
 }

@@ -38,13 +38,13 @@ pub(super) struct Reporter {
     /// The leader and term for which this node's lost entries were already logged.
     logged_lost_entries: Option<(NodeId, Term)>,
     /// The leader and term for which a dispute over a member's incarnation was already logged.
-    logged_disk_dispute: Option<(NodeId, Term)>,
+    logged_incarnation_conflict: Option<(NodeId, Term)>,
     /// Peers already logged as having a new incarnation.
     logged_replaced_peers: BTreeSet<NodeId>,
     /// Whether the first election's wait for other initial members was already logged.
     is_waiting_logged: bool,
     /// The unreachable voters last logged since the leader was lost.
-    absent_voters: Vec<NodeId>,
+    unreachable_voters: Vec<NodeId>,
     /// Rate-limits election log lines. A partitioned node starts several elections a second.
     campaigns: LogThrottle<(Term, &'static str)>,
     /// The commands to rejoin the cluster if this node's data directory is lost.
@@ -67,10 +67,10 @@ impl Reporter {
             counters,
             last_leader: None,
             logged_lost_entries: None,
-            logged_disk_dispute: None,
+            logged_incarnation_conflict: None,
             logged_replaced_peers: BTreeSet::new(),
             is_waiting_logged: false,
-            absent_voters: Vec::new(),
+            unreachable_voters: Vec::new(),
             campaigns: LogThrottle::default(),
             rejoin_commands,
         }
@@ -96,15 +96,15 @@ impl Reporter {
                 event => self.on_event(&mut view, event),
             }
         }
-        self.report_view(before, view);
+        self.log_view_change(before, view);
         view
     }
 
     /// Logs, once, which initial members the first election is waiting for.
-    pub(super) fn report_awaited(&mut self, awaited: &[NodeId], role: RoleName) {
-        if role == RoleName::PreCandidate && !awaited.is_empty() && !self.is_waiting_logged {
+    pub(super) fn log_pending_initial_members(&mut self, pending: &[NodeId], role: RoleName) {
+        if role == RoleName::PreCandidate && !pending.is_empty() && !self.is_waiting_logged {
             self.is_waiting_logged = true;
-            let peers = awaited.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
+            let peers = pending.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
             tracing::info!(
                 node = %self.me, %peers,
                 "not bootstrapping a new cluster until these peers confirm that they have no \
@@ -113,32 +113,32 @@ impl Reporter {
         }
     }
 
-    /// Logs that this candidate cannot reach a quorum of the `voters`. `absent` lists the
+    /// Logs that this candidate cannot reach a quorum of the `voters`. `unreachable` lists the
     /// unreachable ones.
-    pub(super) fn report_absent(&mut self, voters: usize, absent: Vec<NodeId>) {
-        let present = voters - absent.len();
-        let needed = voters / 2 + 1;
-        if present < needed
-            && absent != self.absent_voters
-            && let Some(first) = absent.first()
+    pub(super) fn log_unreachable(&mut self, voters: usize, unreachable: Vec<NodeId>) {
+        let reachable = voters - unreachable.len();
+        let quorum = voters / 2 + 1;
+        if reachable < quorum
+            && unreachable != self.unreachable_voters
+            && let Some(first) = unreachable.first()
         {
-            let peers = absent.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
+            let peers = unreachable.iter().map(NodeId::to_string).collect::<Vec<_>>().join(",");
             tracing::info!(
                 node = %self.me, absent = %peers,
-                "waiting for a quorum: {present} of {voters} nodes are reachable, including this \
-                 one, and {needed} are needed. Start the others, for example with `raft-server \
+                "waiting for a quorum: {reachable} of {voters} nodes are reachable, including this \
+                 one, and {quorum} are needed. Start the others, for example with `raft-server \
                  --id {}`, or check the network",
                 first.0
             );
         }
-        self.absent_voters = absent;
+        self.unreachable_voters = unreachable;
     }
 
     /// Logs a role or leader change in a single line, even if several events caused it.
-    fn report_view(&self, before: NodeView, view: NodeView) {
+    fn log_view_change(&self, before: NodeView, view: NodeView) {
         let NodeView { role, term, leader, .. } = view;
-        let leads = |view: NodeView| view.role == RoleName::Leader;
-        let what = match (leads(before), leads(view)) {
+        let is_leader = |view: NodeView| view.role == RoleName::Leader;
+        let message = match (is_leader(before), is_leader(view)) {
             (false, true) => "became the leader",
             (true, false) => "stepped down",
             (true, true) | (false, false) if before.leader == leader => {
@@ -149,7 +149,7 @@ impl Reporter {
             (true, true) | (false, false) => "following leader",
         };
         let leader = leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string());
-        tracing::info!(node = %self.me, %term, role = %role_text(role), %leader, "{what}");
+        tracing::info!(node = %self.me, %term, role = %role_text(role), %leader, "{message}");
     }
 
     fn on_event(&mut self, view: &mut NodeView, event: Event) {
@@ -162,12 +162,12 @@ impl Reporter {
                 view.term = term;
                 self.count_leader(leader, term);
                 if leader.is_some() {
-                    self.absent_voters.clear();
+                    self.unreachable_voters.clear();
                 }
             }
             Event::Campaigning { cause, term } => {
                 let counters = &self.counters;
-                let (why, counter) = match cause {
+                let (reason, counter) = match cause {
                     ElectionCause::Timeout => {
                         ("no heartbeat from a leader", &counters.campaigns_timeout)
                     }
@@ -183,8 +183,8 @@ impl Reporter {
                     }
                 };
                 counter.fetch_add(1, Ordering::Relaxed);
-                if self.campaigns.allows((term, why)) {
-                    tracing::info!(%node, %term, why, "starting election");
+                if self.campaigns.allows((term, reason)) {
+                    tracing::info!(%node, %term, why = reason, "starting election");
                 }
             }
             Event::LeaderLost { leader, term } => {
@@ -216,7 +216,7 @@ impl Reporter {
                 tracing::info!(%node, members = %membership, "membership changed");
             }
             Event::Dropped { from, reason } => self.on_dropped(from, view.term, reason),
-            Event::Stranger { by, known } => self.on_stranger(by, known),
+            Event::Stranger { by, known } => self.on_incarnation_mismatch(by, known),
             Event::SnapshotStarted { .. } | Event::SnapshotInstalled { .. } => {
                 self.on_snapshot(&event);
             }
@@ -267,9 +267,9 @@ impl Reporter {
                 self.rejoin_commands
             );
         } else if let DropReason::OtherDisk { of } = reason
-            && self.logged_disk_dispute != Some((from, term))
+            && self.logged_incarnation_conflict != Some((from, term))
         {
-            self.logged_disk_dispute = Some((from, term));
+            self.logged_incarnation_conflict = Some((from, term));
             tracing::warn!(
                 %node, leader = %from, %term, %of,
                 "ignoring this leader, because it expects a different data directory for {of} \
@@ -283,7 +283,7 @@ impl Reporter {
         }
     }
 
-    fn on_stranger(&mut self, by: NodeId, known: Incarnation) {
+    fn on_incarnation_mismatch(&mut self, by: NodeId, known: Incarnation) {
         if self.logged_wrong_incarnations.insert((by, known)) {
             tracing::error!(
                 node = %self.me, %by, %known,

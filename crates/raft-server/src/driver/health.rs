@@ -87,7 +87,7 @@ impl LeaderCommit {
     }
 
     /// Records whether an event shows that this node and its leader are ignoring each other.
-    pub(super) fn note(&mut self, event: &Event, leader: Option<NodeId>) {
+    pub(super) fn on_event(&mut self, event: &Event, leader: Option<NodeId>) {
         if let Event::Stranger { by: peer, .. }
         | Event::Dropped { from: peer, reason: DropReason::OtherDisk { .. } } = event
             && leader == Some(*peer)
@@ -119,15 +119,15 @@ impl<S: StateMachine> Driver<S> {
 
     fn health(&mut self) -> NodeHealth {
         let status = self.replica.status(self.clock.now());
-        let leads = status.leader == Some(self.me);
+        let is_leader = status.leader == Some(self.me);
         let is_connected =
             |leader| self.outputs.peers.reachability(leader) == Reachability::Connected;
-        let follows = self.leader_commit.heartbeats >= HEARTBEATS_MIN
+        let is_following = self.leader_commit.heartbeats >= HEARTBEATS_MIN
             && status.leader.is_some_and(is_connected);
         // A new leader commits its whole log with the first entry of its term.
         let node = self.replica.node();
         let is_new_leader =
-            leads && node.id_at(status.commit).is_none_or(|id| id.term < node.term());
+            is_leader && node.id_at(status.commit).is_none_or(|id| id.term < node.term());
         let commit = if is_new_leader { node.last().index } else { status.commit };
         let NodeView { is_member, has_lost_data, .. } = self.view;
         // Every leader appends an entry, so an empty state is never up to date.
@@ -137,12 +137,12 @@ impl<S: StateMachine> Driver<S> {
             is_member,
             is_excluded_from_majority: has_lost_data
                 || (is_member && self.leader_commit.is_ignored()),
-            has_leader: leads || follows,
+            has_leader: is_leader || is_following,
             committed: commit.max(self.leader_commit.committed).max(committed_min),
             disk_wait: self.watchdog.waited().max(self.snapshot_watchdog.waited()),
             requests_waiting: self.requests.len()
                 + self.delayed.len()
-                + self.inbox.ends.requests.len(),
+                + self.inbox.channels.requests.len(),
             links: self.outputs.peers.links(),
             status,
             store: self.store_gauges(),

@@ -22,7 +22,7 @@ pub(super) struct HeldAppends {
     capacity: u64,
 }
 
-fn bytes_of(message: &Message) -> usize {
+fn entry_bytes(message: &Message) -> usize {
     match &message.body {
         Body::Append(append) => append.entries.iter().map(Entry::size).sum(),
         _ => 0,
@@ -34,7 +34,7 @@ impl HeldAppends {
     /// in-flight limit. The leader retransmits dropped appends.
     fn push(&mut self, message: Message, memory: usize) {
         if self.bytes < INFLIGHT_BYTES_MAX.min(memory) {
-            self.bytes += bytes_of(&message);
+            self.bytes += entry_bytes(&message);
             self.messages.push_back(message);
         }
     }
@@ -46,7 +46,7 @@ impl HeldAppends {
 
     fn pop(&mut self) -> Option<Message> {
         let message = self.messages.pop_front()?;
-        self.bytes -= bytes_of(&message);
+        self.bytes -= entry_bytes(&message);
         Some(message)
     }
 }
@@ -63,7 +63,7 @@ impl<S: StateMachine> Driver<S> {
         if self.held_appends.is_empty() && self.held_appends.capacity != 0 {
             self.receive_entries(now, message);
         } else {
-            self.held_appends.push(message, self.outputs.budget.for_buffers());
+            self.held_appends.push(message, self.outputs.budget.buffer_bytes_max());
         }
     }
 
@@ -78,7 +78,7 @@ impl<S: StateMachine> Driver<S> {
 
     fn receive_entries(&mut self, now: Instant, message: Message) {
         if let Body::Append(append) = &message.body {
-            let memory = append.entries.iter().map(|entry| self.memory_of_entry(entry.size()));
+            let memory = append.entries.iter().map(|entry| self.entry_memory_max(entry.size()));
             self.held_appends.capacity = self.held_appends.capacity.saturating_sub(memory.sum());
         }
         self.replica.receive(now, message);

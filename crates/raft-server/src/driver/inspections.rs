@@ -20,50 +20,58 @@ pub(crate) struct StoreGauges {
 
 impl<S: StateMachine> Driver<S> {
     /// Runs the inspection waiting for this response, if any.
-    pub(super) fn inspect(&mut self, answer: &Answer) {
-        if matches!(answer.outcome, Outcome::Read { .. })
-            && let Some(inspection) = self.requests.take_inspection(answer.token)
+    pub(super) fn inspect(&mut self, response: &Answer) {
+        if matches!(response.outcome, Outcome::Read { .. })
+            && let Some(inspection) = self.requests.take_inspection(response.token)
         {
             let store = self.store().expect("the replica serves reads only when it has its state");
             let awaits_rules = self.replica.awaits_rules();
-            self.inbox.ends.signals.awaits_rules.store(awaits_rules, Ordering::Relaxed);
+            self.inbox.channels.signals.awaits_rules.store(awaits_rules, Ordering::Relaxed);
             inspection(store);
         }
     }
 
     /// Retains the history that watchers need. Must be called after a turn's inspections.
-    pub(super) fn keep_unread_history(&mut self) {
-        self.replica.keep_history_from(self.inbox.ends.signals.unread_from.load(Ordering::Relaxed));
+    pub(super) fn retain_watched_history(&mut self) {
+        self.replica.keep_history_from(
+            self.inbox.channels.signals.required_revision_min.load(Ordering::Relaxed),
+        );
     }
 
     /// Publishes the users at startup, and whether they are fresh enough for permission checks.
     /// Must be called before the node serves its first request.
-    pub(crate) fn publish_start(&self) {
+    pub(crate) fn publish_initial_state(&self) {
         self.publish_applied();
         let has_kept_users = self.store().is_some() && !self.replica.has_unapplied_rights();
         if self.store().is_some() && !has_kept_users {
             tracing::info!(node = %self.me, "the users may have changed since the last snapshot: clients must wait until there is a leader");
         }
-        self.inbox.ends.signals.has_kept_users.store(has_kept_users, Ordering::Release);
+        self.inbox.channels.signals.has_kept_users.store(has_kept_users, Ordering::Release);
     }
 
     /// Publishes the users and the applied index. Must be called before a turn's responses are
     /// sent.
     pub(super) fn publish_applied(&self) {
-        let signals = &self.inbox.ends.signals;
+        let signals = &self.inbox.channels.signals;
         if let Some(auth) = self.store().map(Store::auth)
             && !Arc::ptr_eq(auth, &signals.auth.borrow())
         {
             signals.auth.send_replace(Arc::clone(auth));
         }
-        let is_awaited = signals.publish_applied(self.replica.applied().0);
-        self.outputs.identity.note_watchers(is_awaited);
+        let has_subscribers = signals.publish_applied(self.replica.applied().0);
+        self.outputs.identity.set_has_watchers(has_subscribers);
     }
 
     /// Logs the last turn's user and role changes.
     pub(super) fn log_user_changes(&self) {
         for (index, command, result) in self.replica.rights_changes() {
-            audit::log_change(self.me, *index, command, result, *index <= self.last_at_start);
+            audit::log_change(
+                self.me,
+                *index,
+                command,
+                result,
+                *index <= self.last_index_at_startup,
+            );
         }
     }
 

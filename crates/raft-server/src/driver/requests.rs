@@ -25,12 +25,12 @@ pub(super) struct Requests {
     /// The last token that was passed to the replica.
     last_proposed: u64,
     /// Requests submitted to the replica, keyed by their last token.
-    open: BTreeMap<Token, OpenRequest>,
+    pending: BTreeMap<Token, PendingRequest>,
     /// Requests waiting for a leader, in arrival order and thus in deadline order.
     parked: VecDeque<ParkedRequest>,
     /// The memory used by `parked`.
     parked_bytes: usize,
-    /// The size of all large writes in `open`.
+    /// The size of all large writes in `pending`.
     large_bytes: usize,
     /// The write used to sample commit latency. It has overlapped no other large write.
     measured_write: Option<Token>,
@@ -39,7 +39,7 @@ pub(super) struct Requests {
 }
 
 #[derive(Debug)]
-struct OpenRequest {
+struct PendingRequest {
     reply_channel: ReplyChannel,
     /// The error to return if the process exits before the replica responds.
     rejection_at_exit: RequestError,
@@ -64,7 +64,7 @@ const PARKED_BYTES_MAX: usize = 64 << 20;
 /// How long a request waits for a leader. This is shorter than raft-sdk's first attempt, so the
 /// client sees the rejection and tries other nodes. The client and the services retry until the
 /// request's deadline.
-const PARKED_FOR: Duration = Duration::from_millis(500);
+const PARK_TIMEOUT: Duration = Duration::from_millis(500);
 
 impl Requests {
     /// Assigns the token that correlates a request with the replica's response. A batch uses
@@ -87,7 +87,7 @@ impl Requests {
         };
 
         let token = Token(self.last_token + 1);
-        self.last_token += reply_channel.unanswered() as u64;
+        self.last_token += reply_channel.pending_count() as u64;
         let is_write = matches!(operation, Operation::Propose(..));
         let since = is_write.then_some(since);
         let large_bytes = large_bytes(&operation);
@@ -95,12 +95,12 @@ impl Requests {
         // write is in flight.
         let is_large = large_bytes != 0;
         if is_write && (is_large || self.measured_write.is_none()) {
-            let has_open_large_write = self.large_bytes != 0;
+            let has_pending_large_write = self.large_bytes != 0;
             self.measured_write =
-                if has_open_large_write { None } else { Some(Token(self.last_token)) };
+                if has_pending_large_write { None } else { Some(Token(self.last_token)) };
         }
         self.large_bytes += large_bytes;
-        let open = OpenRequest {
+        let pending = PendingRequest {
             reply_channel,
             rejection_at_exit,
             since,
@@ -108,66 +108,67 @@ impl Requests {
             large_bytes,
             inspection,
         };
-        self.open.insert(Token(self.last_token), open);
+        self.pending.insert(Token(self.last_token), pending);
         (token, operation)
     }
 
     /// Takes a pending request's inspection, if its caller is still waiting.
     pub(super) fn take_inspection(&self, token: Token) -> Option<Inspection> {
-        let open = self.open.get(&token).filter(|open| !open.reply_channel.is_gone())?;
-        open.inspection.as_ref()?.take()
+        let pending =
+            self.pending.get(&token).filter(|pending| !pending.reply_channel.is_closed())?;
+        pending.inspection.as_ref()?.take()
     }
 
     /// Records that all writes since the last call are now appended to the log.
-    pub(super) fn proposed(&mut self, now: StdInstant, stages: &WriteLatency) {
+    pub(super) fn record_proposed(&mut self, now: StdInstant, stages: &WriteLatency) {
         let first = Token(self.last_proposed + 1);
-        let writes = self.open.range_mut(first..).filter_map(|(_, open)| {
-            let waited = now.saturating_duration_since(mem::replace(open.since.as_mut()?, now));
-            Some((waited, open.reply_channel.unanswered() as u64))
+        let writes = self.pending.range_mut(first..).filter_map(|(_, pending)| {
+            let waited = now.saturating_duration_since(mem::replace(pending.since.as_mut()?, now));
+            Some((waited, pending.reply_channel.pending_count() as u64))
         });
         stages.queue.record_counted(writes);
         self.last_proposed = self.last_token;
     }
 
     /// Forwards the replica's response to the client.
-    pub(super) fn answer(&mut self, answer: Answer, turn: TurnTimes, stages: &WriteLatency) {
-        let Answer { token, outcome } = answer;
-        let (&last, open) =
-            self.open.range_mut(token..).next().expect("a request completes only once");
+    pub(super) fn respond(&mut self, response: Answer, turn: TurnTimes, stages: &WriteLatency) {
+        let Answer { token, outcome } = response;
+        let (&last, pending) =
+            self.pending.range_mut(token..).next().expect("a request completes only once");
         let is_applied = matches!(outcome, Outcome::Applied { .. } | Outcome::SessionOpened { .. });
-        open.applied += u64::from(is_applied);
+        pending.applied += u64::from(is_applied);
         let result = match outcome {
-            Outcome::Refused(refused) => Err(RequestError::Replica(refused)),
+            Outcome::Refused(rejection) => Err(RequestError::Replica(rejection)),
             outcome => Ok(outcome),
         };
         let mut reply =
             Some(ReplyMessage { result, applied: is_applied.then_some(turn.finished_at) });
 
         // A batch stays pending until all its requests have completed.
-        if let ReplyChannel::Batch(batch) = &mut open.reply_channel
+        if let ReplyChannel::Batch(batch) = &mut pending.reply_channel
             && let Some(reply) = reply.take()
         {
             batch.send(last.0 - token.0, reply);
-            if batch.unanswered() != 0 {
+            if batch.pending_count() != 0 {
                 return;
             }
         }
 
-        let open = self.open.remove(&last).expect("the request is pending");
-        self.large_bytes -= open.large_bytes;
+        let pending = self.pending.remove(&last).expect("the request is pending");
+        self.large_bytes -= pending.large_bytes;
         let is_measured = self.measured_write.take_if(|measured| *measured == last).is_some();
-        if open.applied != 0
-            && let Some(since) = open.since
+        if pending.applied != 0
+            && let Some(since) = pending.since
         {
             let commit_time = turn.started_at.saturating_duration_since(since);
-            stages.commit.record_counted([(commit_time, open.applied)]);
+            stages.commit.record_counted([(commit_time, pending.applied)]);
             if is_measured {
                 self.commit_time = Some(commit_time);
             }
         }
         if let Some(reply) = reply {
             assert_eq!(token, last, "a request completes only once");
-            open.reply_channel.send(reply);
+            pending.reply_channel.send(reply);
         }
     }
 
@@ -179,7 +180,7 @@ impl Requests {
             return;
         }
         self.parked_bytes += bytes;
-        self.parked.push_back(ParkedRequest { deadline: now.after(PARKED_FOR), request });
+        self.parked.push_back(ParkedRequest { deadline: now.after(PARK_TIMEOUT), request });
     }
 
     /// Removes and returns the oldest parked request.
@@ -203,8 +204,8 @@ impl Requests {
     pub(super) fn expire(&mut self, now: Instant) {
         while self.parked.front().is_some_and(|parked| parked.deadline <= now) {
             if let Some(request) = self.unpark() {
-                let refused = Refused::NotLeader { leader: None };
-                request.reply_channel.send_reply(Err(RequestError::Replica(refused)));
+                let rejection = Refused::NotLeader { leader: None };
+                request.reply_channel.send_reply(Err(RequestError::Replica(rejection)));
             }
         }
     }
@@ -217,28 +218,28 @@ impl Requests {
     /// The total number of requests.
     pub(super) fn len(&self) -> usize {
         let parked = self.parked.iter().map(|parked| &parked.request.reply_channel);
-        let open = self.open.values().map(|open| &open.reply_channel);
-        open.chain(parked).map(ReplyChannel::unanswered).sum()
+        let pending = self.pending.values().map(|pending| &pending.reply_channel);
+        pending.chain(parked).map(ReplyChannel::pending_count).sum()
     }
 
     /// Whether no request is waiting for the replica.
     pub(super) fn is_empty(&self) -> bool {
-        self.open.is_empty()
+        self.pending.is_empty()
     }
 
     /// Rejects all parked requests. They had no effect.
-    pub(super) fn stop_parked(&mut self) {
+    pub(super) fn reject_parked(&mut self) {
         while let Some(request) = self.unpark() {
             request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
     }
 
     /// Completes all pending requests, because the process will exit before their outcome is known.
-    pub(super) fn stop_all(&mut self) {
-        self.stop_parked();
+    pub(super) fn fail_all(&mut self) {
+        self.reject_parked();
         self.large_bytes = 0;
-        for OpenRequest { reply_channel, rejection_at_exit, .. } in
-            mem::take(&mut self.open).into_values()
+        for PendingRequest { reply_channel, rejection_at_exit, .. } in
+            mem::take(&mut self.pending).into_values()
         {
             reply_channel.send_reply(Err(rejection_at_exit));
         }
@@ -277,8 +278,8 @@ mod tests {
         requests.expire(Instant(deadline.0 - 1));
         assert!(receiver.try_recv().is_err());
         requests.expire(deadline);
-        let refused = RequestError::Replica(Refused::NotLeader { leader: None });
-        assert_eq!(receiver.try_recv().unwrap().result, Err(refused));
+        let rejection = RequestError::Replica(Refused::NotLeader { leader: None });
+        assert_eq!(receiver.try_recv().unwrap().result, Err(rejection));
         assert_eq!(requests.next_deadline(), None);
     }
 
@@ -312,15 +313,15 @@ mod tests {
         let mut requests = Requests::default();
         let admit = |&size: &usize| requests.admit(request(write(vec![0; size].into())).0).0;
         let tokens: Vec<Token> = sizes.iter().map(admit).collect();
-        let answer = |token| {
+        let response = |token| {
             let outcome =
                 Outcome::Applied { id: LogId::ZERO, result: Bytes::new(), duplicate: false };
             let now = StdInstant::now();
             let turn = TurnTimes { started_at: now, finished_at: now };
-            requests.answer(Answer { token, outcome }, turn, &WriteLatency::default());
+            requests.respond(Answer { token, outcome }, turn, &WriteLatency::default());
             requests.take_commit_time().is_some()
         };
-        tokens.into_iter().map(answer).collect()
+        tokens.into_iter().map(response).collect()
     }
 
     #[test]
@@ -343,7 +344,7 @@ mod tests {
         requests.admit(write);
         requests.admit(read);
         requests.park(Instant(0), parked);
-        requests.stop_all();
+        requests.fail_all();
         let unknown = RequestError::Replica(Refused::OutcomeUnknown);
         assert_eq!(write_receiver.try_recv().unwrap().result, Err(unknown));
         assert_eq!(read_receiver.try_recv().unwrap().result, Err(RequestError::Stopping));

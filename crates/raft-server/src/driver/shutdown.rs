@@ -34,18 +34,18 @@ impl Stopping {
 }
 
 /// How long to drain pending requests after the leadership transfer.
-const DRAIN_MAX: Duration = Duration::from_secs(1);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long a leader tries to transfer leadership.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// After this long, leadership is transferred even to a node that would have no quorum. The cluster
 /// has lost too many other nodes for a better successor to exist.
-const FORCE_TRANSFER_AFTER: Duration = Duration::from_millis(2500);
+const FORCE_TRANSFER_DELAY: Duration = Duration::from_millis(2500);
 
 /// After this long, a leader with no possible successor exits without a transfer, so that a
 /// full-cluster shutdown is quick.
-const ALONE_MAX: Duration = Duration::from_secs(1);
+const NO_SUCCESSOR_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The retry interval for leadership transfers.
 const TRANSFER_RETRY_INTERVAL: Duration = Duration::from_millis(10);
@@ -72,13 +72,13 @@ impl<S: StateMachine> Driver<S> {
 
     /// Requests a leadership transfer, if there is a suitable successor. The driver retries,
     /// because a new leader does not yet know which node could succeed it. While a successor would
-    /// have no quorum, the leader stays on, for up to [`FORCE_TRANSFER_AFTER`].
+    /// have no quorum, the leader stays on, for up to [`FORCE_TRANSFER_DELAY`].
     fn try_transfer(&mut self, now: Instant, transfer_readiness: TransferReadiness) {
         let Some(stopping) = &mut self.stopping else { return };
         stopping.transfer_at = Some(now.after(TRANSFER_RETRY_INTERVAL));
         let may_transfer = match transfer_readiness {
             TransferReadiness::Ready => true,
-            TransferReadiness::NoQuorum => stopping.since.after(FORCE_TRANSFER_AFTER) <= now,
+            TransferReadiness::NoQuorum => stopping.since.after(FORCE_TRANSFER_DELAY) <= now,
             TransferReadiness::Nobody => false,
         };
         if may_transfer && !self.is_transferring {
@@ -94,21 +94,24 @@ impl<S: StateMachine> Driver<S> {
     pub(super) fn advance_shutdown(&mut self) -> bool {
         let now = self.clock.now();
         let Some(Stopping { since, deadline, transfer_at }) = self.stopping else { return false };
-        if self.leave.is_cancelled() {
+        if self.stop_serving.is_cancelled() {
             return false;
         }
         let has_successor = self.view.leader.is_some_and(|leader| leader != self.me);
-        let due = transfer_at.is_some_and(|at| at <= now);
-        let transfer_readiness =
-            if due { self.replica.node().transfer_readiness() } else { TransferReadiness::Ready };
-        let alone =
-            transfer_readiness == TransferReadiness::Nobody && since.after(ALONE_MAX) <= now;
-        if transfer_at.is_none() || has_successor || alone || deadline <= now {
-            self.leave.cancel();
-            let deadline = now.after(DRAIN_MAX);
+        let is_due = transfer_at.is_some_and(|at| at <= now);
+        let transfer_readiness = if is_due {
+            self.replica.node().transfer_readiness()
+        } else {
+            TransferReadiness::Ready
+        };
+        let has_no_candidate = transfer_readiness == TransferReadiness::Nobody
+            && since.after(NO_SUCCESSOR_TIMEOUT) <= now;
+        if transfer_at.is_none() || has_successor || has_no_candidate || deadline <= now {
+            self.stop_serving.cancel();
+            let deadline = now.after(DRAIN_TIMEOUT);
             self.stopping = Some(Stopping { since, deadline, transfer_at: None });
-            self.stop_waiting();
-        } else if due {
+            self.reject_queued();
+        } else if is_due {
             self.try_transfer(now, transfer_readiness);
             return true;
         }

@@ -8,7 +8,7 @@ use raft_replica::{Consistency, Refused, Request, StateMachine};
 use super::shutdown::Stopping;
 use super::{BACKLOG_MAX, Driver};
 use crate::handle::{ClientRequest, Operation, OperationKind, RequestError, Write};
-use crate::identity::{LEVEL_MAX, used};
+use crate::identity::{LEVEL_MAX, active_versions};
 
 impl<S: StateMachine> Driver<S> {
     pub(super) fn on_request(&mut self, request: ClientRequest) {
@@ -29,7 +29,7 @@ impl<S: StateMachine> Driver<S> {
 
     /// Submits a request, or parks it until a leader is known.
     fn submit_or_park(&mut self, request: ClientRequest) {
-        if request.reply_channel.is_gone() {
+        if request.reply_channel.is_closed() {
             return; // The client has disconnected, and the request had no effect.
         }
         if !self.can_route_requests() {
@@ -59,12 +59,12 @@ impl<S: StateMachine> Driver<S> {
             && self.is_leader()
             && (self.delayed.must_delay(request, self.requests.large_bytes())
                 || self.is_disk_behind()
-                || self.waits_for_state(request))
+                || self.must_wait_for_state(request))
     }
 
     /// Whether a write must wait for the leader's state to catch up: the stale state might wrongly
     /// reject it, or an earlier write is already queued.
-    fn waits_for_state(&self, request: &ClientRequest) -> bool {
+    fn must_wait_for_state(&self, request: &ClientRequest) -> bool {
         let Operation::Propose(writes) = &request.operation else { return false };
         let must_wait = |command| !self.delayed.is_empty() || self.replica.may_refuse(command);
         self.replica.has_old_state() && writes.iter().filter_map(Write::command).any(must_wait)
@@ -74,7 +74,7 @@ impl<S: StateMachine> Driver<S> {
     /// them, which redirects the clients to the new leader. Returns whether there were any.
     pub(super) fn submit_delayed(&mut self) -> bool {
         if let Some(commit_time) = self.requests.take_commit_time() {
-            self.delayed.note_commit_time(commit_time);
+            self.delayed.record_commit_time(commit_time);
         }
         self.delayed.begin_turn(
             self.clock.now(),
@@ -84,12 +84,12 @@ impl<S: StateMachine> Driver<S> {
         if self.is_leader() && (self.replica.has_old_state() || self.is_disk_behind()) {
             return false;
         }
-        let mut any = false;
+        let mut has_submitted = false;
         while let Some(request) = self.take_delayed() {
-            any = true;
+            has_submitted = true;
             self.submit_or_park(request);
         }
-        any
+        has_submitted
     }
 
     fn take_delayed(&mut self) -> Option<ClientRequest> {
@@ -101,7 +101,7 @@ impl<S: StateMachine> Driver<S> {
     }
 
     /// An upper bound on the memory for an entry of this size, in the log and the state combined.
-    pub(super) fn memory_of_entry(&self, bytes: usize) -> u64 {
+    pub(super) fn entry_memory_max(&self, bytes: usize) -> u64 {
         2 * bytes as u64 + self.replica.entry_overhead_max()
     }
 
@@ -112,9 +112,9 @@ impl<S: StateMachine> Driver<S> {
     /// Passes a request to the replica. Writes are batched, and proposed once per turn.
     pub(super) fn submit(&mut self, request: ClientRequest) {
         if matches!(request.operation, Operation::Upgrade)
-            && let Some(why) = self.upgrade_blocker()
+            && let Some(reason) = self.upgrade_blocker()
         {
-            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Invalid(why))));
+            request.reply_channel.send_reply(Err(RequestError::Replica(Refused::Invalid(reason))));
             return;
         }
         let (token, operation) = self.requests.admit(request);
@@ -122,7 +122,7 @@ impl<S: StateMachine> Driver<S> {
             Operation::Propose(writes) => {
                 for (token, write) in (token.0..).map(Token).zip(writes) {
                     let bytes = write.bytes();
-                    self.delayed.note_appended(bytes, self.memory_of_entry(bytes));
+                    self.delayed.record_appended(bytes, self.entry_memory_max(bytes));
                     self.proposals.push((write.client, Request { token, kind: write.kind }));
                 }
             }
@@ -155,38 +155,38 @@ impl<S: StateMachine> Driver<S> {
     /// and redirects the client to the leader.
     fn upgrade_blocker(&self) -> Option<String> {
         let node = self.replica.node();
-        let wanted = self.outputs.identity.supported();
-        if node.leader() != Some(self.me) || used(&self.replica).covers(wanted) {
+        let target = self.outputs.identity.supported();
+        if node.leader() != Some(self.me) || active_versions(&self.replica).covers(target) {
             return None;
         }
         let others = node.membership().members().into_iter().filter(|&id| id != self.me);
-        self.outputs.identity.upgrade_blocker(wanted, others)
+        self.outputs.identity.upgrade_blocker(target, others)
     }
 
     /// Submits the parked requests. Returns whether there were any.
     pub(super) fn unpark(&mut self) -> bool {
-        let mut any = false;
+        let mut has_submitted = false;
         while let Some(request) = self.requests.unpark() {
             // The client may have cancelled the call, or its deadline may have passed.
-            if request.reply_channel.is_gone() {
+            if request.reply_channel.is_closed() {
                 continue;
             }
             if self.must_delay(&request) {
                 self.delayed.push(self.clock.now(), request);
             } else {
-                any = true;
+                has_submitted = true;
                 self.submit(request);
             }
         }
-        any
+        has_submitted
     }
 
     /// Rejects all requests that have not reached the replica. They had no effect.
-    pub(super) fn stop_waiting(&mut self) {
+    pub(super) fn reject_queued(&mut self) {
         while let Some(request) = self.delayed.take_any() {
             request.reply_channel.send_reply(Err(RequestError::Stopping));
         }
-        self.requests.stop_parked();
+        self.requests.reject_parked();
     }
 
     fn is_disk_behind(&self) -> bool {

@@ -51,11 +51,15 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
         raft_replica::open(&disk, &dir.join("data"), options, KvStore::default, clock.now());
     let Opened { replica, wal, .. } = opened.unwrap();
     let stages = Arc::new(WriteLatency::default());
-    let (_, ends) =
-        Handle::new(NodeView::of(replica.node()), 1 << 20, &usize::MAX.into(), Arc::clone(&stages));
+    let (_, channels) = Handle::new(
+        NodeView::from_node(replica.node()),
+        1 << 20,
+        &usize::MAX.into(),
+        Arc::clone(&stages),
+    );
     let (_, peers) = mpsc::channel(1);
     let (_, completions) = mpsc::channel(1);
-    let (_, gone) = mpsc::channel(1);
+    let (_, peer_exits) = mpsc::channel(1);
     let (_, health_queries) = mpsc::channel(1);
     let outputs = Outputs {
         peers: Peers::default(),
@@ -73,7 +77,7 @@ fn with_log(dir: &Path, bootstrap: Membership) -> (Driver<KvStore>, Wal) {
     };
     let driver = Driver::new(
         replica,
-        Inbox { ends, peers, completions, gone, health_queries },
+        Inbox { channels, peers, completions, peer_exits, health_queries },
         outputs,
         clock,
         Arc::default(),
@@ -188,10 +192,10 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     write_log(&mut driver, &mut wal);
     driver.turn();
     for _ in 0..BACKLOG_MAX {
-        driver.watchdog.started(driver.clock.now(), u64::MAX);
+        driver.watchdog.record_started(driver.clock.now(), u64::MAX);
     }
     let (sender, requests) = mpsc::channel(3);
-    driver.inbox.ends.requests = requests;
+    driver.inbox.channels.requests = requests;
     let query = raft_kv::Query::Get { key: "key".into() }.encode();
     let write = Write::new(RequestKind::OpenSession, Owner::ANONYMOUS);
     let send = |operation| {
@@ -202,13 +206,13 @@ async fn a_leader_whose_disk_is_far_behind_delays_writes_and_serves_reads() {
     let write = send(Write { delay_max: Duration::from_hours(1), ..write }.into());
     let mut read = send(Operation::query(query, Consistency::Stale));
     let mut upgrade = send(Operation::Upgrade);
-    driver.gather();
+    driver.drain_events();
     driver.turn();
     read.try_recv().unwrap().result.unwrap();
     let overloaded = RequestError::Replica(raft_replica::Refused::Overloaded);
     assert_eq!(upgrade.try_recv().unwrap().result, Err(overloaded));
     assert!(!driver.submit_delayed() && write.is_empty());
-    driver.watchdog.finished(driver.clock.now(), u64::MAX);
+    driver.watchdog.record_finished(driver.clock.now(), u64::MAX);
     assert!(driver.submit_delayed());
 }
 
@@ -241,9 +245,9 @@ async fn a_follower_grants_a_pre_vote_when_its_leader_exits() {
             // The request stays recent, however slowly this test runs.
             driver.pre_vote.as_mut().unwrap().0 = Instant(u64::MAX);
         } else {
-            tokio::time::sleep(PRE_VOTE_FRESH).await;
+            tokio::time::sleep(PRE_VOTE_REPLAY_WINDOW).await;
         }
-        driver.on_gone(NodeId(3));
+        driver.on_peer_exit(NodeId(3));
         let turn = driver.replica.take();
         let later = turn.persist.into_iter().flat_map(|persist| persist.then_send);
         let responses = turn.send.into_iter().chain(later).filter_map(|sent| match sent.body {
@@ -307,7 +311,7 @@ fn new_leader(dir: &Path) -> (Driver<KvStore>, Wal) {
 }
 
 fn write_log(driver: &mut Driver<KvStore>, wal: &mut Wal) {
-    let persists: Vec<_> = driver.unwritten.drain(..).map(|(persist, _)| persist).collect();
+    let persists: Vec<_> = driver.pending_wal_jobs.drain(..).map(|(persist, _)| persist).collect();
     if !persists.is_empty() {
         driver.replica.persisted(driver.clock.now(), wal.run(persists).unwrap().seq);
     }

@@ -24,7 +24,7 @@ const ENTRIES_MAX: u64 = 12;
 const FIRST_APPENDS: u32 = 3;
 
 /// How long the node records steps after a request or a restart.
-const OBSERVED_FOR: Duration = Duration::from_secs(10);
+const RECORDING_DURATION: Duration = Duration::from_secs(10);
 
 /// A node that cannot be elected has a deadline beyond this time.
 const TIMER_MAX: Duration = Duration::from_hours(24);
@@ -55,11 +55,11 @@ impl TraceRecorder {
     /// reconnects.
     pub(super) fn after_restart(node: &Node, now: Instant) -> Option<Self> {
         let has_run = node.last().term > Term(0);
-        has_run.then(|| Self { ends_at: now.after(OBSERVED_FOR), ..Self::default() })
+        has_run.then(|| Self { ends_at: now.after(RECORDING_DURATION), ..Self::default() })
     }
 
     /// Records what the node observed and decided in a turn.
-    pub(super) fn note_turn(&mut self, node: &Node, events: &[Event]) {
+    pub(super) fn record_turn(&mut self, node: &Node, events: &[Event]) {
         let term = node.term().0;
         for event in events {
             match *event {
@@ -92,15 +92,15 @@ impl TraceRecorder {
     }
 
     /// Records outgoing messages. Vote requests and responses also count as steps.
-    pub(super) fn note_sent(&mut self, messages: &[Message]) {
-        let mut before = None;
+    pub(super) fn record_sent(&mut self, messages: &[Message]) {
+        let mut previous_step = None;
         for message in messages {
             let Some(mut traced) = self.trace(message) else { continue };
             let peer = match &message.body {
                 Body::PreVote(_) | Body::Vote(_) => Some(NO_PEER),
                 Body::PreVoteReply(reply) | Body::VoteReply(reply) => {
-                    let refusal = self.rejections.get(&message.to).filter(|_| !reply.granted);
-                    traced.refusal = refusal.map(ToString::to_string).unwrap_or_default();
+                    let rejection = self.rejections.get(&message.to).filter(|_| !reply.granted);
+                    traced.refusal = rejection.map(ToString::to_string).unwrap_or_default();
                     Some(message.to.0)
                 }
                 _ => None,
@@ -109,7 +109,7 @@ impl TraceRecorder {
                 let pb::TraceMessage { mono_us, term, .. } = traced;
                 let step = (traced.kind.clone(), term, peer);
                 // A request to all voters is one step.
-                if before.as_ref() != Some(&step) {
+                if previous_step.as_ref() != Some(&step) {
                     let step = pb::TraceStep {
                         mono_us,
                         kind: traced.kind.clone(),
@@ -119,21 +119,21 @@ impl TraceRecorder {
                     };
                     push_bounded(&mut self.steps, step, STEPS_MAX);
                 }
-                before = Some(step);
+                previous_step = Some(step);
             }
             push_bounded(&mut self.messages, traced, MESSAGES_MAX);
         }
     }
 
     /// Records an incoming message.
-    pub(super) fn note_received(&mut self, message: &Message) {
+    pub(super) fn record_received(&mut self, message: &Message) {
         if let Some(traced) = self.trace(message) {
             push_bounded(&mut self.messages, traced, MESSAGES_MAX);
         }
     }
 
     /// Records why the vote request just processed was rejected.
-    pub(super) fn note_decision(&mut self, node: &Node, request: &Message) {
+    pub(super) fn record_decision(&mut self, node: &Node, request: &Message) {
         if !is_founding_question(request)
             && let Some(reason) = node.reason_to_refuse(request)
         {
@@ -146,12 +146,12 @@ impl TraceRecorder {
         if is_founding_question(message) {
             return None;
         }
-        let is_wanted = match message.body {
+        let should_record = match message.body {
             Body::Append(_) | Body::AppendReply(_) => self.count_append(message) <= FIRST_APPENDS,
             Body::Heartbeat(_) | Body::HeartbeatReply(_) => false,
             _ => true,
         };
-        if !is_wanted && !self.records_all {
+        if !should_record && !self.records_all {
             return None;
         }
         let (kind, term, index) = describe(message)?;
@@ -190,7 +190,7 @@ impl TraceRecorder {
 
     /// Returns the trace and extends the recording.
     pub(super) fn read(&mut self, node: &Node, now: Instant) -> pb::GetMessageTraceResponse {
-        self.ends_at = now.after(OBSERVED_FOR);
+        self.ends_at = now.after(RECORDING_DURATION);
         let last = node.last().index.0;
         let indexes = last.saturating_sub(ENTRIES_MAX) + 1..=last;
         let entries = indexes.filter_map(|index| node.entry(Index(index)));
@@ -199,13 +199,13 @@ impl TraceRecorder {
             term: entry.id.term.0,
             is_command: EntryInspection::is_command(entry),
         });
-        let left = node.next_deadline().since(now);
-        let has_timer = node.role() != RoleName::Leader && left < TIMER_MAX;
+        let remaining = node.next_deadline().since(now);
+        let has_timer = node.role() != RoleName::Leader && remaining < TIMER_MAX;
         let trace = pb::GetTraceResponse {
             steps: self.steps.iter().cloned().collect(),
             entries: entries.collect(),
             commit_index: node.commit_index().0,
-            election_in_ms: if has_timer { left.as_millis().try_into().ok() } else { None },
+            election_in_ms: if has_timer { remaining.as_millis().try_into().ok() } else { None },
         };
         let mut response = pb::GetMessageTraceResponse::default();
         response.trace = Some(trace);

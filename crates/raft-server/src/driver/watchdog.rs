@@ -22,7 +22,7 @@ use crate::storage::writer;
 #[derive(Debug, Default)]
 pub(super) struct Watchdog {
     /// The sequence numbers of the pending jobs.
-    unfinished: VecDeque<u64>,
+    pending_jobs: VecDeque<u64>,
     /// How long the oldest of them has been running.
     waited: Duration,
     checked_at: Instant,
@@ -31,31 +31,31 @@ pub(super) struct Watchdog {
 }
 
 /// A disk counts as stalled once a job has taken this long. This does not fail any request.
-pub(crate) const STALLED_AFTER: Duration = Duration::from_secs(5);
+pub(crate) const STALL_THRESHOLD: Duration = Duration::from_secs(5);
 
 /// The interval between checks while the writer has jobs. If a check comes much later than that,
 /// the process was suspended, and the additional time does not count.
-const STEP: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Watchdog {
     /// Registers a job that was passed to the writer.
-    pub(super) fn started(&mut self, now: Instant, seq: u64) {
-        if self.unfinished.is_empty() {
+    pub(super) fn record_started(&mut self, now: Instant, seq: u64) {
+        if self.pending_jobs.is_empty() {
             self.restart(now);
         }
-        self.unfinished.push_back(seq);
+        self.pending_jobs.push_back(seq);
     }
 
     /// Marks all jobs up to `seq` as finished. If this ends a stall, returns its duration.
-    pub(super) fn finished(&mut self, now: Instant, seq: u64) -> Option<Duration> {
-        let before = self.unfinished.len();
-        while self.unfinished.front().is_some_and(|&first| first <= seq) {
-            self.unfinished.pop_front();
+    pub(super) fn record_finished(&mut self, now: Instant, seq: u64) -> Option<Duration> {
+        let before = self.pending_jobs.len();
+        while self.pending_jobs.front().is_some_and(|&first| first <= seq) {
+            self.pending_jobs.pop_front();
         }
-        if self.unfinished.len() == before {
+        if self.pending_jobs.len() == before {
             return None;
         }
-        let stall = (STALLED_AFTER <= self.waited).then_some(self.waited);
+        let stall = (STALL_THRESHOLD <= self.waited).then_some(self.waited);
         self.restart(now);
         stall
     }
@@ -71,15 +71,15 @@ impl Watchdog {
         self.checked_at = now;
     }
 
-    /// Advances the timer. Returns true once for each job that takes [`STALLED_AFTER`].
+    /// Advances the timer. Returns true once for each job that takes [`STALL_THRESHOLD`].
     fn check(&mut self, now: Instant) -> bool {
-        if self.paused || self.unfinished.is_empty() {
+        if self.paused || self.pending_jobs.is_empty() {
             return false;
         }
-        let was_stalled = STALLED_AFTER <= self.waited;
-        self.waited += now.since(self.checked_at).min(STEP + STEP / 2);
+        let was_stalled = STALL_THRESHOLD <= self.waited;
+        self.waited += now.since(self.checked_at).min(CHECK_INTERVAL + CHECK_INTERVAL / 2);
         self.checked_at = now;
-        !was_stalled && STALLED_AFTER <= self.waited
+        !was_stalled && STALL_THRESHOLD <= self.waited
     }
 
     /// How long the oldest job has been running.
@@ -89,7 +89,7 @@ impl Watchdog {
 
     /// Number of jobs the writer has not finished.
     pub(super) fn backlog(&self) -> usize {
-        self.unfinished.len()
+        self.pending_jobs.len()
     }
 
     /// Whether the writer's queue has capacity for the job that a peer message may cause. Peers
@@ -106,7 +106,8 @@ impl Watchdog {
 
     /// When the driver must check again.
     pub(super) fn next_deadline(&self) -> Option<Instant> {
-        (!self.unfinished.is_empty() && !self.paused).then(|| self.checked_at.after(STEP))
+        (!self.pending_jobs.is_empty() && !self.paused)
+            .then(|| self.checked_at.after(CHECK_INTERVAL))
     }
 }
 
@@ -114,7 +115,7 @@ impl<S: StateMachine> Driver<S> {
     /// Reports a stall.
     pub(super) fn watch_disk(&mut self, now: Instant) {
         if self.watchdog.check(now) {
-            let seconds = STALLED_AFTER.as_secs();
+            let seconds = STALL_THRESHOLD.as_secs();
             tracing::warn!(node = %self.me, "the disk has not finished a write in {seconds} s: the node is not ready until it \
                  does");
         }
@@ -124,27 +125,27 @@ impl<S: StateMachine> Driver<S> {
     /// Reports a stall of the snapshot disk, which may differ from the WAL disk. Without snapshots
     /// the log fills memory, so a leader must transfer leadership.
     fn watch_snapshots(&mut self, now: Instant) {
-        let (finished, in_progress) = self.outputs.snapshot_steps.now();
-        if let Some(stall) = self.snapshot_watchdog.finished(now, finished) {
+        let (finished, in_flight) = self.outputs.snapshot_steps.progress();
+        if let Some(stall) = self.snapshot_watchdog.record_finished(now, finished) {
             tracing::info!(node = %self.me, seconds = stall.as_secs(), "the snapshot disk has recovered");
             self.replica.set_snapshots_stalled(false);
         }
-        if let Some(step) = in_progress
+        if let Some(step) = in_flight
             && self.snapshot_watchdog.backlog() == 0
         {
-            self.snapshot_watchdog.started(now, step);
+            self.snapshot_watchdog.record_started(now, step);
         }
         if self.snapshot_watchdog.check(now) {
-            let seconds = STALLED_AFTER.as_secs();
+            let seconds = STALL_THRESHOLD.as_secs();
             tracing::warn!(node = %self.me, "the snapshot disk has not finished a write in {seconds} s: the node is not ready \
                  until it does");
             self.replica.set_snapshots_stalled(true);
         }
     }
 
-    /// Notes that the writer has finished all jobs up to `seq`.
+    /// Records that the writer has finished all jobs up to `seq`.
     pub(super) fn on_persisted(&mut self, now: Instant, seq: u64) {
-        if let Some(stall) = self.watchdog.finished(now, seq) {
+        if let Some(stall) = self.watchdog.record_finished(now, seq) {
             tracing::info!(node = %self.me, seconds = stall.as_secs(), "the disk has recovered");
         }
         self.replica.persisted(now, seq);
@@ -170,12 +171,12 @@ mod tests {
     #[test]
     fn watchdog_notices_a_stall() {
         let mut watchdog = Watchdog::default();
-        watchdog.started(at(10), 1);
-        watchdog.started(at(10), 2);
+        watchdog.record_started(at(10), 1);
+        watchdog.record_started(at(10), 2);
         assert!(alarms(&mut watchdog, 11..15).is_empty());
-        assert_eq!(watchdog.finished(at(14), 1), None);
+        assert_eq!(watchdog.record_finished(at(14), 1), None);
         assert_eq!(alarms(&mut watchdog, 15..27), [19]);
-        assert_eq!(watchdog.finished(at(26), 2), Some(Duration::from_secs(12)));
+        assert_eq!(watchdog.record_finished(at(26), 2), Some(Duration::from_secs(12)));
         assert!(alarms(&mut watchdog, 27..100).is_empty());
         assert_eq!((watchdog.waited(), watchdog.next_deadline()), (Duration::ZERO, None));
     }
@@ -184,7 +185,7 @@ mod tests {
     #[test]
     fn watchdog_ignores_a_pause() {
         let mut watchdog = Watchdog::default();
-        watchdog.started(at(10), 1);
+        watchdog.record_started(at(10), 1);
         watchdog.pause(at(11), true);
         assert!(alarms(&mut watchdog, 11..100).is_empty());
         assert_eq!(watchdog.next_deadline(), None);
@@ -196,7 +197,7 @@ mod tests {
     #[test]
     fn watchdog_ignores_a_suspension() {
         let mut watchdog = Watchdog::default();
-        watchdog.started(at(10), 1);
+        watchdog.record_started(at(10), 1);
         assert!(alarms(&mut watchdog, 3600..3602).is_empty());
     }
 
@@ -214,10 +215,10 @@ mod tests {
         for message in [&pre_vote, &Body::TimeoutNow] {
             assert!(watchdog.admits(message));
             while watchdog.admits(message) {
-                watchdog.started(at(10), seqs.next().expect("the queue is not full"));
+                watchdog.record_started(at(10), seqs.next().expect("the queue is not full"));
             }
         }
-        watchdog.finished(at(20), u64::MAX);
+        watchdog.record_finished(at(20), u64::MAX);
         assert!(watchdog.admits(&pre_vote));
     }
 }

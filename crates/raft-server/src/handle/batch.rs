@@ -22,7 +22,7 @@ pub(crate) struct BatchReplies {
     shared: Arc<SharedSlots>,
     /// The positions of the requests in the stream.
     positions: Range<u64>,
-    unanswered: usize,
+    pending_count: usize,
 }
 
 #[derive(Debug)]
@@ -40,7 +40,7 @@ struct Slots {
     first: u64,
     /// One slot for each request whose result the stream has not taken.
     results: VecDeque<Option<ReplyMessage>>,
-    task: Option<Waker>,
+    waker: Option<Waker>,
     is_closed: bool,
 }
 
@@ -61,17 +61,17 @@ impl StreamResults {
         let start = slots.first + slots.results.len() as u64;
         slots.results.extend(std::iter::repeat_with(|| None).take(requests));
         let positions = start..start + requests as u64;
-        BatchReplies { shared: Arc::clone(&self.0), positions, unanswered: requests }
+        BatchReplies { shared: Arc::clone(&self.0), positions, pending_count: requests }
     }
 
-    /// Moves the completed prefix of results to `into`. The next result wakes `task`.
-    pub(crate) fn take(&self, task: &Waker, into: &mut VecDeque<ReplyMessage>) {
+    /// Moves the completed prefix of results to `out`. The next result wakes `waker`.
+    pub(crate) fn take(&self, waker: &Waker, out: &mut VecDeque<ReplyMessage>) {
         let mut slots = self.0.slots.lock();
         while let Some(Some(result)) = slots.results.pop_front_if(|slot| slot.is_some()) {
             slots.first += 1;
-            into.push_back(result);
+            out.push_back(result);
         }
-        slots.task = Some(task.clone());
+        slots.waker = Some(waker.clone());
     }
 }
 
@@ -94,7 +94,7 @@ impl BatchReplies {
                 None => reply.result = self.shared.lost(),
             }
         }
-        self.unanswered -= 1;
+        self.pending_count -= 1;
         let position = self.positions.end - 1 - later_requests;
         let mut slots = self.shared.slots.lock();
         let is_first = self.positions.contains(&position) && slots.fill(position, || reply);
@@ -102,8 +102,8 @@ impl BatchReplies {
     }
 
     /// Completes all pending requests with this result.
-    pub(super) fn send_rest(&mut self, result: &RequestResult) {
-        if std::mem::take(&mut self.unanswered) != 0 {
+    pub(super) fn complete_remaining(&mut self, result: &RequestResult) {
+        if std::mem::take(&mut self.pending_count) != 0 {
             let mut slots = self.shared.slots.lock();
             for position in self.positions.clone() {
                 slots.fill(position, || ReplyMessage { result: result.clone(), applied: None });
@@ -112,8 +112,8 @@ impl BatchReplies {
     }
 
     /// The number of pending requests.
-    pub(crate) fn unanswered(&self) -> usize {
-        self.unanswered
+    pub(crate) fn pending_count(&self) -> usize {
+        self.pending_count
     }
 
     /// Whether the stream is closed.
@@ -124,18 +124,21 @@ impl BatchReplies {
 
 impl Drop for BatchReplies {
     fn drop(&mut self) {
-        self.send_rest(&self.shared.lost());
+        self.complete_remaining(&self.shared.lost());
     }
 }
 
 impl Slots {
     /// Stores a result. Returns false if the request has already completed or the stream is closed.
     fn fill(&mut self, position: u64, reply: impl FnOnce() -> ReplyMessage) -> bool {
-        let at = position.checked_sub(self.first).and_then(|at| usize::try_from(at).ok());
-        let Some(slot @ None) = at.and_then(|at| self.results.get_mut(at)) else { return false };
+        let offset =
+            position.checked_sub(self.first).and_then(|offset| usize::try_from(offset).ok());
+        let Some(slot @ None) = offset.and_then(|offset| self.results.get_mut(offset)) else {
+            return false;
+        };
         *slot = Some(reply());
-        if let Some(task) = self.task.take() {
-            task.wake();
+        if let Some(waker) = self.waker.take() {
+            waker.wake();
         }
         true
     }

@@ -33,7 +33,7 @@ pub(crate) struct StoreSignals {
     /// Whether the node started up with all the auth changes that it had previously applied.
     pub(crate) has_kept_users: AtomicBool,
     /// The first revision that the watchers have yet to read. `i64::MAX` if there is none.
-    pub(crate) unread_from: AtomicI64,
+    pub(crate) required_revision_min: AtomicI64,
 }
 
 impl SharedInspection {
@@ -64,24 +64,27 @@ impl StoreSignals {
             awaits_rules: AtomicBool::new(false),
             has_caught_up: AtomicBool::new(false),
             has_kept_users: AtomicBool::new(false),
-            unread_from: AtomicI64::new(i64::MAX),
+            required_revision_min: AtomicI64::new(i64::MAX),
         }
     }
 
     /// Publishes the leader and the term. A term change does not reset the leaderless time.
-    pub(crate) fn publish_view(&self, now: NodeView) {
+    pub(crate) fn publish_view(&self, current: NodeView) {
         self.view.send_if_modified(|view| {
             let since = || view.leader.err().unwrap_or_else(Instant::now);
-            let new =
-                View { leader: now.leader.map(|id| id.0).ok_or_else(since), term: now.term.0 };
+            let new = View {
+                leader: current.leader.map(|id| id.0).ok_or_else(since),
+                term: current.term.0,
+            };
             std::mem::replace(view, new) != new
         });
     }
 
     /// Publishes the applied index. Returns whether there are any subscribers.
     pub(crate) fn publish_applied(&self, index: u64) -> bool {
-        let is_awaited = || self.applied.receiver_count() > 0;
-        self.applied.send_if_modified(|old| std::mem::replace(old, index) != index && is_awaited());
-        is_awaited()
+        let has_subscribers = || self.applied.receiver_count() > 0;
+        self.applied
+            .send_if_modified(|old| std::mem::replace(old, index) != index && has_subscribers());
+        has_subscribers()
     }
 }

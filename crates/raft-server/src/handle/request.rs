@@ -62,12 +62,12 @@ impl ReplyChannel {
         match self {
             Self::Task(sender) => drop(sender.send(reply)),
             Self::Call(responder) => responder.tell(reply),
-            Self::Batch(mut batch) => batch.send_rest(&reply.result),
+            Self::Batch(mut batch) => batch.complete_remaining(&reply.result),
         }
     }
 
     /// Whether the receiver has stopped waiting.
-    pub(crate) fn is_gone(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         match self {
             Self::Task(sender) => sender.is_closed(),
             Self::Call(responder) => responder.is_closed(),
@@ -76,8 +76,8 @@ impl ReplyChannel {
     }
 
     /// The number of results that the receiver is still waiting for.
-    pub(crate) fn unanswered(&self) -> usize {
-        if let Self::Batch(batch) = self { batch.unanswered() } else { 1 }
+    pub(crate) fn pending_count(&self) -> usize {
+        if let Self::Batch(batch) = self { batch.pending_count() } else { 1 }
     }
 }
 
@@ -166,9 +166,9 @@ pub(crate) type RequestResult = Result<Outcome, RequestError>;
 /// | `RbacError` | an RBAC check | a gRPC status, or [`RequestError::Denied`] on a stream |
 /// | `RequestError` | a request to this node | a [`raft_api::pb::Refusal`] and a [`Reason`] |
 ///
-/// `ServiceContext::refused_with_reason` performs the last step. `pb::Refusal` is the error code in
-/// the response header, and `Reason` distinguishes causes that share a code, such as an exceeded
-/// quota and a full disk. The forwarder wraps both in a `ForwardError`.
+/// `ServiceContext::error_header_with_reason` performs the last step. `pb::Refusal` is the error
+/// code in the response header, and `Reason` distinguishes causes that share a code, such as an
+/// exceeded quota and a full disk. The forwarder wraps both in a `ForwardError`.
 ///
 /// The transport's `PeerStreamError` is unrelated: it rejects a peer's Raft stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -199,7 +199,7 @@ impl ClientRequest {
 
     /// The request's memory cost.
     pub(crate) fn memory(&self) -> usize {
-        let (memory, _is_small) = cost(self.reply_channel.unanswered(), self.operation.bytes());
+        let (memory, _is_small) = cost(self.reply_channel.pending_count(), self.operation.bytes());
         memory
     }
 }

@@ -19,7 +19,7 @@ fn handle() -> (Handle, DriverChannels) {
 
 /// A command with this cost in bytes.
 fn command(cost: usize) -> RequestKind {
-    RequestKind::Command { session: None, command: vec![1; cost - OVERHEAD].into() }
+    RequestKind::Command { session: None, command: vec![1; cost - REQUEST_OVERHEAD_BYTES].into() }
 }
 
 fn submit(handle: &Handle, kind: RequestKind) -> Result<Pending, RequestError> {
@@ -40,11 +40,11 @@ fn large_requests_cannot_starve_small_ones() {
         in_flight.push(request);
     }
     assert_eq!(in_flight.len(), BYTES_MAX >> 20);
-    assert!(!handle.has_capacity_for(1, (1 << 20) - OVERHEAD));
-    assert!(is_rejected(&submit(&handle, command(SMALL_MAX + 1))));
+    assert!(!handle.has_capacity_for(1, (1 << 20) - REQUEST_OVERHEAD_BYTES));
+    assert!(is_rejected(&submit(&handle, command(SMALL_REQUEST_BYTES_MAX + 1))));
 
-    let small = command(SMALL_MAX);
-    let small_ones = SMALL_BYTES_MAX / SMALL_MAX;
+    let small = command(SMALL_REQUEST_BYTES_MAX);
+    let small_ones = SMALL_RESERVE_BYTES_MAX / SMALL_REQUEST_BYTES_MAX;
     let more: Vec<_> = (0..small_ones).map(|_| submit(&handle, small.clone())).collect();
     assert!(more.iter().all(Result::is_ok));
     assert!(is_rejected(&submit(&handle, small.clone())));
@@ -84,11 +84,11 @@ fn applied(result: Bytes) -> Outcome {
 
 #[test]
 fn queue_limit_counts_each_write_in_a_batch() {
-    let (handle, mut ends) = handle();
+    let (handle, mut channels) = handle();
     let results = results_of_writes();
     assert!((0..REQUESTS_MAX / 128).all(|_| submit_batch(&handle, &results, 128)));
     assert!(!handle.has_capacity_for(1, 1) && !submit_batch(&handle, &results, 1));
-    drop(ends.requests.try_recv().unwrap());
+    drop(channels.requests.try_recv().unwrap());
     assert!(handle.has_capacity_for(128, 128) && !handle.has_capacity_for(129, 129));
 }
 
@@ -110,9 +110,9 @@ fn stream_results_are_in_request_order() {
     let stopping = RequestError::Stopping;
     assert_eq!(taken(&results), [unknown, stopping.clone(), stopping].map(Err));
     let third = ReplyChannel::Batch(results.batch(1));
-    assert!(!third.is_gone());
+    assert!(!third.is_closed());
     drop(results);
-    assert!(third.is_gone());
+    assert!(third.is_closed());
 }
 
 #[test]

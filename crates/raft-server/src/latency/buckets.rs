@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 /// The bucket upper bounds. The last bucket is unbounded.
-pub(crate) const LIMITS: [Duration; 16] = [
+pub(crate) const BUCKET_BOUNDS: [Duration; 16] = [
     Duration::from_micros(50),
     Duration::from_micros(100),
     Duration::from_micros(250),
@@ -30,7 +30,7 @@ pub(crate) const LIMITS: [Duration; 16] = [
 /// One stage's samples since startup.
 #[derive(Debug, Default)]
 pub(crate) struct LatencyBuckets {
-    counts: [AtomicU64; LIMITS.len() + 1],
+    counts: [AtomicU64; BUCKET_BOUNDS.len() + 1],
     sum_nanos: AtomicU64,
 }
 
@@ -38,7 +38,7 @@ pub(crate) struct LatencyBuckets {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct BucketCounts {
     /// The sample count of each bucket.
-    pub(crate) counts: [u64; LIMITS.len() + 1],
+    pub(crate) counts: [u64; BUCKET_BOUNDS.len() + 1],
     pub(crate) sum: Duration,
 }
 
@@ -46,15 +46,15 @@ impl LatencyBuckets {
     /// Adds a sample for `count` writes. Only one thread may call this at a time, which avoids a
     /// costlier atomic addition.
     pub(crate) fn add(&self, time: Duration, count: u64) {
-        let add = |number: &AtomicU64, more: u64| {
-            number.store(number.load(Ordering::Relaxed).wrapping_add(more), Ordering::Relaxed);
+        let add = |number: &AtomicU64, amount: u64| {
+            number.store(number.load(Ordering::Relaxed).wrapping_add(amount), Ordering::Relaxed);
         };
-        add(&self.counts[LIMITS.partition_point(|limit| *limit < time)], count);
+        add(&self.counts[BUCKET_BOUNDS.partition_point(|limit| *limit < time)], count);
         add(&self.sum_nanos, super::nanos(time).wrapping_mul(count));
     }
 
     pub(crate) fn read(&self) -> BucketCounts {
-        let counts = array::from_fn(|at| self.counts[at].load(Ordering::Relaxed));
+        let counts = array::from_fn(|index| self.counts[index].load(Ordering::Relaxed));
         BucketCounts { counts, sum: Duration::from_nanos(self.sum_nanos.load(Ordering::Relaxed)) }
     }
 }
@@ -68,7 +68,13 @@ mod tests {
     fn each_time_is_in_one_bucket() {
         let buckets = LatencyBuckets::default();
         let nano = Duration::from_nanos(1);
-        for time in [Duration::ZERO, LIMITS[0], LIMITS[0] + nano, LIMITS[15], LIMITS[15] + nano] {
+        for time in [
+            Duration::ZERO,
+            BUCKET_BOUNDS[0],
+            BUCKET_BOUNDS[0] + nano,
+            BUCKET_BOUNDS[15],
+            BUCKET_BOUNDS[15] + nano,
+        ] {
             buckets.add(time, 1);
         }
         let mut counts = [0; 17];
@@ -76,8 +82,8 @@ mod tests {
         counts[1] = 1;
         counts[15] = 1;
         counts[16] = 1;
-        let sum = 2 * (LIMITS[0] + LIMITS[15] + nano);
+        let sum = 2 * (BUCKET_BOUNDS[0] + BUCKET_BOUNDS[15] + nano);
         assert_eq!(buckets.read(), BucketCounts { counts, sum });
-        assert!(LIMITS.is_sorted());
+        assert!(BUCKET_BOUNDS.is_sorted());
     }
 }

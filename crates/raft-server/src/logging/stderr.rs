@@ -11,7 +11,7 @@ use std::time::Duration;
 use raft_console::queued_writer::QueuedWriter;
 
 /// How long to wait at exit for the remaining lines to be flushed.
-const LAST_LINES_MAX: Duration = Duration::from_secs(1);
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The process-wide writer, set once its thread is running.
 static WRITER: OnceLock<QueuedWriter> = OnceLock::new();
@@ -33,18 +33,18 @@ pub(super) fn start() {
     }
 }
 
-/// Flushes the queued lines, waiting at most [`LAST_LINES_MAX`], because stderr may have no active
+/// Flushes the queued lines, waiting at most [`FLUSH_TIMEOUT`], because stderr may have no active
 /// reader.
 pub(crate) fn flush() {
     if let Some(writer) = WRITER.get() {
-        writer.flush(LAST_LINES_MAX);
+        writer.flush(FLUSH_TIMEOUT);
     }
 }
 
 /// The log sink. Each `write` call carries one line, or several that belong together.
-pub(crate) struct Lines;
+pub(crate) struct LogWriter;
 
-impl Write for Lines {
+impl Write for LogWriter {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         match WRITER.get() {
             Some(writer) if !IS_WRITER_THREAD.get() => writer.push(line),

@@ -16,7 +16,7 @@ pub(super) struct Allowance {
     /// The limit for the state.
     pub(super) quota: u64,
     /// The configured or default quota, which may not fit in memory.
-    wanted_quota: u64,
+    requested_quota: u64,
 }
 
 /// The settings that determine an [`Allowance`].
@@ -35,14 +35,14 @@ pub(crate) fn nodes_on_host(config: &ClusterSpec, node: &NodeConfig) -> u64 {
 
 impl AllowanceRule {
     pub(super) fn apply(self, available: Available) -> Allowance {
-        let default_budget = available.for_one_of(self.nodes_on_host) / 2;
+        let default_budget = available.per_process(self.nodes_on_host) / 2;
         let budget = self.settings.memory.unwrap_or(default_budget);
         // Round the quota to whole MiB, so that it prints compactly.
-        let wanted_quota =
+        let requested_quota =
             self.settings.quota.unwrap_or((budget / 3 * 2).next_multiple_of(1 << 20));
         let quota =
-            wanted_quota.min((budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20));
-        Allowance { process: available.for_one_of(1), budget, quota, wanted_quota }
+            requested_quota.min((budget.max(default_budget) / 4 * 3).next_multiple_of(1 << 20));
+        Allowance { process: available.per_process(1), budget, quota, requested_quota }
     }
 }
 
@@ -51,9 +51,9 @@ impl Allowance {
     pub(super) fn warn_about_quota(self, node: NodeId) {
         let memory = ByteSize(self.budget);
         let quota = ByteSize(self.quota);
-        let wanted = ByteSize(self.wanted_quota);
-        if self.quota < self.wanted_quota {
-            tracing::warn!(%node, %wanted, %quota, "using a lower quota to fit the available memory");
+        let requested = ByteSize(self.requested_quota);
+        if self.quota < self.requested_quota {
+            tracing::warn!(%node, wanted = %requested, %quota, "using a lower quota to fit the available memory");
         } else if self.budget / 4 * 3 < self.quota {
             tracing::warn!(%node, %memory, %quota, "storage.quota leaves too little memory for the log: writes will be slow, and the node can exceed storage.memory");
         }

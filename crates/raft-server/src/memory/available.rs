@@ -35,15 +35,15 @@ impl Available {
     }
 
     /// The number of bytes that this process may use: its share of the machine's memory if
-    /// `sharers` processes share the machine, or less if a cgroup limits it.
-    pub(super) fn for_one_of(self, sharers: u64) -> u64 {
-        (self.machine / sharers.max(1)).min(self.group.unwrap_or(u64::MAX))
+    /// `process_count` processes share the machine, or less if a cgroup limits it.
+    pub(super) fn per_process(self, process_count: u64) -> u64 {
+        (self.machine / process_count.max(1)).min(self.group.unwrap_or(u64::MAX))
     }
 }
 
-/// See [`Available::for_one_of`].
-pub(crate) fn available(sharers: u64) -> u64 {
-    Available::read_or_machine().for_one_of(sharers)
+/// See [`Available::per_process`].
+pub(crate) fn available(process_count: u64) -> u64 {
+    Available::read_or_machine().per_process(process_count)
 }
 
 /// LXC sets its limit on a cgroup that the container cannot see. LXCFS shows that limit in

@@ -39,7 +39,7 @@ use super::available::Available;
 use super::gauge::{MemoryGauge, ReplicaLoad};
 
 /// How often the memory limit is polled.
-const LIMIT_INTERVAL: Duration = Duration::from_secs(1);
+const LIMIT_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The per-connection memory overhead, excluding messages.
 const CONNECTION_BYTES: usize = 32 << 10;
@@ -52,10 +52,10 @@ const STEP_BYTES: u64 = 1 << 20;
 const WRITTEN_OVERHEAD_DIVISOR: u64 = 8;
 
 /// A snapshot is written at least this many times as fast as the log grows.
-const LEAD: u64 = 2;
+const SNAPSHOT_SPEED_FACTOR: u64 = 2;
 
 /// How many bytes the log may grow before it is paced against the snapshot.
-const SLACK: u64 = 64 << 20;
+const UNPACED_BYTES: u64 = 64 << 20;
 
 /// The maximum capacity reserved for small writes, so that large writes cannot starve them.
 const RESERVE_FOR_SMALL_MAX: u64 = 16 << 20;
@@ -102,7 +102,7 @@ pub(crate) struct MemoryBudget {
     written: AtomicU64,
     is_building: AtomicBool,
     /// Whether writes are waiting for the current snapshot.
-    is_awaited: AtomicBool,
+    is_blocking_writes: AtomicBool,
     snapshot_needs_space: AtomicBool,
 }
 
@@ -123,7 +123,7 @@ impl MemoryBudget {
 
     /// Returns the node's budget, from the cluster file or from the memory that the process may
     /// use.
-    pub(crate) fn of(config: &ClusterSpec, node: &NodeConfig) -> Self {
+    pub(crate) fn from_config(config: &ClusterSpec, node: &NodeConfig) -> Self {
         let rule = AllowanceRule {
             settings: config.memory_limits,
             nodes_on_host: nodes_on_host(config, node),
@@ -131,7 +131,7 @@ impl MemoryBudget {
         let allowance = rule.apply(Available::read_or_machine());
         allowance.warn_about_quota(node.id);
         let budget = Self { rule, free: allowance.budget.into(), ..Self::default() };
-        budget.adopt(allowance);
+        budget.set_allowance(allowance);
         budget
     }
 
@@ -142,23 +142,23 @@ impl MemoryBudget {
     }
 
     /// Tracks changes to the process's memory limit. Never returns.
-    pub(crate) async fn follow_limit(self: Arc<Self>, node: NodeId) {
+    pub(crate) async fn watch_limit(self: Arc<Self>, node: NodeId) {
         loop {
-            sleep(LIMIT_INTERVAL).await;
+            sleep(LIMIT_POLL_INTERVAL).await;
             // These reads block while the kernel is modifying any cgroup.
             if let Ok(Ok(available)) = spawn_blocking(Available::read).await {
-                self.note_available(node, available);
+                self.update_available(node, available);
             }
         }
     }
 
-    fn note_available(&self, node: NodeId, available: Available) {
+    fn update_available(&self, node: NodeId, available: Available) {
         let allowance = self.rule.apply(available);
         // All other values are derived from these two.
         if (allowance.process, allowance.budget) == (get(&self.process_max), self.bytes()) {
             return;
         }
-        self.adopt(allowance);
+        self.set_allowance(allowance);
         let in_whole_kib = |bytes: u64| ByteSize(bytes >> 10 << 10);
         let limit = in_whole_kib(allowance.process);
         let memory = in_whole_kib(allowance.budget);
@@ -167,7 +167,7 @@ impl MemoryBudget {
         allowance.warn_about_quota(node);
     }
 
-    fn adopt(&self, allowance: Allowance) {
+    fn set_allowance(&self, allowance: Allowance) {
         set(&self.process_max, allowance.process);
         set(&self.bytes, allowance.budget);
         set(&self.quota, allowance.quota);
@@ -185,14 +185,14 @@ impl MemoryBudget {
     }
 
     /// The current limit for each type of client buffer.
-    pub(crate) fn for_buffers(&self) -> usize {
+    pub(crate) fn buffer_bytes_max(&self) -> usize {
         usize::try_from(self.bytes() / BUFFER_DIVISOR).unwrap_or(usize::MAX)
     }
 
-    /// [`MemoryBudget::for_buffers`] as a live limit that a component can hold on to.
+    /// [`MemoryBudget::buffer_bytes_max`] as a live limit that a component can hold on to.
     pub(crate) fn buffer_limit(self: &Arc<Self>) -> Limit {
         let budget = Arc::clone(self);
-        Limit::new(move || budget.for_buffers())
+        Limit::new(move || budget.buffer_bytes_max())
     }
 
     /// How many client connections fit in memory, capped at the descriptor limit `max`.
@@ -217,7 +217,7 @@ impl MemoryBudget {
     fn set_limits<S: StateMachine>(&self, replica: &mut Replica<S>) {
         replica.set_memory_budget(self.bytes());
         replica.set_quota(self.quota());
-        replica.limit_results((self.for_buffers() / 4).min(RESULTS_MAX));
+        replica.limit_results((self.buffer_bytes_max() / 4).min(RESULTS_MAX));
     }
 
     /// Measures the process, and returns what the replica must shed. The process may use twice the
@@ -227,7 +227,7 @@ impl MemoryBudget {
         let limit = if self.owns_process { needed.min(get(&self.process_max)) } else { needed };
         self.gauge.set_limit(limit, self.owns_process);
         let mut estimates = MemoryUse::default();
-        [estimates.state, estimates.log, estimates.snapshot] = self.parts();
+        [estimates.state, estimates.log, estimates.snapshot] = self.usage();
         estimates.history = self.history();
         self.gauge.relief(ReplicaLoad { estimates, is_building: self.is_building(), is_loading })
     }
@@ -252,7 +252,7 @@ impl MemoryBudget {
         let has_grown = self.checked_quota.swap(quota, Ordering::Relaxed) < quota;
         if quota - margin < state {
             if has_applied_all {
-                self.note_quota_rejection();
+                self.record_quota_rejection();
             }
         } else if full_at != 0 && (has_grown || state + margin < full_at) {
             set(&self.full_at, 0);
@@ -262,7 +262,7 @@ impl MemoryBudget {
 
     /// Raises the alarm after a quota rejection. While the state is below half the quota, a
     /// rejection means little and is ignored.
-    pub(crate) fn note_quota_rejection(&self) {
+    pub(crate) fn record_quota_rejection(&self) {
         let state = get(&self.state);
         if state <= self.quota() / 2 {
             return;
@@ -292,7 +292,7 @@ impl MemoryBudget {
     }
 
     /// The sizes of the state, the log, and the data pinned by a running snapshot, in bytes.
-    pub(crate) fn parts(&self) -> [u64; 3] {
+    pub(crate) fn usage(&self) -> [u64; 3] {
         [get(&self.state), get(&self.log), get(&self.snapshot)]
     }
 
@@ -313,10 +313,11 @@ impl MemoryBudget {
         // A quarter of the capacity is available immediately, and the rest as the snapshot
         // progresses.
         let free = get(&self.free).saturating_sub(self.withheld_capacity() / 4 * 3);
-        let covered = SLACK + self.reserve_for_small() + get(&self.written) / LEAD;
+        let covered =
+            UNPACED_BYTES + self.reserve_for_small() + get(&self.written) / SNAPSHOT_SPEED_FACTOR;
         let capacity = free.min(covered.saturating_sub(self.log_growth())).saturating_sub(reserve);
         if capacity == 0 {
-            self.is_awaited.store(true, Ordering::Relaxed);
+            self.is_blocking_writes.store(true, Ordering::Relaxed);
         }
         capacity
     }
@@ -345,13 +346,13 @@ impl MemoryBudget {
         set(&self.log_before, get(&self.log));
         set(&self.free_before, get(&self.free).saturating_sub(self.reserve_for_small()));
         set(&self.written, 0);
-        self.is_awaited.store(false, Ordering::Relaxed);
+        self.is_blocking_writes.store(false, Ordering::Relaxed);
         self.is_building.store(is_building, Ordering::Relaxed);
     }
 
     /// Records whether the last snapshot ran out of disk space, which prevents log compaction.
-    pub(crate) fn note_space(&self, is_missing: bool) {
-        self.snapshot_needs_space.store(is_missing, Ordering::Relaxed);
+    pub(crate) fn set_snapshot_needs_space(&self, needs_space: bool) {
+        self.snapshot_needs_space.store(needs_space, Ordering::Relaxed);
     }
 
     /// Whether the disk had no space for the last snapshot.
@@ -372,8 +373,8 @@ impl MemoryBudget {
             return false;
         }
         let written = self.written.fetch_add(STEP_BYTES, Ordering::Relaxed) + STEP_BYTES;
-        self.is_awaited.load(Ordering::Relaxed)
-            || written < self.log_growth().saturating_mul(LEAD)
+        self.is_blocking_writes.load(Ordering::Relaxed)
+            || written < self.log_growth().saturating_mul(SNAPSHOT_SPEED_FACTOR)
             || get(&self.free).saturating_sub(self.reserve_for_small()) < self.withheld_capacity()
     }
 }
@@ -391,7 +392,8 @@ mod tests {
 
     /// Sets the cgroup limit, and returns the resulting budget and quota in MiB.
     fn resize(budget: &MemoryBudget, limit: u64) -> [u64; 2] {
-        budget.note_available(NodeId(1), Available { machine: 1 << 40, group: Some(limit * MIB) });
+        budget
+            .update_available(NodeId(1), Available { machine: 1 << 40, group: Some(limit * MIB) });
         [budget.bytes() / MIB, budget.quota() / MIB]
     }
 

@@ -12,12 +12,12 @@ use std::time::{Duration, Instant};
 const GAIN_DIVISOR: u64 = 16;
 
 /// A reload delays all requests, for longer the larger the state is. Fragmentation must therefore
-/// persist for `LASTING_MIN`, plus one second per `STATE_BYTES_PER_SECOND` of state.
-const LASTING_MIN: Duration = Duration::from_secs(2);
+/// persist for `DURATION_MIN`, plus one second per `STATE_BYTES_PER_SECOND` of state.
+const DURATION_MIN: Duration = Duration::from_secs(2);
 const STATE_BYTES_PER_SECOND: u64 = 32 << 20;
 
 /// How long the replica has to start each of its two steps: taking the snapshot and loading it.
-const STEP_TIME: Duration = Duration::from_millis(500);
+const STEP_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// One gauge reading. Sizes are in bytes.
 #[derive(Clone, Copy, Debug)]
@@ -43,7 +43,7 @@ pub(super) struct Fragmentation {
 #[derive(Clone, Copy, Debug, Default)]
 enum Phase {
     #[default]
-    Harmless,
+    Normal,
     /// Fragmentation may have been crowding out the history since this time.
     Suspected(Instant),
     /// The replica should reload. It was last busy at this time.
@@ -52,10 +52,10 @@ enum Phase {
 
 impl Fragmentation {
     /// Records that the replica is loading a snapshot, for whatever reason.
-    pub(super) fn note_loading(&mut self) {
+    pub(super) fn record_loading(&mut self) {
         self.unavoidable = None;
         if let Phase::Suspected(_) = self.phase {
-            self.phase = Phase::Harmless;
+            self.phase = Phase::Normal;
         }
     }
 
@@ -64,14 +64,14 @@ impl Fragmentation {
         let unavoidable = self.unavoidable.map_or(unexplained, |lowest| lowest.min(unexplained));
         self.unavoidable = Some(unavoidable);
         let would_help = !has_headroom && limit / GAIN_DIVISOR <= unexplained - unavoidable;
-        let lasting = LASTING_MIN + Duration::from_secs(state / STATE_BYTES_PER_SECOND);
+        let required_duration = DURATION_MIN + Duration::from_secs(state / STATE_BYTES_PER_SECOND);
         self.phase = match self.phase {
             Phase::Reloading(_) if is_busy => Phase::Reloading(now),
-            Phase::Reloading(busy) if now < busy + STEP_TIME => self.phase,
-            Phase::Harmless if would_help && drops_history => Phase::Suspected(now),
-            Phase::Suspected(since) if would_help && now < since + lasting => self.phase,
+            Phase::Reloading(busy) if now < busy + STEP_TIMEOUT => self.phase,
+            Phase::Normal if would_help && drops_history => Phase::Suspected(now),
+            Phase::Suspected(since) if would_help && now < since + required_duration => self.phase,
             Phase::Suspected(_) if would_help => Phase::Reloading(now),
-            _ => Phase::Harmless,
+            _ => Phase::Normal,
         };
     }
 

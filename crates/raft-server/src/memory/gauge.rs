@@ -27,19 +27,19 @@ use tokio::sync::{Notify, watch};
 
 use super::available::allocated;
 use super::fragmentation::{Fragmentation, Sample};
-use super::release::{release, release_own};
+use super::release::{release, release_current_thread};
 use crate::logging::throttle::LogThrottle;
 
 /// The watermarks, as percentages of the limit.
-const RELEASE_MARK: u64 = 62;
-const HISTORY_MARK: u64 = 70;
-const CLIENTS_MARK: u64 = 76;
-const WRITES_MARK: u64 = 82;
-const CONNECTIONS_MARK: u64 = 88;
+const RELEASE_WATERMARK: u64 = 62;
+const HISTORY_WATERMARK: u64 = 70;
+const CLIENTS_WATERMARK: u64 = 76;
+const WRITES_WATERMARK: u64 = 82;
+const CONNECTIONS_WATERMARK: u64 = 88;
 
-/// If usage exceeds this watermark even without the history, the headroom below [`HISTORY_MARK`] is
-/// smaller than the history of a node with a full quota.
-const HEADROOM_MARK: u64 = 66;
+/// If usage exceeds this watermark even without the history, the headroom below
+/// [`HISTORY_WATERMARK`] is smaller than the history of a node with a full quota.
+const HEADROOM_WATERMARK: u64 = 66;
 
 /// The sampling interval below and above the first watermark.
 const INTERVAL: Duration = Duration::from_millis(10);
@@ -51,14 +51,14 @@ const GROWTH_DIVISOR: u64 = 32;
 
 /// Under memory pressure, a release is retried even without growth. The cooldown is this pause,
 /// plus this multiple of the last release's duration.
-const RELEASE_PAUSE: Duration = Duration::from_millis(20);
-const RELEASE_PAUSE_FACTOR: u32 = 10;
+const RELEASE_COOLDOWN: Duration = Duration::from_millis(20);
+const RELEASE_COOLDOWN_FACTOR: u32 = 10;
 
 /// How long each stage has to take effect.
-const STAGE_TIME: Duration = Duration::from_millis(500);
+const STAGE_DURATION: Duration = Duration::from_millis(500);
 
 /// Tracks process memory. Each thread that allocates for requests must run
-/// [`MemoryGauge::follow_releases`].
+/// [`MemoryGauge::watch_releases`].
 #[derive(Debug, Default)]
 pub(crate) struct MemoryGauge {
     state: Mutex<GaugeState>,
@@ -72,10 +72,10 @@ struct GaugeState {
     limit: u64,
     is_enforced: bool,
     used: u64,
-    measures_at: Option<Instant>,
+    next_sample_at: Option<Instant>,
     /// The size of the process after the last release, and when the next may follow without growth.
     used_after_release: u64,
-    releases_at: Option<Instant>,
+    next_release_at: Option<Instant>,
     /// The thread that performed the last release.
     releaser: watch::Sender<Option<ThreadId>>,
     /// The process size at the last eviction, or 0 once the pressure has subsided.
@@ -144,9 +144,13 @@ impl MemoryGauge {
         if !state.is_enforced {
             return u64::MAX;
         }
-        state.measures_at = None;
+        state.next_sample_at = None;
         self.measure_if_due(&mut state, Instant::now());
-        if state.is_above(CLIENTS_MARK) { 0 } else { state.mark(WRITES_MARK) - state.used }
+        if state.is_above(CLIENTS_WATERMARK) {
+            0
+        } else {
+            state.watermark(WRITES_WATERMARK) - state.used
+        }
     }
 
     /// Whether the replica is freeing its state to load a snapshot, or is about to.
@@ -168,7 +172,7 @@ impl MemoryGauge {
     /// Releases freed memory if a state of a third of the limit would not otherwise fit.
     pub(crate) fn release_before_loading(&self) {
         let mut state = self.state.lock();
-        state.fragmentation.note_loading();
+        state.fragmentation.record_loading();
         if state.limit / 4 < allocated() {
             state.release();
         }
@@ -176,11 +180,11 @@ impl MemoryGauge {
 
     /// Releases the memory of the calling thread whenever another thread releases memory. Never
     /// returns.
-    pub(crate) async fn follow_releases(&self) {
+    pub(crate) async fn watch_releases(&self) {
         let mut releaser = self.state.lock().releaser.subscribe();
         while releaser.changed().await.is_ok() {
             if *releaser.borrow_and_update() != Some(thread::current().id()) {
-                release_own();
+                release_current_thread();
                 let mut state = self.state.lock();
                 state.used_after_release = state.used_after_release.min(allocated());
             }
@@ -189,20 +193,22 @@ impl MemoryGauge {
 
     fn measure_if_due(&self, state: &mut GaugeState, now: Instant) {
         // The limit is unknown until the first turn.
-        if state.limit == 0 || state.measures_at.is_some_and(|at| now < at) {
+        if state.limit == 0 || state.next_sample_at.is_some_and(|at| now < at) {
             return;
         }
         state.used = allocated();
-        let is_large = state.mark(RELEASE_MARK) < state.used;
-        let is_short = state.is_above(HISTORY_MARK) || state.fragmentation.is_suspected();
-        let may_repeat = is_short && state.releases_at.is_none_or(|at| at <= now);
-        if is_large && (may_repeat || has_grown(state.used_after_release, state.used)) {
+        let is_large = state.watermark(RELEASE_WATERMARK) < state.used;
+        let is_under_pressure =
+            state.is_above(HISTORY_WATERMARK) || state.fragmentation.is_suspected();
+        let may_retry = is_under_pressure && state.next_release_at.is_none_or(|at| at <= now);
+        if is_large && (may_retry || has_grown(state.used_after_release, state.used)) {
             state.release();
         }
-        state.measures_at = Some(now + if is_large { SHORT_INTERVAL } else { INTERVAL });
-        if !state.is_above(CLIENTS_MARK) {
+        state.next_sample_at = Some(now + if is_large { SHORT_INTERVAL } else { INTERVAL });
+        if !state.is_above(CLIENTS_WATERMARK) {
             state.used_at_eviction = 0;
-        } else if state.is_above(CONNECTIONS_MARK) && has_grown(state.used_at_eviction, state.used)
+        } else if state.is_above(CONNECTIONS_WATERMARK)
+            && has_grown(state.used_at_eviction, state.used)
         {
             self.evict(state);
         }
@@ -219,12 +225,12 @@ impl MemoryGauge {
 }
 
 impl GaugeState {
-    fn mark(&self, percent: u64) -> u64 {
+    fn watermark(&self, percent: u64) -> u64 {
         self.limit / 100 * percent
     }
 
     fn is_above(&self, percent: u64) -> bool {
-        self.is_enforced && self.mark(percent) <= self.used
+        self.is_enforced && self.watermark(percent) <= self.used
     }
 
     fn release(&mut self) {
@@ -233,8 +239,8 @@ impl GaugeState {
         release();
         self.used = allocated();
         self.used_after_release = self.used;
-        self.releases_at =
-            Some(started_at + RELEASE_PAUSE + started_at.elapsed() * RELEASE_PAUSE_FACTOR);
+        self.next_release_at =
+            Some(started_at + RELEASE_COOLDOWN + started_at.elapsed() * RELEASE_COOLDOWN_FACTOR);
     }
 
     /// Advances the escalation. Returns whether it has just reached the last stage.
@@ -245,37 +251,38 @@ impl GaugeState {
             limit: self.limit,
             state: estimates.state,
             unexplained: self.used.saturating_sub(estimates.total()),
-            drops_history: self.is_above(HISTORY_MARK),
-            has_headroom: self.used.saturating_sub(estimates.history) < self.mark(HEADROOM_MARK),
+            drops_history: self.is_above(HISTORY_WATERMARK),
+            has_headroom: self.used.saturating_sub(estimates.history)
+                < self.watermark(HEADROOM_WATERMARK),
             is_busy,
         };
         self.fragmentation.advance(now, sample);
         if is_loading {
-            self.fragmentation.note_loading();
+            self.fragmentation.record_loading();
         }
 
         let (stage, since) = self.pressure.unwrap_or((Stage::Clients, now));
         let (next, next_since) = match stage {
             // These stages take effect only once the snapshot work completes.
             Stage::Log | Stage::State if is_busy => (stage, now),
-            _ if now < since + STAGE_TIME => (stage, since),
+            _ if now < since + STAGE_DURATION => (stage, since),
             Stage::Clients => (Stage::Log, now),
             Stage::Log => (Stage::State, now),
             Stage::State | Stage::Exhausted => (Stage::Exhausted, now),
         };
-        self.pressure = self.is_above(CLIENTS_MARK).then_some((next, next_since));
+        self.pressure = self.is_above(CLIENTS_WATERMARK).then_some((next, next_since));
         self.pressure.is_some() && stage == Stage::State && next == Stage::Exhausted
     }
 
     fn relief(&self) -> Relief {
         match self.pressure.map(|(stage, _)| stage) {
             _ if self.fragmentation.needs_reload() => Relief::Reload,
-            Some(Stage::Exhausted) if self.is_above(WRITES_MARK) => Relief::RefuseGrowth,
+            Some(Stage::Exhausted) if self.is_above(WRITES_WATERMARK) => Relief::RefuseGrowth,
             Some(Stage::Exhausted) => Relief::ShortenLog,
             Some(Stage::State) => Relief::Reload,
             Some(Stage::Log) => Relief::StopWrites,
-            _ if self.is_above(WRITES_MARK) => Relief::StopWrites,
-            _ if self.is_above(HISTORY_MARK) => Relief::DropHistory,
+            _ if self.is_above(WRITES_WATERMARK) => Relief::StopWrites,
+            _ if self.is_above(HISTORY_WATERMARK) => Relief::DropHistory,
             _ => Relief::None,
         }
     }
@@ -296,14 +303,14 @@ fn has_grown(before: u64, now: u64) -> bool {
 mod tests {
     use super::*;
 
-    /// Returns the relief after each sample, taken `STAGE_TIME` apart, and the eviction count.
+    /// Returns the relief after each sample, taken `STAGE_DURATION` apart, and the eviction count.
     fn reliefs(steps: &[(u64, bool)]) -> (Vec<Relief>, usize) {
         let mut state = GaugeState { limit: 100, is_enforced: true, ..GaugeState::default() };
         let mut now = Instant::now();
         let mut evictions = 0;
         let reliefs = steps.iter().map(|&(used, is_busy)| {
             state.used = used;
-            now += STAGE_TIME;
+            now += STAGE_DURATION;
             let replica = ReplicaLoad { is_building: is_busy, ..ReplicaLoad::default() };
             evictions += usize::from(state.advance(now, replica));
             state.relief()

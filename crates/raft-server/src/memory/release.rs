@@ -8,7 +8,7 @@
 #[cfg(feature = "mimalloc")]
 #[expect(unsafe_code, reason = "the allocators have no safe interface for this")]
 pub(super) fn release() {
-    release_own();
+    release_current_thread();
     #[cfg(target_env = "gnu")]
     // SAFETY: the function only touches memory that was freed, and any thread may call it.
     unsafe {
@@ -19,7 +19,7 @@ pub(super) fn release() {
 /// Releases the calling thread's freed small blocks. No other thread can do this.
 #[cfg(feature = "mimalloc")]
 #[expect(unsafe_code, reason = "the allocator has no safe interface for this")]
-pub(super) fn release_own() {
+pub(super) fn release_current_thread() {
     // The first call finds the free pages, and the second call returns them.
     for _ in 0..2 {
         // SAFETY: the function only touches memory that was freed, and any thread may call it.
@@ -32,4 +32,4 @@ pub(super) fn release_own() {
 pub(super) fn release() {}
 
 #[cfg(not(feature = "mimalloc"))]
-pub(super) fn release_own() {}
+pub(super) fn release_current_thread() {}

@@ -31,7 +31,7 @@ use tokio_util::sync::{CancellationToken, DropGuard};
 
 use self::status_page::status_page;
 use super::metrics::{HostStats, Instruments};
-use crate::driver::{HealthQuery, NodeHealth, STALLED_AFTER};
+use crate::driver::{HealthQuery, NodeHealth, STALL_THRESHOLD};
 use crate::service::pages::{PageQueries, PageQuery};
 use crate::transport::connection_limit::{ConnectionLimit, ConnectionSlot};
 use crate::transport::ports::OpenPort;
@@ -44,7 +44,7 @@ const CONNECTIONS_MAX: usize = 32;
 const REQUEST_GRACE: Duration = Duration::from_millis(20);
 
 /// The maximum connection lifetime, excluding the wait for a read.
-const CONNECTION_MAX: Duration = Duration::from_secs(5);
+const CONNECTION_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The maximum size of a request's headers.
 const REQUEST_BYTES_MAX: usize = 8 << 10;
@@ -54,7 +54,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// After this many missed pings, the driver is considered stuck. A count is safer than a timeout,
 /// because a suspended process misses at most one ping.
-const MISSED_MAX: u32 = 3;
+const MISSED_PINGS_MAX: u32 = 3;
 
 /// How long a health check waits for the driver. Common tools wait a second by default.
 const QUERY_TIMEOUT: Duration = Duration::from_millis(800);
@@ -65,7 +65,7 @@ const QUERY_TIMEOUT: Duration = Duration::from_millis(800);
 const READ_TIMEOUTS: u32 = 2;
 
 /// How long a request for the metrics or the status waits for the driver and the disk.
-const REPORT_MAX: Duration = Duration::from_secs(1);
+const REPORT_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How often to poll the driver while the state is catching up.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -73,7 +73,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The bind retry interval, and how long to wait before logging a failure. The previous process may
 /// still be exiting.
 const BIND_RETRY_INTERVAL: Duration = Duration::from_millis(500);
-const WARN_AFTER: Duration = Duration::from_secs(2);
+const BIND_WARNING_DELAY: Duration = Duration::from_secs(2);
 
 /// The channel to the driver, and its liveness state.
 struct HealthService {
@@ -81,12 +81,12 @@ struct HealthService {
     /// Whether the driver has ever responded. Until then, the node is starting.
     started: Cell<bool>,
     /// The number of consecutive missed pings.
-    missed: Cell<u32>,
+    missed_pings: Cell<u32>,
     /// The parts of the node that monitoring reads. Set when the node has started.
     instruments: Arc<OnceLock<Instruments>>,
     host: HostStats,
     /// How long a health check waits for a read.
-    read_max: Duration,
+    read_timeout: Duration,
 }
 
 const STARTING: &str = "the node is starting";
@@ -119,14 +119,14 @@ pub(crate) fn start(
         let service = HealthService {
             driver,
             started: Cell::new(false),
-            missed: Cell::new(0),
+            missed_pings: Cell::new(0),
             instruments,
-            host: HostStats::of_this_process(),
-            read_max: QUERY_TIMEOUT + election_timeout * READ_TIMEOUTS,
+            host: HostStats::new(),
+            read_timeout: QUERY_TIMEOUT + election_timeout * READ_TIMEOUTS,
         };
         runtime.block_on(stop.run_until_cancelled(async {
             let pages = serve_queries(page_queries, &service);
-            tokio::join!(serve(node, &addresses, &service), pages, service.watch());
+            tokio::join!(serve(node, &addresses, &service), pages, service.ping_driver());
         }));
     })?;
     Ok((guard, health_queries, pages))
@@ -134,11 +134,11 @@ pub(crate) fn start(
 
 /// Serves the requests forwarded from the client port.
 async fn serve_queries(queries: mpsc::Receiver<PageQuery>, service: &HealthService) {
-    let answer = async |PageQuery { method, uri, answer }| {
+    let serve_query = async |PageQuery { method, uri, reply }| {
         // An error only means that the client has disconnected.
-        drop(answer.send(service.respond(&method, &uri).await));
+        drop(reply.send(service.respond(&method, &uri).await));
     };
-    ReceiverStream::new(queries).for_each_concurrent(CONNECTIONS_MAX, answer).await;
+    ReceiverStream::new(queries).for_each_concurrent(CONNECTIONS_MAX, serve_query).await;
 }
 
 async fn serve(node: NodeId, addresses: &[String], service: &HealthService) {
@@ -152,8 +152,8 @@ async fn serve(node: NodeId, addresses: &[String], service: &HealthService) {
         tokio::select! {
             biased;
             () = serve_connection_once(stream, &slot, service) => (),
-            () = slot.needed() => (),
-            () = sleep(CONNECTION_MAX + service.read_max) => (),
+            () = slot.evicted() => (),
+            () = sleep(CONNECTION_TIMEOUT + service.read_timeout) => (),
         }
     });
     connections.await;
@@ -189,7 +189,7 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
                 }
                 return listener;
             }
-            Err(error) if !has_warned && started_at.elapsed() >= WARN_AFTER => {
+            Err(error) if !has_warned && started_at.elapsed() >= BIND_WARNING_DELAY => {
                 has_warned = true;
                 tracing::warn!(
                     %node, address, %error,
@@ -205,11 +205,11 @@ async fn listen(node: NodeId, addresses: &[String]) -> OpenPort {
 /// Serves a connection with a single request.
 async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service: &HealthService) {
     let service = service_fn(async |request: hyper::Request<hyper::body::Incoming>| {
-        slot.keep();
+        slot.mark_active();
         Ok::<_, Infallible>(service.respond(request.method(), request.uri()).await)
     });
     let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(CONNECTION_MAX);
+    server.timer(TokioTimer::new()).header_read_timeout(CONNECTION_TIMEOUT);
     server.keep_alive(false).max_buf_size(REQUEST_BYTES_MAX);
     // An error is ignored, because the client notices it too.
     drop(server.serve_connection(TokioIo::new(stream), service).await);
@@ -217,7 +217,7 @@ async fn serve_connection_once(stream: TcpStream, slot: &ConnectionSlot, service
 
 impl HealthService {
     async fn respond(&self, method: &Method, uri: &Uri) -> Response<String> {
-        let checks = named_checks::of(uri.path());
+        let checks = named_checks::for_path(uri.path());
         let (status, kind, text) = match uri.path() {
             // Some load balancers and monitors use HEAD, and HAProxy uses OPTIONS.
             "/livez" | "/readyz" | "/health" | "/metrics" | "/status"
@@ -258,10 +258,10 @@ impl HealthService {
     /// help then. A node that is starting, stopping, without a leader or with a stalled disk is
     /// alive.
     fn check_live(&self) -> Result<(), String> {
-        if self.missed.get() < MISSED_MAX {
+        if self.missed_pings.get() < MISSED_PINGS_MAX {
             return Ok(());
         }
-        let seconds = PING_INTERVAL.as_secs() * u64::from(self.missed.get());
+        let seconds = PING_INTERVAL.as_secs() * u64::from(self.missed_pings.get());
         Err(format!("the node's main thread has not responded for {seconds} s"))
     }
 
@@ -279,19 +279,19 @@ impl HealthService {
     /// Checks that a linearizable read succeeds. Local state does not show whether the leader still
     /// has a quorum, or is receiving this node's messages.
     async fn check_read(&self) -> Result<(), String> {
-        let read = timeout(self.read_max, self.ask(HealthQuery::Read)).await;
+        let read = timeout(self.read_timeout, self.query_driver(HealthQuery::Read)).await;
         match read.map(|reply| reply.map(|reply| reply.result)) {
             Ok(Some(Ok(_))) => Ok(()),
             Ok(Some(Err(_))) => Err(NO_LEADER.to_owned()),
             Ok(None) => Err(STOPPING.to_owned()),
-            Err(_) => Err(format!("a read timed out after {} ms", self.read_max.as_millis())),
+            Err(_) => Err(format!("a read timed out after {} ms", self.read_timeout.as_millis())),
         }
     }
 
     /// Checks the node's local state, waiting briefly for it to catch up.
     async fn check_state(&self) -> Result<(), String> {
         let deadline = Instant::now() + QUERY_TIMEOUT;
-        let mut goal = None;
+        let mut target = None;
         loop {
             let health = self.query_until(deadline).await?;
             if health.stopping {
@@ -303,21 +303,21 @@ impl HealthService {
             if health.is_excluded_from_majority {
                 return Err("the node has lost data and does not count towards a quorum".to_owned());
             }
-            if STALLED_AFTER <= health.disk_wait {
+            if STALL_THRESHOLD <= health.disk_wait {
                 return Err("the disk has stalled".to_owned());
             }
             if !health.has_leader {
                 return Err(NO_LEADER.to_owned());
             }
             // Fix the target index up front, because the commit index keeps moving under load.
-            let goal = *goal.get_or_insert(health.committed);
+            let target = *target.get_or_insert(health.committed);
             let applied = health.status.applied;
-            if goal <= applied {
+            if target <= applied {
                 return Ok(());
             }
             if deadline <= Instant::now() + POLL_INTERVAL {
-                let behind = health.committed.0.saturating_sub(applied.0);
-                return Err(format!("the node is {behind} entries behind"));
+                let lag = health.committed.0.saturating_sub(applied.0);
+                return Err(format!("the node is {lag} entries behind"));
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -327,15 +327,15 @@ impl HealthService {
     /// liveness probe.
     async fn health(&self, query: &str) -> HttpResponse {
         let is_local = query.split('&').any(|pair| pair == "serializable=true");
-        let checked = if is_local { self.check_live() } else { self.check_ready().await };
-        let is_healthy = checked.is_ok();
+        let result = if is_local { self.check_live() } else { self.check_ready().await };
+        let is_healthy = result.is_ok();
         let status = if is_healthy { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-        let reason = checked.err().unwrap_or_default();
+        let reason = result.err().unwrap_or_default();
         (status, JSON, json!({ "health": is_healthy.to_string(), "reason": reason }).to_string())
     }
 
     async fn metrics(&self) -> Result<HttpResponse, String> {
-        let deadline = Instant::now() + REPORT_MAX;
+        let deadline = Instant::now() + REPORT_TIMEOUT;
         let (instruments, health) = self.report(deadline).await?;
         let disk = &self.host.disk;
         let disk = disk.size(&instruments.context.node.data_dir, deadline).await;
@@ -344,7 +344,7 @@ impl HealthService {
     }
 
     async fn status(&self) -> Result<HttpResponse, String> {
-        let (instruments, health) = self.report(Instant::now() + REPORT_MAX).await?;
+        let (instruments, health) = self.report(Instant::now() + REPORT_TIMEOUT).await?;
         let text = format!("{}\n", status_page(instruments, &health));
         Ok((StatusCode::OK, JSON, text))
     }
@@ -361,7 +361,7 @@ impl HealthService {
         if !self.started.get() {
             return Err(STARTING.to_owned());
         }
-        let query = tokio::time::timeout_at(deadline, self.ask(HealthQuery::State)).await;
+        let query = tokio::time::timeout_at(deadline, self.query_driver(HealthQuery::State)).await;
         match query {
             Ok(health) => health.ok_or_else(|| STOPPING.to_owned()),
             Err(_) => Err("the node's main thread is busy".to_owned()),
@@ -369,27 +369,27 @@ impl HealthService {
     }
 
     /// Queries the driver. Returns `None` if it has exited.
-    async fn ask<T>(&self, query: fn(oneshot::Sender<T>) -> HealthQuery) -> Option<T> {
+    async fn query_driver<T>(&self, query: fn(oneshot::Sender<T>) -> HealthQuery) -> Option<T> {
         let (sender, response) = oneshot::channel();
         self.driver.send(query(sender)).await.ok()?;
         response.await.ok()
     }
 
     /// Pings the driver periodically until it exits.
-    async fn watch(&self) {
+    async fn ping_driver(&self) {
         loop {
-            let mut query = std::pin::pin!(self.ask(HealthQuery::State));
+            let mut query = std::pin::pin!(self.query_driver(HealthQuery::State));
             let response = loop {
                 match timeout(PING_INTERVAL, &mut query).await {
                     Ok(response) => break response,
                     // Before its first response, the node may be reading the WAL, which can take
                     // arbitrarily long.
                     Err(_) if !self.started.get() => (),
-                    Err(_) => self.missed.set(self.missed.get().saturating_add(1)),
+                    Err(_) => self.missed_pings.set(self.missed_pings.get().saturating_add(1)),
                 }
             };
             self.started.set(true);
-            self.missed.set(0);
+            self.missed_pings.set(0);
             if response.is_none() {
                 return;
             }
@@ -398,6 +398,6 @@ impl HealthService {
     }
 }
 
-fn unavailable(why: String) -> HttpResponse {
-    (StatusCode::SERVICE_UNAVAILABLE, PLAIN, why + "\n")
+fn unavailable(reason: String) -> HttpResponse {
+    (StatusCode::SERVICE_UNAVAILABLE, PLAIN, reason + "\n")
 }

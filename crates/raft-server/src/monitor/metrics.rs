@@ -22,7 +22,7 @@ use raft_replica::PeerStatus;
 pub(crate) use self::file_system::{DiskSize, FileSystem};
 use self::text::{Labels, MetricsText};
 use crate::driver::NodeHealth;
-use crate::latency::{BucketCounts, LIMITS};
+use crate::latency::{BUCKET_BOUNDS, BucketCounts};
 use crate::program;
 use crate::service::ServiceContext;
 use crate::transport::PeerLink;
@@ -47,7 +47,7 @@ pub(crate) struct HostStats {
 }
 
 impl HostStats {
-    pub(crate) fn of_this_process() -> Self {
+    pub(crate) fn new() -> Self {
         Self { start_time: process::start_time(), disk: FileSystem::default() }
     }
 }
@@ -74,7 +74,7 @@ impl Instruments {
     fn write_identity(&self, text: &mut MetricsText) {
         let node = &self.context.node;
         let build = Labels::new("version", program::version());
-        let build = build.and("level", node.identity.used().level);
+        let build = build.and("level", node.identity.active_versions().level);
         let help = "The binary version and the cluster's format version. Always 1.";
         text.gauges("raft_build_info", help, [(build, 1)]);
         let identity = Labels::new("cluster", &node.config.name).and("node", node.id.0);
@@ -87,10 +87,10 @@ impl Instruments {
         let counters = &self.context.node.counters;
         let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
         text.gauge("raft_has_leader", "1 if a leader is known.", has_leader);
-        let leads = status.leader == Some(status.id);
-        text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(leads));
-        let votes = health.is_member && !health.is_excluded_from_majority && !status.is_learner;
-        text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(votes));
+        let is_leader = status.leader == Some(status.id);
+        text.gauge("raft_is_leader", "1 if the node is the leader.", u8::from(is_leader));
+        let is_voter = health.is_member && !health.is_excluded_from_majority && !status.is_learner;
+        text.gauge("raft_is_voter", "1 if the node is a voter.", u8::from(is_voter));
         text.gauge("raft_term", "The current term.", status.term.0);
         text.counter(
             "raft_leader_changes_total",
@@ -123,12 +123,10 @@ impl Instruments {
     }
 
     fn write_requests(&self, text: &mut MetricsText, health: &NodeHealth) {
-        let responses = self
-            .context
-            .handle
-            .responses()
-            .all()
-            .map(|(kind, end, count)| (Labels::new("kind", kind).and("end", end), count));
+        let responses =
+            self.context.handle.responses().all().map(|(kind, outcome, count)| {
+                (Labels::new("kind", kind).and("end", outcome), count)
+            });
         text.counters(
             "raft_requests_total",
             "Completed client requests, by type and outcome.",
@@ -136,7 +134,7 @@ impl Instruments {
         );
         text.gauge("raft_requests_waiting", "Pending client requests.", health.requests_waiting);
         let name = "raft_stage_seconds";
-        text.begin(name, "histogram", "Write latency, by stage.");
+        text.write_header(name, "histogram", "Write latency, by stage.");
         for (stage, times) in self.context.node.stages.buckets() {
             let stage = Labels::new("stage", stage.replace(' ', "_"));
             text.histogram(name, &stage, stage_buckets(&times), times.sum);
@@ -161,7 +159,7 @@ impl Instruments {
         text.counters(
             "raft_snapshots_total",
             "Snapshots that the node has built, started sending, or installed.",
-            snapshots.map(|(what, count)| (Labels::new("what", what), read(count))),
+            snapshots.map(|(action, count)| (Labels::new("what", action), read(count))),
         );
     }
 
@@ -196,8 +194,8 @@ impl Instruments {
             "raft_peer_behind_entries",
             "On the leader, the entries that this peer has not yet persisted. Otherwise 0.",
             peers.iter().map(|peer| {
-                let behind = |peer: &PeerStatus| status.last.0.saturating_sub(peer.matched.0);
-                (peer.label(), peer.progress.map_or(0, behind))
+                let lag = |peer: &PeerStatus| status.last.0.saturating_sub(peer.matched.0);
+                (peer.label(), peer.progress.map_or(0, lag))
             }),
         );
         text.counters(
@@ -205,20 +203,20 @@ impl Instruments {
             "Messages to this peer that could not be sent.",
             peers.iter().map(|peer| (peer.label(), peer.link.map_or(0, |link| link.dropped))),
         );
-        let refused = read(&self.context.node.counters.messages_dropped)
+        let rejected = read(&self.context.node.counters.messages_dropped)
             + self.inbound.refused()
             + self.inbound.unreadable();
         text.counter(
             "raft_messages_refused_total",
             "Rejected peer messages and connections.",
-            refused,
+            rejected,
         );
     }
 
     fn write_state(&self, text: &mut MetricsText, health: &NodeHealth) {
         let budget = &self.context.node.budget;
         text.gauge("raft_keys", "The number of keys.", health.status.items);
-        let [state, log, snapshot] = budget.parts();
+        let [state, log, snapshot] = budget.usage();
         text.gauge("raft_data_bytes", "The total size of all keys and values.", budget.data());
         text.gauge("raft_state_bytes", "Memory used by keys and values.", state);
         text.gauge("raft_history_bytes", "Memory used by the revision history.", budget.history());
@@ -276,7 +274,7 @@ impl Instruments {
                  failed TLS handshake.",
             self.ports.iter().flat_map(|(port, limit)| {
                 [("full", limit.refused()), ("silent", limit.silent()), ("tls", limit.untrusted())]
-                    .map(|(why, count)| (Labels::new("port", port).and("why", why), count))
+                    .map(|(reason, count)| (Labels::new("port", port).and("why", reason), count))
             }),
         );
         text.counter(
@@ -307,7 +305,10 @@ impl Instruments {
         text.gauges(
             "raft_certificate_expiry_seconds",
             "The Unix time at which a certificate in use expires, or 0 without TLS.",
-            ["node", "ca"].into_iter().zip(expiry).map(|(of, at)| (Labels::new("of", of), at)),
+            ["node", "ca"]
+                .into_iter()
+                .zip(expiry)
+                .map(|(owner, at)| (Labels::new("of", owner), at)),
         );
     }
 }
@@ -332,5 +333,5 @@ fn read(counter: &AtomicU64) -> u64 {
 
 /// Each bucket's upper bound and count.
 fn stage_buckets(times: &BucketCounts) -> impl Iterator<Item = (Duration, u64)> {
-    LIMITS.into_iter().chain([Duration::MAX]).zip(times.counts)
+    BUCKET_BOUNDS.into_iter().chain([Duration::MAX]).zip(times.counts)
 }

@@ -26,8 +26,8 @@ impl Clock {
     pub(crate) fn timer(self, at: Instant) -> tokio::time::Instant {
         /// Later deadlines are clamped to this limit, because the largest instants would overflow
         /// the timer.
-        const FAR: Duration = Duration::from_hours(365 * 24);
-        self.start + at.since(Instant::default()).min(FAR)
+        const DELAY_MAX: Duration = Duration::from_hours(365 * 24);
+        self.start + at.since(Instant::default()).min(DELAY_MAX)
     }
 }
 

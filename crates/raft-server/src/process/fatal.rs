@@ -20,7 +20,7 @@ use crate::logging;
 static EXIT_FILE: Mutex<Option<File>> = Mutex::new(None);
 
 /// The timeout for writing the exit file, which may be on the hung disk.
-const WRITE_MAX: Duration = Duration::from_secs(1);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Why a node exited or failed to start. `docs/reference/nodes.md` lists the names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -119,32 +119,32 @@ pub(crate) fn open_exit_file() -> io::Result<()> {
 /// Writes the first cause to the exit file, if there is one. Later callers block until the first
 /// has finished, so that they do not exit mid-write.
 pub(crate) fn report_exit(cause: Cause, message: impl Display) {
-    let mut unwritten = EXIT_FILE.lock();
-    let Some(mut file) = unwritten.take() else { return };
+    let mut exit_file = EXIT_FILE.lock();
+    let Some(mut file) = exit_file.take() else { return };
     let report = serde_json::json!({"cause": cause.name(), "message": message.to_string()});
     let (done, written) = mpsc::sync_channel(1);
     let write = move || done.send(file.write_all(format!("{report}\n").as_bytes()));
     // Errors are ignored: the log and the exit code remain.
     drop(thread::Builder::new().name("exit file".to_owned()).spawn(write));
-    drop(written.recv_timeout(WRITE_MAX));
+    drop(written.recv_timeout(WRITE_TIMEOUT));
 }
 
 /// The timeout for reporting a panic. The report goes to standard error, which may be a pipe
 /// without an active reader.
-const REPORT_MAX: Duration = Duration::from_secs(3);
+const PANIC_REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Logs the reason and exits immediately. After a disk error, the node must not acknowledge, retry
 /// or clean up anything: data that one fsync failed to write is lost, even if the next fsync
 /// succeeds. After a restart, the node reads what is actually on disk.
 #[expect(clippy::exit, reason = "continuing could acknowledge data that is not durable")]
-pub(crate) fn end(cause: impl Into<Cause>, what: impl Display) -> ! {
+pub(crate) fn exit(cause: impl Into<Cause>, message: impl Display) -> ! {
     let cause = cause.into();
-    tracing::error!(cause = %cause.name(), "{what}; exiting");
+    tracing::error!(cause = %cause.name(), "{message}; exiting");
     if !tracing::dispatcher::has_been_set() {
         // Tests and embedding applications may not have set up logging.
-        drop(writeln!(io::stderr(), "error: a node is terminating the process: {what}"));
+        drop(writeln!(io::stderr(), "error: a node is terminating the process: {message}"));
     }
-    report_exit(cause, what);
+    report_exit(cause, message);
     flush_before_exit();
     std::process::exit(1)
 }
@@ -163,7 +163,7 @@ pub fn abort_on_panic() {
     std::panic::set_hook(Box::new(move |panic| {
         // If this thread cannot be spawned, the report has no timeout. Write it anyway, because it
         // may be the only record of the error.
-        drop(thread::Builder::new().name("last words".to_owned()).spawn(abort_later));
+        drop(thread::Builder::new().name("last words".to_owned()).spawn(abort_after_timeout));
         if let Some(index) = raft_replica::take_unfinished_entry() {
             tracing::error!("panic while applying log entry {index}; {PANIC_IN_APPLY}");
         }
@@ -176,7 +176,7 @@ pub fn abort_on_panic() {
 }
 
 #[expect(clippy::disallowed_methods, reason = "this is a timeout, with no event to wait for")]
-fn abort_later() {
-    thread::sleep(REPORT_MAX);
+fn abort_after_timeout() {
+    thread::sleep(PANIC_REPORT_TIMEOUT);
     std::process::abort();
 }

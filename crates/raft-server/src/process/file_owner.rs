@@ -16,15 +16,15 @@ use rustix::thread::{CapabilitySet, capabilities, set_capabilities};
 /// capabilities.
 ///
 /// This applies to the calling thread, and to the threads that it starts later.
-pub(crate) fn follow_owner_of(data_dir: &Path) {
+pub(crate) fn adopt_file_owner(data_dir: &Path) {
     if geteuid().is_root()
-        && let Err(error) = follow(data_dir)
+        && let Err(error) = set_fs_owner(data_dir)
     {
         tracing::warn!(%error, "new files in {} will be owned by root", data_dir.display());
     }
 }
 
-fn follow(data_dir: &Path) -> io::Result<()> {
+fn set_fs_owner(data_dir: &Path) -> io::Result<()> {
     let identity = absolute(data_dir.join("IDENTITY"))?;
     let Some(owner) = identity.ancestors().find_map(|path| path.metadata().ok()) else {
         return Ok(());
@@ -36,11 +36,11 @@ fn follow(data_dir: &Path) -> io::Result<()> {
         return Ok(());
     }
     let death_signal = parent_process_death_signal()?;
-    let dumps = dumpable_behavior()?;
+    let dumpable = dumpable_behavior()?;
     setfsgid(Gid::from_raw(owner.gid()));
     setfsuid(Uid::from_raw(owner.uid()));
     // The kernel resets these three when the fsuid changes.
     set_capabilities(None, caps)?;
     set_parent_process_death_signal(death_signal)?;
-    Ok(set_dumpable_behavior(dumps)?)
+    Ok(set_dumpable_behavior(dumpable)?)
 }

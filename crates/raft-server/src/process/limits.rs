@@ -45,10 +45,10 @@ impl Limits {
                 hint: "raise the limit with `ulimit -n`, or with systemd's LimitNOFILE".to_owned(),
             });
         }
-        Ok(Self::within(limit, threads))
+        Ok(Self::from_descriptors(limit, threads))
     }
 
-    fn within(descriptors: usize, threads: usize) -> Self {
+    fn from_descriptors(descriptors: usize, threads: usize) -> Self {
         let threads = threads.min(descriptors / THREADS_DIVISOR / DESCRIPTORS_PER_THREAD);
         let reserve = RESERVE.min(descriptors / 2);
         let clients = (descriptors - reserve).saturating_sub(DESCRIPTORS_PER_THREAD * threads);
@@ -62,14 +62,14 @@ mod tests {
 
     #[test]
     fn connection_limits_leave_descriptors_for_files() {
-        let within = |descriptors, threads| {
-            let Limits { clients, peers, threads } = Limits::within(descriptors, threads);
+        let from_descriptors = |descriptors, threads| {
+            let Limits { clients, peers, threads } = Limits::from_descriptors(descriptors, threads);
             [clients, peers, threads]
         };
-        assert_eq!(within(128, 0), [64, 32, 0]);
-        assert_eq!(within(128, 64), [56, 32, 2]);
-        assert_eq!(within(1024, 0), [768, 128, 0]);
-        assert_eq!(within(1 << 20, 64), [(1 << 20) - 512, 128, 64]);
-        assert_eq!(within(usize::MAX, 0), [usize::MAX - 256, 128, 0]);
+        assert_eq!(from_descriptors(128, 0), [64, 32, 0]);
+        assert_eq!(from_descriptors(128, 64), [56, 32, 2]);
+        assert_eq!(from_descriptors(1024, 0), [768, 128, 0]);
+        assert_eq!(from_descriptors(1 << 20, 64), [(1 << 20) - 512, 128, 64]);
+        assert_eq!(from_descriptors(usize::MAX, 0), [usize::MAX - 256, 128, 0]);
     }
 }

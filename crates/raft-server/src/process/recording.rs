@@ -22,18 +22,18 @@ use super::clock::wall_ms;
 use super::private_files::FILE_MODE;
 
 /// The flush interval.
-const FLUSH_EVERY: Duration = Duration::from_millis(250);
+const FLUSH_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The buffer size that triggers an early flush.
 const FLUSH_BYTES: usize = 1 << 20;
 
 /// If the buffer reaches this size, the disk is too slow and recording stops. It never blocks the
 /// node.
-const BUFFER_MAX: usize = 256 << 20;
+const BUFFER_BYTES_MAX: usize = 256 << 20;
 
 /// The timeouts for the final flush: on a fatal error, and on a graceful shutdown.
-const EXIT_FLUSH_MAX: Duration = Duration::from_secs(1);
-const FINISH_MAX: Duration = Duration::from_secs(3);
+const EXIT_FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
+const FINISH_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The process-wide recording, so that the panic hook can flush it.
 static EXIT_FLUSH: OnceLock<Arc<SharedBuffer>> = OnceLock::new();
@@ -58,7 +58,7 @@ struct Buffer {
     /// Whether the thread is writing bytes that it has taken from `bytes`.
     writing: bool,
     /// Whether another thread is waiting for a flush.
-    urgent: bool,
+    flush_requested: bool,
     /// Whether the recording has ended, because the buffer was full or the disk failed.
     has_ended: bool,
 }
@@ -70,7 +70,7 @@ impl Recording {
         let path = dir.join(format!("{id}-{}.raftrec", wall_ms()));
         let file = File::options().write(true).create_new(true).mode(FILE_MODE).open(&path)?;
         tracing::info!(node = %id, file = %path.display(), "recording");
-        let shared = SharedBuffer::write_into(path, file)?;
+        let shared = SharedBuffer::spawn_writer(path, file)?;
         drop(EXIT_FLUSH.set(Arc::clone(&shared)));
         Ok(Self { shared })
     }
@@ -82,7 +82,7 @@ impl Recording {
 
     /// Flushes the rest of the buffer. The node must already have stopped.
     pub(crate) fn finish(self) {
-        if !self.shared.flush(FINISH_MAX) {
+        if !self.shared.flush(FINISH_TIMEOUT) {
             let file = self.shared.path.display();
             tracing::warn!(%file, "the recording is incomplete: its disk is too slow");
         }
@@ -92,7 +92,7 @@ impl Recording {
 /// Flushes the buffer before the process exits.
 pub(crate) fn flush() {
     if let Some(shared) = EXIT_FLUSH.get() {
-        shared.flush(EXIT_FLUSH_MAX);
+        shared.flush(EXIT_FLUSH_TIMEOUT);
     }
 }
 
@@ -105,7 +105,7 @@ impl Sink for BufferSink {
         if buffer.has_ended {
             return;
         }
-        if buffer.bytes.len().saturating_add(bytes.len()) > BUFFER_MAX {
+        if buffer.bytes.len().saturating_add(bytes.len()) > BUFFER_BYTES_MAX {
             buffer.has_ended = true;
             let file = self.0.path.display();
             tracing::error!(%file, "stopped recording: the disk is too slow");
@@ -121,23 +121,24 @@ impl Sink for BufferSink {
 
 impl SharedBuffer {
     /// Creates an empty buffer, and a thread that writes its content to the file.
-    fn write_into(path: PathBuf, file: impl Write + Send + 'static) -> io::Result<Arc<Self>> {
+    fn spawn_writer(path: PathBuf, file: impl Write + Send + 'static) -> io::Result<Arc<Self>> {
         let shared = Arc::new(Self { path, buffer: Mutex::default(), changed: Condvar::new() });
         let writing = Arc::clone(&shared);
         let thread = thread::Builder::new().name("recording".to_owned());
-        thread.spawn(move || writing.write_to(file))?;
+        thread.spawn(move || writing.run_flush_loop(file))?;
         Ok(shared)
     }
 
     /// Runs the flush loop until the process exits or the disk fails.
-    fn write_to(&self, mut file: impl Write) {
-        let idle = |buffer: &mut Buffer| !buffer.urgent && buffer.bytes.len() < FLUSH_BYTES;
+    fn run_flush_loop(&self, mut file: impl Write) {
+        let idle =
+            |buffer: &mut Buffer| !buffer.flush_requested && buffer.bytes.len() < FLUSH_BYTES;
         loop {
             let mut buffer = self.buffer.lock();
-            self.changed.wait_while_for(&mut buffer, idle, FLUSH_EVERY);
+            self.changed.wait_while_for(&mut buffer, idle, FLUSH_INTERVAL);
             let bytes = std::mem::take(&mut buffer.bytes);
             buffer.writing = true;
-            buffer.urgent = false;
+            buffer.flush_requested = false;
             drop(buffer);
             let written = file.write_all(&bytes);
             let mut buffer = self.buffer.lock();
@@ -159,7 +160,7 @@ impl SharedBuffer {
     /// Waits up to `timeout` for the buffer to be flushed. Returns whether it was.
     fn flush(&self, timeout: Duration) -> bool {
         let mut buffer = self.buffer.lock();
-        buffer.urgent = true;
+        buffer.flush_requested = true;
         self.changed.notify_all();
         let busy = |buffer: &mut Buffer| buffer.writing || !buffer.bytes.is_empty();
         !self.changed.wait_while_for(&mut buffer, busy, timeout).timed_out()
@@ -194,7 +195,7 @@ mod tests {
         let (may_write, writes) = channel();
         let (written, file) = channel();
         let disk = Disk { writes, written };
-        (SharedBuffer::write_into(PathBuf::from("file"), disk).unwrap(), may_write, file)
+        (SharedBuffer::spawn_writer(PathBuf::from("file"), disk).unwrap(), may_write, file)
     }
 
     const LONG: Duration = Duration::from_hours(1);

@@ -2,9 +2,9 @@
 //!
 //! A node looks up the client once per connection, and closes the connection if its entry changes.
 //!
-//! [`need_of`] is the method allowlist for restricted clients. For a client listed in the file, the
-//! node checks messages before they reach the log. For an RBAC user, the store checks them, using
-//! the same [`Rights`].
+//! [`requirement_for`] is the method allowlist for restricted clients. For a client listed in the
+//! file, the node checks messages before they reach the log. For an RBAC user, the store checks
+//! them, using the same [`Rights`].
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -50,7 +50,7 @@ pub(crate) struct KeyAccess {
 }
 
 /// The permission that a method requires.
-pub(crate) enum Need {
+pub(crate) enum Requirement {
     /// No user is required: the method handles login, or reveals no more than the monitoring
     /// endpoints.
     Nothing,
@@ -59,81 +59,83 @@ pub(crate) enum Need {
     /// Like `Client`, but the request may also write.
     Transaction,
     /// The service checks each watcher, even for an unauthenticated client.
-    KeysOfWatchers,
+    WatcherKeys,
     /// A listed client needs write permission for at least one key. The store checks the keys.
     SomeWrite,
     /// A read that is authorized per message, based on its keys.
-    Reads(Decide),
+    Reads(Authorizer),
     /// A write that is authorized per message, based on its keys.
-    Writes(Decide),
+    Writes(Authorizer),
     /// Full access is required.
-    Everything,
+    FullAccess,
 }
 
-type Decide = fn(&KeyAccess, &Bytes) -> Decision;
+type Authorizer = fn(&KeyAccess, &Bytes) -> Decision;
 
-impl Need {
+impl Requirement {
     /// Whether the method may append a command for the client.
     pub(crate) fn may_write(&self) -> bool {
-        matches!(self, Self::Transaction | Self::SomeWrite | Self::Writes(_) | Self::Everything)
+        matches!(self, Self::Transaction | Self::SomeWrite | Self::Writes(_) | Self::FullAccess)
     }
 }
 
 /// The services that reveal nothing about the data.
-const HARMLESS: [&str; 2] = ["/grpc.health.v1.", "/grpc.reflection."];
+const PUBLIC_SERVICES: [&str; 2] = ["/grpc.health.v1.", "/grpc.reflection."];
 
 /// The packages of etcd's services.
-const ETCD: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
+const ETCD_PACKAGES: [&str; 3] = ["/etcdserverpb.", "/v3lockpb.", "/v3electionpb."];
 
 /// The denial text for an undecodable message, command or query.
-const UNREADABLE: &str = "may not send a request that this node cannot decode";
+const UNDECODABLE: &str = "may not send a request that this node cannot decode";
 
 /// Denies by default: unlisted methods require full access, so a new method is never exposed by
 /// accident.
-pub(crate) fn need_of(path: &str) -> Need {
+pub(crate) fn requirement_for(path: &str) -> Requirement {
     if let Some(method) = etcd_method(path) {
-        return etcd_need_of(method);
+        return etcd_requirement_for(method);
     }
-    if HARMLESS.iter().any(|service| path.starts_with(service)) {
-        return Need::Nothing;
+    if PUBLIC_SERVICES.iter().any(|service| path.starts_with(service)) {
+        return Requirement::Nothing;
     }
     match path.strip_prefix("/raft.v1.").unwrap_or_default() {
         "ClusterRpc/GetIdentity"
         | "ClusterRpc/GetMemory"
         | "ManagementRpc/GetConfiguration"
         | "ManagementRpc/GetLeader"
-        | "ManagementRpc/Status" => Need::Nothing,
+        | "ManagementRpc/Status" => Requirement::Nothing,
         "ClusterRpc/GetDigest" | "ClusterRpc/GetTrace" | "ClusterRpc/GetMessageTrace" => {
-            Need::Client
+            Requirement::Client
         }
         // A session takes space in the state of every node.
-        "Kv/OpenSession" | "ManagementRpc/OpenSession" => Need::SomeWrite,
-        "Kv/Put" => Need::Writes(|keys, message| {
+        "Kv/OpenSession" | "ManagementRpc/OpenSession" => Requirement::SomeWrite,
+        "Kv/Put" => Requirement::Writes(|keys, message| {
             let pb::PutRequest { key, value, .. } = decode(message)?;
             keys.rights.decide_command(&Command::Put { key, value })
         }),
-        "Kv/Delete" => Need::Writes(|keys, message| {
+        "Kv/Delete" => Requirement::Writes(|keys, message| {
             keys.rights
                 .decide_command(&Command::Delete { key: decode::<pb::DeleteRequest>(message)?.key })
         }),
-        "Kv/Cas" => Need::Writes(|keys, message| {
+        "Kv/Cas" => Requirement::Writes(|keys, message| {
             let pb::CasRequest { key, expected, value, .. } = decode(message)?;
             keys.rights.decide_command(&Command::Cas { key, expected, value })
         }),
-        "Kv/Get" => Need::Reads(|keys, message| {
+        "Kv/Get" => Requirement::Reads(|keys, message| {
             keys.rights.decide_query(&Query::Get { key: decode::<pb::GetRequest>(message)?.key })
         }),
-        "Kv/Range" => Need::Reads(|keys, message| {
+        "Kv/Range" => Requirement::Reads(|keys, message| {
             let pb::RangeRequest { start, end, limit, .. } = decode(message)?;
             keys.rights.decide_query(&Query::Range { start, end, limit })
         }),
         "ManagementRpc/Propose" | "ManagementRpc/ProposeStream" => {
-            Need::Writes(|keys, message| keys.command(&decode::<pb::ProposeRequest>(message)?.data))
+            Requirement::Writes(|keys, message| {
+                keys.command(&decode::<pb::ProposeRequest>(message)?.data)
+            })
         }
-        "ManagementRpc/Query" | "Reads/QueryStream" => {
-            Need::Reads(|keys, message| keys.query(&decode::<pb::QueryRequest>(message)?.data))
-        }
-        _ => Need::Everything,
+        "ManagementRpc/Query" | "Reads/QueryStream" => Requirement::Reads(|keys, message| {
+            keys.query(&decode::<pb::QueryRequest>(message)?.data)
+        }),
+        _ => Requirement::FullAccess,
     }
 }
 
@@ -143,35 +145,35 @@ pub(crate) fn is_etcd(path: &str) -> bool {
 }
 
 fn etcd_method(path: &str) -> Option<&str> {
-    ETCD.iter().find_map(|package| path.strip_prefix(package))
+    ETCD_PACKAGES.iter().find_map(|package| path.strip_prefix(package))
 }
 
-fn etcd_need_of(method: &str) -> Need {
+fn etcd_requirement_for(method: &str) -> Requirement {
     match method.split_once('/').unwrap_or_default() {
         ("KV", "Put" | "DeleteRange")
         | ("Lease", "LeaseGrant" | "LeaseKeepAlive" | "LeaseRevoke")
         | ("Lock", "Lock" | "Unlock")
-        | ("Election", "Campaign" | "Proclaim" | "Resign") => Need::SomeWrite,
-        ("KV", "Txn") => Need::Transaction,
+        | ("Election", "Campaign" | "Proclaim" | "Resign") => Requirement::SomeWrite,
+        ("KV", "Txn") => Requirement::Transaction,
         ("KV", "Range")
         | ("Lease", "LeaseTimeToLive")
         | ("Election", "Leader" | "Observe")
         | ("Auth", "UserGet" | "RoleGet")
         | ("Cluster", "MemberList")
-        | ("Maintenance", "Alarm" | "Status") => Need::Client,
-        ("Watch", "Watch") => Need::KeysOfWatchers,
-        ("Auth", "AuthStatus" | "Authenticate") => Need::Nothing,
-        _ => Need::Everything,
+        | ("Maintenance", "Alarm" | "Status") => Requirement::Client,
+        ("Watch", "Watch") => Requirement::WatcherKeys,
+        ("Auth", "AuthStatus" | "Authenticate") => Requirement::Nothing,
+        _ => Requirement::FullAccess,
     }
 }
 
 fn decode<M: Message + Default>(message: &Bytes) -> Result<M, &'static str> {
-    M::decode(message.clone()).or(Err(UNREADABLE))
+    M::decode(message.clone()).or(Err(UNDECODABLE))
 }
 
 impl Access {
     /// Converts a client's configured permissions.
-    pub(crate) fn of(client: &str, rights: &ClientRights, has_keys: bool) -> Self {
+    pub(crate) fn from_config(client: &str, rights: &ClientRights, has_keys: bool) -> Self {
         match rights {
             ClientRights::Limited { read, write } => Self::Keys(Arc::new(KeyAccess {
                 client: client.to_owned(),
@@ -202,20 +204,26 @@ impl Access {
 
     /// Checks that the remote process may forward requests to the peer port.
     pub(crate) fn check_member(&self) -> Result<(), Status> {
-        let need = Need::Everything;
-        if file_allows(self, &need) { Ok(()) } else { Err(self.refusal(&need, false)) }
+        let requirement = Requirement::FullAccess;
+        if file_allows(self, &requirement) {
+            Ok(())
+        } else {
+            Err(self.denial_status(&requirement, false))
+        }
     }
 
     /// The error status for a call that the file does not allow.
-    pub(crate) fn refusal(&self, need: &Need, is_etcd: bool) -> Status {
-        match (self, need) {
-            (Self::None(reason, why), _) => denied(*reason, why.to_string()),
+    pub(crate) fn denial_status(&self, requirement: &Requirement, is_etcd: bool) -> Status {
+        match (self, requirement) {
+            (Self::None(reason, message), _) => denied(*reason, message.to_string()),
             (Self::Unlisted(client), _) => {
-                let why =
+                let message =
                     format!("{client} is not listed in the `access` section of the cluster file");
-                denied(Reason::Denied, format!("{DENIED}: {why}"))
+                denied(Reason::Denied, format!("{DENIED}: {message}"))
             }
-            (Self::Keys(keys), Need::SomeWrite) if !is_etcd => keys.denied("may not write any key"),
+            (Self::Keys(keys), Requirement::SomeWrite) if !is_etcd => {
+                keys.denied("may not write any key")
+            }
             (Self::Keys(keys), _) if !is_etcd => keys.denied("may only read and write keys"),
             _ => raft_etcd::status_of(StoreError::PermissionDenied),
         }
@@ -224,16 +232,19 @@ impl Access {
     /// The per-message check for a call that the gate has admitted.
     pub(crate) fn message_check(&self, path: &str) -> Option<MessageCheck> {
         let Self::Keys(keys) = self else { return None };
-        let (Need::Reads(decide) | Need::Writes(decide)) = need_of(path) else { return None };
+        let (Requirement::Reads(decide) | Requirement::Writes(decide)) = requirement_for(path)
+        else {
+            return None;
+        };
         let keys = Arc::clone(keys);
         Some(MessageCheck::new(move |message| {
-            decide(&keys, message).map_err(|what| keys.denied(what))
+            decide(&keys, message).map_err(|detail| keys.denied(detail))
         }))
     }
 }
 
 /// A checksum of all client permissions, independent of prefix order.
-pub(crate) fn checksum_of(rules: Option<&AccessRules>) -> u32 {
+pub(crate) fn access_checksum(rules: Option<&AccessRules>) -> u32 {
     let sorted = |rights: &ClientRights| match rights {
         ClientRights::Limited { read, write } => {
             json!([BTreeSet::from_iter(read), BTreeSet::from_iter(write)])
@@ -245,9 +256,9 @@ pub(crate) fn checksum_of(rules: Option<&AccessRules>) -> u32 {
     crc32c::crc32c(json!(rules).to_string().as_bytes())
 }
 
-fn denied(reason: Reason, why: String) -> Status {
+fn denied(reason: Reason, message: String) -> Status {
     raft_etcd::count_denial();
-    reason.attach(Status::permission_denied(why))
+    reason.attach(Status::permission_denied(message))
 }
 
 impl KeyAccess {
@@ -257,13 +268,13 @@ impl KeyAccess {
             return self.rights.decide_command(&Command::Propose { data: Bytes::new() });
         }
         if Request::has_tag(command) {
-            let request = Request::decode(command).or(Err(UNREADABLE))?;
+            let request = Request::decode(command).or(Err(UNDECODABLE))?;
             // Each entry takes space on every node, even if it changes no key.
             let is_allowed =
                 self.rights.allows_some_write() && self.rights.allows_request(&request);
             return if is_allowed { Ok(()) } else { Err("may not send this request") };
         }
-        self.rights.decide_command(&Command::decode(command).or(Err(UNREADABLE))?)
+        self.rights.decide_command(&Command::decode(command).or(Err(UNDECODABLE))?)
     }
 
     /// Authorizes an encoded query.
@@ -271,11 +282,11 @@ impl KeyAccess {
         if !self.has_keys {
             return self.rights.decide_query(&Query::Get { key: Bytes::new() });
         }
-        self.rights.decide_query(&Query::decode(query).or(Err(UNREADABLE))?)
+        self.rights.decide_query(&Query::decode(query).or(Err(UNDECODABLE))?)
     }
 
-    fn denied(&self, what: &str) -> Status {
-        denied(Reason::Denied, format!("{DENIED}: {} {what}", self.client))
+    fn denied(&self, detail: &str) -> Status {
+        denied(Reason::Denied, format!("{DENIED}: {} {detail}", self.client))
     }
 }
 
@@ -360,9 +371,9 @@ mod tests {
             assert!(client(&[""], &[]).command(&request.encode()).is_err(), "{request:?}");
         }
         let whole = Request::Put(put("web/a", false)).encode();
-        assert_eq!(web().command(&whole.slice(..whole.len() - 1)), Err(UNREADABLE));
+        assert_eq!(web().command(&whole.slice(..whole.len() - 1)), Err(UNDECODABLE));
         for tag in 23..=u8::MAX {
-            assert_eq!(web().command(&[&[tag], &whole[1..]].concat().into()), Err(UNREADABLE));
+            assert_eq!(web().command(&[&[tag], &whole[1..]].concat().into()), Err(UNDECODABLE));
         }
     }
 
@@ -380,8 +391,8 @@ mod tests {
             (&web, "KV/NewMethod", false),
             (&web, "Maintenance/HashKV", false),
         ] {
-            let need = need_of(&format!("/etcdserverpb.{method}"));
-            assert_eq!(file_allows(access, &need), is_allowed, "{access:?} {method}");
+            let requirement = requirement_for(&format!("/etcdserverpb.{method}"));
+            assert_eq!(file_allows(access, &requirement), is_allowed, "{access:?} {method}");
         }
     }
 
@@ -391,8 +402,8 @@ mod tests {
         let put = Command::Put { key: "web/a".into(), value: "1".into() }.encode();
         for keys in [web(), client(&[""], &[""])] {
             for bytes in [Bytes::new(), "?".into(), put.slice(..put.len() - 1)] {
-                assert_eq!(keys.command(&bytes), Err(UNREADABLE));
-                assert_eq!(keys.query(&bytes), Err(UNREADABLE));
+                assert_eq!(keys.command(&bytes), Err(UNDECODABLE));
+                assert_eq!(keys.query(&bytes), Err(UNDECODABLE));
             }
         }
     }
@@ -424,12 +435,14 @@ mod tests {
                 |prefixes: &[&str]| prefixes.iter().map(|&prefix| prefix.to_owned()).collect();
             let read = owned(read);
             let write = owned(write);
-            checksum_of(Some(&[("web".to_owned(), ClientRights::Limited { read, write })].into()))
+            access_checksum(Some(
+                &[("web".to_owned(), ClientRights::Limited { read, write })].into(),
+            ))
         };
         assert_eq!(checksum(&["a", "b"], &[]), checksum(&["b", "a"], &[]));
         assert_ne!(checksum(&["a", "b"], &[]), checksum(&["a"], &["b"]));
-        assert_eq!(checksum_of(None), raft_api::status_warnings::UNRESTRICTED_CHECKSUM);
-        assert_ne!(checksum_of(None), checksum_of(Some(&AccessRules::new())));
+        assert_eq!(access_checksum(None), raft_api::status_warnings::UNRESTRICTED_CHECKSUM);
+        assert_ne!(access_checksum(None), access_checksum(Some(&AccessRules::new())));
     }
 
     #[test]
@@ -448,8 +461,8 @@ mod tests {
             (&reader, status, true),
             (&Access::None(Reason::Denied, "unknown client".into()), status, false),
         ] {
-            let need = need_of(&format!("/raft.v1.{method}"));
-            assert_eq!(file_allows(access, &need), is_allowed, "{access:?} {method}");
+            let requirement = requirement_for(&format!("/raft.v1.{method}"));
+            assert_eq!(file_allows(access, &requirement), is_allowed, "{access:?} {method}");
         }
     }
 

@@ -29,9 +29,9 @@ impl FailedLogins {
     pub(crate) fn report(&self, node: NodeId, user: Option<&str>, from: Option<SocketAddr>) {
         self.count.fetch_add(1, Ordering::Relaxed);
         if self.throttle.allows((user.map(str::to_owned), from.map(|address| address.ip()))) {
-            let why = if user.is_some() { "wrong password" } else { "unknown user" };
+            let reason = if user.is_some() { "wrong password" } else { "unknown user" };
             let from = from.map(tracing::field::display);
-            tracing::warn!(%node, user = user.map(redacted), from, "login failed: {why}");
+            tracing::warn!(%node, user = user.map(redacted), from, "login failed: {reason}");
         }
     }
 }
@@ -46,7 +46,7 @@ pub(crate) fn log_change(
     is_replayed: bool,
 ) {
     let Some(change) = AuthChange::of_command(without_identity(command)) else { return };
-    let Some(what) = describe(change.kind()) else { return };
+    let Some(description) = describe(change.kind()) else { return };
     if !matches!(AuthChange::decode_result(result), Some(Ok(_))) {
         return;
     }
@@ -58,12 +58,12 @@ pub(crate) fn log_change(
         %node,
         user,
         role,
-        keys = permission.map(keys_of),
+        keys = permission.map(format_key_range),
         access = granted.map(|permission| permission.perm_type().as_str_name()),
         by = sender_name(command).map(redacted),
         %index,
         replayed = is_replayed.then_some(true),
-        "{what}"
+        "{description}"
     );
 }
 
@@ -90,7 +90,7 @@ fn redacted(name: &str) -> String {
     name.split_once(':').map_or_else(|| name.to_owned(), |(name, _)| format!("{name}:***"))
 }
 
-fn keys_of(permission: &Permission) -> String {
+fn format_key_range(permission: &Permission) -> String {
     let key = String::from_utf8_lossy(&permission.key);
     if permission.range_end.is_empty() {
         return key.into_owned();

@@ -40,7 +40,7 @@ use self::node::NodeFiles;
 use self::stored::StoredCertificate;
 
 /// A certificate that expires within this time is renewed.
-const RENEWED_BEFORE: Duration = Duration::days(90);
+const RENEWAL_WINDOW: Duration = Duration::days(90);
 
 const CA_VALIDITY: Duration = Duration::days(3652);
 const LEAF_VALIDITY: Duration = Duration::days(730);
@@ -93,7 +93,7 @@ const CA_KEY: &str = "ca.key";
 
 /// The trusted CAs and the certificate directory.
 struct Issuer<'a> {
-    wanted: &'a CertificatePlan,
+    plan: &'a CertificatePlan,
     dir: Directory,
     now: OffsetDateTime,
     /// Ordered newest first.
@@ -104,7 +104,7 @@ struct Issuer<'a> {
     issued: Vec<IssuedCertificate>,
     /// The certificates that this command created earlier. It may replace their keys.
     own: Vec<StoredCertificate>,
-    done: IssueReport,
+    report: IssueReport,
 }
 
 /// An existing node or client certificate.
@@ -117,11 +117,11 @@ struct IssuedCertificate {
 }
 
 /// Creates or renews the certificates.
-pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueReport, IssueError> {
-    let mut issuer = Issuer::open(wanted)?;
+pub(crate) fn issue(plan: &CertificatePlan, change: Change) -> Result<IssueReport, IssueError> {
+    let mut issuer = Issuer::open(plan)?;
     let is_first = issuer.ca_certs.is_empty();
-    let is_new = issuer.complete_ca()?;
-    let old = issuer.ca_certs.first().filter(|ca| ca.expires < issuer.now + RENEWED_BEFORE);
+    let is_new = issuer.add_ca_to_bundle()?;
+    let old = issuer.ca_certs.first().filter(|ca| ca.expires < issuer.now + RENEWAL_WINDOW);
     match change {
         // A new CA would cut the holders of these certificates off from their cluster.
         _ if is_first && !is_new && !issuer.issued.is_empty() && change != Change::AddCa => {
@@ -133,7 +133,7 @@ pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueRep
             }
             issuer.renew()?;
         }
-        _ if is_new => issuer.done.has_pending_ca = true,
+        _ if is_new => issuer.report.has_pending_ca = true,
         Change::Renew if old.is_none() => issuer.renew()?,
         // Only the operator can decide to rotate an external CA.
         Change::Renew if old.is_some_and(|old| !issuer.own.contains(old)) => {
@@ -141,42 +141,42 @@ pub(crate) fn issue(wanted: &CertificatePlan, change: Change) -> Result<IssueRep
         }
         Change::Renew | Change::AddCa => {
             issuer.add_ca()?;
-            issuer.done.has_pending_ca = true;
+            issuer.report.has_pending_ca = true;
         }
         Change::RemoveOldCas => issuer.remove_old_cas()?,
     }
     issuer.update_clients()?;
-    let Issuer { dir, own, ca_certs, done, .. } = issuer;
-    Ok(IssueReport { written: dir.commit(&own)?, ca_count: ca_certs.len(), ..done })
+    let Issuer { dir, own, ca_certs, report, .. } = issuer;
+    Ok(IssueReport { written: dir.commit(&own)?, ca_count: ca_certs.len(), ..report })
 }
 
 impl<'a> Issuer<'a> {
     /// Reads the certificates in the directory.
-    fn open(wanted: &'a CertificatePlan) -> Result<Self, IssueError> {
-        let dir = Directory::open(&wanted.dir)?;
+    fn open(plan: &'a CertificatePlan) -> Result<Self, IssueError> {
+        let dir = Directory::open(&plan.dir)?;
         let ca_certs = dir.certificates(CA)?;
-        let mut clients = wanted.clients.clone();
+        let mut clients = plan.clients.clone();
         clients.insert("admin".to_owned());
         let mut issuer = Self {
-            wanted,
+            plan,
             dir,
             now: OffsetDateTime::now_utc(),
             ca_certs,
             clients,
             issued: Vec::new(),
             own: Vec::new(),
-            done: IssueReport::default(),
+            report: IssueReport::default(),
         };
-        let in_key = issuer.dir.certificates(CA_KEY).unwrap_or_default();
-        let ca_certs = issuer.ca_certs.iter().cloned().chain(in_key);
+        let key_file_certs = issuer.dir.certificates(CA_KEY).unwrap_or_default();
+        let ca_certs = issuer.ca_certs.iter().cloned().chain(key_file_certs);
         issuer.own = ca_certs.filter(|ca| issuer.is_own_ca(ca)).collect();
 
         for name in issuer.dir.stems_with_suffix(".crt")? {
             let id = name.strip_prefix('n').and_then(|id| id.parse().ok()).map(NodeId);
             let Some(id) = id.filter(|id| id.to_string() == name) else { continue };
-            issuer.note_issued(&name, Some(id))?;
-            if wanted.nodes.iter().all(|(listed, _)| *listed != id) {
-                issuer.done.unlisted.push(id);
+            issuer.load_issued(&name, Some(id))?;
+            if plan.nodes.iter().all(|(listed, _)| *listed != id) {
+                issuer.report.unlisted.push(id);
             }
         }
 
@@ -189,10 +189,10 @@ impl<'a> Issuer<'a> {
             let found = issuer.dir.certificates(&file).unwrap_or_default();
             let has_name = found.first().is_some_and(|first| first.names.iter().any(is_client));
             if has_name || issuer.clients.contains(&name) {
-                issuer.note_issued(&name, None)?;
+                issuer.load_issued(&name, None)?;
                 issuer.clients.insert(name);
             } else {
-                issuer.done.ignored.push(file);
+                issuer.report.ignored.push(file);
             }
         }
         Ok(issuer)
@@ -200,14 +200,15 @@ impl<'a> Issuer<'a> {
 
     /// Reads a node or client certificate. It must belong to this cluster, because renewal replaces
     /// it.
-    fn note_issued(&mut self, name: &str, node: Option<NodeId>) -> Result<(), IssueError> {
+    fn load_issued(&mut self, name: &str, node: Option<NodeId>) -> Result<(), IssueError> {
         let file = format!("{name}.{}", if node.is_some() { "crt" } else { "pem" });
         let mut found = self.dir.certificates(&file)?.into_iter();
         let Some(certificate) = found.next() else { return Ok(()) };
-        let cluster = &self.wanted.cluster;
+        let cluster = &self.plan.cluster;
         let is_ours = |name: &String| {
             *name == of_any_node(cluster)
-                || client_and_cluster(name).is_some_and(|(_, of)| of.eq_ignore_ascii_case(cluster))
+                || client_and_cluster(name)
+                    .is_some_and(|(_, name_cluster)| name_cluster.eq_ignore_ascii_case(cluster))
         };
         if !certificate.names.iter().any(is_ours) {
             return Err(IssueError::OtherCluster {
@@ -224,7 +225,7 @@ impl<'a> Issuer<'a> {
 
     /// The subject common name for a node, client or CA certificate.
     fn common_name(&self, owner: &str) -> String {
-        format!("{owner} of {}", self.wanted.cluster)
+        format!("{owner} of {}", self.plan.cluster)
     }
 
     fn is_own_ca(&self, ca: &StoredCertificate) -> bool {
@@ -240,7 +241,7 @@ impl<'a> Issuer<'a> {
         let number: u32 = rand::random();
         let mut params = CertificateParams::new([])?;
         params.distinguished_name =
-            named(&format!("{} {number:08x}", self.common_name("authority")));
+            distinguished_name(&format!("{} {number:08x}", self.common_name("authority")));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.not_before = self.now - CLOCK_SKEW_MAX;
@@ -253,16 +254,16 @@ impl<'a> Issuer<'a> {
             params.use_authority_key_identifier_extension = true;
             pem += &params.signed_by(&key, &old)?.pem();
         }
-        self.dir.plan(CA_KEY, format!("{}{pem}", key.serialize_pem()));
-        self.complete_ca().map(drop)
+        self.dir.stage(CA_KEY, format!("{}{pem}", key.serialize_pem()));
+        self.add_ca_to_bundle().map(drop)
     }
 
     /// Adds the CA in `ca.key` to `ca.crt`, and returns whether it did. This also recovers from a
     /// crash between writing the two files.
-    fn complete_ca(&mut self) -> Result<bool, IssueError> {
+    fn add_ca_to_bundle(&mut self) -> Result<bool, IssueError> {
         // A key file created by another tool contains no certificate.
-        let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
-        let Some(newest) = in_key.into_iter().next() else { return Ok(false) };
+        let key_file_certs = self.dir.certificates(CA_KEY).unwrap_or_default();
+        let Some(newest) = key_file_certs.into_iter().next() else { return Ok(false) };
         if self.ca_certs.iter().any(|ca| ca.public_key == newest.public_key) {
             return Ok(false);
         }
@@ -276,7 +277,7 @@ impl<'a> Issuer<'a> {
             }
         }
         self.ca_certs.insert(0, newest);
-        self.dir.plan(CA, self.roots());
+        self.dir.stage(CA, self.roots());
         Ok(true)
     }
 
@@ -291,7 +292,7 @@ impl<'a> Issuer<'a> {
     }
 
     fn renew(&mut self) -> Result<(), IssueError> {
-        let CertificatePlan { cluster, nodes, .. } = self.wanted;
+        let CertificatePlan { cluster, nodes, .. } = self.plan;
         // Report a corrupt key now, rather than when the certificates expire.
         if self.dir.read(CA_KEY)?.is_some() {
             self.signing_ca()?;
@@ -301,23 +302,23 @@ impl<'a> Issuer<'a> {
             let key_file = format!("{id}.key");
             let mut names = BTreeSet::from([of_node(cluster, id.0), of_any_node(cluster)]);
             names.extend(hosts.iter().cloned());
-            if self.is_good(&file, &key_file, &names)? {
+            if self.is_up_to_date(&file, &key_file, &names)? {
                 continue;
             }
             // Stagger expiry so that a quorum's certificates never expire on the same day.
             let weeks = i64::try_from(id.0 % 52).expect("the value is below 52");
             let expires = self.now + LEAF_VALIDITY - Duration::weeks(weeks);
-            let (certificate, key) = self.leaf(&id.to_string(), Some(*id), names, expires)?;
-            self.dir.plan(&key_file, key);
-            self.dir.plan(&file, certificate);
+            let (certificate, key) = self.issue_leaf(&id.to_string(), Some(*id), names, expires)?;
+            self.dir.stage(&key_file, key);
+            self.dir.stage(&file, certificate);
         }
         for client in &self.clients {
             let file = format!("{client}.pem");
             let names = BTreeSet::from([of_client(cluster, client)]);
-            if !self.is_good(&file, &file, &names)? {
+            if !self.is_up_to_date(&file, &file, &names)? {
                 let (certificate, key) =
-                    self.leaf(client, None, names, self.now + LEAF_VALIDITY)?;
-                self.dir.plan(&file, format!("{certificate}{key}{}", self.roots()));
+                    self.issue_leaf(client, None, names, self.now + LEAF_VALIDITY)?;
+                self.dir.stage(&file, format!("{certificate}{key}{}", self.roots()));
             }
         }
         Ok(())
@@ -325,7 +326,12 @@ impl<'a> Issuer<'a> {
 
     /// Whether a certificate has these names, was issued by the newest CA, is not due for renewal,
     /// and matches its key.
-    fn is_good(&self, file: &str, key: &str, names: &BTreeSet<String>) -> Result<bool, IssueError> {
+    fn is_up_to_date(
+        &self,
+        file: &str,
+        key: &str,
+        names: &BTreeSet<String>,
+    ) -> Result<bool, IssueError> {
         let issued = self.issued.iter().find(|issued| issued.file == file);
         let chain = self.dir.read(file)?;
         let key = self.dir.read(key)?;
@@ -338,13 +344,18 @@ impl<'a> Issuer<'a> {
         let path = certificate.path_to(&self.ca_certs[..1], rest);
         // A node works without host names, so an externally issued certificate may omit them.
         let may_lack_names = node.is_some() && !self.own.contains(certificate);
-        Ok(path.is_some_and(|path| self.now + RENEWED_BEFORE < path.chain)
+        Ok(path.is_some_and(|path| self.now + RENEWAL_WINDOW < path.chain)
             && (may_lack_names || certificate.names.is_superset(names))
-            && self.flaw(*node, chain, key).is_none())
+            && self.validation_error(*node, chain, key).is_none())
     }
 
     /// Returns why a node or client certificate is currently unusable with this key, if it is.
-    fn flaw(&self, node: Option<NodeId>, chain: Vec<u8>, key: Vec<u8>) -> Option<String> {
+    fn validation_error(
+        &self,
+        node: Option<NodeId>,
+        chain: Vec<u8>,
+        key: Vec<u8>,
+    ) -> Option<String> {
         let roots = self.roots().into_bytes();
         let Some(id) = node else {
             return match Credentials::from_pem(&chain, &key, &roots) {
@@ -354,7 +365,7 @@ impl<'a> Issuer<'a> {
         };
         let paths = [format!("{id}.crt"), format!("{id}.key"), CA.to_owned()].map(PathBuf::from);
         let files = NodeFiles { paths, contents: [chain, key, roots] };
-        files.check(&self.wanted.cluster, id).err().map(|error| error.to_string())
+        files.check(&self.plan.cluster, id).err().map(|error| error.to_string())
     }
 
     /// The newest CA and its key.
@@ -367,12 +378,12 @@ impl<'a> Issuer<'a> {
                 Ok(rcgen::Issuer::from_ca_cert_der(&newest.der[..].into(), key)?)
             }
             Ok(_) => Err(IssueError::WrongKey { path }),
-            Err(why) => Err(IssueError::UnusableKey { path, why }),
+            Err(reason) => Err(IssueError::UnusableKey { path, reason }),
         }
     }
 
     /// Issues a node or client certificate, and returns it with its key.
-    fn leaf(
+    fn issue_leaf(
         &self,
         owner: &str,
         node: Option<NodeId>,
@@ -381,7 +392,7 @@ impl<'a> Issuer<'a> {
     ) -> Result<(String, String), IssueError> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         let mut params = CertificateParams::new(Vec::from_iter(names))?;
-        params.distinguished_name = named(&self.common_name(owner));
+        params.distinguished_name = distinguished_name(&self.common_name(owner));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         if node.is_some() {
             params.extended_key_usages.push(ExtendedKeyUsagePurpose::ServerAuth);
@@ -394,40 +405,45 @@ impl<'a> Issuer<'a> {
         let certificate = params.signed_by(&key, &self.signing_ca()?)?.pem();
         let key = key.serialize_pem();
         let signed = StoredCertificate::all(certificate.as_bytes()).unwrap_or_default();
-        let flaw = if signed.iter().all(|leaf| self.newest_ca().has_issued(leaf)) {
-            self.flaw(node, certificate.clone().into(), key.clone().into())
+        let problem = if signed.iter().all(|leaf| self.newest_ca().has_issued(leaf)) {
+            self.validation_error(node, certificate.clone().into(), key.clone().into())
         } else {
             Some("this command cannot copy a subject that repeats an attribute, such as DC".into())
         };
-        match flaw {
+        match problem {
             None => Ok((certificate + &self.cross_certificate(), key)),
-            Some(why) => Err(IssueError::UnusableCa { path: self.dir.path(CA), why }),
+            Some(reason) => Err(IssueError::UnusableCa { path: self.dir.path(CA), reason }),
         }
     }
 
     /// The newest CA's certificate, cross-signed by an older CA. Empty unless the older CA is still
     /// trusted.
     fn cross_certificate(&self) -> String {
-        let in_key = self.dir.certificates(CA_KEY).unwrap_or_default();
-        let is_link = |certificate: &&StoredCertificate| {
+        let key_file_certs = self.dir.certificates(CA_KEY).unwrap_or_default();
+        let is_cross_certificate = |certificate: &&StoredCertificate| {
             certificate.public_key == self.newest_ca().public_key
                 && self.ca_certs[1..].iter().any(|old| old.has_issued(certificate))
         };
-        in_key.iter().skip(1).filter(is_link).map(StoredCertificate::pem).collect()
+        key_file_certs
+            .iter()
+            .skip(1)
+            .filter(is_cross_certificate)
+            .map(StoredCertificate::pem)
+            .collect()
     }
 
     /// Stops trusting all but the newest CA, unless a certificate still depends on an old one.
     fn remove_old_cas(&mut self) -> Result<(), IssueError> {
         let old = self.ca_certs.split_off(1);
         for IssuedCertificate { file, node, certificate, rest } in &self.issued {
-            let leads_to = |ca_certs| certificate.path_to(ca_certs, rest).is_some();
-            if leads_to(&old) && !leads_to(&self.ca_certs) {
-                let unlisted = node.filter(|id| self.done.unlisted.contains(id));
+            let chains_to = |ca_certs| certificate.path_to(ca_certs, rest).is_some();
+            if chains_to(&old) && !chains_to(&self.ca_certs) {
+                let unlisted = node.filter(|id| self.report.unlisted.contains(id));
                 return Err(IssueError::InUse { path: self.dir.path(file), unlisted });
             }
         }
         if !old.is_empty() {
-            self.dir.plan(CA, self.roots());
+            self.dir.stage(CA, self.roots());
         }
         Ok(())
     }
@@ -443,16 +459,16 @@ impl<'a> Issuer<'a> {
             // The file contains the client certificate, the key and the CA bundle, in that order.
             let start = content.split_once(KEY_END).map(|(start, _)| start);
             let Some(start) = start.filter(|start| start.contains("CERTIFICATE")) else { continue };
-            let wanted = format!("{start}{KEY_END}\n{}", self.roots());
-            if wanted != content {
-                self.dir.plan(&file, wanted);
+            let updated = format!("{start}{KEY_END}\n{}", self.roots());
+            if updated != content {
+                self.dir.stage(&file, updated);
             }
         }
         Ok(())
     }
 }
 
-fn named(name: &str) -> DistinguishedName {
+fn distinguished_name(name: &str) -> DistinguishedName {
     let mut distinguished = DistinguishedName::new();
     distinguished.push(DnType::CommonName, name);
     distinguished

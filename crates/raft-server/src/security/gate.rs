@@ -12,13 +12,13 @@ use raft_etcd::{RootState, TokenState};
 use raft_kv::auth::{Auth, Identity};
 use raft_kv::request::StoreError;
 
-use super::access::{Access, Need};
+use super::access::{Access, Requirement};
 
 /// A node's view of the auth state.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Users<'a> {
     pub(crate) auth: &'a Auth,
-    pub(crate) recency: Recency,
+    pub(crate) freshness: AuthFreshness,
     /// Whether the node tried to catch up for this call, but could not reach a leader.
     pub(crate) lacks_leader: bool,
     pub(crate) root: RootState,
@@ -28,7 +28,7 @@ pub(crate) struct Users<'a> {
 
 /// How fresh the node's auth state is, from stalest to freshest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Recency {
+pub(crate) enum AuthFreshness {
     /// The node has not caught up since startup. Its snapshot may be missing auth changes that it
     /// had applied before the restart.
     Stale,
@@ -75,7 +75,7 @@ pub(crate) fn decide(
     access: &Access,
     token: &TokenState,
     users: &Users<'_>,
-    need: &Need,
+    requirement: &Requirement,
 ) -> Decision {
     if matches!(access, Access::None(..)) {
         return Decision::Deny(GateError::ClusterFile);
@@ -86,35 +86,37 @@ pub(crate) fn decide(
         && users.root == RootState::Postponed
         && !users.auth.is_enabled()
     {
-        return decide(&Access::Open(Some(Arc::clone(name))), token, users, need);
+        return decide(&Access::Open(Some(Arc::clone(name))), token, users, requirement);
     }
     let identity = identify(access, token, users);
-    if users.recency == Recency::Stale && depends_on_users(access, token, need) {
+    if users.freshness == AuthFreshness::Stale && depends_on_users(access, token, requirement) {
         return Decision::CatchUp(Missing::Changes);
     }
-    if let Some(missing) = missing(&identity, token, users, need) {
+    if let Some(missing) = missing(&identity, token, users, requirement) {
         return Decision::CatchUp(missing);
     }
     if !users.auth.is_enabled() || identity.is_listed() {
-        let is_allowed = file_allows(access, need);
+        let is_allowed = file_allows(access, requirement);
         return if is_allowed {
             Decision::Admit(identity)
         } else {
             Decision::Deny(GateError::ClusterFile)
         };
     }
-    match (check_user(&identity, users.auth, need), need) {
+    match (check_user(&identity, users.auth, requirement), requirement) {
         // As in etcd, a client without valid credentials may open a watch stream. The service then
         // rejects each watcher on it.
-        (Ok(()), _) | (_, Need::Nothing | Need::KeysOfWatchers) => Decision::Admit(identity),
+        (Ok(()), _) | (_, Requirement::Nothing | Requirement::WatcherKeys) => {
+            Decision::Admit(identity)
+        }
         (Err(error), _) => Decision::Deny(GateError::Rbac(error)),
     }
 }
 
 /// Whether the decision depends on the auth state.
-fn depends_on_users(access: &Access, token: &TokenState, need: &Need) -> bool {
-    match (access, need) {
-        (Access::Full | Access::Keys(_) | Access::Open(_), Need::Nothing) => false,
+fn depends_on_users(access: &Access, token: &TokenState, requirement: &Requirement) -> bool {
+    match (access, requirement) {
+        (Access::Full | Access::Keys(_) | Access::Open(_), Requirement::Nothing) => false,
         (Access::Full | Access::Keys(_), _) => *token != TokenState::Absent,
         _ => true,
     }
@@ -141,30 +143,31 @@ fn missing(
     identity: &Identity,
     token: &TokenState,
     users: &Users<'_>,
-    need: &Need,
+    requirement: &Requirement,
 ) -> Option<Missing> {
     let auth = users.auth;
-    if matches!(need, Need::Nothing) {
+    if matches!(requirement, Requirement::Nothing) {
         return None;
     }
     if users.root == RootState::Awaited && !auth.is_enabled() && !identity.is_listed() {
         return Some(Missing::RootPassword);
     }
-    let token_counts = auth.is_enabled() || token.may_be_newer(auth);
-    if token_counts && matches!(token, TokenState::Unchecked { .. }) {
+    let is_token_relevant = auth.is_enabled() || token.may_be_newer(auth);
+    if is_token_relevant && matches!(token, TokenState::Unchecked { .. }) {
         return Some(Missing::TokenSignature);
     }
-    let is_in_doubt = if auth.is_enabled() {
+    let may_be_stale = if auth.is_enabled() {
         // The node may not have seen a new user, key or permission yet.
-        !identity.is_listed() && check_user(identity, auth, need).is_err()
+        !identity.is_listed() && check_user(identity, auth, requirement).is_err()
     } else {
         // The node may not know that authentication is enabled, and would then propose a command
         // without the client's identity.
-        let writes_identity = *identity != Identity::Anonymous && need.may_write();
-        let has_caught_up = matches!(users.recency, Recency::Running | Recency::Current);
+        let writes_identity = *identity != Identity::Anonymous && requirement.may_write();
+        let has_caught_up =
+            matches!(users.freshness, AuthFreshness::Running | AuthFreshness::Current);
         token.may_be_newer(auth) || (writes_identity && !has_caught_up)
     };
-    if !is_in_doubt || users.recency == Recency::Current {
+    if !may_be_stale || users.freshness == AuthFreshness::Current {
         return None;
     }
     if !users.lacks_leader {
@@ -177,19 +180,23 @@ fn missing(
 }
 
 /// Whether the cluster file allows a client to call a method at all.
-pub(crate) fn file_allows(access: &Access, need: &Need) -> bool {
+pub(crate) fn file_allows(access: &Access, requirement: &Requirement) -> bool {
     match access {
         Access::Full | Access::Open(_) => true,
         Access::Unlisted(_) | Access::None(..) => false,
-        Access::Keys(keys) => match need {
-            Need::Everything => false,
-            Need::SomeWrite => keys.rights.allows_some_write(),
+        Access::Keys(keys) => match requirement {
+            Requirement::FullAccess => false,
+            Requirement::SomeWrite => keys.rights.allows_some_write(),
             _ => true,
         },
     }
 }
 
-fn check_user(identity: &Identity, auth: &Auth, need: &Need) -> Result<(), StoreError> {
+fn check_user(
+    identity: &Identity,
+    auth: &Auth,
+    requirement: &Requirement,
+) -> Result<(), StoreError> {
     let rights = auth.rights(identity)?;
-    if matches!(need, Need::Everything) { rights.check_all() } else { Ok(()) }
+    if matches!(requirement, Requirement::FullAccess) { rights.check_all() } else { Ok(()) }
 }

@@ -39,7 +39,7 @@ impl PresentedCertificate {
     }
 
     /// The remote certificate, if one was presented.
-    pub(crate) fn of<T>(stream: &TlsStream<T>) -> Option<Self> {
+    pub(crate) fn from_stream<T>(stream: &TlsStream<T>) -> Option<Self> {
         stream.remote_certificate().map(|der| Self::new(der, stream.remote_names()))
     }
 

@@ -14,15 +14,15 @@ use tonic::codegen::http::{HeaderMap, HeaderValue};
 
 use super::calls::Calls;
 use super::rbac::RbacError;
-use crate::security::access::{Need, is_etcd, need_of};
-use crate::security::gate::{Decision, GateError, Missing, Recency, Users, decide};
+use crate::security::access::{Requirement, is_etcd, requirement_for};
+use crate::security::gate::{AuthFreshness, Decision, GateError, Missing, Users, decide};
 
 /// The empty auth state used for custom state machines.
 static NO_USERS: LazyLock<Auth> = LazyLock::new(Auth::default);
 
 /// The admission state of a call.
 struct Call {
-    need: Need,
+    requirement: Requirement,
     is_etcd: bool,
     token: TokenState,
     has_caught_up: bool,
@@ -34,7 +34,7 @@ impl Calls {
         let etcd = self.connection.etcd.as_ref();
         let token = token_of(headers);
         let call = Call {
-            need: need_of(path),
+            requirement: requirement_for(path),
             is_etcd: is_etcd(path),
             token: etcd.map_or(TokenState::Absent, |etcd| state_of(etcd, token)),
             has_caught_up: false,
@@ -42,13 +42,13 @@ impl Calls {
         };
         match self.decide(&call) {
             Decision::Admit(identity) if identity == self.identity => Admission::Usual,
-            Decision::Admit(identity) => Admission::With(self.with(identity, &call)),
-            Decision::Deny(refusal) => Admission::Refused(self.status_of(refusal, &call)),
+            Decision::Admit(identity) => Admission::With(self.with_identity(identity, &call)),
+            Decision::Deny(denial) => Admission::Refused(self.status_of(denial, &call)),
             Decision::CatchUp(_) => {
                 let etcd = etcd.expect("without users, the gate decides immediately").clone();
                 let lacks_leader = etcd.lacks_leader(headers);
                 let deadline = Instant::now() + time_limit(headers);
-                let later = self.clone().admit_later(
+                let admission = self.clone().admit_later(
                     etcd,
                     call,
                     token.cloned(),
@@ -58,7 +58,7 @@ impl Calls {
                 Admission::Later(Box::pin(async move {
                     tokio::select! {
                         biased;
-                        admitted = later => admitted,
+                        admitted = admission => admitted,
                         error = lacks_leader => Err(error.into()),
                     }
                 }))
@@ -77,8 +77,8 @@ impl Calls {
     ) -> Result<Self, Status> {
         loop {
             let missing = match self.decide(&call) {
-                Decision::Admit(identity) => return Ok(self.with(identity, &call)),
-                Decision::Deny(refusal) => return Err(self.status_of(refusal, &call)),
+                Decision::Admit(identity) => return Ok(self.with_identity(identity, &call)),
+                Decision::Deny(denial) => return Err(self.status_of(denial, &call)),
                 Decision::CatchUp(missing) => missing,
             };
             match missing {
@@ -105,36 +105,38 @@ impl Calls {
     /// Runs the gate against the node's current auth state.
     fn decide(&self, call: &Call) -> Decision {
         let etcd = self.connection.etcd.as_ref();
-        // The auth state only moves forward. Reading `recency` and `root` first ensures that they
+        // The auth state only moves forward. Reading `freshness` and `root` first ensures that they
         // still hold for `auth`.
-        let recency = match etcd {
-            Some(_) if call.has_caught_up => Recency::Current,
-            Some(etcd) if etcd.has_caught_up() => Recency::Running,
-            Some(etcd) if etcd.has_kept_users() => Recency::Restarted,
-            Some(_) => Recency::Stale,
-            None => Recency::Current,
+        let freshness = match etcd {
+            Some(_) if call.has_caught_up => AuthFreshness::Current,
+            Some(etcd) if etcd.has_caught_up() => AuthFreshness::Running,
+            Some(etcd) if etcd.has_kept_users() => AuthFreshness::Restarted,
+            Some(_) => AuthFreshness::Stale,
+            None => AuthFreshness::Current,
         };
         let root = etcd.map_or(RootState::Settled, Backend::root);
         let auth = etcd.map(Backend::auth);
         let users = Users {
             auth: auth.as_deref().map_or(&NO_USERS, Arc::as_ref),
-            recency,
+            freshness,
             lacks_leader: call.lacks_leader,
             root,
             trusts_certificates: self.connection.context.node.config.auth.trusts_certificates,
         };
-        decide(&self.connection.access, &call.token, &users, &call.need)
+        decide(&self.connection.access, &call.token, &users, &call.requirement)
     }
 
-    fn with(&self, identity: Identity, call: &Call) -> Self {
+    fn with_identity(&self, identity: Identity, call: &Call) -> Self {
         let token =
             if let TokenState::Signed { hash, .. } = call.token { Some(hash) } else { None };
         Self { connection: Arc::clone(&self.connection), identity, token }
     }
 
-    fn status_of(&self, refusal: GateError, call: &Call) -> Status {
-        match refusal {
-            GateError::ClusterFile => self.connection.access.refusal(&call.need, call.is_etcd),
+    fn status_of(&self, denial: GateError, call: &Call) -> Status {
+        match denial {
+            GateError::ClusterFile => {
+                self.connection.access.denial_status(&call.requirement, call.is_etcd)
+            }
             GateError::Rbac(error) if call.is_etcd => raft_etcd::status_of(error),
             GateError::Rbac(error) => RbacError(error).into(),
         }

@@ -32,13 +32,13 @@ const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The timeout for applying the writes acknowledged before the request. The client then tries
 /// another node.
-const CATCH_UP_MAX: Duration = Duration::from_secs(5);
+const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// How long the snapshot may take. Even a slow disk writes hundreds of gigabytes in this time.
-const SNAPSHOT_MAX: Duration = Duration::from_hours(6);
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_hours(6);
 
 /// How long the client may leave a chunk unread.
-const UNREAD_MAX: Duration = Duration::from_mins(1);
+const SEND_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Sends one backup at a time, because each may need disk space for an extra snapshot.
 #[derive(Debug)]
@@ -53,11 +53,11 @@ pub(crate) struct BackupSender {
 type Chunks = mpsc::Sender<Result<pb::BackupResponse, Status>>;
 
 /// Why the transfer ended early.
-enum BackupEnd {
-    Refused(pb::Header),
+enum TransferError {
+    Rejected(pb::Header),
     Failed(Status),
     /// The client has disconnected or stopped reading.
-    Unread,
+    ClientStalled,
 }
 
 impl BackupSender {
@@ -77,20 +77,20 @@ impl BackupSender {
         let mut task = JoinSet::new();
         task.spawn(async move {
             let sending = async {
-                let Ok(_permit) = slot else { return Err(BackupEnd::Refused(busy(&context))) };
+                let Ok(_permit) = slot else { return Err(TransferError::Rejected(busy_header(&context))) };
                 send_file(&context, &identity, &chunks).await
             };
             let result = tokio::select! {
                 biased;
-                () = stop.cancelled() => Err(BackupEnd::Refused(context.refused(RequestError::Stopping))),
+                () = stop.cancelled() => Err(TransferError::Rejected(context.error_header(RequestError::Stopping))),
                 result = sending => result,
             };
             let last = match result {
-                Ok(()) | Err(BackupEnd::Unread) => return,
-                Err(BackupEnd::Refused(header)) => {
+                Ok(()) | Err(TransferError::ClientStalled) => return,
+                Err(TransferError::Rejected(header)) => {
                     Ok(pb::BackupResponse { header: Some(header), ..Default::default() })
                 }
-                Err(BackupEnd::Failed(status)) => Err(status),
+                Err(TransferError::Failed(status)) => Err(status),
             };
             // If the client does not read this last response, the stream ends without a checksum.
             drop(chunks.send_timeout(last, KEEPALIVE_INTERVAL).await);
@@ -104,8 +104,8 @@ impl BackupSender {
 }
 
 /// The error header for when another backup is in progress.
-fn busy(context: &ServiceContext) -> pb::Header {
-    let header = context.refused(RequestError::Replica(Refused::Overloaded));
+fn busy_header(context: &ServiceContext) -> pb::Header {
+    let header = context.error_header(RequestError::Replica(Refused::Overloaded));
     pb::Header { message: format!("{} is sending another backup", context.node.id), ..header }
 }
 
@@ -113,11 +113,12 @@ async fn send_file(
     context: &ServiceContext,
     identity: &Identity,
     chunks: &Chunks,
-) -> Result<(), BackupEnd> {
+) -> Result<(), TransferError> {
     let mut file = prepare(context, chunks).await?;
     // The node has now applied all auth changes that precede the request. The check runs for every
     // chunk, so later changes take effect too.
-    let check = || context.check_admin(identity).map_err(|error| BackupEnd::Failed(error.into()));
+    let check =
+        || context.check_admin(identity).map_err(|error| TransferError::Failed(error.into()));
     check()?;
     let header = Some(context.header(file.last()));
     let first = pb::BackupResponse { header, size: file.bytes(), ..Default::default() };
@@ -126,7 +127,7 @@ async fn send_file(
         let (read, returned) = read(file).await;
         file = returned;
         check()?;
-        let data = read.map_err(|error| failed(context, &error))?;
+        let data = read.map_err(|error| read_error(context, &error))?;
         if data.is_empty() {
             let checksum = Some(file.checksum());
             return send(chunks, pb::BackupResponse { checksum, ..Default::default() }).await;
@@ -136,32 +137,32 @@ async fn send_file(
 }
 
 /// Waits until the snapshot is written.
-async fn prepare(context: &ServiceContext, chunks: &Chunks) -> Result<BackupFile, BackupEnd> {
+async fn prepare(context: &ServiceContext, chunks: &Chunks) -> Result<BackupFile, TransferError> {
     let _waiting = context.node.backups.waiting.token();
     let backup = Backup::default();
-    let started = Instant::now();
-    let refused = |error| BackupEnd::Refused(refusal(context, error));
-    let mut pending = context.handle.back_up(backup.clone()).map_err(refused)?;
+    let started_at = Instant::now();
+    let rejected = |error| TransferError::Rejected(error_header(context, error));
+    let mut pending = context.handle.back_up(backup.clone()).map_err(rejected)?;
     let result = loop {
         if let Ok(result) = timeout(KEEPALIVE_INTERVAL, &mut pending).await {
             break result;
         }
-        let max = if backup.is_up_to_date() { SNAPSHOT_MAX } else { CATCH_UP_MAX };
-        if max <= started.elapsed() {
-            let why = format!("{} did not catch up in time", context.node.id);
-            return Err(BackupEnd::Failed(Status::unavailable(why)));
+        let max = if backup.is_up_to_date() { SNAPSHOT_TIMEOUT } else { CATCH_UP_TIMEOUT };
+        if max <= started_at.elapsed() {
+            let message = format!("{} did not catch up in time", context.node.id);
+            return Err(TransferError::Failed(Status::unavailable(message)));
         }
         send(chunks, pb::BackupResponse::default()).await?;
     };
-    result.map_err(refused)?;
+    result.map_err(rejected)?;
     let file = backup.into_file().expect("the request has completed");
-    file.map_err(|error| failed(context, &error))
+    file.map_err(|error| read_error(context, &error))
 }
 
 /// Builds an error header, replacing the usual disk-full message, which refers to writes.
-fn refusal(context: &ServiceContext, error: RequestError) -> pb::Header {
+fn error_header(context: &ServiceContext, error: RequestError) -> pb::Header {
     let is_full = error == RequestError::Replica(Refused::DiskFull);
-    let header = context.refused(error);
+    let header = context.error_header(error);
     if !is_full {
         return header;
     }
@@ -169,10 +170,10 @@ fn refusal(context: &ServiceContext, error: RequestError) -> pb::Header {
     pb::Header { message, ..header }
 }
 
-fn failed(context: &ServiceContext, error: &StorageError) -> BackupEnd {
+fn read_error(context: &ServiceContext, error: &StorageError) -> TransferError {
     let node = context.node.id;
     tracing::error!(%node, %error, "could not read a snapshot for a backup");
-    BackupEnd::Failed(Status::data_loss(format!("{node} cannot read its snapshot: {error}")))
+    TransferError::Failed(Status::data_loss(format!("{node} cannot read its snapshot: {error}")))
 }
 
 /// Reads the next chunk on a blocking thread, because the disk can be slow.
@@ -181,6 +182,9 @@ async fn read(mut file: BackupFile) -> (Result<bytes::Bytes, StorageError>, Back
     reading.await.expect("a panic aborts the process")
 }
 
-async fn send(chunks: &Chunks, chunk: pb::BackupResponse) -> Result<(), BackupEnd> {
-    chunks.send_timeout(Ok(chunk), UNREAD_MAX).await.map_err(|_unread| BackupEnd::Unread)
+async fn send(chunks: &Chunks, chunk: pb::BackupResponse) -> Result<(), TransferError> {
+    chunks
+        .send_timeout(Ok(chunk), SEND_TIMEOUT)
+        .await
+        .map_err(|_unread| TransferError::ClientStalled)
 }

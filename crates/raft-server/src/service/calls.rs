@@ -22,7 +22,7 @@ use tonic::Status;
 use tonic::codegen::http::{Extensions, HeaderMap, Version};
 
 use super::forwarding::Forwarder;
-use super::owners::{self, ForwardedRequest, NODES};
+use super::owners::{self, ForwardedRequest, INTERNAL_OWNER};
 use super::pages::{self, PageQueries};
 use super::request_stream::{Read, RequestStream, StreamedRequest};
 use super::{ServiceContext, command, consistency};
@@ -31,7 +31,7 @@ use crate::security::access::Access;
 use crate::transport::security::Remote;
 
 /// Under memory pressure, a response that stays unread for this long is dropped.
-const SLOW_RESPONSE: Duration = Duration::from_secs(1);
+const UNREAD_RESPONSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Serves the calls that only involve the replica. A call with a token uses a clone with the
 /// token's identity.
@@ -69,7 +69,7 @@ pub(crate) enum Method {
     Propose,
     Query,
     /// `OpenSession` from another node. Tonic would drop the request's `client` field.
-    ForwardedOpening,
+    ForwardedOpenSession,
 }
 
 impl Handler for Calls {
@@ -80,8 +80,8 @@ impl Handler for Calls {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         match path {
-            "/raft.v1.ManagementRpc/ProposeStream" => Some(self.stream_of::<Write>()),
-            pb::QUERY_STREAM => Some(self.stream_of::<Read>()),
+            "/raft.v1.ManagementRpc/ProposeStream" => Some(self.stream_handler::<Write>()),
+            pb::QUERY_STREAM => Some(self.stream_handler::<Read>()),
             _ => None,
         }
     }
@@ -139,9 +139,9 @@ impl Handler for Calls {
     fn answer_eviction(&self) -> Option<BoxFuture<'static, ()>> {
         let budget = Arc::clone(&self.connection.context.node.budget);
         Some(Box::pin(async move {
-            sleep(SLOW_RESPONSE).await;
+            sleep(UNREAD_RESPONSE_TIMEOUT).await;
             while budget.gauge.free() > 0 {
-                sleep(SLOW_RESPONSE / 4).await;
+                sleep(UNREAD_RESPONSE_TIMEOUT / 4).await;
             }
         }))
     }
@@ -164,8 +164,8 @@ impl Handler for Calls {
         match path {
             "/raft.v1.ManagementRpc/Propose" => Some(Method::Propose),
             "/raft.v1.ManagementRpc/Query" => Some(Method::Query),
-            "/raft.v1.ManagementRpc/OpenSession" if self.owner() == NODES => {
-                Some(Method::ForwardedOpening)
+            "/raft.v1.ManagementRpc/OpenSession" if self.owner() == INTERNAL_OWNER => {
+                Some(Method::ForwardedOpenSession)
             }
             _ => None,
         }
@@ -177,7 +177,7 @@ impl Handler for Calls {
         message: Bytes,
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
-        take_up(
+        submit(
             &self.connection.context,
             &self.owner(),
             Some(&self.identity),
@@ -199,7 +199,7 @@ impl Handler for Calls {
         {
             return Err(error.into());
         }
-        answer(context, method, reply, out)
+        encode_response(context, method, reply, out)
     }
 
     fn is_read(&self, method: Method) -> bool {
@@ -221,7 +221,7 @@ impl Calls {
     }
 
     /// Serves a request stream until the node stops or the client's identity becomes invalid.
-    fn stream_of<R: StreamedRequest>(&self) -> StreamHandler {
+    fn stream_handler<R: StreamedRequest>(&self) -> StreamHandler {
         let ClientConnection { context, stop, etcd, .. } = &*self.connection;
         let context = context.clone();
         let client = self.owner();
@@ -258,7 +258,7 @@ impl Calls {
 }
 
 /// Submits a call from `sender` to the driver. Calls on the peer port have no `identity`.
-pub(super) fn take_up(
+pub(super) fn submit(
     context: &ServiceContext,
     sender: &Owner,
     identity: Option<&Identity>,
@@ -268,7 +268,8 @@ pub(super) fn take_up(
 ) -> Result<Option<OwnedSemaphorePermit>, Status> {
     let operation = match method {
         Method::Propose => {
-            let request = ForwardedRequest::decode(message).map_err(|error| unreadable(&error))?;
+            let request =
+                ForwardedRequest::decode(message).map_err(|error| decode_error(&error))?;
             let client = request.owner(sender);
             let delay_max = request.delay_max();
             let data = match identity {
@@ -277,15 +278,16 @@ pub(super) fn take_up(
             };
             command(data, request.session).map(|kind| Write { client, kind, delay_max }.into())
         }
-        Method::ForwardedOpening => {
-            let request = ForwardedRequest::decode(message).map_err(|error| unreadable(&error))?;
+        Method::ForwardedOpenSession => {
+            let request =
+                ForwardedRequest::decode(message).map_err(|error| decode_error(&error))?;
             let client = request.owner(sender);
             Ok(Write { client, kind: RequestKind::OpenSession, delay_max: request.delay_max() }
                 .into())
         }
         Method::Query => {
             let pb::QueryRequest { data, consistency: wire } =
-                pb::QueryRequest::decode(message).map_err(|error| unreadable(&error))?;
+                pb::QueryRequest::decode(message).map_err(|error| decode_error(&error))?;
             let query = context.query_for(identity.unwrap_or(&Identity::Anonymous), data)?;
             Ok(Operation::query(query, consistency(wire)))
         }
@@ -299,8 +301,8 @@ pub(super) fn take_up(
     })
 }
 
-/// Encodes the response to a call submitted by [`take_up`].
-pub(super) fn answer(
+/// Encodes the response to a call submitted by [`submit`].
+pub(super) fn encode_response(
     context: &ServiceContext,
     method: Method,
     reply: Option<ReplyMessage>,
@@ -316,17 +318,17 @@ pub(super) fn answer(
     context.handle.responses().count(kind, result.as_ref().err());
     match method {
         Method::Propose => {
-            raft_rpc::put(&context.proposed(result)?, out);
+            raft_rpc::put(&context.propose_response(result)?, out);
             if let Some(applied) = applied {
                 context.node.stages.reply.record(applied.elapsed());
             }
         }
-        Method::ForwardedOpening => raft_rpc::put(&context.opened(result)?, out),
-        Method::Query => raft_rpc::put(&context.queried(result)?, out),
+        Method::ForwardedOpenSession => raft_rpc::put(&context.open_session_response(result)?, out),
+        Method::Query => raft_rpc::put(&context.query_response(result)?, out),
     }
     Ok(())
 }
 
-fn unreadable(error: &prost::DecodeError) -> Status {
+fn decode_error(error: &prost::DecodeError) -> Status {
     Status::internal(error.to_string())
 }

@@ -11,7 +11,7 @@ use tonic::{Request, Response, Status};
 
 use super::management::Management;
 use super::rbac::identity_of;
-use super::{lifecycle, mismatch};
+use super::{lifecycle, unexpected_outcome};
 use crate::memory::available;
 use crate::process::clock::wall_ms;
 
@@ -19,7 +19,7 @@ impl Management {
     /// Returns this node's memory usage and limits.
     pub(crate) fn memory(&self) -> pb::GetMemoryResponse {
         let budget = &self.context.node.budget;
-        let [state_bytes, log_bytes, snapshot_bytes] = budget.parts();
+        let [state_bytes, log_bytes, snapshot_bytes] = budget.usage();
         let request_bytes = self.context.handle.inflight_bytes();
         pb::GetMemoryResponse {
             process_bytes: available::resident(),
@@ -41,9 +41,9 @@ impl ClusterRpc for Management {
         &self,
         _request: Request<pb::GetIdentityRequest>,
     ) -> Result<Response<pb::GetIdentityResponse>, Status> {
-        let status = self.status_of_replica().await?;
+        let status = self.replica_status().await?;
         let node = &self.context.node;
-        let used = node.identity.used();
+        let active = node.identity.active_versions();
         let supported = node.identity.supported();
         let certificates = node.security.tls().map(|tls| tls.certificates());
         let expiring = certificates.as_ref().and_then(|certificates| certificates.expires_soon());
@@ -53,9 +53,9 @@ impl ClusterRpc for Management {
             node_id: node.id.0,
             incarnation: node.incarnation.0,
             process: node.identity.process,
-            level: used.level,
+            level: active.level,
             level_max: supported.level,
-            rules: used.rules,
+            rules: active.rules,
             rules_max: supported.rules,
             members: self.members(&status.membership),
             clock_ms: wall_ms(),
@@ -64,13 +64,13 @@ impl ClusterRpc for Management {
             rights_checksum: node.security.tls().map(|tls| tls.rights_checksum()),
             reload_error: node.security.tls().map(|tls| tls.reload_error()).unwrap_or_default(),
             certificate_days_left: expiring.map(|(_, days)| days),
-            unmet_members: node.identity.unmet().into_iter().map(|id| id.0).collect(),
+            unmet_members: node.identity.uncontacted_members().into_iter().map(|id| id.0).collect(),
         });
 
         let machine = MetadataValue::from_bytes(node.identity.machine.as_bytes());
         response.metadata_mut().insert_bin(raft_api::status_warnings::STATE_MACHINE, machine);
-        let yes = MetadataValue::from_static("1");
-        response.metadata_mut().insert(raft_api::status_warnings::HAS_QUERY_STREAM, yes);
+        let enabled = MetadataValue::from_static("1");
+        response.metadata_mut().insert(raft_api::status_warnings::HAS_QUERY_STREAM, enabled);
         if let Some(file) = expiring.and_then(|(expiry, _)| expiry.file.parse().ok()) {
             response.metadata_mut().insert(raft_api::status_warnings::EXPIRING_FILE, file);
         }
@@ -112,8 +112,8 @@ impl ClusterRpc for Management {
         _request: Request<pb::GetTraceRequest>,
     ) -> Result<Response<pb::GetTraceResponse>, Status> {
         let request = Request::new(pb::GetMessageTraceRequest::default());
-        let answer = self.get_message_trace(request).await?;
-        Ok(answer.map(|message| message.trace.unwrap_or_default()))
+        let response = self.get_message_trace(request).await?;
+        Ok(response.map(|message| message.trace.unwrap_or_default()))
     }
 
     async fn get_message_trace(
@@ -138,8 +138,8 @@ impl ClusterRpc for Management {
         &self,
         request: Request<pb::FoundRequest>,
     ) -> Result<Response<pb::FoundResponse>, Status> {
-        let status = self.status_of_replica().await?;
-        lifecycle::found(&self.context.node, &status, request.get_ref())
+        let status = self.replica_status().await?;
+        lifecycle::request_bootstrap(&self.context.node, &status, request.get_ref())
             .map_err(Status::failed_precondition)?;
         Ok(Response::new(pb::FoundResponse {}))
     }
@@ -165,7 +165,7 @@ impl ClusterRpc for Management {
         request: Request<pb::UpgradeRequest>,
     ) -> Result<Response<pb::UpgradeResponse>, Status> {
         let identity = &self.context.node.identity;
-        let before = identity.used();
+        let before = identity.active_versions();
         let result = match self.context.confirm_admin(identity_of(&request)).await? {
             Ok(()) => self.context.handle.upgrade().await,
             Err(error) => Err(error),
@@ -173,15 +173,15 @@ impl ClusterRpc for Management {
         let header = match result {
             Ok(Outcome::Done) => self.context.header(Index(0)),
             Ok(Outcome::Applied { id, .. }) => self.context.header(id.index),
-            Ok(other) => return Err(mismatch(&other)),
-            Err(error) => self.context.refused(error),
+            Ok(other) => return Err(unexpected_outcome(&other)),
+            Err(error) => self.context.error_header(error),
         };
-        let now = identity.used();
+        let after = identity.active_versions();
         Ok(Response::new(pb::UpgradeResponse {
             header: Some(header),
-            level: now.level,
+            level: after.level,
             level_before: before.level,
-            rules: now.rules,
+            rules: after.rules,
             rules_before: before.rules,
         }))
     }

@@ -22,9 +22,11 @@ use tonic::Code;
 use tonic::codegen::http::uri::PathAndQuery;
 
 use super::forwarding::{ForwardError, Forwarder, ServedRequest};
-use super::owners::NODES;
+use super::owners::INTERNAL_OWNER;
 use super::{ServiceContext, members, peer};
-use crate::handle::{Handle, OperationKind, RequestError, SMALL_MAX, SharedInspection, Write};
+use crate::handle::{
+    Handle, OperationKind, RequestError, SMALL_REQUEST_BYTES_MAX, SharedInspection, Write,
+};
 
 /// The delay before retrying a rejected read. A leader change cuts it short.
 const RETRY_DELAY: Duration = Duration::from_millis(10);
@@ -63,12 +65,9 @@ pub(super) fn start(forwarder: &Arc<Forwarder>, token_key: SigningKey) -> std::i
 /// reads even if it loses the leader before the first client read.
 pub(super) async fn catch_up(handle: Handle) {
     let mut view = handle.watch();
-    let nothing = || SharedInspection::new(Box::new(|_store| ()));
+    let noop = || SharedInspection::new(Box::new(|_store| ()));
     while view.wait_for(|view| view.leader.is_some()).await.is_ok() {
-        if handle
-            .inspect(nothing(), Consistency::Linearizable, OperationKind::Internal)
-            .await
-            .is_ok()
+        if handle.inspect(noop(), Consistency::Linearizable, OperationKind::Internal).await.is_ok()
         {
             handle.signals().has_caught_up.store(true, Ordering::Release);
             return;
@@ -116,18 +115,21 @@ fn settings(context: &ServiceContext, token_key: SigningKey) -> Settings {
 #[tonic::async_trait]
 impl Node for EtcdNode {
     async fn write(&self, command: Bytes, deadline: Instant) -> Result<Bytes, NodeError> {
-        let written =
-            self.forwarder.write(command, None, NODES, deadline).await.map_err(error_of)?;
+        let written = self
+            .forwarder
+            .write(command, None, INTERNAL_OWNER, deadline)
+            .await
+            .map_err(to_node_error)?;
         if let Some(term) = written.leader_term {
-            let applying = Box::pin(timeout_at(deadline, self.apply(&written, term)));
-            applying.await.or(Err(NodeError::TimedOut))??;
+            let applied = Box::pin(timeout_at(deadline, self.apply(&written, term)));
+            applied.await.or(Err(NodeError::TimedOut))??;
         }
         Ok(written.result)
     }
 
     async fn propose(&self, command: Bytes) -> Result<(), NodeError> {
         let kind = RequestKind::Command { command, session: None };
-        match self.context.handle.propose(Write::new(kind, NODES)).await {
+        match self.context.handle.propose(Write::new(kind, INTERNAL_OWNER)).await {
             Ok(_) => Ok(()),
             Err(RequestError::Replica(Refused::Overloaded)) => Err(NodeError::Overloaded),
             Err(_may_still_take_effect) => Err(NodeError::TimedOut),
@@ -153,7 +155,7 @@ impl Node for EtcdNode {
         query: LeaderQuery,
         deadline: Instant,
     ) -> Result<Option<LeaderAnswer>, NodeError> {
-        let asking = async {
+        let attempts = async {
             let mut view = self.context.handle.watch();
             loop {
                 let known = view.wait_for(|view| view.leader.is_some() || view.removed).await;
@@ -164,7 +166,7 @@ impl Node for EtcdNode {
                 let replaced =
                     async { view.wait_for(|view| view.leader != Some(leader)).await.is_ok() };
                 let response = tokio::select! {
-                    response = self.ask(leader, query) => response,
+                    response = self.query_leader(leader, query) => response,
                     true = replaced => continue,
                 };
                 match response {
@@ -174,7 +176,7 @@ impl Node for EtcdNode {
                 }
             }
         };
-        timeout_at(deadline, asking).await.unwrap_or_else(|_elapsed| Err(self.timeout_error()))
+        timeout_at(deadline, attempts).await.unwrap_or_else(|_elapsed| Err(self.timeout_error()))
     }
 
     fn has_caught_up(&self) -> bool {
@@ -186,7 +188,7 @@ impl Node for EtcdNode {
     }
 
     fn keep_history_from(&self, revision: i64) {
-        self.context.handle.signals().unread_from.store(revision, Ordering::Relaxed);
+        self.context.handle.signals().required_revision_min.store(revision, Ordering::Relaxed);
     }
 
     fn applied(&self) -> watch::Receiver<u64> {
@@ -203,7 +205,7 @@ impl Node for EtcdNode {
 
     fn quota(&self) -> QuotaUse {
         let budget = &self.context.node.budget;
-        let [bytes, ..] = budget.parts();
+        let [bytes, ..] = budget.usage();
         QuotaUse { bytes, is_full: budget.is_quota_full() }
     }
 
@@ -260,7 +262,7 @@ impl Node for EtcdNode {
 
     async fn transfer_leadership(&self, to: u64) -> Result<(), String> {
         let result = self.context.handle.transfer(Some(NodeId(to))).await;
-        result.map(drop).map_err(|error| self.context.refused(error).message)
+        result.map(drop).map_err(|error| self.context.error_header(error).message)
     }
 }
 
@@ -281,8 +283,9 @@ impl EtcdNode {
                 Err(RequestError::Stopping) => break,
                 Ok(_) | Err(_) => (),
             }
-            let lacks_memory = SMALL_MAX < written.result.len() && self.free_memory() == 0;
-            if lacks_memory || handle.view().removed {
+            let is_out_of_memory =
+                SMALL_REQUEST_BYTES_MAX < written.result.len() && self.free_memory() == 0;
+            if is_out_of_memory || handle.view().removed {
                 // The write has taken effect, so the only correct error is an unknown outcome.
                 return Err(NodeError::TimedOut);
             }
@@ -308,17 +311,19 @@ impl EtcdNode {
         };
         let mut view = handle.watch();
         loop {
-            let now = *view.borrow_and_update();
+            let current = *view.borrow_and_update();
             let needs_leader = match freshness {
                 Freshness::Applied => false,
-                Freshness::Stale => now.leader.is_some() && now.is_member && !self.has_caught_up(),
+                Freshness::Stale => {
+                    current.leader.is_some() && current.is_member && !self.has_caught_up()
+                }
                 Freshness::Serializable => !self.has_caught_up(),
                 Freshness::Linearizable => true,
             };
-            if needs_leader && now.removed {
+            if needs_leader && current.removed {
                 return Err(NodeError::Stopped);
             }
-            if needs_leader && now.leader.is_none() {
+            if needs_leader && current.leader.is_none() {
                 view.changed().await.or(Err(NodeError::Stopped))?;
                 continue;
             }
@@ -335,17 +340,17 @@ impl EtcdNode {
         }
     }
 
-    async fn ask(&self, leader: NodeId, query: LeaderQuery) -> Result<LeaderAnswer, Code> {
+    async fn query_leader(&self, leader: NodeId, query: LeaderQuery) -> Result<LeaderAnswer, Code> {
         let Forwarder { leader: channel, message_bytes_max, .. } = &*self.forwarder;
-        let open = channel.get(&self.context, leader, *message_bytes_max).await;
-        let open = open.or(Err(Code::Unavailable))?;
+        let connection = channel.get(&self.context, leader, *message_bytes_max).await;
+        let connection = connection.or(Err(Code::Unavailable))?;
         let path = PathAndQuery::from_static(peer::ASK_LEADER);
-        let status = match open.channel.unary(path, &query, peer::QUERY_BYTES_MAX).await {
+        let status = match connection.channel.unary(path, &query, peer::QUERY_BYTES_MAX).await {
             Ok(response) => return Ok(response),
             Err(status) => status,
         };
         if status.source().is_some_and(<dyn Error>::is::<Broken>) {
-            channel.discard(&open);
+            channel.discard(&connection);
         }
         Err(status.code())
     }
@@ -356,8 +361,8 @@ impl EtcdNode {
     }
 }
 
-fn error_of(failure: ForwardError) -> NodeError {
-    let (header, _reason) = failure.into_refusal();
+fn to_node_error(failure: ForwardError) -> NodeError {
+    let (header, _reason) = failure.into_header();
     match header.refusal() {
         pb::Refusal::NotLeader if header.leader_id == 0 => NodeError::NoLeader,
         pb::Refusal::Overloaded => NodeError::Overloaded,

@@ -36,16 +36,16 @@ use tonic::Status;
 
 pub(super) use self::error::ForwardError;
 use super::leader_channel::{LeaderChannel, LeaderConnection};
-use super::owners::{ForwardedRequest, NODES};
+use super::owners::{ForwardedRequest, INTERNAL_OWNER};
 use super::session_pool::SessionPool;
-use super::{ServiceContext, command, mismatch};
-use crate::handle::{NodeView, RequestError, SMALL_MAX, Write};
+use super::{ServiceContext, command, unexpected_outcome};
+use crate::handle::{NodeView, RequestError, SMALL_REQUEST_BYTES_MAX, Write};
 
 /// The grace period for requests during shutdown.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// How long a write waits for a leader with enough disk space, unless two election timeouts are
-/// longer.
+/// How long a write waits for a leader with enough disk space. It always waits for at least two
+/// election timeouts.
 const FULL_DISK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The bounds of the exponential backoff between attempts. A leader change cuts the wait short.
@@ -53,14 +53,14 @@ const BACKOFF_MIN: Duration = Duration::from_millis(5);
 const BACKOFF_MAX: Duration = Duration::from_millis(100);
 
 /// The memory overhead per request, on top of its payload.
-const OVERHEAD: usize = 1 << 10;
+const REQUEST_OVERHEAD_BYTES: usize = 1 << 10;
 
 /// An effectively infinite timeout for opening a session. That future is dropped once no request is
 /// waiting for it.
 const UNLIMITED: Duration = Duration::from_hours(24);
 
 /// Resolves once a session has a free sequence number.
-type Opening = BoxFuture<'static, Result<(), ForwardError>>;
+type OpenSessionFuture = BoxFuture<'static, Result<(), ForwardError>>;
 
 /// Serves requests on this node or on the leader.
 #[derive(Debug)]
@@ -70,7 +70,7 @@ pub(crate) struct Forwarder {
     sessions: SessionPool,
     /// Concurrent writes need only one new session. They share this future, so one write's deadline
     /// does not cancel it for the others.
-    opening: Mutex<Option<WeakShared<Opening>>>,
+    pending_session: Mutex<Option<WeakShared<OpenSessionFuture>>>,
     /// The memory budget for in-flight requests.
     budget: LimitedSemaphore,
     pub(super) message_bytes_max: usize,
@@ -113,7 +113,7 @@ impl Forwarder {
             context,
             leader: LeaderChannel::default(),
             sessions: SessionPool::default(),
-            opening: Mutex::default(),
+            pending_session: Mutex::default(),
             budget,
             message_bytes_max,
             stop,
@@ -132,7 +132,7 @@ impl Forwarder {
         let bytes = command.len();
         let max = self.context.handle.command_bytes_max();
         if max < bytes {
-            return Err(self.refused(RequestError::TooLarge { bytes, max }));
+            return Err(self.rejection(RequestError::TooLarge { bytes, max }));
         }
         let _permit = self.reserve_memory(bytes)?;
         if let Some(session) = session {
@@ -146,10 +146,10 @@ impl Forwarder {
                 None => Box::pin(self.ticket(bytes, deadline)).await?,
             };
             let session = ticket.header();
-            let task = Task::Write { command: command.clone(), session, client: NODES };
+            let task = Task::Write { command: command.clone(), session, client: INTERNAL_OWNER };
             match self.execute(&task, deadline).await {
                 // The session has expired or was evicted. The write had no effect.
-                Err(ForwardError { header, in_doubt: false, .. })
+                Err(ForwardError { header, maybe_applied: false, .. })
                     if header.refusal() == pb::Refusal::SessionUnknown
                         && !self.is_expired(deadline) =>
                 {
@@ -185,7 +185,7 @@ impl Forwarder {
             drop(served);
             reservation = tokio::select! {
                 reservation = budget.take(bytes) => Some(reservation),
-                () = self.expired(deadline) => return Err(self.unread()),
+                () = self.expired(deadline) => return Err(self.slow_consumer_error()),
             };
         }
     }
@@ -198,33 +198,34 @@ impl Forwarder {
     ) -> Result<(Index, u64), ForwardError> {
         let opened = self.execute(&Task::OpenSession { client }, deadline).await;
         // An unused session does no harm, so the outcome does not matter.
-        let opened = opened.map_err(|failure| self.without_doubt(failure))?;
+        let opened = opened.map_err(|failure| self.to_definite_failure(failure))?;
         Ok((opened.index, opened.session))
     }
 
     /// The error for a request that the store rejects as invalid.
-    pub(super) fn invalid(&self, why: &str) -> ForwardError {
-        self.refused(RequestError::Replica(Refused::Invalid(why.to_owned())))
+    pub(super) fn invalid_request_error(&self, message: &str) -> ForwardError {
+        self.rejection(RequestError::Replica(Refused::Invalid(message.to_owned())))
     }
 
     /// The error for a client whose unread responses have exhausted its budget.
-    pub(super) fn unread(&self) -> ForwardError {
+    pub(super) fn slow_consumer_error(&self) -> ForwardError {
         let message = "the client has not read its earlier responses".to_owned();
         self.failure(pb::Refusal::Overloaded, message)
     }
 
-    /// Reserves memory for a request. Large requests cannot use the reserve for small ones.
+    /// Reserves memory for a request. Part of the budget is available only to small requests.
     fn reserve_memory(&self, bytes: usize) -> Result<OwnedSemaphorePermit, ForwardError> {
         let budget = self.budget.current();
-        let left = budget.available_permits().saturating_sub(bytes);
-        let fits = bytes <= SMALL_MAX || self.context.handle.small_bytes_max() <= left;
+        let remaining = budget.available_permits().saturating_sub(bytes);
+        let fits =
+            bytes <= SMALL_REQUEST_BYTES_MAX || self.context.handle.small_bytes_max() <= remaining;
         if fits
-            && let Ok(cost) = u32::try_from(bytes.saturating_add(OVERHEAD))
+            && let Ok(cost) = u32::try_from(bytes.saturating_add(REQUEST_OVERHEAD_BYTES))
             && let Ok(permit) = Arc::clone(budget).try_acquire_many_owned(cost)
         {
             return Ok(permit);
         }
-        Err(self.refused(RequestError::Replica(Refused::Overloaded)))
+        Err(self.rejection(RequestError::Replica(Refused::Overloaded)))
     }
 
     /// Waits for a sequence number from one of this node's sessions, for a write of this size.
@@ -239,31 +240,31 @@ impl Forwarder {
             }
             tokio::select! {
                 biased;
-                () = self.expired(deadline) => return Err(self.unsent()),
-                opened = self.opening() => opened?,
+                () = self.expired(deadline) => return Err(self.not_sent_error()),
+                opened = self.pending_session() => opened?,
             }
         }
     }
 
     /// Joins or starts the shared wait for a session with a free sequence number.
-    fn opening(self: &Arc<Self>) -> Shared<Opening> {
-        let mut current = self.opening.lock();
+    fn pending_session(self: &Arc<Self>) -> Shared<OpenSessionFuture> {
+        let mut current = self.pending_session.lock();
         if let Some(running) = current.as_ref().and_then(WeakShared::upgrade)
             && running.peek().is_none()
         {
             return running;
         }
-        let opening = Arc::clone(self).provide_session().boxed().shared();
-        *current = opening.downgrade();
-        opening
+        let pending_session = Arc::clone(self).ensure_session().boxed().shared();
+        *current = pending_session.downgrade();
+        pending_session
     }
 
     /// Opens a session or, at the session limit, waits for the oldest writes to complete.
-    async fn provide_session(self: Arc<Self>) -> Result<(), ForwardError> {
+    async fn ensure_session(self: Arc<Self>) -> Result<(), ForwardError> {
         while self.sessions.ticket(0).is_none() {
             if self.sessions.has_capacity() {
                 let (_index, session) =
-                    self.open_session(NODES, Instant::now() + UNLIMITED).await?;
+                    self.open_session(INTERNAL_OWNER, Instant::now() + UNLIMITED).await?;
                 self.sessions.add(session);
             } else {
                 sleep(BACKOFF_MAX).await;
@@ -274,63 +275,67 @@ impl Forwarder {
 
     /// Retries the request until the outcome is known or the deadline expires.
     async fn execute(&self, task: &Task, deadline: Instant) -> Result<ServedRequest, ForwardError> {
-        let started = Instant::now();
+        let started_at = Instant::now();
         // The leader must append or reject a write early enough for its response to arrive.
         // Otherwise the client would see an unknown outcome instead of a definite failure.
         let round_trip = self.context.election_timeout() / 3;
         let append_deadline =
-            deadline - round_trip.min(deadline.saturating_duration_since(started) / 10);
+            deadline - round_trip.min(deadline.saturating_duration_since(started_at) / 10);
 
-        let mut in_doubt = false;
+        let mut maybe_applied = false;
         let mut backoff = BACKOFF_MIN;
         loop {
             let view = self.context.handle.view();
             let is_sent = AtomicBool::new(false);
-            let tried = tokio::select! {
+            let result = tokio::select! {
                 biased;
-                tried = self.attempt(task, append_deadline, &is_sent) => tried,
+                result = self.attempt(task, append_deadline, &is_sent) => result,
                 () = self.expired(deadline) => Err(self.timeout_error(&is_sent)),
             };
-            let failure = match tried {
+            let failure = match result {
                 Ok(served) => return Ok(served),
                 Err(failure) => failure,
             };
 
-            in_doubt |= failure.in_doubt;
+            maybe_applied |= failure.maybe_applied;
             let should_retry = match failure.header.refusal() {
                 pb::Refusal::NotLeader
                 | pb::Refusal::Transferring
                 | pb::Refusal::Stopping
                 | pb::Refusal::OutcomeUnknown => true,
                 // This error says nothing about earlier attempts.
-                pb::Refusal::Overloaded => in_doubt || Instant::now() + backoff < append_deadline,
-                pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => in_doubt,
+                pb::Refusal::Overloaded => {
+                    maybe_applied || Instant::now() + backoff < append_deadline
+                }
+                pb::Refusal::DiskFull if failure.reason == Reason::OverQuota => maybe_applied,
                 // The leader is transferring its leadership to another node.
-                pb::Refusal::DiskFull => in_doubt || self.waits_for_space(started, deadline),
+                pb::Refusal::DiskFull => {
+                    maybe_applied || self.should_wait_for_space(started_at, deadline)
+                }
                 _ => false,
             };
             if should_retry {
                 Box::pin(self.backoff(backoff, view, deadline)).await;
             }
             if !should_retry || self.is_expired(deadline) {
-                return Err(ForwardError { in_doubt, ..failure });
+                return Err(ForwardError { maybe_applied, ..failure });
             }
             backoff = BACKOFF_MAX.min(backoff * 2);
         }
     }
 
-    /// Sleeps for `length`, or until the view changes or the deadline expires.
-    async fn backoff(&self, length: Duration, before: NodeView, deadline: Instant) {
+    /// Sleeps for `duration`, or until the view changes or the deadline expires.
+    async fn backoff(&self, duration: Duration, before: NodeView, deadline: Instant) {
         let mut view = self.context.handle.watch();
         tokio::select! {
-            Ok(_) = view.wait_for(|now| *now != before) => (),
-            () = sleep(length) => (),
+            Ok(_) = view.wait_for(|current| *current != before) => (),
+            () = sleep(duration) => (),
             () = self.expired(deadline) => (),
         }
     }
 
-    fn waits_for_space(&self, started: Instant, deadline: Instant) -> bool {
-        started.elapsed() < FULL_DISK_TIMEOUT.max(2 * self.context.election_timeout())
+    fn should_wait_for_space(&self, started_at: Instant, deadline: Instant) -> bool {
+        started_at.elapsed() < FULL_DISK_TIMEOUT.max(2 * self.context.election_timeout())
             && Instant::now() + 2 * BACKOFF_MAX < deadline
             && !self.context.node.address_book.other_members().is_empty()
     }
@@ -351,12 +356,12 @@ impl Forwarder {
                     self.leader().await?;
                 }
                 let read = self.context.handle.query(query.clone(), *consistency).await;
-                return self.served(read);
+                return self.convert_result(read);
             }
             Task::OpenSession { client } => (RequestKind::OpenSession, client),
             Task::Write { command: data, session, client } => {
                 let kind = command(data.clone(), Some(*session));
-                (kind.map_err(|error| self.refused(error))?, client)
+                (kind.map_err(|error| self.rejection(error))?, client)
             }
         };
         match self.leader().await? {
@@ -367,7 +372,7 @@ impl Forwarder {
                 is_sent.store(true, Ordering::Relaxed);
                 let delay_max = append_deadline.saturating_duration_since(Instant::now());
                 let write = Write { client: client.clone(), kind, delay_max };
-                self.served(self.context.handle.propose(write).await)
+                self.convert_result(self.context.handle.propose(write).await)
             }
         }
     }
@@ -381,10 +386,13 @@ impl Forwarder {
         let mut view = self.context.handle.watch();
         let known = Box::pin(view.wait_for(|view| view.leader.is_some() || view.removed)).await;
         let leader = known.map(|view| view.leader);
-        leader.map_err(|_ended| self.refused(RequestError::Stopping))
+        leader.map_err(|_ended| self.rejection(RequestError::Stopping))
     }
 
-    fn served(&self, result: crate::handle::RequestResult) -> Result<ServedRequest, ForwardError> {
+    fn convert_result(
+        &self,
+        result: crate::handle::RequestResult,
+    ) -> Result<ServedRequest, ForwardError> {
         match result {
             Ok(Outcome::Applied { id, result, duplicate }) => {
                 Ok(ServedRequest { index: id.index, result, duplicate, ..ServedRequest::default() })
@@ -396,10 +404,10 @@ impl Forwarder {
                 Ok(ServedRequest { index: applied, result, ..ServedRequest::default() })
             }
             Ok(other) => {
-                let status = mismatch(&other);
+                let status = unexpected_outcome(&other);
                 Err(self.failure(pb::Refusal::OutcomeUnknown, status.message().to_owned()))
             }
-            Err(error) => Err(self.refused(error)),
+            Err(error) => Err(self.rejection(error)),
         }
     }
 
@@ -417,41 +425,45 @@ impl Forwarder {
         // An error means that this node is exiting. The leader can still respond.
         let mut leader_changed = pin!(
             async {
-                view.wait_for(|view| view.leader.is_some_and(|now| now != leader)).await.is_ok()
+                view.wait_for(|view| view.leader.is_some_and(|current| current != leader))
+                    .await
+                    .is_ok()
             }
             .fuse()
         );
-        let replaced = |refusal| {
+        let leader_change_error = |refusal| {
             self.failure(refusal, format!("{leader} lost leadership before it responded"))
         };
 
-        let open = tokio::select! {
+        let connection = tokio::select! {
             biased;
-            open = self.leader.get(&self.context, leader, self.message_bytes_max) => open,
-            true = &mut leader_changed => return Err(replaced(pb::Refusal::NotLeader)),
+            connection = self.leader.get(&self.context, leader, self.message_bytes_max) => connection,
+            true = &mut leader_changed => return Err(leader_change_error(pb::Refusal::NotLeader)),
         };
-        let open = open.map_err(|why| self.failure(pb::Refusal::NotLeader, why))?;
+        let connection =
+            connection.map_err(|message| self.failure(pb::Refusal::NotLeader, message))?;
 
         is_sent.store(true, Ordering::Relaxed);
         let delay_max = append_deadline.saturating_duration_since(Instant::now());
         let response = tokio::select! {
             biased;
-            response = self.ask(&open, task, client, delay_max) => response,
-            true = leader_changed => return Err(replaced(pb::Refusal::OutcomeUnknown)),
+            response = self.send_to_leader(&connection, task, client, delay_max) => response,
+            true = leader_changed => return Err(leader_change_error(pb::Refusal::OutcomeUnknown)),
         };
 
         match response {
             Ok((header, _, served)) if header.success => Ok(served),
             Ok((header, reason, _)) => {
-                let in_doubt = header.refusal() == pb::Refusal::OutcomeUnknown;
-                Err(ForwardError { header, reason, in_doubt })
+                let maybe_applied = header.refusal() == pb::Refusal::OutcomeUnknown;
+                Err(ForwardError { header, reason, maybe_applied })
             }
             Err(status) => {
-                let broken = status.source().and_then(|source| source.downcast_ref::<Broken>());
-                if broken.is_some() {
-                    self.leader.discard(&open);
+                let transport_error =
+                    status.source().and_then(|source| source.downcast_ref::<Broken>());
+                if transport_error.is_some() {
+                    self.leader.discard(&connection);
                 }
-                let refusal = match broken {
+                let refusal = match transport_error {
                     Some(Broken::NotSent(_)) => pb::Refusal::NotLeader,
                     Some(_) | None => pb::Refusal::OutcomeUnknown,
                 };
@@ -461,9 +473,9 @@ impl Forwarder {
     }
 
     /// Sends a write to the leader.
-    async fn ask(
+    async fn send_to_leader(
         &self,
-        open: &LeaderConnection,
+        connection: &LeaderConnection,
         task: &Task,
         client: &Owner,
         delay_max: Duration,
@@ -471,8 +483,10 @@ impl Forwarder {
         let max = self.message_bytes_max;
         let Task::Write { command, session, .. } = task else {
             let request = ForwardedRequest::new(client, Bytes::new(), None, delay_max);
-            let opened: pb::OpenSessionResponse =
-                open.channel.unary(open.paths.open_session.clone(), &request, max).await?;
+            let opened: pb::OpenSessionResponse = connection
+                .channel
+                .unary(connection.paths.open_session.clone(), &request, max)
+                .await?;
             let header = opened.header.unwrap_or_default();
             let index = Index(header.index);
             let served =
@@ -481,18 +495,21 @@ impl Forwarder {
         };
 
         let request = ForwardedRequest::new(client, command.clone(), Some(*session), delay_max);
-        let response = match open.stream_for(command.len()) {
+        let response = match connection.stream_for(command.len()) {
             Some(writes) => match writes.call(request).await {
                 Ok(response) => prost::Message::decode(response)
                     .map_err(|error: prost::DecodeError| Status::internal(error.to_string()))?,
                 Err(Loss::Broken(status)) => return Err(status),
                 Err(Loss::NotSent) => {
                     let message = "the leader closed the write stream".to_owned();
-                    let refused = self.failure(pb::Refusal::NotLeader, message);
-                    ProposeAnswer::refused(refused.header, refused.reason)
+                    let rejection = self.failure(pb::Refusal::NotLeader, message);
+                    ProposeAnswer::refused(rejection.header, rejection.reason)
                 }
             },
-            None => Box::pin(open.channel.unary(open.paths.propose.clone(), &request, max)).await?,
+            None => {
+                Box::pin(connection.channel.unary(connection.paths.propose.clone(), &request, max))
+                    .await?
+            }
         };
         let reason = response.reason();
         let duplicate = response.response.duplicate;
@@ -508,10 +525,10 @@ impl Forwarder {
         Ok((header, reason, served))
     }
 
-    fn refused(&self, error: RequestError) -> ForwardError {
-        let in_doubt = error == RequestError::Replica(Refused::OutcomeUnknown);
-        let (header, reason) = self.context.refused_with_reason(error);
-        ForwardError { header, reason, in_doubt }
+    fn rejection(&self, error: RequestError) -> ForwardError {
+        let maybe_applied = error == RequestError::Replica(Refused::OutcomeUnknown);
+        let (header, reason) = self.context.error_header_with_reason(error);
+        ForwardError { header, reason, maybe_applied }
     }
 
     fn failure(&self, refusal: pb::Refusal, message: String) -> ForwardError {
@@ -520,7 +537,7 @@ impl Forwarder {
         ForwardError {
             header,
             reason: Reason::Other,
-            in_doubt: refusal == pb::Refusal::OutcomeUnknown,
+            maybe_applied: refusal == pb::Refusal::OutcomeUnknown,
         }
     }
 
@@ -531,22 +548,22 @@ impl Forwarder {
             let message = "the leader did not respond in time".to_owned();
             return self.failure(pb::Refusal::OutcomeUnknown, message);
         }
-        self.unsent()
+        self.not_sent_error()
     }
 
     /// The error for a request that timed out before reaching a leader.
-    fn unsent(&self) -> ForwardError {
+    fn not_sent_error(&self) -> ForwardError {
         let leader = self.context.handle.view().leader;
         if leader.is_none() {
-            return self.refused(RequestError::Replica(Refused::NotLeader { leader }));
+            return self.rejection(RequestError::Replica(Refused::NotLeader { leader }));
         }
         self.failure(pb::Refusal::NotLeader, "the leader did not respond in time".to_owned())
     }
 
     /// Turns an unknown outcome of opening a session into a definite failure. This is safe because
     /// no client knows the session's ID.
-    fn without_doubt(&self, failure: ForwardError) -> ForwardError {
-        if !failure.in_doubt {
+    fn to_definite_failure(&self, failure: ForwardError) -> ForwardError {
+        if !failure.maybe_applied {
             return failure;
         }
         let message = format!("could not open a session: {}", failure.header.message);

@@ -32,7 +32,7 @@ struct KvCall {
 }
 
 impl KvCall {
-    fn of<T>(request: &Request<T>) -> Self {
+    fn from_request<T>(request: &Request<T>) -> Self {
         Self {
             identity: identity_of(request),
             client: owners::from_call(request),
@@ -57,7 +57,7 @@ impl Kv for KvService {
         &self,
         request: Request<pb::PutRequest>,
     ) -> Result<Response<pb::PutResponse>, Status> {
-        let call = KvCall::of(&request);
+        let call = KvCall::from_request(&request);
         let pb::PutRequest { key, value, session } = request.into_inner();
         let (header, reply) = self.write(&Command::Put { key, value }, session, call).await?;
         let Reply::Put { replaced } = reply else { return Err(reply_mismatch(&reply)) };
@@ -68,21 +68,21 @@ impl Kv for KvService {
         &self,
         request: Request<pb::GetRequest>,
     ) -> Result<Response<pb::GetResponse>, Status> {
-        let call = KvCall::of(&request);
+        let call = KvCall::from_request(&request);
         let budget = response_budget_of(&request);
         let pb::GetRequest { key, consistency } = request.into_inner();
         let query = Query::Get { key };
         let (header, answer, reservation) = self.read(&query, consistency, call, budget).await?;
         let Answer::Value(value) = answer else { return Err(reply_mismatch(&answer)) };
-        let found = pb::GetResponse { header: Some(header), value };
-        Ok(response(fit_message_limit(found, |found| &mut found.header), reservation))
+        let message = pb::GetResponse { header: Some(header), value };
+        Ok(response(fit_message_limit(message, |message| &mut message.header), reservation))
     }
 
     async fn delete(
         &self,
         request: Request<pb::DeleteRequest>,
     ) -> Result<Response<pb::DeleteResponse>, Status> {
-        let call = KvCall::of(&request);
+        let call = KvCall::from_request(&request);
         let pb::DeleteRequest { key, session } = request.into_inner();
         let (header, reply) = self.write(&Command::Delete { key }, session, call).await?;
         let Reply::Deleted { existed } = reply else { return Err(reply_mismatch(&reply)) };
@@ -93,7 +93,7 @@ impl Kv for KvService {
         &self,
         request: Request<pb::CasRequest>,
     ) -> Result<Response<pb::CasResponse>, Status> {
-        let call = KvCall::of(&request);
+        let call = KvCall::from_request(&request);
         let budget = response_budget_of(&request);
         let deadline = call.deadline;
         let pb::CasRequest { key, expected, value, session } = request.into_inner();
@@ -104,19 +104,22 @@ impl Kv for KvService {
             // The swap failed, so it is correct to report that the write had no effect.
             (Some(actual), Some(budget)) => {
                 let reservation = budget.try_take(actual.len());
-                Some(reservation.ok_or_else(|| self.0.unread().into_status(deadline))?)
+                Some(
+                    reservation
+                        .ok_or_else(|| self.0.slow_consumer_error().into_status(deadline))?,
+                )
             }
             _ => None,
         };
-        let done = pb::CasResponse { header: Some(header), swapped, actual };
-        Ok(response(fit_message_limit(done, |done| &mut done.header), reservation))
+        let message = pb::CasResponse { header: Some(header), swapped, actual };
+        Ok(response(fit_message_limit(message, |message| &mut message.header), reservation))
     }
 
     async fn range(
         &self,
         request: Request<pb::RangeRequest>,
     ) -> Result<Response<pb::RangeResponse>, Status> {
-        let call = KvCall::of(&request);
+        let call = KvCall::from_request(&request);
         let budget = response_budget_of(&request);
         let pb::RangeRequest { start, end, limit, consistency } = request.into_inner();
         let query = Query::Range { start, end, limit };
@@ -138,8 +141,10 @@ impl KvService {
         let written = self.0.write(command, session, client, deadline).await;
         let written = written.map_err(|failure| failure.into_status(deadline))?;
         self.0.context.check_result(&written.result)?;
-        match Reply::decode(&written.result).map_err(|error| unreadable(&error))? {
-            Reply::Invalid(why) => Err(self.0.invalid(&why).into_status(deadline)),
+        match Reply::decode(&written.result).map_err(|error| decode_error(&error))? {
+            Reply::Invalid(reason) => {
+                Err(self.0.invalid_request_error(&reason).into_status(deadline))
+            }
             reply => Ok((self.header(written.index), reply)),
         }
     }
@@ -155,7 +160,7 @@ impl KvService {
         let read = self.0.read(query, consistency(wire), deadline, budget).await;
         let (read, reservation) = read.map_err(|failure| failure.into_status(deadline))?;
         self.0.context.check_result(&read.result)?;
-        let answer = Answer::decode(&read.result).map_err(|error| unreadable(&error))?;
+        let answer = Answer::decode(&read.result).map_err(|error| decode_error(&error))?;
         Ok((self.header(read.index), answer, reservation))
     }
 
@@ -179,9 +184,9 @@ where
     if message.encoded_len() <= BYTES_MAX {
         return message;
     }
-    let mut shorter = message.clone();
-    *header(&mut shorter) = Some(pb::Header { success: true, ..pb::Header::default() });
-    if shorter.encoded_len() <= BYTES_MAX { shorter } else { message }
+    let mut trimmed = message.clone();
+    *header(&mut trimmed) = Some(pb::Header { success: true, ..pb::Header::default() });
+    if trimmed.encoded_len() <= BYTES_MAX { trimmed } else { message }
 }
 
 /// Creates a response that keeps its memory reserved until it is sent.
@@ -193,7 +198,7 @@ fn response<T>(message: T, reservation: Option<Reservation>) -> Response<T> {
     response
 }
 
-fn unreadable(error: &impl ToString) -> Status {
+fn decode_error(error: &impl ToString) -> Status {
     Status::internal(error.to_string())
 }
 

@@ -19,7 +19,7 @@ use tonic::{Code, Status};
 
 use super::owners::ForwardedRequest;
 use super::{ServiceContext, peer};
-use crate::handle::SMALL_MAX;
+use crate::handle::SMALL_REQUEST_BYTES_MAX;
 use crate::transport::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, STREAM_WINDOW};
 
 /// The forwarding methods on one of the leader's ports.
@@ -33,14 +33,14 @@ pub(super) struct ForwardPaths {
     get_identity: PathAndQuery,
 }
 
-static AT_PEER_PORT: ForwardPaths = ForwardPaths {
+static PEER_PORT_PATHS: ForwardPaths = ForwardPaths {
     propose: PathAndQuery::from_static(peer::PROPOSE),
     stream: Some(PathAndQuery::from_static(peer::PROPOSE_STREAM)),
     open_session: PathAndQuery::from_static(peer::OPEN_SESSION),
     get_identity: PathAndQuery::from_static(peer::GET_IDENTITY),
 };
 
-static AT_CLIENT_PORT: ForwardPaths = ForwardPaths {
+static CLIENT_PORT_PATHS: ForwardPaths = ForwardPaths {
     propose: PathAndQuery::from_static("/raft.v1.ManagementRpc/Propose"),
     stream: None,
     open_session: PathAndQuery::from_static("/raft.v1.ManagementRpc/OpenSession"),
@@ -60,7 +60,7 @@ const CONNECT_TIMEOUT_MIN: Duration = Duration::from_secs(1);
 const FALLBACK_DELAY: Duration = Duration::from_millis(100);
 
 /// Larger writes are forwarded as unary calls, whose overhead is negligible at that size.
-const MEDIUM_MAX: usize = 32 << 10;
+const MEDIUM_WRITE_BYTES_MAX: usize = 32 << 10;
 
 /// The maximum size of an identity response.
 const IDENTITY_BYTES_MAX: usize = 1 << 20;
@@ -68,7 +68,7 @@ const IDENTITY_BYTES_MAX: usize = 1 << 20;
 /// Holds at most one connection: to the current leader, or to the last known leader.
 #[derive(Debug, Default)]
 pub(super) struct LeaderChannel {
-    current: Mutex<Option<(Target, Connecting)>>,
+    current: Mutex<Option<(Target, ConnectFuture)>>,
 }
 
 /// A node, and the port at which it accepts forwarded requests.
@@ -80,7 +80,7 @@ enum Target {
 
 /// A connection attempt and its cached result. All requests share this future and any of them can
 /// poll it, so the attempt can outlive the deadline of any single request.
-type Connecting = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String>>>;
+type ConnectFuture = Shared<BoxFuture<'static, Result<Arc<LeaderConnection>, String>>>;
 
 /// A connection to a node whose identity has been checked.
 #[derive(Debug)]
@@ -95,11 +95,11 @@ pub(super) struct LeaderConnection {
 impl LeaderConnection {
     /// The shared stream for a command of this size, if any.
     pub(super) fn stream_for(&self, bytes: usize) -> Option<&CallStream<ForwardedRequest>> {
-        if bytes > MEDIUM_MAX {
+        if bytes > MEDIUM_WRITE_BYTES_MAX {
             return None;
         }
         let [small, medium] = self.writes.as_ref()?;
-        Some(if bytes <= SMALL_MAX { small } else { medium })
+        Some(if bytes <= SMALL_REQUEST_BYTES_MAX { small } else { medium })
     }
 }
 
@@ -111,7 +111,7 @@ impl LeaderChannel {
         leader: NodeId,
         message_bytes_max: usize,
     ) -> Result<Arc<LeaderConnection>, String> {
-        let is_old = context.node.identity.used().level < PEER_PORT_LEVEL;
+        let is_old = context.node.identity.active_versions().level < PEER_PORT_LEVEL;
         // After an upgrade, the client port may require a password.
         let target = if is_old && !context.node.security.separates_ports() {
             Target::ClientPort(leader)
@@ -149,24 +149,30 @@ async fn open(
     message_bytes_max: usize,
 ) -> Result<Arc<LeaderConnection>, String> {
     let (leader, paths, addresses) = match target {
-        Target::PeerPort(id) => (id, &AT_PEER_PORT, context.node.address_book.peer_addresses(id)),
-        Target::ClientPort(id) => (id, &AT_CLIENT_PORT, vec![context.client_address(Some(id))]),
+        Target::PeerPort(id) => {
+            (id, &PEER_PORT_PATHS, context.node.address_book.peer_addresses(id))
+        }
+        Target::ClientPort(id) => (id, &CLIENT_PORT_PATHS, vec![context.client_address(Some(id))]),
     };
-    let channel = Box::pin(reach(&context, leader, &addresses, paths)).await;
-    let channel = channel.map_err(|why| format!("{leader} at {}: {why}", addresses.join(", ")))?;
+    let channel = Box::pin(connect_any(&context, leader, &addresses, paths)).await;
+    let channel =
+        channel.map_err(|reason| format!("{leader} at {}: {reason}", addresses.join(", ")))?;
     let stream = |path| CallStream::new(channel.clone(), path, message_bytes_max);
     let writes = paths.stream.clone().map(|path| [path.clone(), path].map(stream));
     Ok(Arc::new(LeaderConnection { paths, channel, writes }))
 }
 
 /// Opens a separate connection to the leader's peer port.
-pub(super) async fn at_peer_port(context: &ServiceContext, leader: NodeId) -> Option<Channel> {
+pub(super) async fn connect_to_peer_port(
+    context: &ServiceContext,
+    leader: NodeId,
+) -> Option<Channel> {
     let addresses = context.node.address_book.peer_addresses(leader);
-    Box::pin(reach(context, leader, &addresses, &AT_PEER_PORT)).await.ok()
+    Box::pin(connect_any(context, leader, &addresses, &PEER_PORT_PATHS)).await.ok()
 }
 
 /// Connects to the leader at one of its addresses, even if its DNS record is stale.
-async fn reach(
+async fn connect_any(
     context: &ServiceContext,
     leader: NodeId,
     addresses: &[String],
@@ -201,8 +207,9 @@ async fn connect(
     address: &str,
     paths: &ForwardPaths,
 ) -> Result<Channel, String> {
-    let own = context.node.address_book.watch().borrow().certified_address(leader, address);
-    let connecting = context.node.security.connect(address, Some((leader, &own)));
+    let certified_address =
+        context.node.address_book.watch().borrow().certified_address(leader, address);
+    let connecting = context.node.security.connect(address, Some((leader, &certified_address)));
     let socket = connecting.await.map_err(|error| error.to_string())?;
     let authority = Authority::try_from(address).map_err(|error| error.to_string())?;
     let options = client::Options {
@@ -213,13 +220,13 @@ async fn connect(
     };
     let channel = Channel::open(socket, authority, options).await;
     let channel = channel.map_err(|error| error.to_string())?;
-    check(context, leader, &channel, paths).await?;
+    verify_identity(context, leader, &channel, paths).await?;
     Ok(channel)
 }
 
 /// Checks that the process at the leader's address is the leader. Another node, or a node of
 /// another cluster, may have taken over the address.
-async fn check(
+async fn verify_identity(
     context: &ServiceContext,
     leader: NodeId,
     channel: &Channel,

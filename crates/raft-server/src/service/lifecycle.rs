@@ -51,7 +51,7 @@ impl Lifecycle {
 /// Only one node per cluster file may bootstrap, and only with the data directory that the client
 /// saw before it verified that all other nodes are empty. Concurrent clients therefore cannot cause
 /// a split brain.
-pub(super) fn found(
+pub(super) fn request_bootstrap(
     node: &NodeInfo,
     status: &raft_replica::Status,
     request: &pb::FoundRequest,

@@ -11,7 +11,8 @@ use tonic::{Request, Response, Status, Streaming};
 
 use super::rbac::identity_of;
 use super::{
-    ServiceContext, command, consistency, mismatch, owners, relay, transfer_refusal, wire_id,
+    ServiceContext, command, consistency, owners, relay, transfer_error_message,
+    unexpected_outcome, wire_id,
 };
 use crate::handle::{RequestError, Write};
 use crate::program;
@@ -50,7 +51,7 @@ impl ManagementRpc for Management {
         &self,
         _request: Request<pb::GetConfigurationRequest>,
     ) -> Reply<pb::GetConfigurationResponse> {
-        let status = self.status_of_replica().await?;
+        let status = self.replica_status().await?;
         Ok(Response::new(pb::GetConfigurationResponse {
             cluster: self.context.node.config.name.clone(),
             members: self.members(&status.membership),
@@ -76,10 +77,10 @@ impl ManagementRpc for Management {
         };
         let header = match result {
             Ok(Outcome::Done) => self.context.header(Index(0)),
-            Ok(other) => return Err(mismatch(&other)),
-            Err(error) => self.context.refused(error),
+            Ok(other) => return Err(unexpected_outcome(&other)),
+            Err(error) => self.context.error_header(error),
         };
-        let status = self.status_of_replica().await?;
+        let status = self.replica_status().await?;
         Ok(Response::new(pb::SetConfigurationResponse {
             header: Some(header),
             members: self.members(&status.membership),
@@ -92,18 +93,19 @@ impl ManagementRpc for Management {
         request: Request<pb::TransferLeadershipRequest>,
     ) -> Reply<pb::TransferLeadershipResponse> {
         if let Err(error) = self.context.confirm_admin(identity_of(&request)).await? {
-            let header = Some(self.context.refused(error));
+            let header = Some(self.context.error_header(error));
             return Ok(Response::new(pb::TransferLeadershipResponse { header }));
         }
         let to = Some(request.into_inner().to).filter(|&to| to != 0).map(NodeId);
         let header = match self.context.handle.transfer(to).await {
             Ok(Outcome::Done) => self.context.header(Index(0)),
-            Ok(other) => return Err(mismatch(&other)),
-            Err(RequestError::Replica(Refused::Transfer(why))) => {
-                let header = self.context.refused(RequestError::Replica(Refused::Transfer(why)));
-                pb::Header { message: transfer_refusal(why, to), ..header }
+            Ok(other) => return Err(unexpected_outcome(&other)),
+            Err(RequestError::Replica(Refused::Transfer(reason))) => {
+                let header =
+                    self.context.error_header(RequestError::Replica(Refused::Transfer(reason)));
+                pb::Header { message: transfer_error_message(reason, to), ..header }
             }
-            Err(error) => self.context.refused(error),
+            Err(error) => self.context.error_header(error),
         };
         Ok(Response::new(pb::TransferLeadershipResponse { header: Some(header) }))
     }
@@ -112,13 +114,13 @@ impl ManagementRpc for Management {
         &self,
         request: Request<pb::OpenSessionRequest>,
     ) -> Reply<pb::OpenSessionResponse> {
-        if let Some(forwarder) = relay::forwarder_of(&request) {
+        if let Some(forwarder) = relay::requested_forwarder(&request) {
             return Ok(Response::new(relay::open_session(&forwarder, request).await));
         }
         let client = owners::from_call(&request);
         let result =
             self.context.handle.propose(Write::new(RequestKind::OpenSession, client)).await;
-        self.context.opened(result).map(Response::new)
+        self.context.open_session_response(result).map(Response::new)
     }
 
     async fn propose(
@@ -127,7 +129,7 @@ impl ManagementRpc for Management {
     ) -> Reply<pb::ProposeResponse> {
         let data = std::mem::take(&mut request.get_mut().data);
         request.get_mut().data = self.context.command_for(&identity_of(&request), data)?;
-        if let Some(forwarder) = relay::forwarder_of(&request) {
+        if let Some(forwarder) = relay::requested_forwarder(&request) {
             return Ok(relay::propose(&forwarder, request).await?.into());
         }
         let client = owners::from_call(&request);
@@ -139,7 +141,7 @@ impl ManagementRpc for Management {
         if let Some(error) = self.context.rbac_error(&result) {
             return Err(error.into());
         }
-        self.context.proposed(result).map(Response::from)
+        self.context.propose_response(result).map(Response::from)
     }
 
     type ProposeStreamStream = futures_util::stream::Empty<Result<pb::ProposeResponse, Status>>;
@@ -161,19 +163,19 @@ impl ManagementRpc for Management {
         if let Some(error) = self.context.rbac_error(&result) {
             return Err(error.into());
         }
-        self.context.queried(result).map(Response::new)
+        self.context.query_response(result).map(Response::new)
     }
 
     async fn status(&self, request: Request<pb::StatusRequest>) -> Reply<pb::StatusResponse> {
         let pb::StatusRequest { stages } = request.into_inner();
-        let status = self.status_of_replica().await?;
+        let status = self.replica_status().await?;
         let stages = if stages { self.context.node.stages.to_wire() } else { Vec::new() };
         Ok(Response::new(pb::StatusResponse { stages, ..self.status_response(&status) }))
     }
 }
 
 impl Management {
-    pub(super) async fn status_of_replica(&self) -> Result<raft_replica::Status, Status> {
+    pub(super) async fn replica_status(&self) -> Result<raft_replica::Status, Status> {
         let status = self.context.handle.status().await;
         status.ok_or_else(|| {
             Status::unavailable(format!("{} is shutting down", self.context.node.id))
@@ -276,6 +278,6 @@ fn requested_change(
 }
 
 /// The error for a read or write that the state machine rejects.
-pub(super) fn invalid(why: impl std::fmt::Display) -> RequestError {
-    RequestError::Replica(Refused::Invalid(why.to_string()))
+pub(super) fn invalid(reason: impl std::fmt::Display) -> RequestError {
+    RequestError::Replica(Refused::Invalid(reason.to_string()))
 }

@@ -21,7 +21,7 @@ use raft_rpc::BidiStream;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 use tonic::codegen::http::uri::PathAndQuery;
 
-pub(crate) use self::discovery::{ask, describe};
+pub(crate) use self::discovery::{describe, fetch_members};
 pub(super) use self::discovery::{find_without_access, serve_list};
 pub(crate) use self::plan::published;
 use super::{ServiceContext, Services, leader_channel, peer};
@@ -92,12 +92,14 @@ pub(crate) async fn change(
     plan::check(change)?;
     let mut view = context.handle.watch();
     loop {
-        let now = *view.borrow_and_update();
+        let current_view = *view.borrow_and_update();
         let attempt = async {
-            match now.leader {
-                Some(leader) if leader == context.node.id => at_leader(context, change).await,
+            match current_view.leader {
+                Some(leader) if leader == context.node.id => {
+                    change_as_leader(context, change).await
+                }
                 Some(leader) => forward(context, leader, change).await,
-                None if now.removed => Err(MemberError::Stopped),
+                None if current_view.removed => Err(MemberError::Stopped),
                 None => Err(MemberError::NoLeader),
             }
         };
@@ -105,7 +107,7 @@ pub(crate) async fn change(
             Ok(Err(MemberError::NoLeader)) if Instant::now() + RETRY_DELAY < deadline => {
                 drop(timeout(RETRY_DELAY, view.changed()).await);
             }
-            Ok(Err(MemberError::NoLeader)) if now.leader.is_some() => {
+            Ok(Err(MemberError::NoLeader)) if current_view.leader.is_some() => {
                 return Err(MemberError::TimedOut);
             }
             Ok(result) => return result,
@@ -120,7 +122,7 @@ async fn forward(
     change: &MemberChange,
 ) -> Result<ChangedMembers, MemberError> {
     // On a fresh connection, a failure shows whether the leader may have received the change.
-    let channel = leader_channel::at_peer_port(context, leader).await;
+    let channel = leader_channel::connect_to_peer_port(context, leader).await;
     let channel = channel.ok_or(MemberError::NoLeader)?;
     let path = PathAndQuery::from_static(peer::CHANGE_MEMBERS);
     let response: ChangeResponse =
@@ -136,7 +138,7 @@ pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream
         let change = message.and_then(|message| MemberChange::decode(message).ok());
         let change = change.ok_or(MemberError::InvalidUrls)?;
         plan::check(&change)?;
-        at_leader(&context, &change).await
+        change_as_leader(&context, &change).await
     };
     let result = tokio::select! {
         result = Box::pin(attempt) => result,
@@ -150,11 +152,11 @@ pub(super) async fn serve_change(context: ServiceContext, mut stream: BidiStream
 }
 
 /// Tries a change once.
-async fn at_leader(
+async fn change_as_leader(
     context: &ServiceContext,
     change: &MemberChange,
 ) -> Result<ChangedMembers, MemberError> {
-    let status = settled(context).await.filter(|status| status.role == RoleName::Leader);
+    let status = committed_status(context).await.filter(|status| status.role == RoleName::Leader);
     let Status { membership: current, commit, .. } = status.ok_or(MemberError::NoLeader)?;
     let (id, mut target) = plan::target(change, &current, &list(context, &current), commit)?;
     if target.voters != current.voters {
@@ -162,8 +164,8 @@ async fn at_leader(
         await_voters(context, &target, promoted, commit).await?;
     }
     let changed = ChangedMembers { id: id.0, members: list(context, &target) };
-    // The request contains only the seats that change. The other members then keep their records,
-    // which may have changed in the meantime.
+    // The request contains only the member records that change. The other members then keep their
+    // records, which may have changed in the meantime.
     target.seats.retain(|&id, seat| seat.contact != current.contact(id));
     let request =
         MembershipChange { token: Token::default(), target, from: Some(current), force: false };
@@ -172,18 +174,18 @@ async fn at_leader(
         .change_membership(request)
         .await
         .map(|_done| changed)
-        .map_err(|error| error_of(&error))
+        .map_err(|error| to_member_error(&error))
 }
 
 /// Returns the node's status if its configuration is committed, and includes all changes that
 /// completed before this call.
-pub(super) async fn settled(context: &ServiceContext) -> Option<Status> {
+pub(super) async fn committed_status(context: &ServiceContext) -> Option<Status> {
     let handle = &context.handle;
     // Only the key-value store supports inspections. With other state machines, the only change is
     // a node publishing its addresses, which it retries until they are in the log.
     if context.node.services == Services::WithKv {
-        let nothing = SharedInspection::new(Box::new(|_store| ()));
-        handle.inspect(nothing, Consistency::Linearizable, OperationKind::Internal).await.ok()?;
+        let noop = SharedInspection::new(Box::new(|_store| ()));
+        handle.inspect(noop, Consistency::Linearizable, OperationKind::Internal).await.ok()?;
     }
     let status = handle.status().await?;
     let is_committed = handle.view().members_as_of <= status.commit;
@@ -198,38 +200,40 @@ async fn await_voters(
     promoted: Option<NodeId>,
     commit: Index,
 ) -> Result<(), MemberError> {
-    let started = Instant::now();
+    let started_at = Instant::now();
     let limit = context.election_timeout();
-    let silence = |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
+    let since_last_response =
+        |peer: &PeerStatus| Duration::from_millis(peer.heard_ms.saturating_add(1));
     loop {
-        let waited = started.elapsed();
+        let elapsed = started_at.elapsed();
         let status = context.handle.status().await.filter(|status| status.role == RoleName::Leader);
         let Status { id: me, peers, .. } = status.ok_or(MemberError::NoLeader)?;
-        let has_responded =
-            |peer: &&PeerStatus| target.voters.contains(&peer.id) && silence(peer) < waited;
+        let has_responded = |peer: &&PeerStatus| {
+            target.voters.contains(&peer.id) && since_last_response(peer) < elapsed
+        };
         let count =
             peers.iter().filter(has_responded).count() + usize::from(target.voters.contains(&me));
         let learner = peers.iter().find(|peer| Some(peer.id) == promoted);
         let error = match learner {
             // Fail fast, because callers retry a promotion with short timeouts until the learner is
             // running.
-            Some(peer) if peer.matched == Index(0) || limit < silence(peer) => {
+            Some(peer) if peer.matched == Index(0) || limit < since_last_response(peer) => {
                 return Err(MemberError::NotInSync);
             }
             Some(peer) if peer.matched < commit || !has_responded(&peer) => MemberError::NotInSync,
             _ if 2 * count <= target.voters.len() => MemberError::Unhealthy,
             _ => return Ok(()),
         };
-        if limit <= waited {
+        if limit <= elapsed {
             return Err(error);
         }
         sleep(RETRY_DELAY).await;
     }
 }
 
-fn error_of(error: &RequestError) -> MemberError {
+fn to_member_error(error: &RequestError) -> MemberError {
     match error {
-        RequestError::Replica(Refused::Membership(why)) => match why {
+        RequestError::Replica(Refused::Membership(reason)) => match reason {
             MembershipRefusal::Senseless => MemberError::LastVoter,
             MembershipRefusal::TooMany => MemberError::TooMany,
             MembershipRefusal::Unreachable => MemberError::Unhealthy,

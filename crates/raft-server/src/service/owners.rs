@@ -15,10 +15,10 @@ use crate::handle::DELAY_MAX_DEFAULT;
 use crate::security::access::Access;
 
 /// The owner of the sessions that nodes open for themselves. Client names never start with a dot.
-pub(super) const NODES: Owner = Owner::named(Bytes::from_static(b".nodes"));
+pub(super) const INTERNAL_OWNER: Owner = Owner::named(Bytes::from_static(b".nodes"));
 
 /// The owner name prefix for token-authenticated users.
-const USER: &[u8] = b".user.";
+const USER_PREFIX: &[u8] = b".user.";
 
 /// A forwarded `ProposeRequest`, or an `OpenSessionRequest` if it has neither data nor a session.
 /// Two extra fields, which older versions ignore, specify the client and how long the leader may
@@ -54,9 +54,9 @@ impl ForwardedRequest {
     /// The owner of this request when received from `sender`.
     pub(super) fn owner(&self, sender: &Owner) -> Owner {
         match &self.client {
-            Some(name) if *sender == NODES => Owner::named(name.clone()),
+            Some(name) if *sender == INTERNAL_OWNER => Owner::named(name.clone()),
             // Without TLS, other nodes are anonymous.
-            Some(name) if *sender == Owner::ANONYMOUS && name.starts_with(USER) => {
+            Some(name) if *sender == Owner::ANONYMOUS && name.starts_with(USER_PREFIX) => {
                 Owner::named(name.clone())
             }
             Some(_) | None => sender.clone(),
@@ -67,7 +67,7 @@ impl ForwardedRequest {
 /// The owner for a connection with these certificate names and permissions.
 pub(crate) fn from_certificate(names: &[String], cluster: &str, access: &Access) -> Owner {
     if matches!(access, Access::Full) && names.contains(&of_any_node(cluster)) {
-        return NODES;
+        return INTERNAL_OWNER;
     }
     let mut clients = names.iter().filter_map(|name| client_and_cluster(name));
     let client = clients.find(|(name, client_cluster)| {
@@ -79,7 +79,7 @@ pub(crate) fn from_certificate(names: &[String], cluster: &str, access: &Access)
 /// The owner for a client whose certificate has this name, or none.
 pub(crate) fn from_client(name: Option<&str>) -> Owner {
     let name = name.filter(|name| !name.starts_with('.'));
-    name.map_or(UNKNOWN, |name| Owner::named(name.to_owned().into()))
+    name.map_or(UNKNOWN_OWNER, |name| Owner::named(name.to_owned().into()))
 }
 
 /// The owner for a client with a token.
@@ -87,20 +87,20 @@ pub(super) fn from_token(identity: &Identity) -> Option<Owner> {
     match identity {
         // Only a user with a token has a `serial`. A user with a certificate has none.
         Identity::User { name, serial: Some(_) } => {
-            Some(Owner::named([USER, name.as_bytes()].concat().into()))
+            Some(Owner::named([USER_PREFIX, name.as_bytes()].concat().into()))
         }
-        Identity::Invalid => Some(UNKNOWN),
+        Identity::Invalid => Some(UNKNOWN_OWNER),
         _ => None,
     }
 }
 
 /// The owner of a call that tonic serves.
 pub(super) fn from_call<T>(request: &tonic::Request<T>) -> Owner {
-    request.extensions().get().cloned().unwrap_or(UNKNOWN)
+    request.extensions().get().cloned().unwrap_or(UNKNOWN_OWNER)
 }
 
 /// An unidentified client. Unlike an anonymous client, it cannot use other clients' sessions.
-const UNKNOWN: Owner = Owner::named(Bytes::from_static(b".unknown"));
+const UNKNOWN_OWNER: Owner = Owner::named(Bytes::from_static(b".unknown"));
 
 #[cfg(test)]
 mod tests {
@@ -117,19 +117,20 @@ mod tests {
                 ForwardedRequest::new(client, Bytes::new(), None, Duration::ZERO).encode_to_vec();
             ForwardedRequest::decode(&*bytes).unwrap()
         };
-        assert_eq!(received(&admin).owner(&NODES), admin);
-        assert_eq!(received(&Owner::ANONYMOUS).owner(&NODES), Owner::ANONYMOUS);
-        for claimed in [&admin, &NODES, &Owner::ANONYMOUS] {
+        assert_eq!(received(&admin).owner(&INTERNAL_OWNER), admin);
+        assert_eq!(received(&Owner::ANONYMOUS).owner(&INTERNAL_OWNER), Owner::ANONYMOUS);
+        for claimed in [&admin, &INTERNAL_OWNER, &Owner::ANONYMOUS] {
             assert_eq!(received(claimed).owner(&web), web);
         }
-        assert_eq!(ForwardedRequest::default().owner(&NODES), NODES);
+        assert_eq!(ForwardedRequest::default().owner(&INTERNAL_OWNER), INTERNAL_OWNER);
     }
 
     #[test]
     fn older_versions_read_a_forwarded_request() {
         let session = Some(pb::Session { id: 1, sequence: 2, first_outstanding: 2 });
-        let bytes = ForwardedRequest::new(&NODES, "data".into(), session, Duration::from_secs(30))
-            .encode_to_vec();
+        let bytes =
+            ForwardedRequest::new(&INTERNAL_OWNER, "data".into(), session, Duration::from_secs(30))
+                .encode_to_vec();
         let expected = pb::ProposeRequest { data: "data".into(), session };
         assert_eq!(pb::ProposeRequest::decode(&*bytes), Ok(expected));
         pb::OpenSessionRequest::decode(&*bytes).unwrap();
@@ -140,7 +141,9 @@ mod tests {
         let received = |bytes: Vec<u8>| ForwardedRequest::decode(&*bytes).unwrap().delay_max();
         let minute = Duration::from_mins(1);
         assert_eq!(
-            received(ForwardedRequest::new(&NODES, Bytes::new(), None, minute).encode_to_vec()),
+            received(
+                ForwardedRequest::new(&INTERNAL_OWNER, Bytes::new(), None, minute).encode_to_vec()
+            ),
             minute
         );
         let attempt = raft_sdk::Options::new(["n1:7101"]).attempt_timeout;
@@ -151,16 +154,16 @@ mod tests {
     fn a_certificate_never_makes_a_client_anonymous() {
         let owner_of = |name: &str, access| from_certificate(&[name.to_owned()], "prod", &access);
         assert_eq!(owner_of("web.prod.raft-client.internal", Access::Full).name(), "web");
-        assert_eq!(owner_of("any.prod.raft-node.internal", Access::Full), NODES);
+        assert_eq!(owner_of("any.prod.raft-node.internal", Access::Full), INTERNAL_OWNER);
         assert_eq!(
             owner_of(
                 "any.prod.raft-node.internal",
                 Access::None(Reason::Certificate, "removed".into())
             ),
-            UNKNOWN
+            UNKNOWN_OWNER
         );
         for name in ["web.test.raft-client.internal", ".prod.raft-client.internal", "localhost"] {
-            assert_eq!(owner_of(name, Access::Full), UNKNOWN, "{name}");
+            assert_eq!(owner_of(name, Access::Full), UNKNOWN_OWNER, "{name}");
         }
     }
 }

@@ -20,7 +20,7 @@ const HEALTH_CHECK: &str = "/grpc.health.v1.Health/Check";
 pub(crate) struct PageQuery {
     pub(crate) method: Method,
     pub(crate) uri: Uri,
-    pub(crate) answer: oneshot::Sender<Response<String>>,
+    pub(crate) reply: oneshot::Sender<Response<String>>,
 }
 
 /// The queue to the thread that renders the pages.
@@ -37,8 +37,8 @@ async fn page(calls: &Calls, request: HttpRequest) -> Result<Response<Body>, Sta
     calls.admit(HEALTH_CHECK, &HeaderMap::new()).handler().await?;
     let HttpRequest { head, budget, .. } = request;
     let busy = || Status::resource_exhausted("too many concurrent monitoring requests");
-    let (answer, page) = oneshot::channel();
-    let query = PageQuery { method: head.method, uri: head.uri, answer };
+    let (reply, page) = oneshot::channel();
+    let query = PageQuery { method: head.method, uri: head.uri, reply };
     calls.connection.pages.try_send(query).map_err(|_full| busy())?;
     let page = page.await.map_err(|_closed| Status::unavailable("the node is shutting down"))?;
     let reservation = budget.try_take(page.body().len()).ok_or_else(busy)?;

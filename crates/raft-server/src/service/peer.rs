@@ -17,7 +17,7 @@ use tonic::Status;
 use tonic::codegen::http::HeaderMap;
 
 use super::calls::{self, Method};
-use super::owners::NODES;
+use super::owners::INTERNAL_OWNER;
 use super::request_stream::RequestStream;
 use super::{ServiceContext, members};
 use crate::handle::{ReplyMessage, Write};
@@ -56,7 +56,7 @@ pub(crate) enum ForwardMethod {
 
 impl PeerService {
     fn sender(&self) -> Owner {
-        if self.remote.certificate.is_some() { NODES } else { Owner::ANONYMOUS }
+        if self.remote.certificate.is_some() { INTERNAL_OWNER } else { Owner::ANONYMOUS }
     }
 }
 
@@ -106,9 +106,9 @@ impl Handler for PeerService {
         Some(UnaryHandler::new(QUERY_BYTES_MAX, async move |message, _budget| {
             let query = LeaderQuery::decode(message)
                 .map_err(|error| Status::internal(error.to_string()))?;
-            let answer = etcd.answer_as_leader(query, deadline).await?;
+            let response = etcd.answer_as_leader(query, deadline).await?;
             let mut out = BytesMut::new();
-            raft_rpc::put(&answer, &mut out);
+            raft_rpc::put(&response, &mut out);
             Ok(out.freeze())
         }))
     }
@@ -127,7 +127,7 @@ impl Handler for PeerService {
     fn method(&self, path: &str) -> Option<ForwardMethod> {
         match path {
             PROPOSE => Some(ForwardMethod::Write(Method::Propose)),
-            OPEN_SESSION => Some(ForwardMethod::Write(Method::ForwardedOpening)),
+            OPEN_SESSION => Some(ForwardMethod::Write(Method::ForwardedOpenSession)),
             GET_IDENTITY => Some(ForwardMethod::GetIdentity),
             _ => None,
         }
@@ -140,7 +140,7 @@ impl Handler for PeerService {
         responder: Responder<ReplyMessage>,
     ) -> Result<Self::Held, Status> {
         if let ForwardMethod::Write(method) = method {
-            return calls::take_up(&self.context, &self.sender(), None, method, message, responder);
+            return calls::submit(&self.context, &self.sender(), None, method, message, responder);
         }
         responder.tell(ReplyMessage { result: Ok(Outcome::Done), applied: None });
         Ok(None)
@@ -153,7 +153,7 @@ impl Handler for PeerService {
         out: &mut BytesMut,
     ) -> Result<(), Status> {
         if let ForwardMethod::Write(method) = method {
-            return calls::answer(&self.context, method, reply, out);
+            return calls::encode_response(&self.context, method, reply, out);
         }
         let node = &self.context.node;
         let identity = pb::GetIdentityResponse {

@@ -74,9 +74,9 @@ impl ServiceContext {
         identity: Identity,
     ) -> Result<Result<(), RequestError>, RbacError> {
         if self.has_users() && identity != Identity::Node {
-            let nothing = SharedInspection::new(Box::new(|_store| ()));
+            let noop = SharedInspection::new(Box::new(|_store| ()));
             let read =
-                self.handle.inspect(nothing, Consistency::Linearizable, OperationKind::Internal);
+                self.handle.inspect(noop, Consistency::Linearizable, OperationKind::Internal);
             if let Err(error) = read.await {
                 return Ok(Err(error));
             }

@@ -16,7 +16,7 @@ use super::owners;
 use super::rbac::RbacError;
 
 /// Returns the forwarder if the client requested forwarding.
-pub(super) fn forwarder_of<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
+pub(super) fn requested_forwarder<T>(request: &Request<T>) -> Option<Arc<Forwarder>> {
     if !request.metadata().contains_key(pb::FORWARD) {
         return None;
     }
@@ -31,7 +31,7 @@ pub(super) async fn open_session(
     let (header, session_id) = match forwarder.open_session(client, until_of(&request)).await {
         Ok((index, session)) => (forwarder.context.header(index), session),
         Err(failure) => {
-            let (header, _reason) = failure.into_refusal();
+            let (header, _reason) = failure.into_header();
             (header, 0)
         }
     };
@@ -51,7 +51,7 @@ pub(super) async fn propose(
             ProposeAnswer::done(forwarder.context.header(index), result, duplicate)
         }
         Err(failure) => {
-            let (header, reason) = failure.into_refusal();
+            let (header, reason) = failure.into_header();
             ProposeAnswer::refused(header, reason)
         }
     })

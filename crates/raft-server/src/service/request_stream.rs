@@ -26,7 +26,9 @@ use tonic::{Code, Status};
 
 pub(super) use self::kinds::{Read, StreamedRequest};
 use super::ServiceContext;
-use crate::handle::{ReplyMessage, RequestError, RequestResult, SMALL_MAX, StreamResults};
+use crate::handle::{
+    ReplyMessage, RequestError, RequestResult, SMALL_REQUEST_BYTES_MAX, StreamResults,
+};
 use crate::latency::StdInstant;
 
 /// The maximum number of in-flight requests per stream, at which the task stops reading. A session
@@ -43,10 +45,10 @@ const ROUNDS_MAX: usize = 4;
 
 /// The high watermark for unread response bytes. Above it, the task stops sending responses, and
 /// soon stops reading requests.
-const UNSENT_MAX: usize = 64 << 10;
+const UNSENT_BYTES_MAX: usize = 64 << 10;
 
 /// The next stream ID.
-static STREAMS: AtomicU64 = AtomicU64::new(0);
+static NEXT_STREAM_ID: AtomicU64 = AtomicU64::new(0);
 
 /// A stream of requests of one type, and their responses.
 pub(super) struct RequestStream<R> {
@@ -64,7 +66,7 @@ pub(super) struct RequestStream<R> {
     /// Whether the task has stopped reading requests.
     has_stopped_reading: bool,
     /// Requests that have been received but not yet submitted, or their errors.
-    arrived: VecDeque<Result<R, RequestError>>,
+    received: VecDeque<Result<R, RequestError>>,
     /// The number of submitted requests that are awaiting a response.
     in_flight: usize,
     /// The pending request count and memory permit of each in-flight batch.
@@ -73,7 +75,7 @@ pub(super) struct RequestStream<R> {
     /// Results that are ready to send, in order.
     unsent: VecDeque<ReplyMessage>,
     /// A large result keeps its memory reserved until the client has read most of it.
-    long_result: Option<Bytes>,
+    large_result: Option<Bytes>,
     /// The error that terminated the request stream, if any.
     read_error: Option<Status>,
     /// Completes when the stream must stop accepting requests.
@@ -94,15 +96,15 @@ impl<R: StreamedRequest> RequestStream<R> {
             client,
             identity,
             token: None,
-            id: STREAMS.fetch_add(1, Ordering::Relaxed),
+            id: NEXT_STREAM_ID.fetch_add(1, Ordering::Relaxed),
             stream,
             has_stopped_reading: false,
-            arrived: VecDeque::new(),
+            received: VecDeque::new(),
             in_flight: 0,
             batches: VecDeque::new(),
             results: StreamResults::new(budget, R::LOST),
             unsent: VecDeque::new(),
-            long_result: None,
+            large_result: None,
             read_error: None,
             stop: Some(Box::pin(stop)),
         }
@@ -133,8 +135,8 @@ impl<R: StreamedRequest> RequestStream<R> {
                 return Poll::Ready(Ok(Err(status)));
             }
             let flushed = self.stream.poll_flush(context)?;
-            if self.stream.unsent() < UNSENT_MAX {
-                self.long_result = None;
+            if self.stream.unsent() < UNSENT_BYTES_MAX {
+                self.large_result = None;
             }
             let in_flight = self.in_flight;
             self.accept_requests(context);
@@ -159,7 +161,7 @@ impl<R: StreamedRequest> RequestStream<R> {
     fn respond(&mut self, context: &mut Context<'_>) -> Result<(), Status> {
         self.take_results(context);
         let mut last_response = None;
-        while self.stream.unsent() < UNSENT_MAX
+        while self.stream.unsent() < UNSENT_BYTES_MAX
             && let Some(ReplyMessage { mut result, .. }) = self.unsent.pop_front()
         {
             if self.identity.is_some()
@@ -179,13 +181,13 @@ impl<R: StreamedRequest> RequestStream<R> {
                     if has_lost_leadership(&result) {
                         self.stop_reading();
                     }
-                    self.stream.put(&self.context.proposed(result)?);
+                    self.stream.put(&self.context.propose_response(result)?);
                 }
             }
             self.in_flight -= 1;
-            self.batches.pop_front_if(|(unanswered, _)| {
-                *unanswered -= 1;
-                *unanswered == 0
+            self.batches.pop_front_if(|(pending_count, _)| {
+                *pending_count -= 1;
+                *pending_count == 0
             });
         }
         Ok(())
@@ -199,15 +201,15 @@ impl<R: StreamedRequest> RequestStream<R> {
         result: Bytes,
         duplicate: bool,
     ) {
-        if result.len() > UNSENT_MAX {
-            self.long_result = Some(result.clone());
+        if result.len() > UNSENT_BYTES_MAX {
+            self.large_result = Some(result.clone());
         }
         let new = || ProposeAnswer::done(self.context.header(index), Bytes::new(), false);
-        let answer = last.get_or_insert_with(new);
-        answer.response.index = index.0;
-        answer.response.result = result;
-        answer.response.duplicate = duplicate;
-        self.stream.put(answer);
+        let reply = last.get_or_insert_with(new);
+        reply.response.index = index.0;
+        reply.response.result = result;
+        reply.response.duplicate = duplicate;
+        self.stream.put(reply);
     }
 
     fn take_results(&mut self, context: &mut Context<'_>) {
@@ -228,10 +230,10 @@ impl<R: StreamedRequest> RequestStream<R> {
         }
         while self.read_requests(context) {
             let is_small = |request: &&Result<R, _>| {
-                request.as_ref().is_ok_and(|request| request.bytes() <= SMALL_MAX)
+                request.as_ref().is_ok_and(|request| request.bytes() <= SMALL_REQUEST_BYTES_MAX)
             };
-            let count = self.arrived.iter().take_while(is_small).count().max(1);
-            let bytes = self.arrived.range(..count).flatten().map(R::bytes).sum();
+            let count = self.received.iter().take_while(is_small).count().max(1);
+            let bytes = self.received.range(..count).flatten().map(R::bytes).sum();
             // Earlier requests on this stream free capacity and wake this task when they complete.
             if self.in_flight != 0 && !self.context.handle.has_capacity_for(count, bytes) {
                 return;
@@ -239,7 +241,7 @@ impl<R: StreamedRequest> RequestStream<R> {
             if let Some((etcd, token)) = &self.token {
                 etcd.tokens().prolong(Some(token));
             }
-            let batch = self.arrived.drain(..count).collect::<Result<_, _>>().map(R::operation);
+            let batch = self.received.drain(..count).collect::<Result<_, _>>().map(R::operation);
             let memory = self.context.handle.submit(batch, self.results.batch(count), self.id);
             self.batches.push_back((count, memory));
             self.in_flight += count;
@@ -248,9 +250,9 @@ impl<R: StreamedRequest> RequestStream<R> {
 
     /// Reads requests for the next batch. Returns whether there are any.
     fn read_requests(&mut self, context: &mut Context<'_>) -> bool {
-        let mut bytes: usize = self.arrived.iter().flatten().map(R::bytes).sum();
+        let mut bytes: usize = self.received.iter().flatten().map(R::bytes).sum();
         while !self.has_stopped_reading
-            && self.arrived.len() < BATCH_REQUESTS.min(IN_FLIGHT_MAX - self.in_flight)
+            && self.received.len() < BATCH_REQUESTS.min(IN_FLIGHT_MAX - self.in_flight)
             && bytes < BATCH_BYTES
             && let Poll::Ready(message) = self.stream.poll_message(context)
         {
@@ -261,12 +263,12 @@ impl<R: StreamedRequest> RequestStream<R> {
                 Some(Ok(request)) => {
                     let checked = self.check(request);
                     bytes += checked.as_ref().map_or(0, R::bytes);
-                    self.arrived.push_back(checked);
+                    self.received.push_back(checked);
                 }
                 // Reject only this request. An error status would close the stream, and hide the
                 // outcome of earlier writes.
                 Some(Err(status)) if status.code() == Code::PermissionDenied => {
-                    self.arrived.push_back(Err(RequestError::Denied(
+                    self.received.push_back(Err(RequestError::Denied(
                         Reason::Denied,
                         status.message().to_owned(),
                     )));
@@ -278,18 +280,19 @@ impl<R: StreamedRequest> RequestStream<R> {
                 None => self.has_stopped_reading = true,
             }
         }
-        !self.arrived.is_empty()
+        !self.received.is_empty()
     }
 
     fn check(&self, message: R::Message) -> Result<R, RequestError> {
-        let request = R::of(message, &self.context, &self.client, self.identity.as_ref())?;
+        let request =
+            R::from_message(message, &self.context, &self.client, self.identity.as_ref())?;
         self.context.handle.check_size(request.bytes())?;
         Ok(request)
     }
 
     fn stop_reading(&mut self) {
         self.has_stopped_reading = true;
-        self.arrived.clear();
+        self.received.clear();
     }
 }
 
@@ -298,8 +301,8 @@ fn has_lost_leadership(result: &RequestResult) -> bool {
     let Err(error) = result else { return false };
     match error {
         RequestError::Stopping => true,
-        RequestError::Replica(why) => {
-            matches!(why, Refused::NotLeader { .. } | Refused::OutcomeUnknown)
+        RequestError::Replica(reason) => {
+            matches!(reason, Refused::NotLeader { .. } | Refused::OutcomeUnknown)
         }
         RequestError::Denied(..) | RequestError::TooLarge { .. } | RequestError::NoState => false,
     }

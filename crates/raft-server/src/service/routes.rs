@@ -246,9 +246,10 @@ pub(crate) async fn serve_peers(
         remote: socket.remote().clone(),
         stop: generation.token(),
     };
-    let ends = (service, Routes::default());
+    let handlers = (service, Routes::default());
     let never_stop = std::future::pending();
-    raft_rpc::server::serve_with_renewals(incoming, ends, options, (never_stop, renewals)).await;
+    raft_rpc::server::serve_with_renewals(incoming, handlers, options, (never_stop, renewals))
+        .await;
 }
 
 /// Closes all streams when certificates or client permissions change. Unary calls complete on their

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use raft_sdk::internal::{Session, Ticket};
 
-use crate::handle::SMALL_MAX;
+use crate::handle::SMALL_REQUEST_BYTES_MAX;
 
 /// The maximum number of open sessions per node.
 pub(super) const SESSIONS_MAX: usize = 8;
@@ -28,7 +28,7 @@ impl SessionPool {
     /// write stalls its session's window.
     pub(super) fn ticket(&self, bytes: usize) -> Option<Ticket> {
         let open = self.open.lock();
-        if bytes <= SMALL_MAX {
+        if bytes <= SMALL_REQUEST_BYTES_MAX {
             open.iter().find_map(Session::try_ticket)
         } else {
             open.iter().rev().find_map(Session::try_ticket)
@@ -109,7 +109,7 @@ mod tests {
         sessions.add(2);
         let mut delayed = Vec::new();
         for _ in 0..SESSIONS_MAX {
-            delayed.push(sessions.ticket(SMALL_MAX + 1).unwrap());
+            delayed.push(sessions.ticket(SMALL_REQUEST_BYTES_MAX + 1).unwrap());
             assert!((0..2 * WINDOW).all(|_| sessions.ticket(1).is_some()));
         }
     }

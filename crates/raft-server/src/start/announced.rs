@@ -34,12 +34,16 @@ pub(super) fn spawn(
     let flags = options.etcd_flags.as_ref();
     let NodeConfig { id, peer, client, http, .. } = node.clone();
     let urls = flags.map(|flags| flags.own_urls()).unwrap_or_default();
-    let own = MemberRecord { peer, client, http, name: config.node_name(id), ..urls };
+    let own_record = MemberRecord { peer, client, http, name: config.node_name(id), ..urls };
     let announces = flags.is_some() || config.has_announced_addresses();
 
     let mut tasks = JoinSet::new();
-    tasks.spawn(claims::exit_when_claimed(context.clone(), own.peer.clone(), flags.is_some()));
-    tasks.spawn(publish(context.clone(), own, announces));
+    tasks.spawn(claims::exit_when_claimed(
+        context.clone(),
+        own_record.peer.clone(),
+        flags.is_some(),
+    ));
+    tasks.spawn(publish(context.clone(), own_record, announces));
     if let Some(flags) = flags {
         let keep_out = |dir| flags.set_restored_aside().and_then(|()| keep_etcd_out(dir));
         if let Some(Err(error)) = config.path.parent().map(keep_out) {
@@ -55,23 +59,24 @@ pub(super) fn spawn(
 /// Publishes this member's name and addresses through the Raft log, so that every member knows them
 /// even while it is down. If `announces` is false, does so only if the member was added through the
 /// etcd API.
-async fn publish(context: ServiceContext, own: MemberRecord, announces: bool) {
+async fn publish(context: ServiceContext, own_record: MemberRecord, announces: bool) {
     let id = context.node.id;
     let mut view = context.handle.watch();
-    let change = MemberChange::new(ChangeKind::Publish, id.0, own);
+    let change = MemberChange::new(ChangeKind::Publish, id.0, own_record);
     let mut is_logged = !announces;
     loop {
-        let takes_part =
-            view.wait_for(|now| now.is_member && !now.has_lost_data && now.leader.is_some());
-        if takes_part.await.is_err() {
+        let active = view.wait_for(|current| {
+            current.is_member && !current.has_lost_data && current.leader.is_some()
+        });
+        if active.await.is_err() {
             return;
         }
         let Some(status) = context.handle.status().await else { return };
         let recorded = MemberRecord::of(&status.membership, id);
         // The etcd API adds a member with peer URLs, but without a name.
         let was_added_without_name = recorded.name.is_empty() && !recorded.peer_urls.is_empty();
-        let is_awaited = recorded.wants_vote || was_added_without_name;
-        if (announces || is_awaited)
+        let must_publish = recorded.wants_vote || was_added_without_name;
+        if (announces || must_publish)
             && members::published(&status.membership, id, &change.record) != recorded
         {
             let deadline = Instant::now() + members::CHANGE_TIMEOUT;
@@ -99,8 +104,9 @@ async fn log_elections(context: ServiceContext) {
     let mut view = context.handle.watch();
     let mut logged = None;
     loop {
-        let won = view.wait_for(|now| now.role == RoleName::Leader && Some(now.term) != logged);
-        let Ok(term) = won.await.map(|now| now.term) else { return };
+        let won = view
+            .wait_for(|current| current.role == RoleName::Leader && Some(current.term) != logged);
+        let Ok(term) = won.await.map(|current| current.term) else { return };
         tracing::info!(node = %id, "{id} became leader at term {}", term.0);
         logged = Some(term);
     }
@@ -112,8 +118,9 @@ async fn update_cluster_file(context: ServiceContext, flags: Arc<Flags>) {
     let mut view = context.handle.watch();
     let mut written = None;
     loop {
-        let changed = view.wait_for(|now| now.is_member && Some(now.members_as_of) != written);
-        let Ok(as_of) = changed.await.map(|now| now.members_as_of) else { return };
+        let changed =
+            view.wait_for(|current| current.is_member && Some(current.members_as_of) != written);
+        let Ok(as_of) = changed.await.map(|current| current.members_as_of) else { return };
         written = Some(as_of);
         let Some(status) = context.handle.status().await else { return };
         let cluster = members::describe(&context, &status.membership);
@@ -142,12 +149,12 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
             && cluster.members.iter().all(|member| member.id != node.id.0)
     };
     loop {
-        let in_doubt = view.wait_for(|now| now.removed || now.leader.is_none());
-        let Ok(seems_removed) = in_doubt.await.map(|now| now.removed) else { return };
+        let maybe_removed = view.wait_for(|current| current.removed || current.leader.is_none());
+        let Ok(seems_removed) = maybe_removed.await.map(|current| current.removed) else { return };
         sleep(if seems_removed { RETRY_DELAY } else { node.config.raft.election_timeout.min() })
             .await;
-        let now = context.handle.view();
-        if !now.removed && now.leader.is_some() {
+        let current = context.handle.view();
+        if !current.removed && current.leader.is_some() {
             continue;
         }
 
@@ -159,7 +166,10 @@ async fn stop_after_removal(context: ServiceContext, stop: CancellationToken) {
         let others: BTreeSet<_> = known.filter(|&id| id != node.id).collect();
         let addresses: Vec<_> =
             others.into_iter().flat_map(|id| node.address_book.peer_addresses(id)).collect();
-        if members::ask(&node.config, &node.security, &addresses).await.is_ok_and(excludes_node) {
+        if members::fetch_members(&node.config, &node.security, &addresses)
+            .await
+            .is_ok_and(excludes_node)
+        {
             tracing::warn!(
                 node = %node.id,
                 "this member was removed from the cluster: shutting down. It can rejoin only with \

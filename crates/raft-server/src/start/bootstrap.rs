@@ -16,11 +16,11 @@ pub(super) fn prepare_directory(
     node: &NodeConfig,
     disk: &Arc<dyn Disk>,
 ) -> Result<(), ServerError> {
-    let seat = Member { contact: node.contact().encode(), ..Member::default() };
+    let member = Member { contact: node.contact().encode(), ..Member::default() };
     let members =
-        Membership { seats: [(node.id, seat)].into(), ..Membership::of_voters([node.id]) };
+        Membership { seats: [(node.id, member)].into(), ..Membership::of_voters([node.id]) };
     // Ignore errors: a stale `ORIGIN` only causes a copy warning on the next start.
-    drop(origin::forget(&node.data_dir));
+    drop(origin::remove(&node.data_dir));
     if !set_initial_members(disk, &node.data_dir, members, crate::config::segment_bytes(config))? {
         tracing::warn!(node = %node.id, "not bootstrapping, because an existing cluster has contacted this node");
     }

@@ -30,7 +30,7 @@ const ADDRESS_BYTES_MAX: u64 = 300;
 const CLAIM: &str = "another cluster with the same name has this node as a member";
 
 /// The timeout for writing the file. The node is still serving in the meantime.
-const WRITE_MAX: Duration = Duration::from_secs(1);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The interval between calls to claimants, and between polls for the new cluster's ID.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -46,21 +46,26 @@ pub(super) fn check_unclaimed(data_dir: &Path) -> Result<(), ServerError> {
 }
 
 /// Exits the process if the original cluster turns out to have a member at this node's address,
-/// `own`. With etcd's flags, the cluster name is a hash of the initial members, so equal names
-/// prove that both clusters were bootstrapped at the same addresses.
-pub(super) async fn exit_when_claimed(context: ServiceContext, own: String, has_flags: bool) {
+/// `own_address`. With etcd's flags, the cluster name is a hash of the initial members, so equal
+/// names prove that both clusters were bootstrapped at the same addresses.
+pub(super) async fn exit_when_claimed(
+    context: ServiceContext,
+    own_address: String,
+    has_flags: bool,
+) {
     let node = &context.node;
     let dir = context.node.data_dir.clone();
     let mut claimant = node.identity.claimant.subscribe();
     // A node that joined, or was created by `restore` or `recover`, has no initial members.
     let Ok(Some(Identity { bootstrap, .. })) = Identity::load(&ReadOnlyDisk, &dir) else { return };
     while !bootstrap.is_empty() && claimant.changed().await.is_ok() {
-        while !node.identity.knows_cluster_id() {
+        while !node.identity.has_cluster_id() {
             sleep(POLL_INTERVAL).await;
         }
         let address = claimant.borrow_and_update().clone();
         let response =
-            members::ask(&node.config, &node.security, std::slice::from_ref(&address)).await;
+            members::fetch_members(&node.config, &node.security, std::slice::from_ref(&address))
+                .await;
         let Some(status) = context.handle.status().await else { return };
         let is_unused = status.items == 0 && status.sessions == 0 && status.applied == status.last;
         if let Ok(other) = response
@@ -68,35 +73,38 @@ pub(super) async fn exit_when_claimed(context: ServiceContext, own: String, has_
             && other.cluster_id != 0 // The caller knows its cluster's random ID.
             && other.cluster_id != node.identity.cluster_id()
             && status.membership.members() == bootstrap.members()
-            && has_grown_from(&other, &bootstrap, &own, has_flags)
+            && has_grown_from(&other, &bootstrap, &own_address, has_flags)
             // Without a leader, the caller may be left over from an abandoned cluster.
             && (other.is_current || is_unused)
         {
-            let what = format!("{}; {}", reason(&address), hint(&dir));
-            let written = timeout(WRITE_MAX, spawn_blocking(move || write(&dir, &address))).await;
+            let message = format!("{}; {}", reason(&address), hint(&dir));
+            let written =
+                timeout(WRITE_TIMEOUT, spawn_blocking(move || write(&dir, &address))).await;
             if !matches!(written, Ok(Ok(Ok(())))) {
                 tracing::warn!(node = %node.id, "could not write the {FILE} file");
             }
-            fatal::end(fatal::Cause::Other, what);
+            fatal::exit(fatal::Cause::Other, message);
         }
         sleep(POLL_INTERVAL).await;
     }
 }
 
-/// Whether the other cluster has a member at `own`, was bootstrapped at the same addresses as this
-/// node's cluster, and has added a member since.
+/// Whether the other cluster has a member at `own_address`, was bootstrapped at the same addresses
+/// as this node's cluster, and has added a member since.
 fn has_grown_from(
     other: &ClusterMembers,
     initial: &Membership,
-    own: &str,
+    own_address: &str,
     has_flags: bool,
 ) -> bool {
     let address = |id| NodeAddresses::decode(&initial.contact(id)).peer;
     let (initial_members, added): (Vec<_>, Vec<_>) =
         other.members.iter().partition(|member| member.is_initial);
-    let has_same_initial_members = initial_members.iter().any(|member| member.record.peer == own)
+    let has_same_initial_members = initial_members
+        .iter()
+        .any(|member| member.record.peer == own_address)
         && initial_members.iter().all(|member| member.record.peer == address(NodeId(member.id)));
-    other.members.iter().any(|member| member.record.peer == own)
+    other.members.iter().any(|member| member.record.peer == own_address)
         && !added.is_empty()
         && (has_flags || has_same_initial_members)
 }

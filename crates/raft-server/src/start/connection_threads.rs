@@ -31,12 +31,12 @@ pub(super) fn start(
     count: usize,
     budget: &Arc<MemoryBudget>,
 ) -> Result<Arc<ConnectionThreads>, ServerError> {
-    if let Some(wanted) = options.connection_threads.filter(|&wanted| count < wanted) {
-        tracing::warn!(node = %options.id, wanted, threads = count, "using fewer connection threads because the open file limit is low: raise `ulimit -n`");
+    if let Some(requested) = options.connection_threads.filter(|&requested| count < requested) {
+        tracing::warn!(node = %options.id, wanted = requested, threads = count, "using fewer connection threads because the open file limit is low: raise `ulimit -n`");
     }
     let releases = || {
         let budget = Arc::clone(budget);
-        async move { budget.gauge.follow_releases().await }
+        async move { budget.gauge.watch_releases().await }
     };
     let threads = ConnectionThreads::start(count, releases, || options.threads.token());
     threads.map(Arc::new).map_err(ServerError::Thread)

@@ -13,9 +13,9 @@ use raft_replica::{
 };
 
 use super::{ServerBuilder, origin, rejoin_commands};
-use crate::driver::STALLED_AFTER;
+use crate::driver::STALL_THRESHOLD;
 use crate::error::ServerError;
-use crate::identity::{ClusterIdentity, used};
+use crate::identity::{ClusterIdentity, active_versions};
 use crate::memory::budget::MemoryBudget;
 use crate::process::clock::Clock;
 use crate::process::private_files;
@@ -55,7 +55,7 @@ pub(super) fn open<S: StateMachine + Default>(
         failover_stagger: raft.heartbeat.mul_f64(FAILOVER_STAGGER),
         trailing_entries: raft.trailing_entries,
         inflight_bytes_max: inflight_bytes_max(budget),
-        uncommitted_bytes_max: defaults.uncommitted_bytes_max.min(2 * budget.for_buffers()),
+        uncommitted_bytes_max: defaults.uncommitted_bytes_max.min(2 * budget.buffer_bytes_max()),
         ..defaults
     };
     let options = raft_replica::Options {
@@ -84,8 +84,8 @@ pub(super) fn open<S: StateMachine + Default>(
 pub(super) fn warn_if_slow<T>(id: NodeId, open: impl FnOnce() -> T) -> T {
     let (is_open, opening) = mpsc::channel::<()>();
     let report = move || {
-        if opening.recv_timeout(STALLED_AFTER) == Err(RecvTimeoutError::Timeout) {
-            let seconds = STALLED_AFTER.as_secs();
+        if opening.recv_timeout(STALL_THRESHOLD) == Err(RecvTimeoutError::Timeout) {
+            let seconds = STALL_THRESHOLD.as_secs();
             tracing::warn!(node = %id, "still opening the data directory after {seconds} s: it is large, or its disk has \
                  stalled");
         }
@@ -110,9 +110,9 @@ pub(super) fn open_error(error: OpenError, config: &ClusterSpec, node: &NodeConf
         | OpenError::Storage(
             StorageError::Damaged(_) | StorageError::NotOurs { .. } | StorageError::Foreign { .. },
         ) => {
-            let is_alone = is_only_member(config, node);
+            let is_sole_member = is_only_member(config, node);
             let rejoin_commands =
-                if is_alone { String::new() } else { rejoin_commands(config, node) };
+                if is_sole_member { String::new() } else { rejoin_commands(config, node) };
             ServerError::Lost { error, rejoin_commands }
         }
         error => error.into(),
@@ -135,10 +135,10 @@ fn is_only_member(config: &ClusterSpec, node: &NodeConfig) -> bool {
 pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity {
     let mut identity = ClusterIdentity::for_new_process();
     identity.machine = S::NAME;
-    identity.note_newest_rules(replica.machine().version());
-    identity.learn(replica.cluster_id(), used(replica));
-    if !identity.knows_cluster_id() {
-        identity.note_logged_id(replica.cluster_id_in_log());
+    identity.set_rules_max(replica.machine().version());
+    identity.update(replica.cluster_id(), active_versions(replica));
+    if !identity.has_cluster_id() {
+        identity.set_logged_id(replica.cluster_id_in_log());
     }
     identity
 }
@@ -146,11 +146,11 @@ pub(super) fn identify<S: StateMachine>(replica: &Replica<S>) -> ClusterIdentity
 /// Logs a warning if the data directory is a copy: the original node is not running, but may have
 /// run since the copy was made, or may start later. Then makes the files private and writes
 /// `ORIGIN`.
-pub(super) fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
+pub(super) fn check_and_record_origin(node: &NodeConfig, identity: &ClusterIdentity) {
     let id = node.id;
     let data_dir = node.data_dir.display();
     if let Some(original) = origin::copied_from(&node.data_dir) {
-        identity.note_copy();
+        identity.mark_as_copy();
         tracing::warn!(
             node = %id, %data_dir, %original,
             "the data directory is a copy. If the original has been used since, or will be used \
@@ -163,13 +163,13 @@ pub(super) fn note_origin(node: &NodeConfig, identity: &ClusterIdentity) {
     if let Err((path, error)) = private_files::restrict(&node.data_dir) {
         tracing::warn!(node = %id, path = %path.display(), %error, "could not restrict file permissions");
     }
-    if let Err(error) = origin::note(&node.data_dir) {
+    if let Err(error) = origin::record(&node.data_dir) {
         tracing::debug!(node = %id, %data_dir, %error, "could not write the ORIGIN file");
     }
 }
 
 /// Logs any data truncated from the WAL tail.
-pub(super) fn report_cut(node: NodeId, report: &OpenReport) {
+pub(super) fn log_wal_truncation(node: NodeId, report: &OpenReport) {
     let Some(Cut { path, offset, torn }) = &report.log.cut else { return };
     let file = path.display();
     let last_index = report.last;

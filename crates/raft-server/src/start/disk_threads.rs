@@ -45,14 +45,14 @@ impl<S: StateMachine> Drop for Queues<S> {
 }
 
 impl<S: StateMachine> DiskThreads<S> {
-    /// Starts the threads, which `running` tracks until they exit.
+    /// Starts the threads. Each stays registered with `tracker` until it exits.
     pub(super) fn start(
         wal: Wal,
         lock: Box<dyn DirLock>,
         store: SnapshotStore,
         write_latency: &Arc<WriteLatency>,
         budget: &Arc<MemoryBudget>,
-        running: &TaskTracker,
+        tracker: &TaskTracker,
     ) -> Result<Self, ServerError> {
         let queues = Queues {
             log: Arc::new(Queue::new(writer::JOBS_MAX)),
@@ -74,14 +74,14 @@ impl<S: StateMachine> DiskThreads<S> {
             space: writer::Space::default(),
         };
         let to_prepare = Arc::clone(&preparations);
-        spawn("log", running, move || {
+        spawn("log", tracker, move || {
             writer.run();
             preparations.close();
             drop(lock_sender.send(lock));
         })?;
 
         let log_jobs = Arc::clone(&queues.log);
-        spawn("segments", running, move || writer::prepare_segments(&to_prepare, &log_jobs))?;
+        spawn("segments", tracker, move || writer::prepare_segments(&to_prepare, &log_jobs))?;
 
         let jobs = Arc::clone(&queues.snapshots);
         let budget = Arc::clone(budget);
@@ -89,7 +89,7 @@ impl<S: StateMachine> DiskThreads<S> {
         let waiting = backups.clone();
         let snapshot_steps = Arc::new(snapshots::Steps::default());
         let steps = Arc::clone(&snapshot_steps);
-        spawn("snapshots", running, move || {
+        spawn("snapshots", tracker, move || {
             snapshots::run(store, &jobs, &completions_sender, &budget, waiting, &steps);
         })?;
         Ok(Self { queues, completions, stats, snapshot_steps, backups, returned_lock })
@@ -99,13 +99,13 @@ impl<S: StateMachine> DiskThreads<S> {
 /// Starts a thread that runs until its queue is closed or the process exits.
 fn spawn(
     name: &str,
-    running: &TaskTracker,
+    tracker: &TaskTracker,
     work: impl FnOnce() + Send + 'static,
 ) -> Result<(), ServerError> {
-    let counted = running.token();
+    let token = tracker.token();
     let thread = thread::Builder::new().name(name.to_owned()).spawn(move || {
         work();
-        drop(counted);
+        drop(token);
     });
     thread.map(drop).map_err(ServerError::Thread)
 }

@@ -16,7 +16,7 @@ use crate::error::ServerError;
 use crate::identity::ClusterIdentity;
 use crate::service::members;
 use crate::transport::LocalNode;
-use crate::transport::empty_port::{self, DIALLED_WITHIN};
+use crate::transport::empty_port::{self, REDIAL_WINDOW};
 use crate::transport::ports::Port;
 use crate::transport::security::Security;
 
@@ -33,7 +33,7 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
     let others = draft.nodes.iter().filter(|node| node.id != id);
     let addresses: Vec<_> = others.map(|node| node.peer.clone()).collect();
     let security = preflight::security(&draft, id)?;
-    let waits = flags.expects_cluster()?;
+    let should_wait = flags.expects_cluster()?;
     if flags.is_restored() {
         tracing::info!(
             "waiting for the restored member whose name sorts first: it bootstraps the cluster"
@@ -50,9 +50,12 @@ pub(crate) fn first_start(flags: &Flags) -> Result<FirstStart, Failure> {
         }
         let deadline = Instant::now() + JOIN_TIMEOUT;
         loop {
-            let response = members::ask(&draft, &security, &addresses).await;
-            let is_late = deadline < Instant::now() && !flags.is_restored();
-            if !waits || response.as_ref().is_ok_and(|cluster| cluster.is_current) || is_late {
+            let response = members::fetch_members(&draft, &security, &addresses).await;
+            let has_timed_out = deadline < Instant::now() && !flags.is_restored();
+            if !should_wait
+                || response.as_ref().is_ok_and(|cluster| cluster.is_current)
+                || has_timed_out
+            {
                 return Ok(response);
             }
             sleep(RETRY_DELAY).await;
@@ -68,7 +71,7 @@ pub(crate) fn query_members(
     addresses: &[String],
 ) -> Result<Option<ClusterMembers>, ServerError> {
     let security = preflight::security(config, config.nodes[0].id)?;
-    Ok(block_on(members::ask(config, &security, addresses))?.ok())
+    Ok(block_on(members::fetch_members(config, &security, addresses))?.ok())
 }
 
 fn block_on<T>(future: impl Future<Output = T>) -> Result<T, ServerError> {
@@ -91,23 +94,23 @@ async fn query_callers(
     let addresses = draft.listen_lists(only_node).peer;
     let port = Port::bind("peers", &addresses, &[], id).await?.listen()?;
     let identity = Arc::new(ClusterIdentity::for_new_process());
-    identity.note_newest_rules(raft_kv::RULES_MAX);
+    identity.set_rules_max(raft_kv::RULES_MAX);
     let mut claimant = identity.claimant.subscribe();
     let me = LocalNode::new(draft, id, Incarnation(rand::random()), identity, security);
 
     let mut response = Err(String::new());
-    let deadline = Instant::now() + DIALLED_WITHIN;
-    let ask = async {
+    let deadline = Instant::now() + REDIAL_WINDOW;
+    let query = async {
         while response.is_err()
             && Instant::now() < deadline
             && timeout_at(deadline, claimant.changed()).await.is_ok()
         {
             let address = claimant.borrow_and_update().clone();
-            response = members::ask(draft, &me.security, &[address]).await;
+            response = members::fetch_members(draft, &me.security, &[address]).await;
         }
     };
     tokio::select! {
-        () = ask => (),
+        () = query => (),
         () = empty_port::listen(&me, port) => (),
     }
     Ok(response)

@@ -19,12 +19,12 @@ const FILE: &str = "ORIGIN";
 
 /// Returns the path of the original if this directory is a copy that no node has used yet.
 pub(super) fn copied_from(data_dir: &Path) -> Option<String> {
-    let written: Value = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
-    let now = fingerprint(data_dir).ok()?;
-    if !is_different_file(&written, &now) {
+    let stored: Value = serde_json::from_slice(&fs::read(data_dir.join(FILE)).ok()?).ok()?;
+    let current = fingerprint(data_dir).ok()?;
+    if !is_different_file(&stored, &current) {
         return None;
     }
-    Some(written["data_dir"].as_str().unwrap_or_default().to_owned())
+    Some(stored["data_dir"].as_str().unwrap_or_default().to_owned())
 }
 
 /// Whether two fingerprints belong to different files. The creation time alone decides, because a
@@ -33,9 +33,9 @@ pub(super) fn copied_from(data_dir: &Path) -> Option<String> {
 /// Some file systems do not store the creation time, and some of those renumber inodes on each
 /// mount. Without a creation time, both the inode and the ctime must therefore differ. A copy
 /// always has a new ctime, but so does the original after `chown`.
-fn is_different_file(written: &Value, now: &Value) -> bool {
-    let is_known = |field: &str| !written[field].is_null() && !now[field].is_null();
-    let differs = |field: &str| is_known(field) && written[field] != now[field];
+fn is_different_file(stored: &Value, current: &Value) -> bool {
+    let is_known = |field: &str| !stored[field].is_null() && !current[field].is_null();
+    let differs = |field: &str| is_known(field) && stored[field] != current[field];
     if is_known("created_ns") {
         return differs("created_ns");
     }
@@ -43,19 +43,19 @@ fn is_different_file(written: &Value, now: &Value) -> bool {
 }
 
 /// Records that a node is using this directory.
-pub(super) fn note(data_dir: &Path) -> io::Result<()> {
+pub(super) fn record(data_dir: &Path) -> io::Result<()> {
     let path = data_dir.join(FILE);
-    let now = format!("{}\n", fingerprint(data_dir)?);
-    if fs::read(&path).is_ok_and(|written| written == now.as_bytes()) {
+    let current = format!("{}\n", fingerprint(data_dir)?);
+    if fs::read(&path).is_ok_and(|stored| stored == current.as_bytes()) {
         return Ok(());
     }
     let file =
         fs::File::options().write(true).create(true).truncate(true).mode(FILE_MODE).open(path);
-    file?.write_all(now.as_bytes())
+    file?.write_all(current.as_bytes())
 }
 
 /// Removes the fingerprint before a node replaces the `IDENTITY` of an unused directory.
-pub(super) fn forget(data_dir: &Path) -> io::Result<()> {
+pub(super) fn remove(data_dir: &Path) -> io::Result<()> {
     fs::remove_file(data_dir.join(FILE))
 }
 
@@ -81,7 +81,7 @@ mod tests {
         let file = |inode: u64, created: Option<&str>, changed: Option<&str>| json!({ "inode": inode, "created_ns": created, "changed_ns": changed });
         let old = Some("100");
         let new = Some("200");
-        for (written, now, is_copy) in [
+        for (stored, current, is_copy) in [
             (file(7, old, old), file(7, old, old), false),
             // The restored file has the inode of the file that it replaces.
             (file(7, old, old), file(7, new, new), true),
@@ -97,7 +97,7 @@ mod tests {
             // An older version wrote the fingerprint.
             (file(7, None, None), file(8, None, new), false),
         ] {
-            assert_eq!(is_different_file(&written, &now), is_copy, "{written} {now}");
+            assert_eq!(is_different_file(&stored, &current), is_copy, "{stored} {current}");
         }
     }
 }

@@ -26,7 +26,7 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long to wait for a locked data directory. The node's previous process may still be exiting.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
-const EXIT_POLL: Duration = Duration::from_millis(50);
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Waits until no other process uses the data directory, and returns an error after
 /// [`EXIT_TIMEOUT`].
@@ -42,7 +42,7 @@ pub(super) async fn wait_for_data_dir(node: &NodeConfig) -> Result<(), ServerErr
             tracing::info!(node = %node.id, "{held}: waiting for it to exit");
             is_reported = true;
         }
-        sleep(EXIT_POLL).await;
+        sleep(EXIT_POLL_INTERVAL).await;
     }
     Ok(())
 }
@@ -71,19 +71,19 @@ pub(super) async fn check_address(
 }
 
 /// Rejects a copied data directory if the original node is running.
-pub(super) async fn check_alone(
+pub(super) async fn check_no_duplicate(
     me: &LocalNode,
     node: &NodeConfig,
     membership: &Membership,
 ) -> Result<(), ServerError> {
-    let in_log = NodeAddresses::decode(&membership.contact(node.id)).peer;
-    if in_log.is_empty() || in_log == node.peer {
+    let logged_address = NodeAddresses::decode(&membership.contact(node.id)).peer;
+    if logged_address.is_empty() || logged_address == node.peer {
         return Ok(());
     }
-    let Some(address) = copies::find_original(me, &in_log).await else { return Ok(()) };
+    let Some(address) = copies::find_original(me, &logged_address).await else { return Ok(()) };
     Err(ServerError::Preflight {
         address: node.peer.clone(),
-        reason: copies::runs_elsewhere(me, address),
+        reason: copies::duplicate_message(me, address),
         hint: copies::duplicate_hint(),
     })
 }
@@ -125,7 +125,7 @@ pub(super) async fn warn_about_ports(
         .filter(|(_, is_open)| *is_open)
         .flat_map(|(addresses, _)| addresses);
     let Some(address) = open.find(|address| is_remote(address)) else { return };
-    identity.note_open();
+    identity.mark_as_open();
     tracing::warn!(
         node = %node.id, %address,
         "other machines can connect without a certificate, and change all data: {advice}"
@@ -150,7 +150,7 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
              address in the cluster file. To listen on all interfaces, set `cluster.listen`"
         );
     } else {
-        let why = if config.listen_host.is_some() {
+        let cause = if config.listen_host.is_some() {
             "`cluster.listen` is a loopback address"
         } else if is_loopback_literal(address) {
             "this node's address is a loopback address"
@@ -159,7 +159,7 @@ async fn warn_if_unreachable(config: &ClusterSpec, node: &NodeConfig, bound: &[S
         };
         tracing::warn!(
             node = %id, %address, bound = %addresses::list(bound), %other,
-            "listening for peers on loopback only, so other machines cannot connect: {why}"
+            "listening for peers on loopback only, so other machines cannot connect: {cause}"
         );
     }
 }
@@ -206,8 +206,8 @@ pub(super) fn check_auth(config: &ClusterSpec, services: Services) -> Result<(),
 
 /// Reads the key that signs tokens, or generates an ephemeral key.
 pub(super) fn token_key(config: &ClusterSpec) -> Result<SigningKey, ServerError> {
-    SigningKey::new(config.auth.jwt.as_ref()).map_err(|why| ServerError::Settings {
-        reason: format!("cannot use the token signing key: {why}"),
+    SigningKey::new(config.auth.jwt.as_ref()).map_err(|cause| ServerError::Settings {
+        reason: format!("cannot use the token signing key: {cause}"),
         hint: "correct `auth.jwt` or --auth-token. Without them, no key is needed".to_owned(),
     })
 }
@@ -229,7 +229,7 @@ pub(super) fn security(config: &ClusterSpec, id: NodeId) -> Result<Security, Ser
         hint: error.hint(&config.tls, id),
     })?;
     // This is only a warning, because a single member works without peers.
-    if let Some(node) = config.node(id).filter(|node| !security.fits_address(&node.peer)) {
+    if let Some(node) = config.node(id).filter(|node| !security.covers_address(&node.peer)) {
         tracing::warn!(
             node = %id, address = node.peer,
             "peers will reject this node: its peer certificate does not cover its advertised host"
@@ -261,9 +261,11 @@ async fn is_local(address: &str) -> bool {
     if is_loopback_literal(address) || is_wildcard(address) {
         return true;
     }
-    let Ok(Ok(found)) = timeout(LOOKUP_TIMEOUT, lookup_host(address)).await else { return false };
-    let mut found = found.peekable();
-    found.peek().is_some() && found.all(|address| is_loopback(address.ip()))
+    let Ok(Ok(resolved)) = timeout(LOOKUP_TIMEOUT, lookup_host(address)).await else {
+        return false;
+    };
+    let mut resolved = resolved.peekable();
+    resolved.peek().is_some() && resolved.all(|address| is_loopback(address.ip()))
 }
 
 /// Whether an address is literally a loopback address, without a DNS lookup.
@@ -305,8 +307,8 @@ mod tests {
             ("10.0.0.1:7001", false, false),
             ("n1.example:7001", false, false),
         ] {
-            let found = (is_loopback_literal(address), is_wildcard(address));
-            assert_eq!(found, (is_on_loopback, is_unspecified), "{address}");
+            let resolved = (is_loopback_literal(address), is_wildcard(address));
+            assert_eq!(resolved, (is_on_loopback, is_unspecified), "{address}");
         }
     }
 }

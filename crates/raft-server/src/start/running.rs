@@ -41,12 +41,12 @@ use crate::transport::{LocalNode, Network, Peers, frame_bytes_max};
 const PEER_BATCHES_MAX: usize = 1024;
 
 /// The capacity of the peer exit channel. If it is full, the report is dropped.
-const GONE_MAX: usize = 64;
+const PEER_EXITS_MAX: usize = 64;
 
 /// The timeouts for closing connections and flushing the WAL after the driver exits. Even with a
 /// stalled disk, the node stops within 5 s.
-const CLOSE_MAX: Duration = Duration::from_millis(500);
-pub(super) const FLUSH_MAX: Duration = Duration::from_secs(2);
+const CLOSE_TIMEOUT: Duration = Duration::from_millis(500);
+pub(super) const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// How long to spend deleting lock waiters' keys, in election timeouts. Long enough to replace a
 /// hung leader.
@@ -95,7 +95,7 @@ impl Running {
         health_queries: mpsc::Receiver<HealthQuery>,
     ) -> Result<Self, ServerError> {
         let config = &options.config;
-        let leave = CancellationToken::new();
+        let stop_serving = CancellationToken::new();
         let Opened { mut replica, wal, snapshots, report: _, lock } = opened;
 
         // The network.
@@ -106,18 +106,23 @@ impl Running {
         let identity = Arc::clone(&me.identity);
         let incarnation = me.incarnation;
         let security = me.security.clone();
-        let (network, batches, gone) =
+        let (network, batches, peer_exits) =
             create_network(me, &node, &address_book, &peers, command_bytes_max);
 
         // The disk threads and the driver's channels.
         replica.set_random(rand::random);
         let stages = Arc::new(WriteLatency::default());
         let disk = DiskThreads::start(wal, lock, snapshots, &stages, &budget, &options.threads)?;
-        let view = NodeView::of(replica.node());
-        let (handle, ends) =
+        let view = NodeView::from_node(replica.node());
+        let (handle, channels) =
             Handle::new(view, command_bytes_max, &budget.buffer_limit(), Arc::clone(&stages));
-        let inbox =
-            Inbox { ends, peers: batches, completions: disk.completions, gone, health_queries };
+        let inbox = Inbox {
+            channels,
+            peers: batches,
+            completions: disk.completions,
+            peer_exits,
+            health_queries,
+        };
         let outputs = Outputs {
             peers: peers.clone(),
             jobs: Arc::clone(&disk.queues.log),
@@ -132,7 +137,7 @@ impl Running {
         let rejoin = rejoin_commands(config, &node);
 
         // The services.
-        let facts = NodeInfo {
+        let info = NodeInfo {
             counters: Arc::clone(&counters),
             address_book,
             id: node.id,
@@ -144,21 +149,21 @@ impl Running {
             stats: disk.stats,
             stages,
             budget,
-            services: Services::of::<S>(),
+            services: Services::for_machine::<S>(),
             security,
-            backups: BackupSender::new(disk.backups, leave.clone()),
+            backups: BackupSender::new(disk.backups, stop_serving.clone()),
             lifecycle,
         };
-        let context = ServiceContext { handle, node: Arc::new(facts) };
+        let context = ServiceContext { handle, node: Arc::new(info) };
+        let services = ClientServices::start(&context, token_key(config)?, stop_serving.clone())
+            .map_err(ServerError::Thread)?;
+        let driver = Driver::new(replica, inbox, outputs, clock, counters, rejoin, stop_serving);
         Ok(Self {
-            services: ClientServices::start(&context, token_key(config)?, leave.clone())
-                .map_err(ServerError::Thread)?,
+            services,
             context,
             network,
             peers,
-            start_driver: erase(Driver::new(
-                replica, inbox, outputs, clock, counters, rejoin, leave,
-            )),
+            start_driver: box_driver(driver),
             queues: Box::new(disk.queues),
             returned_lock: disk.returned_lock,
         })
@@ -206,8 +211,8 @@ impl Running {
         let security = self.context.node.security.clone();
         let budget = Arc::clone(&self.context.node.budget);
         let threads = Arc::clone(&ports.clients.threads);
-        let withdrawal_max = WITHDRAWAL_TIMEOUTS * self.context.election_timeout();
-        let withdrawn = withdraw_after(stop, self.services.etcd.clone(), withdrawal_max);
+        let withdrawal_timeout = WITHDRAWAL_TIMEOUTS * self.context.election_timeout();
+        let withdrawn = withdraw_after(stop, self.services.etcd.clone(), withdrawal_timeout);
         let etcd = self.services.etcd.clone();
         clients.spawn(routes::serve_clients(self.services, ports.clients, pages));
 
@@ -223,8 +228,8 @@ impl Running {
         ));
         network.spawn(dialing.run());
         network.spawn(copies.run());
-        network.spawn(Arc::clone(&budget).follow_limit(node));
-        network.spawn(async move { budget.gauge.follow_releases().await });
+        network.spawn(Arc::clone(&budget).watch_limit(node));
+        network.spawn(async move { budget.gauge.watch_releases().await });
 
         network.spawn(withdrawn.map(move |()| driver_stop.cancel()));
         let mut driver = JoinSet::new();
@@ -235,13 +240,13 @@ impl Running {
 
         // The WAL writer drains its jobs and exits when its queue is closed.
         drop(self.queues);
-        let lock = timeout(FLUSH_MAX, self.returned_lock).await;
+        let lock = timeout(FLUSH_TIMEOUT, self.returned_lock).await;
         if lock.is_err() {
             tracing::warn!(%node, "exiting before the disk has finished the last writes. They were not acknowledged");
         }
 
         // Let the connections flush their last responses.
-        drop(timeout(CLOSE_MAX, clients.join_next()).await);
+        drop(timeout(CLOSE_TIMEOUT, clients.join_next()).await);
         clients.shutdown().await;
         drop(threads);
         network.shutdown().await;
@@ -257,9 +262,9 @@ impl Running {
     }
 }
 
-fn erase<S: StateMachine>(driver: Driver<S>) -> StartDriver {
+fn box_driver<S: StateMachine>(driver: Driver<S>) -> StartDriver {
     Box::new(move |stop| {
-        driver.publish_start();
+        driver.publish_initial_state();
         Box::pin(driver.run(stop))
     })
 }
@@ -273,7 +278,7 @@ fn create_network(
     peers: &Peers,
     command_bytes_max: usize,
 ) -> (Network, mpsc::Receiver<Vec<Message>>, mpsc::Receiver<NodeId>) {
-    let (gone_sender, gone) = mpsc::channel(GONE_MAX);
+    let (exit_sender, peer_exits) = mpsc::channel(PEER_EXITS_MAX);
     let (batch_sender, batches) = mpsc::channel(PEER_BATCHES_MAX);
     let network = Network::new(
         me,
@@ -282,16 +287,16 @@ fn create_network(
         peers.clone(),
         frame_bytes_max(command_bytes_max),
         batch_sender,
-        gone_sender,
+        exit_sender,
     );
-    (network, batches, gone)
+    (network, batches, peer_exits)
 }
 
 /// Waits for shutdown, then deletes lock waiters' keys, which would otherwise block their locks.
-async fn withdraw_after(stop: CancellationToken, etcd: Option<Backend>, time_max: Duration) {
+async fn withdraw_after(stop: CancellationToken, etcd: Option<Backend>, duration: Duration) {
     stop.cancelled().await;
     if let Some(etcd) = etcd
-        && timeout(time_max, etcd.withdraw_from_locks()).await.is_err()
+        && timeout(duration, etcd.withdraw_from_locks()).await.is_err()
     {
         tracing::warn!(
             "could not delete lock waiters' keys: they will remain until their leases expire"

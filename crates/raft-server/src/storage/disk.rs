@@ -21,7 +21,7 @@ use crate::process::fatal::is_out_of_descriptors;
 
 /// The retry interval when out of descriptors. Retries stop after 10 s.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
-const TRIES_MAX: u32 = 500;
+const ATTEMPTS_MAX: u32 = 500;
 
 /// The local file system, with cached directory handles.
 #[derive(Debug, Default)]
@@ -34,11 +34,11 @@ impl NodeDisk {
     /// Returns a handle to the directory currently at this path. An operator may have replaced it.
     fn dir(&self, path: &Path) -> io::Result<Arc<File>> {
         let dirs = || self.dirs.lock();
-        let known = dirs().get(path).cloned();
-        if let Some(dir) = known {
+        let cached = dirs().get(path).cloned();
+        if let Some(dir) = cached {
             let open = dir.metadata()?;
-            let named = fs::metadata(path)?;
-            if (open.dev(), open.ino()) == (named.dev(), named.ino()) {
+            let current = fs::metadata(path)?;
+            if (open.dev(), open.ino()) == (current.dev(), current.ino()) {
                 return Ok(dir);
             }
         }
@@ -95,10 +95,10 @@ impl Disk for NodeDisk {
 /// Retries `open` while the process is out of descriptors.
 #[expect(clippy::disallowed_methods, reason = "no event announces a free descriptor")]
 fn retry_without_descriptors<T>(open: impl Fn() -> io::Result<T>) -> io::Result<T> {
-    for tries in 1..TRIES_MAX {
+    for attempt in 1..ATTEMPTS_MAX {
         match open() {
             Err(error) if is_out_of_descriptors(&error) => {
-                if tries == 1 {
+                if attempt == 1 {
                     tracing::warn!(%error, "waiting for a free file descriptor: check `ulimit -n`");
                 }
                 thread::sleep(RETRY_INTERVAL);

@@ -46,11 +46,12 @@ pub(crate) fn disk(
     dir: Option<&Path>,
 ) -> Result<Arc<dyn Disk>, ServerError> {
     let Some(dir) = dir else { return Ok(real) };
-    let wrong = |what: String| ServerError::FaultInjection { dir: dir.to_owned(), what };
-    let injector = ControlledFaults::open(node, dir).map_err(|error| wrong(error.to_string()))?;
+    let to_error = |what: String| ServerError::FaultInjection { dir: dir.to_owned(), what };
+    let injector =
+        ControlledFaults::open(node, dir).map_err(|error| to_error(error.to_string()))?;
     let injector = Arc::new(injector);
     let mut source = Source::new(dir);
-    let first = source.first().map_err(wrong)?;
+    let first = source.first().map_err(to_error)?;
     injector.apply(first);
     tracing::warn!(
         node = %node.id,
@@ -87,7 +88,7 @@ impl ControlledFaults {
                 Ok(Some(control)) => self.apply(control),
                 Err(error) => {
                     tracing::error!(node = %self.node, "{error}: the injected faults are unchanged");
-                    self.note(|counts| counts.rejected += 1);
+                    self.record(|counts| counts.rejected += 1);
                 }
             }
             self.changed.wait_for(&mut self.control.lock(), POLL_INTERVAL);
@@ -104,24 +105,24 @@ impl ControlledFaults {
         self.writeback.store(control.writeback.to_bits(), Ordering::Relaxed);
         *self.control.lock() = control;
         self.changed.notify_all();
-        self.note(|counts| counts.generation = generation);
+        self.record(|counts| counts.generation = generation);
     }
 
-    fn note(&self, change: impl FnOnce(&mut Ledger)) {
-        self.ledger.lock().note(change);
+    fn record(&self, change: impl FnOnce(&mut Ledger)) {
+        self.ledger.lock().record(change);
     }
 
     /// Delays a sync by the requested time, or until the control changes. Returns the length of the
     /// delay, if there was any.
-    fn slow_down(&self, control: &mut MutexGuard<'_, Control>) -> Option<Duration> {
-        let [least, most] = control.slow_sync_ms?;
+    fn delay_sync(&self, control: &mut MutexGuard<'_, Control>) -> Option<Duration> {
+        let [min, max] = control.slow_sync_ms?;
         // A power loss can kill the process during the delay.
-        self.note(|counts| counts.syncs_slowed += 1);
-        let pause = Duration::from_millis(self.rng.lock().random_range(least..=most));
+        self.record(|counts| counts.syncs_slowed += 1);
+        let pause = Duration::from_millis(self.rng.lock().random_range(min..=max));
         let started_at = std::time::Instant::now();
         let generation = control.generation;
-        let same = |control: &mut Control| control.generation == generation;
-        self.changed.wait_while_for(control, same, pause);
+        let is_unchanged = |control: &mut Control| control.generation == generation;
+        self.changed.wait_while_for(control, is_unchanged, pause);
         Some(started_at.elapsed())
     }
 }
@@ -129,9 +130,9 @@ impl ControlledFaults {
 impl FaultInjector for ControlledFaults {
     fn sync(&self) -> SyncFate {
         let mut control = self.control.lock();
-        let waited = self.slow_down(&mut control);
+        let waited = self.delay_sync(&mut control);
         self.changed.wait_while(&mut control, |control| control.sync_hangs);
-        let fate = if control.sync_error {
+        let outcome = if control.sync_error {
             SyncFate::Fails
         } else if control.sync_lies {
             SyncFate::Lies
@@ -140,21 +141,21 @@ impl FaultInjector for ControlledFaults {
         };
         // Hold the control lock until the sync is counted, so that a ledger with a newer generation
         // always includes it.
-        self.note(|counts| {
+        self.record(|counts| {
             if let Some(waited) = waited {
                 counts.slowed_ms += u64::try_from(waited.as_millis()).unwrap_or(u64::MAX);
             }
-            match fate {
+            match outcome {
                 SyncFate::Done => counts.syncs_running += 1,
                 SyncFate::Fails => counts.syncs_failed += 1,
                 SyncFate::Lies => counts.syncs_lied += 1,
             }
         });
-        fate
+        outcome
     }
 
     fn synced(&self) {
-        self.note(|counts| {
+        self.record(|counts| {
             counts.syncs_running -= 1;
             counts.syncs += 1;
         });
@@ -163,14 +164,14 @@ impl FaultInjector for ControlledFaults {
     fn has_room(&self) -> bool {
         let full = self.control.lock().full;
         if full {
-            self.note(|counts| counts.refused_full += 1);
+            self.record(|counts| counts.refused_full += 1);
         }
         !full
     }
 
     fn writes_back(&self) -> bool {
-        let chance = f64::from_bits(self.writeback.load(Ordering::Relaxed));
-        chance > 0.0 && self.rng.lock().random_bool(chance)
+        let probability = f64::from_bits(self.writeback.load(Ordering::Relaxed));
+        probability > 0.0 && self.rng.lock().random_bool(probability)
     }
 
     fn draw(&self, bound: u64) -> u64 {
@@ -185,12 +186,12 @@ impl FaultInjector for ControlledFaults {
             && path == self.data_dir.join(&flip.file)
         {
             *byte ^= flip.bits.get();
-            self.note(|counts| counts.reads_flipped += 1);
+            self.record(|counts| counts.reads_flipped += 1);
         }
     }
 
     fn told(&self, unsynced: Unsynced) {
-        self.note(|counts| {
+        self.record(|counts| {
             counts.unsynced_bytes = unsynced.bytes;
             counts.unsynced_names = unsynced.names;
         });

@@ -52,7 +52,7 @@ impl<T> Queue<T> {
 
     /// Waits up to `timeout` for items, and takes all of them. The result is empty on timeout, and
     /// `None` once the queue is closed and empty.
-    pub(crate) fn take_all_within(&self, timeout: Duration) -> Option<VecDeque<T>> {
+    pub(crate) fn take_all_timeout(&self, timeout: Duration) -> Option<VecDeque<T>> {
         let mut state = self.state.lock();
         self.changed.wait_while_for(
             &mut state,
@@ -66,15 +66,16 @@ impl<T> Queue<T> {
     }
 
     /// Waits for this time, or until the queue is closed.
-    pub(crate) fn pause(&self, length: Duration) {
-        self.pause_unless(length, |_| false);
+    pub(crate) fn pause(&self, duration: Duration) {
+        self.pause_unless(duration, |_| false);
     }
 
-    /// Waits for this time, or until the queue is closed or contains a `wanted` item.
-    pub(crate) fn pause_unless(&self, length: Duration, wanted: impl Fn(&T) -> bool) {
+    /// Waits for this time, or until the queue is closed or contains an item that matches
+    /// `should_wake`.
+    pub(crate) fn pause_unless(&self, duration: Duration, should_wake: impl Fn(&T) -> bool) {
         let keep_waiting =
-            |state: &mut QueueState<T>| !state.closed && !state.items.iter().any(&wanted);
-        self.changed.wait_while_for(&mut self.state.lock(), keep_waiting, length);
+            |state: &mut QueueState<T>| !state.closed && !state.items.iter().any(&should_wake);
+        self.changed.wait_while_for(&mut self.state.lock(), keep_waiting, duration);
     }
 
     /// Closes the queue. It accepts no more items, but the consumer still receives the queued
@@ -104,7 +105,7 @@ mod tests {
         assert_eq!(queue.push(4), Err(4), "closed");
         assert_eq!(queue.take_all(), Some(VecDeque::from([1, 2])));
         assert_eq!(queue.take_all(), None);
-        assert_eq!(queue.take_all_within(Duration::from_hours(1)), None);
+        assert_eq!(queue.take_all_timeout(Duration::from_hours(1)), None);
         queue.pause(Duration::from_hours(1));
     }
 
@@ -112,11 +113,11 @@ mod tests {
     #[test]
     fn queue_wait_times_out() {
         let queue = Queue::new(2);
-        assert_eq!(queue.take_all_within(Duration::from_millis(1)), Some(VecDeque::new()));
+        assert_eq!(queue.take_all_timeout(Duration::from_millis(1)), Some(VecDeque::new()));
         queue.push(1).unwrap();
         queue.pause(Duration::from_millis(1));
         queue.pause_unless(Duration::from_millis(1), |item| *item == 2);
         queue.pause_unless(Duration::from_hours(1), |item| *item == 1);
-        assert_eq!(queue.take_all_within(Duration::from_hours(1)), Some(VecDeque::from([1])));
+        assert_eq!(queue.take_all_timeout(Duration::from_hours(1)), Some(VecDeque::from([1])));
     }
 }

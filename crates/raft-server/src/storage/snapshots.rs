@@ -21,7 +21,7 @@ use crate::storage::Completion;
 pub(crate) const JOBS_MAX: usize = 1024;
 
 /// The backoff after a job runs out of disk space.
-const FULL_PAUSE: Duration = Duration::from_millis(250);
+const DISK_FULL_BACKOFF: Duration = Duration::from_millis(250);
 
 /// After each step of a long job, the thread pauses for this multiple of the step's duration, so
 /// that other threads can use the disk and the CPU. If other threads are busy, the steps take
@@ -43,7 +43,7 @@ pub(crate) struct Steps(AtomicU64);
 
 impl Steps {
     /// The numbers of the last finished step and of the step in progress.
-    pub(crate) fn now(&self) -> (u64, Option<u64>) {
+    pub(crate) fn progress(&self) -> (u64, Option<u64>) {
         let count = self.0.load(Ordering::Relaxed);
         let finished = count / 2;
         let is_in_step = count % 2 == 1;
@@ -69,7 +69,7 @@ pub(crate) fn run<S: StateMachine>(
     backups: TaskTracker,
     steps: &Arc<Steps>,
 ) {
-    store.set_pace(pace(Arc::clone(jobs), Arc::clone(budget), backups, Arc::clone(steps)));
+    store.set_pace(throttle(Arc::clone(jobs), Arc::clone(budget), backups, Arc::clone(steps)));
     let mut resumptions = Resumptions::default();
     while let Some(batch) = jobs.take_all() {
         for job in batch {
@@ -99,16 +99,16 @@ pub(crate) fn run<S: StateMachine>(
             let has_grown = received > 0 || done.as_ref().is_ok_and(|done| done.built().is_some());
             let was_full = budget.snapshot_needs_space();
             if !has_stored || has_grown {
-                budget.note_space(!has_stored);
+                budget.set_snapshot_needs_space(!has_stored);
             }
-            if resumptions.is_notable(bytes, if has_stored { received } else { 0 }) {
+            if resumptions.should_log(bytes, if has_stored { received } else { 0 }) {
                 tracing::info!(bytes, "resuming snapshot transfer");
             }
 
             match done {
                 Ok(done) if done.full().is_some() => {
                     // Back off before reporting the failure, because the peer retries immediately.
-                    jobs.pause(FULL_PAUSE);
+                    jobs.pause(DISK_FULL_BACKOFF);
                     if !was_full && let Some(error) = done.full() {
                         tracing::warn!(%error, "the disk is full: could not store a snapshot");
                     }
@@ -120,7 +120,7 @@ pub(crate) fn run<S: StateMachine>(
                 // The node has stopped, and an embedding application may have removed the
                 // directory.
                 Err(_) if jobs.is_closed() => return,
-                Err(error) => fatal::end(&error, format_args!("snapshot I/O failed: {error}")),
+                Err(error) => fatal::exit(&error, format_args!("snapshot I/O failed: {error}")),
             }
         }
     }
@@ -141,7 +141,7 @@ fn load<S: StateMachine>(
         let thread = std::thread::Builder::new().name("loading".to_owned());
         match thread.spawn_scoped(scope, || store.run(job)) {
             Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
-            Err(error) => fatal::end(&error, format_args!("could not load a snapshot: {error}")),
+            Err(error) => fatal::exit(&error, format_args!("could not load a snapshot: {error}")),
         }
     })
 }
@@ -157,20 +157,20 @@ struct Resumptions {
 impl Resumptions {
     /// Whether to log a job that resumed a transfer after `resumed` bytes, and then stored `stored`
     /// bytes from the leader. The first number is 0 if the job resumed no transfer.
-    fn is_notable(&mut self, resumed: u64, stored: usize) -> bool {
-        let is_notable = resumed != 0 && !self.logged;
+    fn should_log(&mut self, resumed: u64, stored: usize) -> bool {
+        let should_log = resumed != 0 && !self.logged;
         if stored > 0 {
             self.logged = false;
-        } else if is_notable {
+        } else if should_log {
             self.logged = true;
         }
-        is_notable
+        should_log
     }
 }
 
 /// Returns a throttle that pauses after each step of a long job, unless a client or peer is
 /// waiting, or the log is growing too fast.
-fn pace<S: StateMachine>(
+fn throttle<S: StateMachine>(
     jobs: Arc<Queue<SnapshotJob<S>>>,
     budget: Arc<MemoryBudget>,
     backups: TaskTracker,
@@ -179,13 +179,13 @@ fn pace<S: StateMachine>(
     let mut since: Option<Instant> = None;
     move || {
         steps.end();
-        let worked = since.map_or(Duration::ZERO, |since| since.elapsed());
+        let step_duration = since.map_or(Duration::ZERO, |since| since.elapsed());
         // Writes under backpressure need the next snapshot, which cannot start until this job is
         // done.
         let delays_writes = !budget.is_building() && budget.capacity_for_large() == 0;
         if !budget.is_behind_after_step() && !delays_writes && backups.is_empty() {
             let min = if budget.is_building() { Duration::ZERO } else { REMOVAL_PAUSE };
-            let pause = worked.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
+            let pause = step_duration.saturating_mul(PAUSE_FACTOR).clamp(min, PAUSE_MAX);
             jobs.pause_unless(pause, SnapshotJob::is_for_a_peer);
         }
         since = Some(Instant::now());
@@ -200,11 +200,11 @@ mod tests {
     #[test]
     fn a_transfer_without_progress_is_logged_once() {
         let mut resumptions = Resumptions::default();
-        assert!(!resumptions.is_notable(0, 100), "the transfer starts");
-        assert!(resumptions.is_notable(100, 0), "the disk is full");
-        assert!(!resumptions.is_notable(100, 0));
-        assert!(!resumptions.is_notable(0, 0), "another job");
-        assert!(!resumptions.is_notable(100, 100), "the disk has space again");
-        assert!(resumptions.is_notable(200, 0));
+        assert!(!resumptions.should_log(0, 100), "the transfer starts");
+        assert!(resumptions.should_log(100, 0), "the disk is full");
+        assert!(!resumptions.should_log(100, 0));
+        assert!(!resumptions.should_log(0, 0), "another job");
+        assert!(!resumptions.should_log(100, 100), "the disk has space again");
+        assert!(resumptions.should_log(200, 0));
     }
 }

@@ -87,10 +87,10 @@ pub(crate) enum Space {
 /// A batch is closed once it reaches this size. If one batch held all pending large values, all
 /// their clients would wait for the last one. The network would idle during that write, and the
 /// disk while the next requests arrive.
-const WRITE_BYTES: usize = 1 << 20;
+const BATCH_BYTES: usize = 1 << 20;
 
 /// Writes that take longer are logged, because clients notice them.
-const WRITE_NOTABLE: Duration = Duration::from_millis(20);
+const SLOW_WRITE_THRESHOLD: Duration = Duration::from_millis(20);
 
 /// The pause after the removal of a segment. Compacting the log may free a gigabyte of segments at
 /// once, and without pauses their removal would slow down other threads' disk accesses.
@@ -125,7 +125,7 @@ impl<S: StateMachine> Writer<S> {
     /// without a new job.
     fn next_jobs(&self) -> Option<VecDeque<Job>> {
         if self.wal.is_full() {
-            self.jobs.take_all_within(POLL_INTERVAL)
+            self.jobs.take_all_timeout(POLL_INTERVAL)
         } else {
             self.jobs.take_all()
         }
@@ -134,11 +134,11 @@ impl<S: StateMachine> Writer<S> {
     /// Processes the finished segments, and returns the data that must be written.
     fn collect_persists(&mut self, jobs: VecDeque<Job>) -> Vec<Persist> {
         let mut persists = Vec::with_capacity(jobs.len());
-        let taken = StdInstant::now();
+        let dequeued_at = StdInstant::now();
         for job in jobs {
             match job {
                 Job::Persist(persist, JobTimes { requested_at, entries_arrived_at }) => {
-                    self.write_latency.wal_wait.record_between(requested_at, taken);
+                    self.write_latency.wal_wait.record_between(requested_at, dequeued_at);
                     self.entries_arrived_at.extend(entries_arrived_at);
                     persists.push(persist);
                 }
@@ -155,10 +155,10 @@ impl<S: StateMachine> Writer<S> {
             let count = next_batch_len(&persists);
             if let Err(error) = self.wal.make_room(&persists[..count]) {
                 if !error.is_full() {
-                    fatal::end(&error, format_args!("could not write to the WAL: {error}"));
+                    fatal::exit(&error, format_args!("could not write to the WAL: {error}"));
                 }
                 self.report_space(Space::Out);
-                let Some(more) = self.jobs.take_all_within(POLL_INTERVAL) else { return false };
+                let Some(more) = self.jobs.take_all_timeout(POLL_INTERVAL) else { return false };
                 persists.extend(self.collect_persists(more));
                 continue;
             }
@@ -174,24 +174,25 @@ impl<S: StateMachine> Writer<S> {
     /// Writes and syncs the data.
     fn write(&mut self, persists: Vec<Persist>) -> Durable {
         let started_at = StdInstant::now();
-        let mut synced_from = None;
-        let written = self.wal.run_watched(persists, &mut || synced_from = Some(StdInstant::now()));
+        let mut sync_started_at = None;
+        let written =
+            self.wal.run_watched(persists, &mut || sync_started_at = Some(StdInstant::now()));
         let finished_at = StdInstant::now();
-        if let Some(from) = synced_from {
+        if let Some(from) = sync_started_at {
             self.write_latency.wal_write.record_between(started_at, from);
             self.write_latency.fsync.record_between(from, finished_at);
         }
-        let length = finished_at.saturating_duration_since(started_at);
-        if length >= WRITE_NOTABLE {
-            tracing::debug!(ms = length.as_millis(), "slow WAL write");
+        let elapsed = finished_at.saturating_duration_since(started_at);
+        if elapsed >= SLOW_WRITE_THRESHOLD {
+            tracing::debug!(ms = elapsed.as_millis(), "slow WAL write");
         }
         match written {
             Ok(durable) => {
                 self.record_follower_latency();
-                self.stats.note(&self.wal);
+                self.stats.update(&self.wal);
                 durable
             }
-            Err(error) => fatal::end(&error, format_args!("could not write to the WAL: {error}")),
+            Err(error) => fatal::exit(&error, format_args!("could not write to the WAL: {error}")),
         }
     }
 
@@ -227,7 +228,7 @@ impl<S: StateMachine> Writer<S> {
 fn next_batch_len(persists: &[Persist]) -> usize {
     let mut bytes = 0;
     let fits = |persist: &&Persist| {
-        let has_capacity = bytes < WRITE_BYTES;
+        let has_capacity = bytes < BATCH_BYTES;
         bytes += persist.entries.iter().map(Entry::size).sum::<usize>();
         has_capacity
     };
@@ -260,9 +261,10 @@ pub(crate) fn prepare_segments(preparations: &Queue<PrepareJob>, writer: &Queue<
                 // The node has stopped, and an embedding application may have removed the
                 // directory.
                 Err(_) if preparations.is_closed() => return,
-                Err(error) => {
-                    fatal::end(&error, format_args!("could not preallocate a WAL segment: {error}"))
-                }
+                Err(error) => fatal::exit(
+                    &error,
+                    format_args!("could not preallocate a WAL segment: {error}"),
+                ),
             }
         }
     }
@@ -286,7 +288,7 @@ impl Stats {
         known.into_iter().find(|space| *space as u8 == now).unwrap_or_default()
     }
 
-    fn note(&self, wal: &Wal) {
+    fn update(&self, wal: &Wal) {
         let stats = wal.stats();
         self.entries.store(stats.entries, Ordering::Relaxed);
         self.syncs.store(stats.syncs, Ordering::Relaxed);

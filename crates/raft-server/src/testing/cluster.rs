@@ -17,7 +17,7 @@ use tokio::net::TcpSocket;
 use tokio::time::{Instant, sleep};
 
 use super::node::Node;
-use super::state::{comparable, difference};
+use super::state::{comparable_bytes, difference};
 use crate::error::ServerError;
 use crate::handle::Handle;
 use crate::start::ServerBuilder;
@@ -60,7 +60,7 @@ impl fmt::Debug for ClusterError {
     }
 }
 
-fn failed(step: impl Display, error: impl Display) -> ClusterError {
+fn step_error(step: impl Display, error: impl Display) -> ClusterError {
     ClusterError(format!("{step}: {error}"))
 }
 
@@ -72,7 +72,7 @@ impl<S: StateMachine + Default> Cluster<S> {
             cluster.nodes.start::<S>(id).await?;
         }
         let ready = cluster.nodes.client.ready(TIMEOUT).await;
-        ready.map_err(|error| failed("the cluster failed to start", error))?;
+        ready.map_err(|error| step_error("the cluster failed to start", error))?;
         cluster.nodes.catch_up().await?;
         Ok(cluster)
     }
@@ -136,12 +136,13 @@ impl<S: StateMachine + Default> Cluster<S> {
         let Self { nodes, .. } = self;
         nodes.catch_up().await?;
         if let Some((_, handle)) = nodes.handles().first()
-            && let Some((_, image)) = handle.read_machine(comparable::<S>).await
+            && let Some((_, image)) = handle.read_machine(comparable_bytes::<S>).await
             && S::NAME == New::NAME
         {
             let checked = New::check_older_image(&image);
-            checked
-                .map_err(|error| failed("the new version cannot read an old snapshot", error))?;
+            checked.map_err(|error| {
+                step_error("the new version cannot read an old snapshot", error)
+            })?;
         }
         for id in nodes.spec.nodes.iter().map(|node| node.id.0) {
             let node = nodes.running.lock().remove(&id);
@@ -158,14 +159,14 @@ impl<S: StateMachine + Default> Cluster<S> {
     pub async fn advance_time(&self, by: Duration) {
         let by_ms = u64::try_from(by.as_millis()).expect("the time fits into the log");
         self.nodes.time_offset_ms.fetch_add(by_ms, Ordering::Relaxed);
-        self.nodes.share_time_offset().await;
+        self.nodes.broadcast_time_offset().await;
     }
 
     /// Switches to the newest state machine version, as `raft-client upgrade` does. All nodes must
     /// be running.
     pub async fn upgrade(&self) -> Result<(), ClusterError> {
         let upgraded = self.nodes.client.upgrade(TIMEOUT).await;
-        upgraded.map(drop).map_err(|error| failed("the cluster was not upgraded", error))
+        upgraded.map(drop).map_err(|error| step_error("the cluster was not upgraded", error))
     }
 
     /// Waits until the running nodes have applied the same entries, and compares their states. Let
@@ -179,7 +180,7 @@ impl<S: StateMachine + Default> Cluster<S> {
         let read = async || {
             let mut states = Vec::new();
             for (id, handle) in self.nodes.handles() {
-                let (applied, state) = handle.read_machine(comparable::<S>).await?;
+                let (applied, state) = handle.read_machine(comparable_bytes::<S>).await?;
                 states.push((format!("node {id}"), applied, state));
             }
             assert!(!states.is_empty(), "no node is running");
@@ -234,21 +235,21 @@ impl Nodes {
         if !(1..=9).contains(&count) {
             return Err(ClusterError(format!("a cluster must have 1 to 9 nodes, not {count}")));
         }
-        let unprepared = |error| failed("cannot prepare the cluster", error);
+        let setup_error = |error| step_error("cannot prepare the cluster", error);
         let mut yaml = SETTINGS.to_owned();
         let mut ports = Vec::new();
         for id in 1..=count {
-            let peer = reserve_port(&mut ports).map_err(unprepared)?;
-            let client = reserve_port(&mut ports).map_err(unprepared)?;
-            let http = reserve_port(&mut ports).map_err(unprepared)?;
+            let peer = reserve_port(&mut ports).map_err(setup_error)?;
+            let client = reserve_port(&mut ports).map_err(setup_error)?;
+            let http = reserve_port(&mut ports).map_err(setup_error)?;
             writeln!(yaml, "- {{id: {id}, peer: '{peer}', client: '{client}', http: '{http}'}}")
                 .expect("writing to a String cannot fail");
         }
-        let dir = TempDir::with_prefix("raft-cluster-").map_err(unprepared)?;
+        let dir = TempDir::with_prefix("raft-cluster-").map_err(setup_error)?;
         let file = dir.path().join("cluster.yaml");
-        fs::write(&file, yaml).map_err(unprepared)?;
+        fs::write(&file, yaml).map_err(setup_error)?;
         let spec =
-            ClusterSpec::load(&file).map_err(|error| failed("invalid cluster file", error))?;
+            ClusterSpec::load(&file).map_err(|error| step_error("invalid cluster file", error))?;
         let options = Options::new(spec.nodes.iter().map(|node| &node.client));
         let client = Client::new(Options { operation_timeout: TIMEOUT, ..options });
         Ok(Self {
@@ -266,25 +267,25 @@ impl Nodes {
         if self.spec.node(NodeId(id)).is_none() {
             return Err(ClusterError(format!("the cluster has no node {id}")));
         }
-        let not_started = |error| failed(format_args!("node {id} failed to start"), error);
+        let start_error = |error| step_error(format_args!("node {id} failed to start"), error);
         let node = Node::start::<S>(ServerBuilder::new(self.spec.clone(), NodeId(id)));
-        let node = node.map_err(not_started)?;
+        let node = node.map_err(start_error)?;
         let started = node.started();
         // The cluster owns the node even if the caller drops this future.
         self.running.lock().insert(id, node);
         if started.await {
-            self.share_time_offset().await;
+            self.broadcast_time_offset().await;
             return Ok(());
         }
         let node = self.running.lock().remove(&id);
         // The node has exited on its own, and `kill` returns its error.
         match node {
-            Some(node) => node.kill().map_err(not_started),
+            Some(node) => node.kill().map_err(start_error),
             None => Ok(()),
         }
     }
 
-    async fn share_time_offset(&self) {
+    async fn broadcast_time_offset(&self) {
         let handles: Vec<Handle> = self.running.lock().values().filter_map(Node::handle).collect();
         for handle in handles {
             handle.set_time_offset(self.time_offset_ms.load(Ordering::Relaxed)).await;
@@ -294,7 +295,7 @@ impl Nodes {
     /// The handles of the running nodes. Panics if a node has exited on its own.
     fn handles(&self) -> Vec<(u64, Handle)> {
         let mut running = self.running.lock();
-        for (id, node) in running.extract_if(.., |_, node| node.has_ended()) {
+        for (id, node) in running.extract_if(.., |_, node| node.has_exited()) {
             assert_clean_exit(id, node.kill());
         }
         running.iter().filter_map(|(id, node)| Some((*id, node.handle()?))).collect()
@@ -303,7 +304,7 @@ impl Nodes {
     /// Waits until each running node has applied the entries that any running node has in its log
     /// now. Fails if two nodes have given different replies.
     async fn catch_up(&self) -> Result<(), ClusterError> {
-        let mut goal = Index(u64::MAX);
+        let mut target = Index(u64::MAX);
         let has_reached = async || {
             let mut hashes = BTreeMap::new();
             let mut longest = Index(0);
@@ -311,16 +312,16 @@ impl Nodes {
                 let Status { applied, last, state_hash, .. } = handle.status().await?;
                 let (first, hash) = *hashes.entry(applied).or_insert((id, state_hash));
                 if hash != state_hash {
-                    let what = format!(
+                    let message = format!(
                         "nodes {first} and {id} gave different replies up to entry {applied}"
                     );
-                    return Some(Err(ClusterError(what)));
+                    return Some(Err(ClusterError(message)));
                 }
                 longest = longest.max(last);
             }
             // A new leader may remove entries.
-            goal = goal.min(longest);
-            hashes.keys().all(|applied| goal <= *applied).then_some(Ok(()))
+            target = target.min(longest);
+            hashes.keys().all(|applied| target <= *applied).then_some(Ok(()))
         };
         wait_for("there is no quorum, or a node has not caught up", has_reached).await?
     }
@@ -329,17 +330,17 @@ impl Nodes {
 impl Drop for Nodes {
     fn drop(&mut self) {
         let running = std::mem::take(&mut *self.running.lock());
-        let ends: Vec<_> = running.into_iter().map(|(id, node)| (id, node.kill())).collect();
+        let results: Vec<_> = running.into_iter().map(|(id, node)| (id, node.kill())).collect();
         if !thread::panicking() {
-            for (id, end) in ends {
-                assert_clean_exit(id, end);
+            for (id, result) in results {
+                assert_clean_exit(id, result);
             }
         }
     }
 }
 
-fn assert_clean_exit(id: u64, end: Result<(), ServerError>) {
-    if let Err(error) = end {
+fn assert_clean_exit(id: u64, result: Result<(), ServerError>) {
+    if let Err(error) = result {
         panic!("node {id} exited: {error}");
     }
 }

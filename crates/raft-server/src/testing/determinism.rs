@@ -8,14 +8,14 @@ use raft_replica::StateMachine;
 use raft_sdk::Typed;
 use raft_sdk::internal::encode_message;
 
-use super::state::{bytes_of, difference};
+use super::state::{difference, image_bytes};
 
 /// The delay after the first copy, so that even a clock with one-second resolution has advanced.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// This many commands are each followed by a snapshot. After that, the interval increases, because
 /// the state grows.
-const DENSE: usize = 100;
+const DENSE_SNAPSHOT_COMMANDS: usize = 100;
 
 /// Asserts that a state machine is deterministic.
 ///
@@ -36,8 +36,9 @@ pub fn assert_deterministic<T: Typed>(
     commands: impl IntoIterator<Item = T::Command>,
     queries: impl IntoIterator<Item = T::Query>,
 ) {
-    let checked =
-        |json: Result<_, _>| json.unwrap_or_else(|why| panic!("cannot encode a request: {why}"));
+    let checked = |json: Result<_, _>| {
+        json.unwrap_or_else(|reason| panic!("cannot encode a request: {reason}"))
+    };
     let commands = commands.into_iter().map(|command| checked(encode_message(&command)));
     let queries = queries.into_iter().map(|query| checked(encode_message(&query)));
     assert_deterministic_raw::<T>(commands, queries);
@@ -100,25 +101,28 @@ impl Snapshots {
 #[expect(clippy::disallowed_methods, reason = "the clock itself must advance")]
 fn check<S: StateMachine + Default>(commands: &[Bytes], queries: &[Vec<u8>]) -> Result<(), String> {
     let versions = 1..=S::default().version();
-    let firsts =
+    let reference_runs =
         versions.clone().map(|version| run::<S>(commands, queries, version, Snapshots::Written));
-    let firsts = firsts.collect::<Result<Vec<_>, _>>()?;
-    let mut replies = firsts.iter().flatten().map(|step| &step.reply);
+    let reference_runs = reference_runs.collect::<Result<Vec<_>, _>>()?;
+    let mut replies = reference_runs.iter().flatten().map(|step| &step.reply);
     if replies.clone().all(Result::is_err) {
-        let why = replies.next_back().and_then(|reply| reply.clone().err());
+        let reason = replies.next_back().and_then(|reply| reply.clone().err());
         return Err(format!(
             "no command was applied: {}",
-            why.as_deref().unwrap_or("none were given")
+            reason.as_deref().unwrap_or("none were given")
         ));
     }
     std::thread::sleep(PAUSE);
-    for (version, first) in versions.zip(firsts) {
+    for (version, first) in versions.zip(reference_runs) {
         for snapshots in [Snapshots::Written, Snapshots::WrittenLater, Snapshots::Restored] {
             let (name, fault) = snapshots.describe();
             let second = run::<S>(commands, queries, version, snapshots)?;
-            for (at, (expected, step)) in first.iter().zip(&second).enumerate() {
-                if let Some(how) = compare(expected, step, name) {
-                    return Err(format!("{fault}.\n{}, {how}", position(commands, at, version)));
+            for (index, (expected, step)) in first.iter().zip(&second).enumerate() {
+                if let Some(details) = compare(expected, step, name) {
+                    return Err(format!(
+                        "{fault}.\n{}, {details}",
+                        position(commands, index, version)
+                    ));
                 }
             }
         }
@@ -136,30 +140,31 @@ fn run<S: StateMachine + Default>(
     machine.use_version(version);
     let mut steps: Vec<Step> = Vec::new();
     let mut unwritten = None;
-    for (at, command) in commands.iter().enumerate() {
-        let valid = machine.validate_by_rules(command, version).map_err(|why| why.0);
-        let time_ms = 1000 * at as u64;
+    for (index, command) in commands.iter().enumerate() {
+        let valid = machine.validate_by_rules(command, version).map_err(|reason| reason.0);
+        let time_ms = 1000 * index as u64;
         let reply = valid.map(|()| machine.apply_by_rules(command, version, time_ms));
-        let snapshot_distance = 1 + at / DENSE;
-        let is_snapshot_due = at % snapshot_distance == 0 || at + 1 == commands.len();
+        let snapshot_distance = 1 + index / DENSE_SNAPSHOT_COMMANDS;
+        let is_snapshot_due = index % snapshot_distance == 0 || index + 1 == commands.len();
         if !is_snapshot_due {
             steps.push(Step { reply, snapshot: Vec::new(), query_results: Vec::new() });
             continue;
         }
         if snapshots == Snapshots::Restored {
-            machine = S::restore(&mut &bytes_of(&machine.image())[..]).map_err(|error| {
-                let position = position(commands, at, version);
+            machine = S::restore(&mut &image_bytes(&machine.image())[..]).map_err(|error| {
+                let position = position(commands, index, version);
                 format!("the state machine cannot read its own snapshot.\n{position}: {error}")
             })?;
             machine.use_version(version);
         } else if snapshots == Snapshots::WrittenLater
-            && let Some((taken_at, image)) = unwritten.replace((at, machine.image()))
+            && let Some((taken_at, image)) = unwritten.replace((index, machine.image()))
         {
-            steps[taken_at].snapshot = bytes_of(&image);
+            steps[taken_at].snapshot = image_bytes(&image);
         }
-        let run_query = |query: &Vec<u8>| machine.query(query).unwrap_or_else(|why| why.0.into());
+        let run_query =
+            |query: &Vec<u8>| machine.query(query).unwrap_or_else(|reason| reason.0.into());
         let query_results = queries.iter().map(run_query).collect::<Vec<_>>().join(&b' ');
-        steps.push(Step { reply, snapshot: bytes_of(&machine.image()), query_results });
+        steps.push(Step { reply, snapshot: image_bytes(&machine.image()), query_results });
     }
     Ok(steps)
 }
@@ -170,12 +175,12 @@ fn compare(first: &Step, second: &Step, name: &str) -> Option<String> {
         let reply = step.reply.as_ref().map_or_else(String::as_bytes, |reply| &reply[..]);
         [("replies", reply), ("snapshots", &step.snapshot), ("query results", &step.query_results)]
     }
-    parts(first).into_iter().zip(parts(second)).find_map(|((what, first), (_, second))| {
-        Some(format!("the {what} differ:{}", difference("first copy", first, name, second)?))
+    parts(first).into_iter().zip(parts(second)).find_map(|((label, first), (_, second))| {
+        Some(format!("the {label} differ:{}", difference("first copy", first, name, second)?))
     })
 }
 
-fn position(commands: &[Bytes], at: usize, version: u32) -> String {
-    let command: String = String::from_utf8_lossy(&commands[at]).chars().take(200).collect();
-    format!("After command {} (`{command}`) at state machine version {version}", at + 1)
+fn position(commands: &[Bytes], index: usize, version: u32) -> String {
+    let command: String = String::from_utf8_lossy(&commands[index]).chars().take(200).collect();
+    format!("After command {} (`{command}`) at state machine version {version}", index + 1)
 }

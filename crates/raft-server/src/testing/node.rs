@@ -18,7 +18,7 @@ pub(super) struct Node {
     serving: CancellationToken,
     stop: CancellationToken,
     kill: CancellationToken,
-    ended: CancellationToken,
+    exited: CancellationToken,
     thread: JoinHandle<Result<(), ServerError>>,
 }
 
@@ -29,9 +29,9 @@ impl Node {
         let tokens: [CancellationToken; 4] = Default::default();
         let handle = Arc::clone(&options.handle);
         let name = options.id.to_string();
-        let [serving, stop, kill, ended] = tokens.clone();
+        let [serving, stop, kill, exited] = tokens.clone();
         let thread = thread::Builder::new().name(name).spawn(move || {
-            let _ended = ended.drop_guard();
+            let _exited = exited.drop_guard();
             let disk_threads = options.threads.clone();
             let runtime = new_runtime()?;
             let node = Box::pin(start::run::<S>(options, stop, serving));
@@ -40,13 +40,13 @@ impl Node {
             new_runtime()?.block_on(start::wait_for_threads(&disk_threads));
             result.unwrap_or(Ok(()))
         });
-        let [serving, stop, kill, ended] = tokens;
+        let [serving, stop, kill, exited] = tokens;
         Ok(Self {
             handle,
             serving,
             stop,
             kill,
-            ended,
+            exited,
             thread: thread.map_err(ServerError::Thread)?,
         })
     }
@@ -54,8 +54,8 @@ impl Node {
     /// Completes when the node is serving or has exited. Returns whether it is serving.
     pub(super) fn started(&self) -> impl Future<Output = bool> + use<> {
         let serving = self.serving.clone();
-        let ended = self.ended.clone();
-        async move { ended.run_until_cancelled(serving.cancelled()).await.is_some() }
+        let exited = self.exited.clone();
+        async move { exited.run_until_cancelled(serving.cancelled()).await.is_some() }
     }
 
     /// `None` while the node is starting.
@@ -63,14 +63,14 @@ impl Node {
         self.handle.get().cloned()
     }
 
-    pub(super) fn has_ended(&self) -> bool {
-        self.ended.is_cancelled()
+    pub(super) fn has_exited(&self) -> bool {
+        self.exited.is_cancelled()
     }
 
     /// Stops the node as SIGTERM would, so a leader transfers its leadership.
     pub(super) async fn stop(self) -> Result<(), ServerError> {
         self.stop.cancel();
-        self.ended.cancelled().await;
+        self.exited.cancelled().await;
         self.kill()
     }
 

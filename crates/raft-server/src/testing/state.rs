@@ -8,18 +8,18 @@ use raft_replica::{Image, KvStore, StateMachine};
 const CONTEXT: usize = 32;
 
 /// The bytes of an image.
-pub(super) fn bytes_of(image: &impl Image) -> Vec<u8> {
+pub(super) fn image_bytes(image: &impl Image) -> Vec<u8> {
     let mut bytes = Vec::new();
     image.write_to(&mut bytes).unwrap_or_else(|error| panic!("cannot write a snapshot: {error}"));
     bytes
 }
 
 /// The bytes that are the same on all nodes with this state.
-pub(super) fn comparable<S: StateMachine>(machine: &S) -> Vec<u8> {
+pub(super) fn comparable_bytes<S: StateMachine>(machine: &S) -> Vec<u8> {
     // The store's image includes older history, and each node retains a different amount of it.
     match (machine as &dyn Any).downcast_ref::<KvStore>() {
         Some(store) => format!("digest {:?}", store.digest()).into_bytes(),
-        None => bytes_of(&machine.image()),
+        None => image_bytes(&machine.image()),
     }
 }
 

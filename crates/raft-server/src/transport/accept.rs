@@ -56,8 +56,8 @@ struct Listener {
 
 /// The channels to the handshake thread. Each queued connection holds one of the port's slots.
 struct Handshakes {
-    begun: Sender<PendingConnection>,
-    done: Receiver<AdmittedConnection>,
+    requests: Sender<PendingConnection>,
+    completed: Receiver<AdmittedConnection>,
     tls: Arc<NodeTls>,
 }
 
@@ -114,10 +114,10 @@ impl Listener {
             let is_waiting = waiting.is_some();
             let received = tokio::select! {
                 accepted = port.accept_connection(), if !is_waiting => accepted.map(|connection| {
-                    self.wait(connection);
+                    self.park(connection);
                     None
                 }),
-                slot = limit.take(), if is_waiting => self.receive(slot),
+                slot = limit.take(), if is_waiting => self.assign_slot(slot),
                 admitted = admitted(handshakes.as_mut()) => return admitted.into_socket(&self.threads),
             };
             match received {
@@ -134,7 +134,7 @@ impl Listener {
     }
 
     /// Parks a new connection until it has a slot.
-    fn wait(&mut self, connection: NewConnection) {
+    fn park(&mut self, connection: NewConnection) {
         let whom = self.whom;
         let max = self.limit.max();
         if max <= self.limit.open_count() && self.throttle.allows("full") {
@@ -149,7 +149,7 @@ impl Listener {
 
     /// Assigns the slot to the waiting connection, or closes it if there is none. Returns a
     /// plaintext connection directly, and passes any other to the handshake thread.
-    fn receive(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
+    fn assign_slot(&mut self, slot: Option<ConnectionSlot>) -> io::Result<Option<Socket>> {
         let Some(NewConnection { stream, address, is_plain }) = self.waiting.take() else {
             return Ok(None);
         };
@@ -163,8 +163,8 @@ impl Listener {
             return admitted.into_socket(&self.threads).map(Some);
         };
         let connection = PendingConnection { stream, address, slot };
-        let begun = handshakes.begun.try_send(connection);
-        begun.map_err(|error| io::Error::other(format!("TLS thread: {error}")))?;
+        let sent = handshakes.requests.try_send(connection);
+        sent.map_err(|error| io::Error::other(format!("TLS thread: {error}")))?;
         Ok(None)
     }
 }
@@ -172,8 +172,8 @@ impl Listener {
 /// Returns the next connection that has completed its handshake. Closes a connection if the
 /// certificates changed during the handshake, because its CA may no longer be trusted.
 async fn admitted(handshakes: Option<&mut Handshakes>) -> AdmittedConnection {
-    if let Some(Handshakes { done, tls, .. }) = handshakes {
-        while let Some(admitted) = done.recv().await {
+    if let Some(Handshakes { completed, tls, .. }) = handshakes {
+        while let Some(admitted) = completed.recv().await {
             if admitted.generation == tls.generation() {
                 return admitted;
             }
@@ -200,33 +200,39 @@ impl AdmittedConnection {
 
 impl Handshakes {
     fn start(tls: Arc<NodeTls>, role: PortRole, limit: Arc<ConnectionLimit>) -> Self {
-        let length = Semaphore::MAX_PERMITS;
-        let (begun, connections) = channel(length);
-        let (done_sender, done) = channel(length);
-        let handshakes = Self { begun, done, tls: Arc::clone(&tls) };
+        let capacity = Semaphore::MAX_PERMITS;
+        let (requests, connections) = channel(capacity);
+        let (completed_sender, completed) = channel(capacity);
+        let handshakes = Self { requests, completed, tls: Arc::clone(&tls) };
         let thread = thread::Builder::new().name(format!("tls {}", role.whom()));
         let started = thread.spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             match runtime {
                 Ok(runtime) => {
-                    runtime.block_on(perform(connections, done_sender, &tls, role, &limit));
+                    runtime.block_on(run_handshakes(
+                        connections,
+                        completed_sender,
+                        &tls,
+                        role,
+                        &limit,
+                    ));
                 }
                 Err(error) => {
-                    fatal::end(&error, format_args!("cannot start the TLS thread: {error}"))
+                    fatal::exit(&error, format_args!("cannot start the TLS thread: {error}"))
                 }
             }
         });
         if let Err(error) = started {
-            fatal::end(&error, format_args!("cannot start the TLS thread: {error}"));
+            fatal::exit(&error, format_args!("cannot start the TLS thread: {error}"));
         }
         handshakes
     }
 }
 
 /// Performs a port's handshakes until it is closed.
-async fn perform(
+async fn run_handshakes(
     mut connections: Receiver<PendingConnection>,
-    done: Sender<AdmittedConnection>,
+    completed: Sender<AdmittedConnection>,
     tls: &Arc<NodeTls>,
     role: PortRole,
     limit: &Arc<ConnectionLimit>,
@@ -240,29 +246,29 @@ async fn perform(
         };
         let Some(connection) = connection else { return };
         let tls = Arc::clone(tls);
-        let done = done.clone();
+        let completed = completed.clone();
         let throttle = Arc::clone(&throttle);
         let limit = Arc::clone(limit);
         tasks.spawn(async move {
             let address = connection.address;
-            let why = match timeout(HANDSHAKE_TIMEOUT, admit(&tls, role, connection)).await {
+            let reason = match timeout(HANDSHAKE_TIMEOUT, admit(&tls, role, connection)).await {
                 // If the channel is closed, the node is stopping.
                 Ok(Ok(admitted)) => {
-                    drop(done.send(admitted).await);
+                    drop(completed.send(admitted).await);
                     return;
                 }
                 // No warning: peers and proxies probe a port by connecting and disconnecting. This
                 // also covers evicted connections.
                 Ok(Err(TlsError::Lost(_))) => {
-                    limit.note_silent();
+                    limit.count_silent();
                     return;
                 }
                 Ok(Err(error)) => error.to_string(),
                 Err(_elapsed) => "the handshake timed out".to_owned(),
             };
-            limit.note_untrusted();
+            limit.count_untrusted();
             if throttle.allows(address.ip()) {
-                tracing::warn!(whom = role.whom(), %address, why, "refused a connection");
+                tracing::warn!(whom = role.whom(), %address, why = reason, "refused a connection");
             }
         });
     }
@@ -279,7 +285,7 @@ async fn admit(
     let generation = tls.generation();
     let is_handshake = first_byte(&stream, &slot).await? == TLS_HANDSHAKE;
     if is_handshake {
-        slot.note_handshake();
+        slot.record_handshake();
     } else if tls.is_optional() {
         let remote = Remote { address, certificate: None, role, generation };
         return Ok(AdmittedConnection {
@@ -293,10 +299,10 @@ async fn admit(
     let (mut secured, certificate) = tokio::select! {
         biased;
         accepted = tls.accept(Socket::prepared(stream)?, role) => accepted?,
-        () = slot.needed() => return Err(TlsError::Lost(io::ErrorKind::TimedOut.into())),
+        () = slot.evicted() => return Err(TlsError::Lost(io::ErrorKind::TimedOut.into())),
     };
     if certificate.is_some() {
-        slot.keep();
+        slot.mark_active();
     }
     let remote = Remote { address, certificate: certificate.map(Arc::new), role, generation };
     let stream = secured.get_mut().detach()?;
@@ -310,7 +316,7 @@ async fn first_byte(stream: &TcpStream, slot: &ConnectionSlot) -> io::Result<u8>
         biased;
         peeked = stream.peek(&mut first) => peeked?,
         // With many new connections, the runtime may not have polled this socket yet.
-        () = slot.needed() => recv(stream, &mut first, RecvFlags::PEEK)?.0,
+        () = slot.evicted() => recv(stream, &mut first, RecvFlags::PEEK)?.0,
     };
     Ok(first[0])
 }

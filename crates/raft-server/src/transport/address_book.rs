@@ -53,7 +53,7 @@ struct KnownAddresses {
 #[derive(Debug)]
 pub(crate) struct SharedAddressBook {
     me: NodeId,
-    now: watch::Sender<AddressBook>,
+    current: watch::Sender<AddressBook>,
     /// The cluster file, if it can be reloaded. The lock ensures that only one thread reads it at a
     /// time.
     file: Option<Mutex<PathBuf>>,
@@ -74,32 +74,32 @@ impl SharedAddressBook {
                 KnownAddresses { file: node.contact(), ..KnownAddresses::default() },
             );
         }
-        let (now, _) =
+        let (current, _) =
             watch::channel(AddressBook { known, dial_overrides, ..AddressBook::default() });
         let file = config.file_with_addresses().map(|path| Mutex::new(path.to_owned()));
-        Self { me: me.id, now, file, data_dir: me.data_dir.clone() }
+        Self { me: me.id, current, file, data_dir: me.data_dir.clone() }
     }
 
     /// Returns a receiver that is notified of every change.
     pub(crate) fn watch(&self) -> watch::Receiver<AddressBook> {
-        self.now.subscribe()
+        self.current.subscribe()
     }
 
     /// Returns the members of the latest configuration.
     pub(crate) fn members(&self) -> BTreeSet<NodeId> {
-        self.now.borrow().members.clone()
+        self.current.borrow().members.clone()
     }
 
     /// Returns the other members of the latest configuration and their client addresses.
     pub(crate) fn other_members(&self) -> Vec<(NodeId, String)> {
-        let address_book = self.now.borrow();
+        let address_book = self.current.borrow();
         let others = address_book.members.iter().filter(|id| **id != self.me);
         others.map(|&id| (id, self.address_in(&address_book, id))).collect()
     }
 
     /// Returns a node's client address as host:port, or an empty string if it is unknown.
     pub(crate) fn client_address(&self, id: NodeId) -> String {
-        self.address_in(&self.now.borrow(), id)
+        self.address_in(&self.current.borrow(), id)
     }
 
     fn address_in(&self, address_book: &AddressBook, id: NodeId) -> String {
@@ -113,13 +113,13 @@ impl SharedAddressBook {
     }
 
     /// Whether the address book contains this node.
-    pub(crate) fn knows(&self, id: NodeId) -> bool {
-        self.now.borrow().known.contains_key(&id)
+    pub(crate) fn contains(&self, id: NodeId) -> bool {
+        self.current.borrow().known.contains_key(&id)
     }
 
     /// Records the members and their addresses from a configuration in the log.
-    pub(crate) fn learn(&self, membership: &Membership) {
-        self.now.send_if_modified(|address_book| {
+    pub(crate) fn update_members(&self, membership: &Membership) {
+        self.current.send_if_modified(|address_book| {
             let members = membership.members();
             let mut changed = address_book.members != members;
             address_book.members = members;
@@ -137,24 +137,28 @@ impl SharedAddressBook {
 
     /// Returns the address of this node in the log, or an empty string if the log contains none.
     pub(crate) fn own_address_in_log(&self) -> String {
-        let address_book = self.now.borrow();
+        let address_book = self.current.borrow();
         address_book.known.get(&self.me).map(|known| known.log.peer.clone()).unwrap_or_default()
     }
 
     /// Whether a node that announces `address` is at an address where this node would dial it.
-    pub(crate) fn place(&self, id: NodeId, address: &str) -> Place {
-        let address_book = self.now.borrow();
+    pub(crate) fn classify_address(&self, id: NodeId, address: &str) -> Place {
+        let address_book = self.current.borrow();
         let Some(KnownAddresses { log, file, announced: _ }) = address_book.known.get(&id) else {
             return Place::Expected;
         };
-        let named: Vec<&str> = [&log.peer, &file.peer]
+        let configured: Vec<&str> = [&log.peer, &file.peer]
             .into_iter()
             .map(String::as_str)
             .filter(|peer| !peer.is_empty())
             .collect();
         let is_override =
             address_book.dial_overrides.get(&id).is_some_and(|dialled| dialled == address);
-        if address.is_empty() || named.is_empty() || named.contains(&address) || is_override {
+        if address.is_empty()
+            || configured.is_empty()
+            || configured.contains(&address)
+            || is_override
+        {
             Place::Expected
         } else {
             Place::Elsewhere
@@ -163,12 +167,12 @@ impl SharedAddressBook {
 
     /// Returns the addresses at which this node dials a peer, the most likely address first.
     pub(crate) fn peer_addresses(&self, id: NodeId) -> Vec<String> {
-        self.now.borrow().peer_addresses(id)
+        self.current.borrow().peer_addresses(id)
     }
 
     /// Returns a node's peer addresses from the log and the cluster file.
-    pub(crate) fn named_addresses(&self, id: NodeId) -> Vec<String> {
-        self.now.borrow().named_addresses(id)
+    pub(crate) fn configured_addresses(&self, id: NodeId) -> Vec<String> {
+        self.current.borrow().configured_addresses(id)
     }
 
     /// Reloads the cluster file. If it now lists `address` for peer `id`, adopts it and returns
@@ -184,7 +188,7 @@ impl SharedAddressBook {
         let node = config.node(id).filter(|node| id != self.me && node.peer == address);
         let Some(contact) = node.map(NodeConfig::contact) else { return false };
         tracing::info!(node = %self.me, peer = %id, address, "the peer has a new address in the cluster file");
-        self.now
+        self.current
             .send_modify(|address_book| address_book.known.entry(id).or_default().file = contact);
         true
     }
@@ -194,7 +198,7 @@ impl SharedAddressBook {
         if contact.peer.is_empty() || contact.check().is_err() {
             return;
         }
-        self.now.send_if_modified(|address_book| {
+        self.current.send_if_modified(|address_book| {
             if address_book.known.len() >= KNOWN_NODES_MAX && !address_book.known.contains_key(&id)
             {
                 return false;
@@ -208,7 +212,7 @@ impl SharedAddressBook {
 
     /// Records the source of a stream accepted from a peer.
     pub(crate) fn record_sighting(&self, id: NodeId, sighting: Sighting) {
-        self.now.send_if_modified(|address_book| {
+        self.current.send_if_modified(|address_book| {
             let addresses = address_book.peer_addresses(id);
             let has_name = addresses.iter().any(|address| name_and_port(address).is_some());
             has_name && address_book.seen.insert(id, sighting) != Some(sighting)
@@ -217,17 +221,17 @@ impl SharedAddressBook {
 
     /// See [`AddressBook::detour`].
     pub(crate) fn detour(&self, id: NodeId, address: &str) -> Option<(SocketAddr, Incarnation)> {
-        self.now.borrow().detour(id, address)
+        self.current.borrow().detour(id, address)
     }
 
     /// Loads the previous process's sightings, and persists every change. I/O runs on a blocking
     /// thread, because the disk may be slow.
-    pub(crate) async fn keep_sightings(&self) {
+    pub(crate) async fn persist_sightings(&self) {
         let path = self.data_dir.join(sightings::FILE);
         let from = path.clone();
         let read = spawn_blocking(move || sightings::read(&from, wall_ms())).await;
         let mut stored = read.unwrap_or_default();
-        self.now.send_if_modified(|address_book| {
+        self.current.send_if_modified(|address_book| {
             for (&id, &sighting) in &stored {
                 address_book.seen.entry(id).or_insert(sighting);
             }
@@ -235,8 +239,8 @@ impl SharedAddressBook {
         });
         let mut address_book = self.watch();
         loop {
-            let changed = address_book.wait_for(|now| now.seen != stored).await;
-            let Ok(seen) = changed.map(|now| now.seen.clone()) else { return };
+            let changed = address_book.wait_for(|current| current.seen != stored).await;
+            let Ok(seen) = changed.map(|current| current.seen.clone()) else { return };
             stored.clone_from(&seen);
             let to = path.clone();
             if spawn_blocking(move || sightings::write(&to, &seen, wall_ms())).await.is_err() {
@@ -281,21 +285,21 @@ impl AddressBook {
         addresses
     }
 
-    fn named_addresses(&self, id: NodeId) -> Vec<String> {
-        let named =
+    fn configured_addresses(&self, id: NodeId) -> Vec<String> {
+        let configured =
             self.known.get(&id).into_iter().flat_map(|known| [&known.log.peer, &known.file.peer]);
-        named.filter(|address| !address.is_empty()).cloned().collect()
+        configured.filter(|address| !address.is_empty()).cloned().collect()
     }
 
     /// Returns the address to verify a peer's certificate against. It may differ from `dialled`,
     /// which can be a detour or a proxy.
     pub(crate) fn certified_address(&self, id: NodeId, dialled: &str) -> String {
-        let mut own = self.named_addresses(id);
-        if own.is_empty() {
-            own = self.peer_addresses(id);
+        let mut candidates = self.configured_addresses(id);
+        if candidates.is_empty() {
+            candidates = self.peer_addresses(id);
         }
-        let same = own.iter().find(|address| *address == dialled);
-        same.or(own.first()).map_or(dialled, String::as_str).to_owned()
+        let same = candidates.iter().find(|address| *address == dialled);
+        same.or(candidates.first()).map_or(dialled, String::as_str).to_owned()
     }
 
     /// Replaces the host name in a peer's address with the IP address that the peer connected from.

@@ -36,7 +36,7 @@ pub(crate) struct ConnectionLimit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct SilentKey {
     /// The end of the connection's grace period.
-    kept_until: Instant,
+    grace_ends_at: Instant,
     /// A sequence number that breaks ties.
     number: u64,
 }
@@ -88,7 +88,7 @@ impl ConnectionLimit {
             if let Ok(permit) = Arc::clone(self.slots.current()).try_acquire_owned() {
                 break permit;
             }
-            if !self.close_first_silent() {
+            if !self.evict_first_silent() {
                 self.refused.fetch_add(1, Ordering::Relaxed);
                 return None;
             }
@@ -96,7 +96,7 @@ impl ConnectionLimit {
             drop(timeout(POLL_INTERVAL, self.slots.current().acquire()).await);
         };
         let key = SilentKey {
-            kept_until: Instant::now() + self.grace,
+            grace_ends_at: Instant::now() + self.grace,
             number: self.next_number.fetch_add(1, Ordering::Relaxed),
         };
         let close = CancellationToken::new();
@@ -106,10 +106,10 @@ impl ConnectionLimit {
 
     /// Evicts the first silent connection if its grace period has expired. Returns whether any
     /// connection is silent.
-    fn close_first_silent(&self) -> bool {
+    fn evict_first_silent(&self) -> bool {
         let connections = self.silent_connections.lock();
         let Some((key, close)) = connections.first_key_value() else { return false };
-        if key.kept_until <= Instant::now() {
+        if key.grace_ends_at <= Instant::now() {
             close.cancel();
         }
         true
@@ -117,12 +117,12 @@ impl ConnectionLimit {
 
     /// Counts a connection that did not send the HTTP/2 preface in time, or disconnected during the
     /// TLS handshake.
-    pub(crate) fn note_silent(&self) {
+    pub(crate) fn count_silent(&self) {
         self.silent.fetch_add(1, Ordering::Relaxed);
     }
 
     /// Counts a failed TLS handshake.
-    pub(crate) fn note_untrusted(&self) {
+    pub(crate) fn count_untrusted(&self) {
         self.untrusted.fetch_add(1, Ordering::Relaxed);
     }
 
@@ -159,28 +159,28 @@ impl ConnectionSlot {
     }
 
     /// Marks the connection as no longer silent, which exempts it from eviction.
-    pub(crate) fn keep(&self) {
+    pub(crate) fn mark_active(&self) {
         self.limit.silent_connections.lock().remove(&self.key);
     }
 
     /// Extends the grace period once a TLS handshake has started, and cancels any pending eviction.
-    pub(crate) fn note_handshake(&mut self) {
+    pub(crate) fn record_handshake(&mut self) {
         let mut connections = self.limit.silent_connections.lock();
         connections.remove(&self.key);
-        self.key.kept_until = Instant::now() + HANDSHAKE_GRACE;
+        self.key.grace_ends_at = Instant::now() + HANDSHAKE_GRACE;
         self.close = CancellationToken::new();
         connections.insert(self.key, self.close.clone());
     }
 
     /// Completes when the connection is evicted in favour of a new one.
-    pub(crate) fn needed(&self) -> WaitForCancellationFutureOwned {
+    pub(crate) fn evicted(&self) -> WaitForCancellationFutureOwned {
         self.close.clone().cancelled_owned()
     }
 }
 
 impl Drop for ConnectionSlot {
     fn drop(&mut self) {
-        self.keep();
+        self.mark_active();
     }
 }
 
@@ -196,20 +196,20 @@ mod tests {
         let limit = ConnectionLimit::with_grace(3, grace);
         let began = Instant::now();
         let active = limit.take().await.unwrap();
-        active.keep();
+        active.mark_active();
         let older = limit.take().await.unwrap();
         let newer = limit.take().await.unwrap();
         let (newest, ()) = tokio::join!(limit.take(), async move {
-            older.needed().await;
+            older.evicted().await;
             drop(older);
         });
         assert!(grace <= began.elapsed());
         assert!(
-            active.needed().now_or_never().is_none() && newer.needed().now_or_never().is_none()
+            active.evicted().now_or_never().is_none() && newer.evicted().now_or_never().is_none()
         );
 
-        newer.keep();
-        newest.as_ref().unwrap().keep();
+        newer.mark_active();
+        newest.as_ref().unwrap().mark_active();
         assert!(limit.take().await.is_none());
         assert_eq!((limit.open_count(), limit.refused()), (3, 1));
     }
@@ -220,16 +220,16 @@ mod tests {
         let mut slow = limit.take().await.unwrap();
         let idle = limit.take().await.unwrap();
         assert!(limit.take().now_or_never().is_none());
-        assert!(slow.needed().now_or_never().is_some(), "no byte has been read yet");
+        assert!(slow.evicted().now_or_never().is_some(), "no byte has been read yet");
 
         let began = Instant::now();
-        slow.note_handshake();
+        slow.record_handshake();
         let (newest, ()) = tokio::join!(limit.take(), async move {
-            idle.needed().await;
+            idle.evicted().await;
             drop(idle);
         });
-        assert!(newest.is_some() && slow.needed().now_or_never().is_none());
-        let kept_until = slow.key.kept_until;
-        assert!(began + 4 * Duration::from_millis(300) < kept_until);
+        assert!(newest.is_some() && slow.evicted().now_or_never().is_none());
+        let grace_ends_at = slow.key.grace_ends_at;
+        assert!(began + 4 * Duration::from_millis(300) < grace_ends_at);
     }
 }

@@ -19,7 +19,7 @@ use tokio::time::sleep;
 
 use super::LocalNode;
 use super::address_book::SharedAddressBook;
-use super::greeting::ask;
+use super::greeting::probe;
 use crate::process::fatal;
 use crate::program;
 
@@ -43,12 +43,12 @@ impl Watch {
         let mut address_book = self.address_book.watch();
         let mut backoff = BACKOFF_MIN;
         loop {
-            let in_log = self.address_book.own_address_in_log();
-            let differs = !in_log.is_empty() && in_log != self.address;
-            if differs && let Some(address) = find_original(&self.me, &in_log).await {
-                fatal::end(
+            let logged_address = self.address_book.own_address_in_log();
+            let differs = !logged_address.is_empty() && logged_address != self.address;
+            if differs && let Some(address) = find_original(&self.me, &logged_address).await {
+                fatal::exit(
                     fatal::Cause::Duplicate,
-                    format_args!("{}; {}", runs_elsewhere(&self.me, address), duplicate_hint()),
+                    format_args!("{}; {}", duplicate_message(&self.me, address), duplicate_hint()),
                 );
             }
             tokio::select! {
@@ -75,8 +75,8 @@ impl Watch {
 
 /// Probes the address in the log. Returns the original node's address if another process with this
 /// node's identity responds there.
-pub(crate) async fn find_original(me: &LocalNode, in_log: &str) -> Option<SocketAddr> {
-    let response = ask(me, in_log).await?;
+pub(crate) async fn find_original(me: &LocalNode, logged_address: &str) -> Option<SocketAddr> {
+    let response = probe(me, logged_address).await?;
     let speaker = response.speaker;
     let same = (response.cluster, speaker.node, speaker.incarnation)
         == (me.cluster, me.id, me.incarnation);
@@ -86,7 +86,7 @@ pub(crate) async fn find_original(me: &LocalNode, in_log: &str) -> Option<Socket
 }
 
 /// The error message for a duplicate process.
-pub(crate) fn runs_elsewhere(me: &LocalNode, address: SocketAddr) -> String {
+pub(crate) fn duplicate_message(me: &LocalNode, address: SocketAddr) -> String {
     format!(
         "{} is already running at {address}, and this process has a copy of its data directory",
         me.id
@@ -95,7 +95,7 @@ pub(crate) fn runs_elsewhere(me: &LocalNode, address: SocketAddr) -> String {
 
 /// The hint for a duplicate process.
 pub(crate) fn duplicate_hint() -> String {
-    program::named(
+    program::with_binary_name(
         "to use the copy, create a new cluster from it: see `raft-server recover --help`",
     )
 }

@@ -20,7 +20,7 @@ use super::socket::Socket;
 use super::{CONNECTION_WINDOW, H2_FRAME_BYTES_MAX, KEEPALIVE, LocalNode, STREAM_WINDOW, outbound};
 
 /// A running node redials an absent peer within this time.
-pub(crate) const DIALLED_WITHIN: Duration =
+pub(crate) const REDIAL_WINDOW: Duration =
     outbound::BACKOFF_MAX.saturating_add(Duration::from_millis(100));
 
 const CONNECTIONS_MAX: usize = 64;
@@ -61,7 +61,7 @@ impl Handler for Connection {
 
     fn talker(&self, path: &str) -> Option<StreamHandler> {
         let me = self.me.clone();
-        (STREAM == path).then(|| StreamHandler::new(|stream| note_caller(me, stream)))
+        (STREAM == path).then(|| StreamHandler::new(|stream| record_caller(me, stream)))
     }
 
     fn method(&self, _path: &str) -> Option<Infallible> {
@@ -79,7 +79,7 @@ impl Handler for Connection {
 
 /// Closes the stream without rejecting it. A rejected caller would back off for seconds, and miss
 /// the next startup.
-async fn note_caller(me: LocalNode, mut stream: BidiStream) {
+async fn record_caller(me: LocalNode, mut stream: BidiStream) {
     stream.put(&me.greeting());
     if stream.flush().await.is_ok()
         && let Some(Ok(first)) = stream.message().await

@@ -15,7 +15,7 @@ const ATTEMPTS_MS: [u64; 4] = [0, 1, 4, 12];
 ///
 /// Attempts run concurrently. While the kernel is closing the port, it can silently drop a SYN,
 /// which TCP only retransmits after a second.
-pub(super) async fn refusal<T, F>(limit: Duration, connect: impl Fn() -> F) -> Option<io::Error>
+pub(super) async fn detect_exit<T, F>(limit: Duration, connect: impl Fn() -> F) -> Option<io::Error>
 where
     F: Future<Output = io::Result<T>>,
 {
@@ -57,14 +57,14 @@ mod tests {
                 Err(_) => Err(ErrorKind::ConnectionRefused.into()),
             }
         };
-        assert!(refusal(LIMIT, connect).await.is_some());
+        assert!(detect_exit(LIMIT, connect).await.is_some());
     }
 
     #[tokio::test]
     async fn only_a_refusal_proves_an_exit() {
-        assert!(refusal(LIMIT, || ready(Ok(()))).await.is_none());
+        assert!(detect_exit(LIMIT, || ready(Ok(()))).await.is_none());
         assert!(
-            refusal(LIMIT, || ready(Err::<(), _>(ErrorKind::HostUnreachable.into())))
+            detect_exit(LIMIT, || ready(Err::<(), _>(ErrorKind::HostUnreachable.into())))
                 .await
                 .is_none()
         );

@@ -50,13 +50,13 @@ impl PeerFence {
 
 impl FencedStream {
     /// Whether `speaker` is this stream's process, and has not been fenced off.
-    pub(super) fn may_speak(&self, speaker: Speaker) -> bool {
+    pub(super) fn accepts(&self, speaker: Speaker) -> bool {
         speaker == self.speaker && self.fence.0.lock().may_speak(speaker)
     }
 
     /// Whether this stream's process has not been superseded.
     pub(super) fn is_current(&self) -> bool {
-        self.may_speak(self.speaker)
+        self.accepts(self.speaker)
     }
 }
 

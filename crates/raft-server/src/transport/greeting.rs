@@ -59,7 +59,7 @@ pub(crate) async fn channel(
 
 /// Identifies the process at `address` without announcing this node. Returns `None` if no node
 /// responds in time.
-pub(crate) async fn ask(me: &LocalNode, address: &str) -> Option<ProbeResponse> {
+pub(crate) async fn probe(me: &LocalNode, address: &str) -> Option<ProbeResponse> {
     let response = async {
         let socket = me.security.connect(address, None).await.ok()?;
         let remote = socket.peer_addr().ok()?;

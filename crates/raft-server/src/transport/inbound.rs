@@ -19,11 +19,11 @@ use tonic::Status;
 
 use super::address_book::{SharedAddressBook, Sighting};
 use super::fence::{FencedStream, PeerFence};
-use super::greeting::{ProbeResponse, ask};
+use super::greeting::{ProbeResponse, probe};
 use super::security::{PeerProof, Remote, Security};
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
-use crate::identity::Supported;
+use crate::identity::Versions;
 use crate::logging::throttle::LogThrottle;
 use crate::program;
 
@@ -55,7 +55,7 @@ struct Caller {
 /// Why a peer's stream was rejected. Sent to the peer in the final notice.
 #[derive(Debug, Default)]
 struct PeerStreamError {
-    why: String,
+    reason: String,
     /// The address of another process that is already running with the caller's node ID. Empty for
     /// other errors.
     in_use_at: String,
@@ -100,14 +100,14 @@ impl Inbound {
 
     /// Rejects a process whose certificate does not belong to a node.
     pub(crate) fn permit(&self, remote: &Remote) -> Result<(), Status> {
-        self.me.security.check_node(remote).map_err(|why| {
+        self.me.security.check_node(remote).map_err(|reason| {
             self.counters.refused.fetch_add(1, Ordering::Relaxed);
             if self.log_throttle.allows((remote.ip(), None)) {
                 let node = self.me.id;
                 let address = remote.ip().map(tracing::field::display);
-                tracing::warn!(%node, address, why, "refused a connection to the peer port");
+                tracing::warn!(%node, address, why = reason, "refused a connection to the peer port");
             }
-            Reason::PeerPort.attach(Status::permission_denied(why))
+            Reason::PeerPort.attach(Status::permission_denied(reason))
         })
     }
 
@@ -145,19 +145,20 @@ impl Inbound {
             let WithSender { message: frame, process, machine, has_watchers } = match decoded {
                 Ok(received) => received,
                 Err(status) => {
-                    self.on_broken(&status);
+                    self.on_stream_error(&status);
                     return None;
                 }
             };
             let describes_sender = is_announced(&process);
-            if let Err(refusal) = self.admit(&frame, process, &machine, &mut caller, remote).await {
+            if let Err(rejection) = self.admit(&frame, process, &machine, &mut caller, remote).await
+            {
                 self.counters.refused.fetch_add(1, Ordering::Relaxed);
-                self.log_rejection(&frame, remote.ip(), &refusal.why);
-                return Some(self.rejection_notice(refusal));
+                self.log_rejection(&frame, remote.ip(), &rejection.reason);
+                return Some(self.rejection_notice(rejection));
             }
             let from = NodeId(frame.from);
             if describes_sender {
-                self.me.identity.note_peer_watchers(from, has_watchers);
+                self.me.identity.set_peer_has_watchers(from, has_watchers);
             }
             match from_frame(frame, &mut arena) {
                 Ok(messages) if messages.is_empty() => (),
@@ -209,7 +210,7 @@ impl Inbound {
                 let sighting = Sighting { ip: ip.to_canonical(), incarnation, process };
                 self.address_book.record_sighting(from, sighting);
             }
-            self.me.identity.note_peer(from, Supported::announced(&sender));
+            self.me.identity.set_peer_versions(from, Versions::announced(&sender));
             self.peers.wake_dialer(from);
             *caller = Some(Caller { fenced, process: sender });
             return Ok(());
@@ -221,11 +222,11 @@ impl Inbound {
         // Either side may have learned the cluster ID or format version since the stream was
         // opened.
         self.me.check_caller(from, process)?;
-        if fenced.may_speak(speaker(frame, process)) {
+        if fenced.accepts(speaker(frame, process)) {
             return Ok(());
         }
         let address = self.address_book.peer_addresses(from).into_iter().next().unwrap_or_default();
-        Err(in_use(from, address))
+        Err(in_use_error(from, address))
     }
 
     /// Checks that the certificate of a connection belongs to the sender of its first frame.
@@ -243,7 +244,7 @@ impl Inbound {
         {
             return Ok(());
         }
-        let probed = Box::pin(ask(&self.me, announced)).await;
+        let probed = Box::pin(probe(&self.me, announced)).await;
         if probed
             .is_some_and(|probed| probed.cluster == self.me.cluster && probed.speaker == speaker)
         {
@@ -262,26 +263,26 @@ impl Inbound {
         let from = NodeId(frame.from);
         let speaker = speaker(frame, process);
         let announced = frame.contact.as_ref().map_or("", |contact| contact.peer.as_str());
-        let mut place = self.address_book.place(from, announced);
-        if let Some(fenced) = self.fence.begin(speaker, place) {
+        let mut location = self.address_book.classify_address(from, announced);
+        if let Some(fenced) = self.fence.begin(speaker, location) {
             return Ok(fenced);
         }
         let mut probed = self.find_member(speaker).await;
         if probed.is_none()
-            && place == Place::Elsewhere
+            && location == Place::Elsewhere
             && self.address_book.adopt_address_from_file(from, announced).await
         {
-            place = Place::Expected;
+            location = Place::Expected;
             probed = self.find_member(speaker).await;
         }
         let responding_process = probed.as_ref().map(|probed| probed.speaker.process);
-        self.fence.settle(speaker, place, responding_process).map_err(|verdict| {
+        self.fence.settle(speaker, location, responding_process).map_err(|verdict| {
             let expected = self.address_book.peer_addresses(from).join(" or ");
             match verdict {
-                Verdict::Misplaced => misplaced(from, &expected, announced),
+                Verdict::Misplaced => wrong_address_error(from, &expected, announced),
                 // `Heard` means accepted, so `settle` never returns it as an error.
                 Verdict::InUse | Verdict::Heard => {
-                    in_use(from, probed.map_or(expected, |probed| probed.address.to_string()))
+                    in_use_error(from, probed.map_or(expected, |probed| probed.address.to_string()))
                 }
             }
         })
@@ -290,7 +291,7 @@ impl Inbound {
     /// Finds the process at a member's address that has the incarnation of `speaker`.
     async fn find_member(&self, speaker: Speaker) -> Option<ProbeResponse> {
         for address in self.address_book.peer_addresses(speaker.node) {
-            let probed = ask(&self.me, &address).await.filter(|probed| {
+            let probed = probe(&self.me, &address).await.filter(|probed| {
                 probed.cluster == self.me.cluster
                     && probed.speaker.node == speaker.node
                     && probed.speaker.incarnation == speaker.incarnation
@@ -303,20 +304,20 @@ impl Inbound {
     }
 
     /// Logs a rejected stream. This is rate-limited, because a rejected node keeps redialling.
-    fn log_rejection(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, why: &str) {
+    fn log_rejection(&self, frame: &pb::PeerFrame, remote: Option<IpAddr>, reason: &str) {
         let address = remote.map_or_else(String::new, |remote| remote.to_string());
         // Several nodes may share an address. Ignore the ID that an unknown node claims.
-        let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.knows(peer));
+        let peer = Some(NodeId(frame.from)).filter(|&peer| self.address_book.contains(peer));
         if self.log_throttle.allows((remote, peer)) {
             let node = self.me.id;
             let from = frame.from;
-            tracing::warn!(%node, from, %address, why, "refused a connection from a peer");
+            tracing::warn!(%node, from, %address, why = reason, "refused a connection from a peer");
         }
     }
 
     /// Counts a stream that ended because of an invalid frame. Other errors mean that the
     /// connection broke.
-    fn on_broken(&self, status: &Status) {
+    fn on_stream_error(&self, status: &Status) {
         if status.code() == tonic::Code::Internal || status.code() == tonic::Code::OutOfRange {
             self.counters.unreadable.fetch_add(1, Ordering::Relaxed);
         }
@@ -354,18 +355,18 @@ impl Inbound {
 
     fn rejection_notice(
         &self,
-        PeerStreamError { why, in_use_at }: PeerStreamError,
+        PeerStreamError { reason, in_use_at }: PeerStreamError,
     ) -> WithSender<pb::PeerNotice> {
         let mut notice = self.me.greeting();
-        notice.message.refusal = why;
+        notice.message.refusal = reason;
         notice.process.in_use_at = in_use_at;
         notice
     }
 }
 
 impl From<String> for PeerStreamError {
-    fn from(why: String) -> Self {
-        Self { why, in_use_at: String::new() }
+    fn from(reason: String) -> Self {
+        Self { reason, in_use_at: String::new() }
     }
 }
 
@@ -384,23 +385,23 @@ fn speaker(frame: &pb::PeerFrame, process: &pb::PeerProcess) -> Speaker {
     }
 }
 
-fn in_use(node: NodeId, address: String) -> PeerStreamError {
-    let why = format!(
+fn in_use_error(node: NodeId, address: String) -> PeerStreamError {
+    let reason = format!(
         "another process is running as {node} at {address}, and one of the two has a copy of the \
          data directory. To use a copy, create a new cluster from it with `{} recover`",
         program::name()
     );
-    PeerStreamError { why, in_use_at: address }
+    PeerStreamError { reason, in_use_at: address }
 }
 
-fn misplaced(node: NodeId, expected: &str, announced: &str) -> PeerStreamError {
-    let why = format!(
+fn wrong_address_error(node: NodeId, expected: &str, announced: &str) -> PeerStreamError {
+    let reason = format!(
         "{node} is expected at {expected}, but this process has the address {announced}. If \
          {node} has moved, run `raft-client set-config --file FILE`. If this process has a copy \
          of its data directory, create a new cluster from it with `{} recover`",
         program::name()
     );
-    why.into()
+    reason.into()
 }
 
 impl InboundCounters {

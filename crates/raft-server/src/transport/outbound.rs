@@ -24,16 +24,16 @@ use tokio::time::{Instant, sleep, timeout};
 use tonic::Status;
 
 use super::address_book::{AddressBook, SharedAddressBook};
-use super::exit_probe::refusal;
+use super::exit_probe::detect_exit;
 use super::fence::{FencedStream, PeerFence};
 use super::greeting::{next_notice, open, poll_notice, speaker};
 use super::outbox::{Batches, Outbox};
 use super::with_sender::WithSender;
 use super::{LocalNode, Peers};
-use crate::identity::Supported;
+use crate::identity::Versions;
 
 /// Keeps a stream open to every node in the address book.
-pub(crate) struct Dialing {
+pub(crate) struct DialerManager {
     pub(crate) me: LocalNode,
     /// The addresses of this node, which it announces to its peers because they may not know them.
     pub(crate) contact: NodeAddresses,
@@ -42,7 +42,7 @@ pub(crate) struct Dialing {
     pub(crate) fence: PeerFence,
     pub(crate) frame_bytes_max: usize,
     /// Receives the peers whose processes have exited.
-    pub(crate) gone: mpsc::Sender<NodeId>,
+    pub(crate) peer_exits: mpsc::Sender<NodeId>,
     /// The address at which a peer reports another process with this node's ID.
     pub(crate) suspected_duplicate: watch::Sender<String>,
 }
@@ -59,12 +59,12 @@ struct Dialer {
     outbox: Arc<Outbox>,
     fence: PeerFence,
     frame_bytes_max: usize,
-    gone: mpsc::Sender<NodeId>,
+    peer_exits: mpsc::Sender<NodeId>,
     suspected_duplicate: watch::Sender<String>,
     /// The last error logged for each address. Cleared once a stream is established.
     logged_errors: BTreeMap<String, String>,
     /// Whether the peer accepted the last connection, but rejected the stream.
-    was_refused: bool,
+    was_rejected: bool,
 }
 
 /// The reason why a stream ended or could not be opened.
@@ -74,26 +74,26 @@ enum StreamEnd {
     Unreachable(String),
     /// Another node is at the address, or the peer rejects this node. Only an operator can fix
     /// that.
-    Refused(String),
+    Rejected(String),
     /// The peer has accepted another process as this node. After a restart, this is transient.
-    InUse { why: String, at: String },
+    InUse { reason: String, at: String },
     /// An established stream broke.
     Lost(String),
     /// The peer is not a member, and this node has no more messages for it.
-    Unwanted,
+    Idle,
 }
 
 /// A peer that has not greeted this node within this time counts as silent. A node with an empty
 /// log must notice a silent peer before it would regard the peer as absent, so this time does not
 /// grow with the election timeout.
-const SILENT_AFTER: Duration = Duration::from_secs(2);
+const SILENCE_THRESHOLD: Duration = Duration::from_secs(2);
 
 /// How long to keep dialling a peer after its removal or the last message for it, such as its
 /// removal notice. Dialling resumes if the peer connects.
 const REMOVED_PEER_LINGER: Duration = Duration::from_secs(3);
 
 /// The send buffer limit for a peer that is not reading. Any more messages wait in the outbox.
-const UNSENT_MAX: usize = 64 << 10;
+const UNSENT_BYTES_MAX: usize = 64 << 10;
 
 /// The bounds of the reconnect backoff, which doubles with each attempt.
 const BACKOFF_MIN: Duration = Duration::from_millis(50);
@@ -102,7 +102,7 @@ pub(super) const BACKOFF_MAX: Duration = Duration::from_millis(500);
 /// The backoff after a rejection.
 const BACKOFF_REJECTED: Duration = Duration::from_secs(5);
 
-impl Dialing {
+impl DialerManager {
     /// Runs until the process exits.
     pub(crate) async fn run(self) {
         let mut address_book = self.address_book.watch();
@@ -110,7 +110,7 @@ impl Dialing {
         let mut dialers = JoinSet::new();
         if !self.me.may_be_copy() {
             let address_book = Arc::clone(&self.address_book);
-            dialers.spawn(async move { address_book.keep_sightings().await });
+            dialers.spawn(async move { address_book.persist_sightings().await });
         }
         loop {
             let ids: Vec<NodeId> = address_book.borrow_and_update().ids().collect();
@@ -124,10 +124,10 @@ impl Dialing {
                     outbox: self.peers.outbox(peer),
                     fence: self.fence.clone(),
                     frame_bytes_max: self.frame_bytes_max,
-                    gone: self.gone.clone(),
+                    peer_exits: self.peer_exits.clone(),
                     suspected_duplicate: self.suspected_duplicate.clone(),
                     logged_errors: BTreeMap::new(),
-                    was_refused: false,
+                    was_rejected: false,
                 };
                 dialers.spawn(dialer.run());
             }
@@ -142,21 +142,21 @@ impl Dialer {
     /// Keeps the stream open as long as the peer is a member or this node has messages for it.
     async fn run(mut self) {
         let mut backoff = BACKOFF_MIN;
-        let mut last_wanted_at = Some(Instant::now());
+        let mut last_needed_at = Some(Instant::now());
         // The address of the last broken stream, if its port was still open at the time. On a busy
         // machine, a killed process can take a while to close all its sockets.
         let mut broken_at_address = None;
         for attempt in 0_usize.. {
-            self.until_wanted(&mut last_wanted_at).await;
+            self.wait_until_needed(&mut last_needed_at).await;
             self.choose_address(attempt);
             let broken = self.stream().await;
             self.outbox.close();
-            self.log_broken(&broken);
+            self.log_stream_end(&broken);
             let mismatch = match &broken {
-                StreamEnd::Refused(why) => Some(format!("{why} (at {})", self.address)),
+                StreamEnd::Rejected(reason) => Some(format!("{reason} (at {})", self.address)),
                 _ => None,
             };
-            self.me.identity.note_mismatch(self.peer, mismatch);
+            self.me.identity.set_mismatch(self.peer, mismatch);
 
             let may_have_exited =
                 broken_at_address.take().is_some_and(|address| address == self.address);
@@ -180,9 +180,9 @@ impl Dialer {
                     self.suspected_duplicate.send_replace(at);
                     BACKOFF_MAX
                 }
-                StreamEnd::Refused(_) => BACKOFF_REJECTED,
-                StreamEnd::Unwanted => {
-                    last_wanted_at = None;
+                StreamEnd::Rejected(_) => BACKOFF_REJECTED,
+                StreamEnd::Idle => {
+                    last_needed_at = None;
                     continue;
                 }
             };
@@ -191,32 +191,32 @@ impl Dialer {
                 () = self.outbox.wait_for_peer(), if delay <= BACKOFF_MAX => {
                     // The peer is running, so its port will accept connections soon.
                     backoff = BACKOFF_MIN;
-                    last_wanted_at = Some(Instant::now());
+                    last_needed_at = Some(Instant::now());
                 }
                 Ok(()) = self.address_book.changed() => (),
             }
         }
     }
 
-    /// Waits while the peer is not a member and there are no messages for it. `last_wanted_at` is
+    /// Waits while the peer is not a member and there are no messages for it. `last_needed_at` is
     /// the last time at which this node had a reason to dial the peer.
-    async fn until_wanted(&mut self, last_wanted_at: &mut Option<Instant>) {
+    async fn wait_until_needed(&mut self, last_needed_at: &mut Option<Instant>) {
         loop {
             if self.address_book.borrow_and_update().is_member(self.peer) {
-                *last_wanted_at = Some(Instant::now());
+                *last_needed_at = Some(Instant::now());
             }
-            if last_wanted_at.is_some_and(|at| at.elapsed() < REMOVED_PEER_LINGER) {
+            if last_needed_at.is_some_and(|at| at.elapsed() < REMOVED_PEER_LINGER) {
                 return;
             }
             tokio::select! {
-                () = self.outbox.needed() => *last_wanted_at = Some(Instant::now()),
+                () = self.outbox.needed() => *last_needed_at = Some(Instant::now()),
                 changed = self.address_book.changed() => if changed.is_err() { pending().await },
             }
         }
     }
 
     /// Waits until the peer is not a member and there have been no messages for it for some time.
-    async fn until_unwanted(&self) {
+    async fn wait_until_idle(&self) {
         let mut address_book = self.address_book.clone();
         loop {
             let pushed = self.outbox.pushed();
@@ -240,9 +240,9 @@ impl Dialer {
     /// driver and returns true.
     async fn probe_exit(&self) -> bool {
         let connect = || TcpStream::connect(&self.address);
-        let Some(error) = refusal(self.me.connect_timeout, connect).await else { return false };
+        let Some(error) = detect_exit(self.me.connect_timeout, connect).await else { return false };
         tracing::debug!(node = %self.me.id, peer = %self.peer, %error, "the peer's process has exited");
-        if self.gone.try_send(self.peer).is_err() {
+        if self.peer_exits.try_send(self.peer).is_err() {
             // The driver is busy, and will notice the missing heartbeats instead.
             tracing::debug!(node = %self.me.id, peer = %self.peer, "could not notify the busy driver that the peer has exited");
         }
@@ -250,17 +250,17 @@ impl Dialer {
     }
 
     /// Logs why a stream ended, but not the same reason twice in a row.
-    fn log_broken(&mut self, broken: &StreamEnd) {
-        let (StreamEnd::Unreachable(why)
-        | StreamEnd::Refused(why)
-        | StreamEnd::InUse { why, .. }
-        | StreamEnd::Lost(why)) = broken
+    fn log_stream_end(&mut self, broken: &StreamEnd) {
+        let (StreamEnd::Unreachable(reason)
+        | StreamEnd::Rejected(reason)
+        | StreamEnd::InUse { reason, .. }
+        | StreamEnd::Lost(reason)) = broken
         else {
             tracing::info!(node = %self.me.id, peer = %self.peer, "closed the connection to a node that is not a member of the cluster");
             return;
         };
-        self.was_refused = matches!(broken, StreamEnd::Refused(_) | StreamEnd::InUse { .. });
-        if self.logged_errors.get(&self.address) == Some(why) {
+        self.was_rejected = matches!(broken, StreamEnd::Rejected(_) | StreamEnd::InUse { .. });
+        if self.logged_errors.get(&self.address) == Some(reason) {
             return;
         }
         let node = self.me.id;
@@ -268,77 +268,77 @@ impl Dialer {
         let address = self.address.as_str();
         match broken {
             StreamEnd::Unreachable(_) => {
-                tracing::info!(%node, %peer, %address, why, "could not connect to peer");
+                tracing::info!(%node, %peer, %address, why = reason, "could not connect to peer");
             }
             StreamEnd::Lost(_) => {
-                tracing::info!(%node, %peer, %address, why, "lost connection to peer");
+                tracing::info!(%node, %peer, %address, why = reason, "lost connection to peer");
             }
-            _ => tracing::warn!(%node, %peer, %address, why, "connection rejected"),
+            _ => tracing::warn!(%node, %peer, %address, why = reason, "connection rejected"),
         }
-        self.logged_errors.insert(self.address.clone(), why.clone());
+        self.logged_errors.insert(self.address.clone(), reason.clone());
     }
 
     /// Opens a stream, and uses it until it ends.
     async fn stream(&mut self) -> StreamEnd {
-        self.outbox.forget_refusal();
-        let (mut stream, process, fenced) = match self.greet(&self.address).await {
+        self.outbox.clear_refused();
+        let (mut stream, process, fenced) = match self.handshake(&self.address).await {
             Ok((stream, WithSender { message, process, .. })) => {
                 (stream, process.clone(), self.fence.reached(speaker(&message, &process)))
             }
-            Err(broken) => match self.take_detour().await {
+            Err(broken) => match self.try_detour().await {
                 Some(accepted) => accepted,
                 None => return broken,
             },
         };
         let batches = self.outbox.begin();
-        self.me.identity.note_peer(self.peer, Supported::announced(&process));
+        self.me.identity.set_peer_versions(self.peer, Versions::announced(&process));
         self.outbox.open();
         stream.put(&self.first_frame());
-        let sending = OutboundStream {
+        let outbound = OutboundStream {
             stream,
             batches,
             me: self.me.clone(),
             peer: self.peer,
             fenced,
             process,
-            announced: ChangingValues::of(&self.me),
+            announced: AnnouncedState::from_node(&self.me),
         };
-        self.send(sending).await
+        self.send(outbound).await
     }
 
     /// Opens a stream to this address, and verifies the peer's identity.
-    async fn greet(
+    async fn handshake(
         &self,
         address: &str,
     ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
-        let unreachable = |why: &str| StreamEnd::Unreachable(why.to_owned());
+        let unreachable = |reason: &str| StreamEnd::Unreachable(reason.to_owned());
         // A timeout leaves reachability unchanged, because a paused process stops accepting
         // connections once its backlog is full.
         let connected = timeout(self.me.connect_timeout, TcpStream::connect(address)).await;
-        let stream = connected.map_err(|_late| unreachable("timeout"))?.map_err(|error| {
+        let stream = connected.map_err(|_elapsed| unreachable("timeout"))?.map_err(|error| {
             let is_refused = self.is_not_listening(&error);
             let port = if is_refused { Reachability::Refused } else { Reachability::Unknown };
-            self.outbox.note_port(port);
-            unreachable(&innermost(&error))
+            self.outbox.set_reachability(port);
+            unreachable(&root_cause(&error))
         })?;
 
         // A process counts as silent only if the greeting times out. An accepted connection alone
         // proves nothing: a proxy accepts connections even if the process is down, and then closes
         // them.
         let mut reading = pin!(self.read_greeting(stream, address));
-        let greeted = match timeout(SILENT_AFTER, &mut reading).await {
+        let greeted = match timeout(SILENCE_THRESHOLD, &mut reading).await {
             Ok(greeted) => {
-                self.outbox.note_port(Reachability::Unknown);
+                self.outbox.set_reachability(Reachability::Unknown);
                 Ok(greeted)
             }
-            Err(_late) => {
-                self.outbox.note_port(Reachability::Silent);
-                timeout(self.response_timeout().saturating_sub(SILENT_AFTER), reading).await
+            Err(_elapsed) => {
+                self.outbox.set_reachability(Reachability::Silent);
+                timeout(self.response_timeout().saturating_sub(SILENCE_THRESHOLD), reading).await
             }
         };
-        let (mut stream, greeting) =
-            greeted.map_err(|_late| unreachable("the peer did not identify itself in time"))??;
-        let Err(why) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
+        let (mut stream, greeting) = greeted
+            .map_err(|_elapsed| unreachable("the peer did not identify itself in time"))??;
+        let Err(reason) = self.check_greeting(&greeting) else { return Ok((stream, greeting)) };
 
         let WithSender { message, process, .. } = &greeting;
         let is_other = message.node_id != self.peer.0 || self.me.has_other_cluster_id(process);
@@ -351,10 +351,10 @@ impl Dialer {
                 next_notice(&mut stream).await?.ok()
             };
             if let Ok(None) = timeout(self.response_timeout(), response).await {
-                return Err(StreamEnd::Unreachable(why));
+                return Err(StreamEnd::Unreachable(reason));
             }
         }
-        Err(StreamEnd::Refused(why))
+        Err(StreamEnd::Rejected(reason))
     }
 
     /// The timeout for the peer's first notice, including handshakes, and for its rejection of a
@@ -370,20 +370,21 @@ impl Dialer {
         address: &str,
     ) -> Result<(BidiStream, WithSender<pb::PeerNotice>), StreamEnd> {
         let broken = |error: &(dyn Error + 'static)| match TlsError::find(error) {
-            Some(refused) => StreamEnd::Refused(refused.to_string()),
-            None => StreamEnd::Unreachable(innermost(error)),
+            Some(refused) => StreamEnd::Rejected(refused.to_string()),
+            None => StreamEnd::Unreachable(root_cause(error)),
         };
-        let own = self.address_book.borrow().certified_address(self.peer, address);
-        let socket = self.me.security.secure(stream, address, Some((self.peer, &own))).await;
+        let certified_address = self.address_book.borrow().certified_address(self.peer, address);
+        let socket =
+            self.me.security.secure(stream, address, Some((self.peer, &certified_address))).await;
         let socket = socket.map_err(|error| broken(&error))?.counted(&self.outbox.traffic);
         let opened = open(socket, address, self.frame_bytes_max).await;
         let mut stream = opened.map_err(|error| broken(&*error))?;
-        let why = match next_notice(&mut stream).await {
+        let reason = match next_notice(&mut stream).await {
             Some(Ok(greeting)) => return Ok((stream, greeting)),
             Some(Err(status)) => describe_status(&status),
             None => "the peer closed the connection before it identified itself".to_owned(),
         };
-        Err(StreamEnd::Unreachable(why))
+        Err(StreamEnd::Unreachable(reason))
     }
 
     /// Falls back to the IP address that the peer connected from after its host name has failed.
@@ -391,27 +392,27 @@ impl Dialer {
     /// Only the name proves that a process is the member. The process at this address therefore
     /// never supersedes another, and is rejected if it may be running on a copy of a data
     /// directory.
-    async fn take_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
+    async fn try_detour(&mut self) -> Option<(BidiStream, pb::PeerProcess, FencedStream)> {
         let (address, incarnation) = self.address_book.borrow().detour(self.peer, &self.address)?;
         // A refused connection at a stale address says nothing about the peer.
-        self.outbox.forget_refusal();
+        self.outbox.clear_refused();
         let (stream, WithSender { message, process, .. }) =
-            self.greet(&address.to_string()).await.ok()?;
+            self.handshake(&address.to_string()).await.ok()?;
         if message.incarnation != incarnation.0 {
             return None;
         }
         let may_be_copy = !process.in_use_at.is_empty();
         if may_be_copy {
-            let why = "the process there may be running on a copy";
+            let reason = "the process there may be running on a copy";
             let address = address.to_string();
-            if self.logged_errors.insert(address.clone(), why.to_owned()).is_none() {
-                tracing::warn!(node = %self.me.id, peer = %self.peer, address, why, "connection rejected");
+            if self.logged_errors.insert(address.clone(), reason.to_owned()).is_none() {
+                tracing::warn!(node = %self.me.id, peer = %self.peer, address, why = reason, "connection rejected");
             }
             return None;
         }
         let fenced = self.fence.begin(speaker(&message, &process), Place::Expected)?;
         let name = std::mem::replace(&mut self.address, address.to_string());
-        if !self.was_refused {
+        if !self.was_rejected {
             tracing::info!(node = %self.me.id, peer = %self.peer, name, %address, "the peer is unreachable by name: using the address that it connected from");
         }
         Some((stream, process, fenced))
@@ -427,21 +428,21 @@ impl Dialer {
     }
 
     /// Sends messages until the stream ends.
-    async fn send(&mut self, mut sending: OutboundStream) -> StreamEnd {
-        if self.was_refused {
+    async fn send(&mut self, mut outbound: OutboundStream) -> StreamEnd {
+        if self.was_rejected {
             // The peer only rejects a stream once it has identified the caller. Avoid logging a
             // repeated rejection.
-            let broken = poll_fn(|context| sending.poll(context));
+            let broken = poll_fn(|context| outbound.poll(context));
             if let Ok(broken) = timeout(self.response_timeout(), broken).await {
                 return broken;
             }
         }
         self.logged_errors.clear();
-        self.me.identity.note_mismatch(self.peer, None);
+        self.me.identity.set_mismatch(self.peer, None);
         tracing::info!(node = %self.me.id, peer = %self.peer, "connected to peer");
         tokio::select! {
-            broken = poll_fn(|context| sending.poll(context)) => broken,
-            () = self.until_unwanted() => StreamEnd::Unwanted,
+            broken = poll_fn(|context| outbound.poll(context)) => broken,
+            () = self.wait_until_idle() => StreamEnd::Idle,
         }
     }
 
@@ -449,7 +450,7 @@ impl Dialer {
     /// there may be no messages for a long time.
     fn first_frame(&self) -> WithSender<pb::PeerFrame> {
         let contact = Some(self.contact.clone().into());
-        let message = pb::PeerFrame { contact, ..introduction(&self.me, self.peer) };
+        let message = pb::PeerFrame { contact, ..empty_frame(&self.me, self.peer) };
         self.me.with_sender(message)
     }
 
@@ -473,7 +474,7 @@ impl Dialer {
 }
 
 /// Returns a frame that only identifies its sender.
-fn introduction(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
+fn empty_frame(me: &LocalNode, to: NodeId) -> pb::PeerFrame {
     pb::PeerFrame {
         cluster: me.cluster.0,
         from: me.id.0,
@@ -494,18 +495,18 @@ struct OutboundStream {
     fenced: FencedStream,
     process: pb::PeerProcess,
     /// The values last announced to the peer.
-    announced: ChangingValues,
+    announced: AnnouncedState,
 }
 
 /// The properties of this node that can change while a stream is open.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct ChangingValues {
+struct AnnouncedState {
     cluster_id: u64,
     has_watchers: bool,
 }
 
-impl ChangingValues {
-    fn of(me: &LocalNode) -> Self {
+impl AnnouncedState {
+    fn from_node(me: &LocalNode) -> Self {
         Self { cluster_id: me.identity.cluster_id(), has_watchers: me.identity.has_watchers() }
     }
 }
@@ -515,7 +516,7 @@ impl OutboundStream {
     /// rejection notice.
     fn poll(&mut self, context: &mut Context<'_>) -> Poll<StreamEnd> {
         loop {
-            while self.stream.unsent() < UNSENT_MAX
+            while self.stream.unsent() < UNSENT_BYTES_MAX
                 && let Poll::Ready(batch) = self.batches.poll_next_unpin(context)
             {
                 let Some(batch) = batch else {
@@ -527,7 +528,7 @@ impl OutboundStream {
                 let frame = OutgoingFrame::new(batch);
                 self.stream.put_with(frame.encoded_len(), |out| frame.encode(out));
             }
-            let full = self.stream.unsent() >= UNSENT_MAX;
+            let full = self.stream.unsent() >= UNSENT_BYTES_MAX;
             match self.stream.poll_flush(context) {
                 Poll::Ready(Ok(())) if full => (),
                 // After a disconnection, the loop below receives the reason.
@@ -538,10 +539,10 @@ impl OutboundStream {
             return Poll::Ready(match ready!(poll_notice(&mut self.stream, context)) {
                 Some(Ok(WithSender { message, .. })) if message.refusal.is_empty() => continue,
                 Some(Ok(WithSender { message, process, .. })) if process.in_use_at.is_empty() => {
-                    StreamEnd::Refused(message.refusal)
+                    StreamEnd::Rejected(message.refusal)
                 }
                 Some(Ok(WithSender { message, process, .. })) => {
-                    StreamEnd::InUse { why: message.refusal, at: process.in_use_at }
+                    StreamEnd::InUse { reason: message.refusal, at: process.in_use_at }
                 }
                 None => StreamEnd::Lost("closed by the peer".to_owned()),
                 Some(Err(status)) => StreamEnd::Lost(describe_status(&status)),
@@ -555,11 +556,11 @@ impl OutboundStream {
         if !self.fenced.is_current() {
             return Err(StreamEnd::Lost("another process has taken over as the peer".to_owned()));
         }
-        self.me.check_dialled_peer(self.peer, &self.process).map_err(StreamEnd::Refused)?;
-        let known = ChangingValues::of(&self.me);
+        self.me.check_dialled_peer(self.peer, &self.process).map_err(StreamEnd::Rejected)?;
+        let known = AnnouncedState::from_node(&self.me);
         if self.announced != known {
             self.announced = known;
-            let message = introduction(&self.me, self.peer);
+            let message = empty_frame(&self.me, self.peer);
             self.stream.put(&self.me.with_sender(message));
         }
         Ok(())
@@ -568,14 +569,14 @@ impl OutboundStream {
 
 fn describe_status(status: &Status) -> String {
     match status.source() {
-        Some(source) => innermost(source),
+        Some(source) => root_cause(source),
         None => status.message().to_owned(),
     }
 }
 
 /// Returns the innermost cause of an error, because `connection refused` explains more than
 /// `transport error`.
-fn innermost(error: &dyn Error) -> String {
+fn root_cause(error: &dyn Error) -> String {
     let mut error = error;
     while let Some(source) = error.source() {
         error = source;

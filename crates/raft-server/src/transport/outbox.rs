@@ -43,7 +43,7 @@ struct OutboxState {
     /// reached any peer, and would only retry after an election timeout.
     unsent_pre_vote: Option<Message>,
     /// The term and the round of the oldest heartbeat without a reply, and when it was queued.
-    unanswered_heartbeat: Option<((Term, u64), Instant)>,
+    outstanding_heartbeat: Option<((Term, u64), Instant)>,
     /// Whether the peer is connected and accepted.
     open: bool,
     /// Incremented for each connection, so that an old connection's task cannot take a new one's
@@ -96,7 +96,7 @@ impl Outbox {
         }
         if let Body::Heartbeat(heartbeat) = &message.body {
             state
-                .unanswered_heartbeat
+                .outstanding_heartbeat
                 .get_or_insert_with(|| ((message.term, heartbeat.round), Instant::now()));
         }
         state.bytes += cost;
@@ -112,7 +112,7 @@ impl Outbox {
     /// Starts a new connection. Drops the previous connection's messages, and accepts none until
     /// [`Outbox::open`].
     pub(crate) fn begin(self: &Arc<Self>) -> Batches {
-        let generation = self.shut();
+        let generation = self.reset();
         Batches { outbox: Arc::clone(self), generation }
     }
 
@@ -121,7 +121,7 @@ impl Outbox {
         let mut state = self.state.lock();
         state.open = true;
         state.port = Reachability::Unknown;
-        state.unanswered_heartbeat = None;
+        state.outstanding_heartbeat = None;
         let unsent_pre_vote = state.unsent_pre_vote.take();
         drop(state);
         if let Some(unsent_pre_vote) = unsent_pre_vote {
@@ -136,11 +136,12 @@ impl Outbox {
 
     /// Records the round trip if this reply matches the oldest outstanding heartbeat. A reply to a
     /// later one means that the oldest was lost, so its sample is discarded.
-    pub(super) fn note_reply(&self, term: Term, round: u64) {
-        let answered = (term, round);
+    pub(super) fn record_reply(&self, term: Term, round: u64) {
+        let acknowledged = (term, round);
         let mut state = self.state.lock();
-        if let Some((sent, at)) = state.unanswered_heartbeat.take_if(|(sent, _)| *sent <= answered)
-            && sent == answered
+        if let Some((sent, at)) =
+            state.outstanding_heartbeat.take_if(|(sent, _)| *sent <= acknowledged)
+            && sent == acknowledged
         {
             self.round_trips.add(at.elapsed(), 1);
         }
@@ -148,7 +149,7 @@ impl Outbox {
 
     /// Closes the connection and drops its messages.
     pub(crate) fn close(&self) {
-        self.shut();
+        self.reset();
     }
 
     /// Signals that a message arrived from the peer. It is evidently reachable, so the dialer can
@@ -165,12 +166,12 @@ impl Outbox {
     }
 
     /// Records the result of a failed connection attempt.
-    pub(crate) fn note_port(&self, port: Reachability) {
+    pub(crate) fn set_reachability(&self, port: Reachability) {
         self.state.lock().port = port;
     }
 
     /// Clears an earlier "connection refused" result at the start of a new attempt.
-    pub(crate) fn forget_refusal(&self) {
+    pub(crate) fn clear_refused(&self) {
         let mut state = self.state.lock();
         if state.port == Reachability::Refused {
             state.port = Reachability::Unknown;
@@ -207,7 +208,7 @@ impl Outbox {
     }
 
     /// Closes the current connection, and returns the next generation.
-    fn shut(&self) -> u64 {
+    fn reset(&self) -> u64 {
         let mut state = self.state.lock();
         let generation = state.generation + 1;
         let unsent_pre_vote = state.unsent_pre_vote.take();

@@ -104,10 +104,10 @@ impl Port {
         loop {
             let is_last = deadline <= Instant::now();
             let error = match bind(address).await {
-                Ok(BoundSockets { sockets, taken: None }) => return Ok(sockets),
-                Ok(BoundSockets { sockets, taken: Some((taken, error)) }) => {
+                Ok(BoundSockets { sockets, in_use: None }) => return Ok(sockets),
+                Ok(BoundSockets { sockets, in_use: Some((in_use, error)) }) => {
                     if is_last && !sockets.is_empty() {
-                        tracing::warn!(%node, %taken, %error, "could not listen for {whom} at one of the addresses");
+                        tracing::warn!(%node, taken = %in_use, %error, "could not listen for {whom} at one of the addresses");
                         return Ok(sockets);
                     }
                     error
@@ -173,8 +173,8 @@ impl OpenPort {
     pub(crate) async fn bind(addresses: &[String]) -> io::Result<Self> {
         let mut all = Sockets::new();
         for address in addresses {
-            let BoundSockets { sockets, taken } = bind(address).await?;
-            match taken {
+            let BoundSockets { sockets, in_use } = bind(address).await?;
+            match in_use {
                 Some((_, error)) if sockets.is_empty() => return Err(error),
                 _ => all.extend(sockets),
             }
@@ -216,7 +216,7 @@ impl OpenPort {
 struct BoundSockets {
     sockets: Sockets,
     /// An address that is already in use, and the bind error.
-    taken: Option<(SocketAddr, io::Error)>,
+    in_use: Option<(SocketAddr, io::Error)>,
 }
 
 async fn bind(name: &str) -> io::Result<BoundSockets> {
@@ -227,19 +227,19 @@ async fn bind(name: &str) -> io::Result<BoundSockets> {
 /// where another process is listening.
 fn bind_all(addresses: BTreeSet<SocketAddr>) -> io::Result<BoundSockets> {
     let has_ipv4 = addresses.iter().any(SocketAddr::is_ipv4);
-    let mut bound = BoundSockets { sockets: Sockets::new(), taken: None };
+    let mut bound = BoundSockets { sockets: Sockets::new(), in_use: None };
     let mut failed = None;
     for address in addresses {
         match bind_to(address, has_ipv4) {
             // For port 0, the system chooses a port, which only `local_addr` shows.
             Ok(socket) => drop(bound.sockets.insert(socket.local_addr()?, socket)),
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => {
-                bound.taken = Some((address, error));
+                bound.in_use = Some((address, error));
             }
             Err(error) => failed = Some(error),
         }
     }
-    if bound.sockets.is_empty() && bound.taken.is_none() {
+    if bound.sockets.is_empty() && bound.in_use.is_none() {
         return Err(
             failed.unwrap_or_else(|| io::Error::other("the name does not resolve to any address"))
         );
@@ -281,7 +281,7 @@ mod tests {
         }
         for hosts in [&["127.0.0.1", "127.0.0.2", "[::1]"][..], &["0.0.0.0", "[::]"]] {
             let wanted = addresses(free_port(), hosts);
-            let BoundSockets { sockets, taken: None } = bind_all(wanted.clone()).unwrap() else {
+            let BoundSockets { sockets, in_use: None } = bind_all(wanted.clone()).unwrap() else {
                 panic!("the port should be free");
             };
             let port = OpenPort::open(sockets, &BTreeSet::new()).unwrap();
@@ -313,12 +313,12 @@ mod tests {
         let port = free_port();
         let not_ours = "192.0.2.1";
         let bound = bind_all(addresses(port, &["127.0.0.1", not_ours])).unwrap();
-        assert_eq!((bound.sockets.len(), bound.taken.is_none()), (1, true));
+        assert_eq!((bound.sockets.len(), bound.in_use.is_none()), (1, true));
         assert!(bind_all(addresses(port, &[not_ours])).is_err());
         let other = OpenPort::open(bound.sockets, &BTreeSet::new()).unwrap();
         let bound = bind_all(addresses(port, &["127.0.0.1", "127.0.0.2"])).unwrap();
-        let taken = bound.taken.expect("another listener is there").0;
-        assert_eq!((bound.sockets.len(), taken.to_string()), (1, format!("127.0.0.1:{port}")));
+        let in_use = bound.in_use.expect("another listener is there").0;
+        assert_eq!((bound.sockets.len(), in_use.to_string()), (1, format!("127.0.0.1:{port}")));
         drop(other);
     }
 }

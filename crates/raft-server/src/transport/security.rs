@@ -64,12 +64,12 @@ pub(crate) enum PeerProof {
 impl Security {
     /// Reads the certificates of this node if the cluster uses TLS.
     pub(crate) fn new(config: &ClusterSpec, id: NodeId) -> Result<Self, CertificatesError> {
-        let Some(naming) = Naming::of(&config.tls) else { return Ok(Self(None)) };
+        let Some(naming) = Naming::from_mode(&config.tls) else { return Ok(Self(None)) };
         Ok(Self(Some(Arc::new(NodeTls::new(config, naming, id)?))))
     }
 
     /// Whether peers that know this node at `address` accept its certificates.
-    pub(crate) fn fits_address(&self, address: &str) -> bool {
+    pub(crate) fn covers_address(&self, address: &str) -> bool {
         let Some(tls) = &self.0 else { return true };
         let verified = tls.naming.port(PortRole::Peers).filter(|peers| peers.ca.is_some());
         let Some(peers) = verified else { return true };
@@ -150,8 +150,8 @@ impl Security {
             Err(error) => return Err(error.into()),
         };
         if let Some(peers) = tls.naming.port(PortRole::Peers) {
-            let certificate =
-                PresentedCertificate::of(&stream).ok_or_else(|| "none was presented".to_owned());
+            let certificate = PresentedCertificate::from_stream(&stream)
+                .ok_or_else(|| "none was presented".to_owned());
             certificate
                 .and_then(|certificate| certificate.check_allowed(peers))
                 .map_err(TlsError::Untrusted)?;
@@ -196,11 +196,11 @@ impl Security {
             Naming::Cluster(_) => certificate.names.join(", "),
             Naming::Hosts(ports) => {
                 // A lagging node must accept a leader that it does not know yet.
-                let (addresses, proof) = match address_book.named_addresses(from) {
-                    named if named.is_empty() => {
+                let (addresses, proof) = match address_book.configured_addresses(from) {
+                    configured if configured.is_empty() => {
                         (vec![announced.to_owned()], PeerProof::NeedsProbe)
                     }
-                    named => (named, PeerProof::Complete),
+                    configured => (configured, PeerProof::Complete),
                 };
                 if ports
                     .peers
@@ -225,7 +225,7 @@ impl Security {
         let Some(tls) = &self.0 else { return Access::Open(None) };
         let Some(certificate) = &remote.certificate else { return Access::Open(None) };
 
-        let refused = |why: String| Access::None(Reason::Certificate, why.into());
+        let deny = |reason: String| Access::None(Reason::Certificate, reason.into());
         let client = match (&tls.naming, remote.role) {
             (Naming::Cluster(files), _) => {
                 let cluster = &files.name;
@@ -238,15 +238,16 @@ impl Security {
                     {
                         return Access::Full;
                     }
-                    return refused(format!(
+                    return deny(format!(
                         "the certificate is for a node that is not a member of {cluster}"
                     ));
                 }
-                let mut ours = names.iter().filter_map(|name| client_and_cluster(name));
-                let Some((client, _)) = ours.find(|(_, other)| other.eq_ignore_ascii_case(cluster))
+                let mut clients = names.iter().filter_map(|name| client_and_cluster(name));
+                let Some((client, _)) =
+                    clients.find(|(_, other)| other.eq_ignore_ascii_case(cluster))
                 else {
                     let names = names.join(", ");
-                    return refused(format!(
+                    return deny(format!(
                         "the certificate is for {names}, not for a client of {cluster}"
                     ));
                 };
@@ -255,7 +256,7 @@ impl Security {
             (Naming::Hosts(ports), PortRole::Peers) => {
                 let members = address_book.members().into_iter();
                 let addresses: Vec<_> =
-                    members.flat_map(|id| address_book.named_addresses(id)).collect();
+                    members.flat_map(|id| address_book.configured_addresses(id)).collect();
                 if ports
                     .peers
                     .as_ref()
@@ -264,7 +265,7 @@ impl Security {
                     return Access::Full;
                 }
                 let hosts = certificate.describe();
-                return refused(format!("the certificate is for {hosts}, not for a member"));
+                return deny(format!("the certificate is for {hosts}, not for a member"));
             }
             (Naming::Hosts(_), PortRole::Clients) => certificate.common_name.as_deref(),
         };
@@ -272,12 +273,10 @@ impl Security {
         let rules = tls.rules.read();
         let Some(rules) = &*rules else { return Access::Open(client.map(Arc::from)) };
         let Some(client) = client else {
-            return refused(
-                "the certificate has no common name that identifies a client".to_owned(),
-            );
+            return deny("the certificate has no common name that identifies a client".to_owned());
         };
         let Some(rights) = rules.get(client) else { return Access::Unlisted(client.into()) };
-        Access::of(client, rights, has_keys)
+        Access::from_config(client, rights, has_keys)
     }
 
     /// Whether the trusted CAs have changed since the connection's certificate was verified.

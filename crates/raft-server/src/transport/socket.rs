@@ -54,7 +54,7 @@ type Stream = Either<TcpStream, Box<TlsStream<MovableStream>>>;
 struct Preface {
     missing: usize,
     /// Completes on timeout or eviction.
-    give_up: Pin<Box<Timeout<WaitForCancellationFutureOwned>>>,
+    expiry: Pin<Box<Timeout<WaitForCancellationFutureOwned>>>,
 }
 
 /// The length of HTTP/2's connection preface.
@@ -69,14 +69,14 @@ const PROBES_MAX: u32 = 3;
 
 /// Enables TCP keepalive to detect dead clients, because HTTP/1 has no pings.
 pub(super) fn enable_keepalive(stream: &TcpStream) -> io::Result<()> {
-    if_tcp(sockopt::set_tcp_keepidle(stream, PROBE_INTERVAL))?;
-    if_tcp(sockopt::set_tcp_keepintvl(stream, PROBE_INTERVAL))?;
-    if_tcp(sockopt::set_tcp_keepcnt(stream, PROBES_MAX))?;
+    ignore_unsupported(sockopt::set_tcp_keepidle(stream, PROBE_INTERVAL))?;
+    ignore_unsupported(sockopt::set_tcp_keepintvl(stream, PROBE_INTERVAL))?;
+    ignore_unsupported(sockopt::set_tcp_keepcnt(stream, PROBES_MAX))?;
     Ok(sockopt::set_socket_keepalive(stream, true)?)
 }
 
 /// Ignores the error from setting a TCP option on a Unix socket.
-fn if_tcp(set: Result<(), Errno>) -> io::Result<()> {
+fn ignore_unsupported(set: Result<(), Errno>) -> io::Result<()> {
     if set == Err(Errno::OPNOTSUPP) { Ok(()) } else { Ok(set?) }
 }
 
@@ -84,22 +84,22 @@ impl Socket {
     /// Creates a socket without TLS.
     pub(crate) fn new(stream: TcpStream) -> io::Result<Self> {
         // Disable Nagle's algorithm, because the caller is waiting for a response.
-        if_tcp(sockopt::set_tcp_nodelay(&stream, true))?;
-        Ok(Self::of(Either::Left(stream)))
+        ignore_unsupported(sockopt::set_tcp_nodelay(&stream, true))?;
+        Ok(Self::from_stream(Either::Left(stream)))
     }
 
     /// Prepares a stream for a TLS connection.
     pub(crate) fn prepared(stream: TcpStream) -> io::Result<MovableStream> {
-        if_tcp(sockopt::set_tcp_nodelay(&stream, true))?;
+        ignore_unsupported(sockopt::set_tcp_nodelay(&stream, true))?;
         Ok(MovableStream(Some(stream)))
     }
 
     /// Creates a socket from a TLS connection.
     pub(crate) fn secured(stream: TlsStream<MovableStream>) -> Self {
-        Self::of(Either::Right(Box::new(stream)))
+        Self::from_stream(Either::Right(Box::new(stream)))
     }
 
-    fn of(stream: Stream) -> Self {
+    fn from_stream(stream: Stream) -> Self {
         Self {
             stream,
             remote: Remote::default(),
@@ -122,8 +122,8 @@ impl Socket {
         slot: ConnectionSlot,
         thread: Option<ConnectionThread>,
     ) -> Self {
-        let give_up = Box::pin(timeout(PREFACE_TIMEOUT, slot.needed()));
-        let preface = Some(Preface { missing: PREFACE, give_up });
+        let expiry = Box::pin(timeout(PREFACE_TIMEOUT, slot.evicted()));
+        let preface = Some(Preface { missing: PREFACE, expiry });
         let counted = self.counted(&slot.limit().traffic);
         Self { remote, preface, slot: Some(slot), thread, ..counted }
     }
@@ -172,10 +172,10 @@ impl AsyncRead for Socket {
         };
         preface.missing = preface.missing.saturating_sub(count);
         if preface.missing == 0 {
-            slot.keep();
+            slot.mark_active();
             self.preface = None;
-        } else if polled.is_pending() && preface.give_up.as_mut().poll(context).is_ready() {
-            slot.limit().note_silent();
+        } else if polled.is_pending() && preface.expiry.as_mut().poll(context).is_ready() {
+            slot.limit().count_silent();
             return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
         polled

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::unistd::Pid;
 
-use super::{LatencyStats, ProbeError, Stop};
+use super::{LatencyStats, ProbeError, StopFlag};
 
 /// The approximate wire size of a small request.
 pub(crate) const MESSAGE_BYTES: usize = 200;
@@ -22,23 +22,26 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Placement {
     /// The scheduler picks the CPUs, as it does for servers and clients.
-    Anywhere,
+    Unpinned,
     /// Both processes are pinned to the same CPU, which avoids cross-CPU wakeups.
-    Together,
+    SameCpu,
     /// The processes are pinned to different CPUs.
-    Apart,
+    SeparateCpus,
 }
 
 /// The echo process. It exits when the connection closes, and is killed and reaped on drop.
 struct EchoProcess(Child);
 
 /// Measures round trips between two threads of this process.
-pub(crate) fn between_threads(count: u64, stop: &Stop) -> Result<LatencyStats, ProbeError> {
-    let (near, far) = connected().map_err(ProbeError::Loopback)?;
+pub(crate) fn measure_thread_round_trips(
+    count: u64,
+    stop: &StopFlag,
+) -> Result<LatencyStats, ProbeError> {
+    let (local, remote) = socket_pair().map_err(ProbeError::Loopback)?;
     std::thread::scope(|scope| {
-        let echoing = scope.spawn(move || echo(far));
-        let stats = trips(near, count, stop);
-        echoing.join().expect("a panic aborts the process").map_err(ProbeError::Loopback)?;
+        let echo_thread = scope.spawn(move || echo(remote));
+        let stats = measure_round_trips(local, count, stop);
+        echo_thread.join().expect("a panic aborts the process").map_err(ProbeError::Loopback)?;
         stats
     })
 }
@@ -48,19 +51,19 @@ pub(crate) fn between_threads(count: u64, stop: &Stop) -> Result<LatencyStats, P
 /// The arguments must make the child call [`echo_on_stdin`]. It inherits a connected socket, so
 /// neither process has to wait for a connection. Returns `None` if there are too few CPUs for the
 /// placement.
-pub(crate) fn between_processes(
+pub(crate) fn measure_process_round_trips(
     arguments: &[&str],
     placement: Placement,
     count: u64,
-    stop: &Stop,
+    stop: &StopFlag,
 ) -> Result<Option<LatencyStats>, ProbeError> {
-    let Some((here, there)) = cpu_sets(placement).map_err(ProbeError::Loopback)? else {
+    let Some((local_cpus, remote_cpus)) = cpu_sets(placement).map_err(ProbeError::Loopback)? else {
         return Ok(None);
     };
-    let (near, far) = connected().map_err(ProbeError::Loopback)?;
+    let (local, remote) = socket_pair().map_err(ProbeError::Loopback)?;
     let start = |binary| {
         let mut command = Command::new(binary);
-        command.args(arguments).stdin(OwnedFd::from(far)).stdout(Stdio::null()).spawn()
+        command.args(arguments).stdin(OwnedFd::from(remote)).stdout(Stdio::null()).spawn()
     };
     let peer = std::env::current_exe().and_then(start).map_err(ProbeError::Loopback)?;
     let peer = EchoProcess(peer);
@@ -69,14 +72,14 @@ pub(crate) fn between_processes(
         sched_setaffinity(Pid::from_raw(pid), set)
             .map_err(|error| ProbeError::Loopback(error.into()))
     };
-    pin(pid, &there)?;
+    pin(pid, &remote_cpus)?;
     // Use a separate thread to leave the caller's CPU affinity unchanged.
     std::thread::scope(|scope| {
-        let measuring = scope.spawn(|| {
-            pin(0, &here)?;
-            trips(near, count, stop)
+        let measurement = scope.spawn(|| {
+            pin(0, &local_cpus)?;
+            measure_round_trips(local, count, stop)
         });
-        measuring.join().expect("a panic aborts the process").map(Some)
+        measurement.join().expect("a panic aborts the process").map(Some)
     })
 }
 
@@ -87,15 +90,17 @@ fn cpu_sets(placement: Placement) -> io::Result<Option<(CpuSet, CpuSet)>> {
     let mut cpus = (0..CpuSet::count()).filter(is_allowed);
     let first = cpus.next();
     let second = cpus.next();
-    let only = |cpu: usize| {
+    let single_cpu = |cpu: usize| {
         let mut set = CpuSet::new();
         set.set(cpu).map(|()| set)
     };
     Ok(match (placement, first, second) {
-        (Placement::Anywhere, ..) => Some((allowed, allowed)),
-        (Placement::Together, Some(cpu), _) => Some((only(cpu)?, only(cpu)?)),
-        (Placement::Apart, Some(here), Some(there)) => Some((only(here)?, only(there)?)),
-        (Placement::Together | Placement::Apart, ..) => None,
+        (Placement::Unpinned, ..) => Some((allowed, allowed)),
+        (Placement::SameCpu, Some(cpu), _) => Some((single_cpu(cpu)?, single_cpu(cpu)?)),
+        (Placement::SeparateCpus, Some(local_cpus), Some(remote_cpus)) => {
+            Some((single_cpu(local_cpus)?, single_cpu(remote_cpus)?))
+        }
+        (Placement::SameCpu | Placement::SeparateCpus, ..) => None,
     })
 }
 
@@ -112,24 +117,24 @@ impl Drop for EchoProcess {
     }
 }
 
-fn connected() -> io::Result<(TcpStream, TcpStream)> {
+fn socket_pair() -> io::Result<(TcpStream, TcpStream)> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
-    let near = TcpStream::connect(listener.local_addr()?)?;
-    let (far, _) = listener.accept()?;
-    for end in [&near, &far] {
+    let local = TcpStream::connect(listener.local_addr()?)?;
+    let (remote, _) = listener.accept()?;
+    for end in [&local, &remote] {
         end.set_nodelay(true)?;
         end.set_read_timeout(Some(TIMEOUT))?;
         end.set_write_timeout(Some(TIMEOUT))?;
     }
-    Ok((near, far))
+    Ok((local, remote))
 }
 
 /// Echoes messages until the peer closes the connection.
-fn echo(mut far: TcpStream) -> io::Result<()> {
+fn echo(mut remote: TcpStream) -> io::Result<()> {
     let mut message = [0; MESSAGE_BYTES];
     loop {
-        match far.read_exact(&mut message) {
-            Ok(()) => far.write_all(&message)?,
+        match remote.read_exact(&mut message) {
+            Ok(()) => remote.write_all(&message)?,
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => return Ok(()),
             Err(error) => return Err(error),
         }
@@ -137,22 +142,26 @@ fn echo(mut far: TcpStream) -> io::Result<()> {
 }
 
 /// Measures `count` round trips and closes the connection.
-fn trips(mut near: TcpStream, count: u64, stop: &Stop) -> Result<LatencyStats, ProbeError> {
+fn measure_round_trips(
+    mut local: TcpStream,
+    count: u64,
+    stop: &StopFlag,
+) -> Result<LatencyStats, ProbeError> {
     let mut message = [7; MESSAGE_BYTES];
     // The first round trip is not measured, because the other end may not have started yet.
-    round_trip(&mut near, &mut message)?;
+    round_trip(&mut local, &mut message)?;
     let mut samples = Vec::new();
-    let total = Instant::now();
+    let run_started_at = Instant::now();
     for _ in 0..count {
         stop.check()?;
-        let started = Instant::now();
-        round_trip(&mut near, &mut message)?;
-        samples.push(started.elapsed());
+        let started_at = Instant::now();
+        round_trip(&mut local, &mut message)?;
+        samples.push(started_at.elapsed());
     }
-    Ok(LatencyStats::from_samples(samples, total.elapsed()))
+    Ok(LatencyStats::from_samples(samples, run_started_at.elapsed()))
 }
 
-fn round_trip(near: &mut TcpStream, message: &mut [u8; MESSAGE_BYTES]) -> Result<(), ProbeError> {
-    let sent = near.write_all(message).and_then(|()| near.read_exact(message));
-    sent.map_err(ProbeError::Loopback)
+fn round_trip(local: &mut TcpStream, message: &mut [u8; MESSAGE_BYTES]) -> Result<(), ProbeError> {
+    let result = local.write_all(message).and_then(|()| local.read_exact(message));
+    result.map_err(ProbeError::Loopback)
 }

@@ -65,7 +65,7 @@ impl BackupSource {
         let path = self.scratch.join(format!("backup-{:016x}.tmp", rand::random::<u64>()));
         let file = File::options().read(true).append(true).create_new(true).mode(0o600).open(&path);
         file.and_then(|file| fs::remove_file(&path).map(|()| file))
-            .map_err(|error| copy_error(&self.scratch, &error))
+            .map_err(|error| spool_error(&self.scratch, &error))
     }
 }
 
@@ -75,7 +75,7 @@ fn is_gzip(path: &Path) -> bool {
     path.is_file() && File::open(path).and_then(read).is_ok() && magic == [0x1f, 0x8b]
 }
 
-fn copy_error(scratch: &Path, error: &io::Error) -> io::Error {
+fn spool_error(scratch: &Path, error: &io::Error) -> io::Error {
     io::Error::new(
         error.kind(),
         format!("cannot create a temporary copy in {}: {error}", scratch.display()),
@@ -141,10 +141,10 @@ impl Disk for BackupSource {
 
 impl Pipe {
     /// Spools the input up to offset `end` or EOF. Returns the spooled length.
-    fn copy_up_to(&self, end: u64) -> io::Result<u64> {
+    fn spool_up_to(&self, end: u64) -> io::Result<u64> {
         loop {
             if let Some(error) = self.failure.get() {
-                return Err(copy_error(&self.scratch, error));
+                return Err(spool_error(&self.scratch, error));
             }
             let copied = self.copy.metadata()?.len();
             let mut chunk = Vec::new();
@@ -169,15 +169,15 @@ impl Pipe {
 
 impl DiskFile for Pipe {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        let copied = self.copy_up_to(offset.saturating_add(buffer.len() as u64))?;
-        let rest = usize::try_from(copied.saturating_sub(offset)).unwrap_or(usize::MAX);
-        let count = buffer.len().min(rest);
+        let copied = self.spool_up_to(offset.saturating_add(buffer.len() as u64))?;
+        let available = usize::try_from(copied.saturating_sub(offset)).unwrap_or(usize::MAX);
+        let count = buffer.len().min(available);
         self.copy.read_exact_at(&mut buffer[..count], offset)?;
         Ok(count)
     }
 
     fn len(&self) -> io::Result<u64> {
-        self.copy_up_to(u64::MAX)
+        self.spool_up_to(u64::MAX)
     }
 
     fn write_at(&mut self, _offset: u64, _data: &[u8]) -> io::Result<()> {

@@ -6,11 +6,11 @@ use raft_api::cluster::{ClusterSpec, NodeConfig};
 use raft_core::{Incarnation, Membership};
 use raft_replica::{ForceNewClusterError, Identity, ReadOnlyDisk, RealDisk};
 
-use super::{RecoveryError, has_served, place};
+use super::{RecoveryError, has_served, install};
 
 /// What a reset found in the data directory.
 #[derive(Debug)]
-pub(crate) enum FormerContent {
+pub(crate) enum PreviousContent {
     /// The directory was missing or empty.
     Nothing,
     /// The directory already belongs to the configured cluster, and was left unchanged.
@@ -24,30 +24,34 @@ pub(crate) enum FormerContent {
 pub(crate) fn reset(
     config: &ClusterSpec,
     node: &NodeConfig,
-) -> Result<FormerContent, RecoveryError> {
-    let waiting = Identity {
+) -> Result<PreviousContent, RecoveryError> {
+    let new_identity = Identity {
         cluster_name: config.name.clone(),
         cluster: config.cluster_id(),
         node: node.id,
         incarnation: Incarnation(rand::random()),
         bootstrap: Membership::default(),
     };
-    let fill = |into: &Path| {
-        let created = waiting.create(&RealDisk, into, crate::config::segment_bytes(config));
+    let fill = |staging_dir: &Path| {
+        let created =
+            new_identity.create(&RealDisk, staging_dir, crate::config::segment_bytes(config));
         created.map_err(|error| RecoveryError::from(ForceNewClusterError::from(error)))
     };
     let dir = &node.data_dir;
-    if !place::has_identity(dir) {
-        place::create(dir, None, fill)?;
-        return Ok(FormerContent::Nothing);
+    if !install::has_identity(dir) {
+        install::create(dir, None, fill)?;
+        return Ok(PreviousContent::Nothing);
     }
     let is_own = |dir: &Path| {
         let existing = Identity::load(&ReadOnlyDisk, dir).map_err(ForceNewClusterError::from)?;
         // An earlier reset may have used the wrong ID.
         Ok(existing.is_some_and(|identity| {
-            identity.cluster == waiting.cluster && (identity.node == node.id || has_served(dir))
+            identity.cluster == new_identity.cluster
+                && (identity.node == node.id || has_served(dir))
         }))
     };
-    let replaced = place::replace_unless(dir, is_own, fill)?;
-    Ok(replaced.map_or(FormerContent::OwnCluster, |((), kept)| FormerContent::OtherCluster(kept)))
+    let replaced = install::replace_unless(dir, is_own, fill)?;
+    Ok(replaced.map_or(PreviousContent::OwnCluster, |((), old_dir)| {
+        PreviousContent::OtherCluster(old_dir)
+    }))
 }

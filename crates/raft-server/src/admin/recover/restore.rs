@@ -16,7 +16,8 @@ use raft_replica::{
 
 use super::etcd_snapshot::{importer, open_etcd_snapshot, read_etcd_snapshot};
 use super::{
-    BackupSource, RecoveryError, first_member, has_served, new_cluster, place, wrong_nodes,
+    BackupSource, RecoveryError, first_member, has_served, install, new_cluster,
+    not_first_node_error,
 };
 use crate::memory::budget::MemoryBudget;
 
@@ -41,7 +42,7 @@ pub(crate) struct RestoredCluster {
     /// Set if the file is an etcd snapshot.
     pub(crate) from_etcd: Option<EtcdSummary>,
     /// Where an existing but unused data directory was moved.
-    pub(crate) kept: Option<PathBuf>,
+    pub(crate) old_dir: Option<PathBuf>,
 }
 
 /// What a restored etcd snapshot contained besides keys.
@@ -57,7 +58,7 @@ pub(crate) struct EtcdSummary {
 pub(crate) enum RestoreError {
     /// The cluster file or the new data directory is unsuitable.
     #[error(transparent)]
-    Place(#[from] RecoveryError),
+    Target(#[from] RecoveryError),
     /// The backup cannot be used, or the disk failed.
     #[error(transparent)]
     Backup(#[from] BackupError),
@@ -80,42 +81,42 @@ pub(crate) fn restore<S: StateMachine>(
     let RestoreOptions { skips_checksum, drops_auth, has_etcd_flags, learners } = options;
     let member = first_member(config, id).inspect_err(|_| mark_as_failed(config, id))?;
     let disk: Arc<dyn Disk> = Arc::new(RealDisk);
-    let fill = |into: &Path| {
-        let source = BackupSource::new(backup, into);
+    let fill = |staging_dir: &Path| {
+        let source = BackupSource::new(backup, staging_dir);
         let new = new_cluster(config, member);
         let Some(file) = open_etcd_snapshot::<S>(&source) else {
             let from = (&source as &dyn Disk, source.name());
-            return Ok((restore_backup::<S>(from, (&disk, into), (id, new))?, None));
+            return Ok((restore_backup::<S>(from, (&disk, staging_dir), (id, new))?, None));
         };
-        let budget = MemoryBudget::of(config, member);
+        let budget = MemoryBudget::from_config(config, member);
         let strict = importer(budget.quota().min(budget.bytes()));
         let read = read_etcd_snapshot(&Importer { skips_checksum, drops_auth, ..strict }, &*file);
         let Imported { store, auth } =
             read.map_err(|error| RestoreError::from_snapshot_error(source.name(), error))?;
         let summary = EtcdSummary { revision: store.revision(), leases: store.lease_count(), auth };
-        let state =
-            restore_store(store, &disk, into, id, new, learners).map_err(BackupError::from)?;
+        let state = restore_store(store, &disk, staging_dir, id, new, learners)
+            .map_err(BackupError::from)?;
         Ok::<_, RestoreError>((state, Some(summary)))
     };
 
     let data_dir = member.data_dir.clone();
-    if place::has_identity(&data_dir) {
-        let replaced = place::replace_unless(&data_dir, |dir| Ok(has_served(dir)), fill)?;
+    if install::has_identity(&data_dir) {
+        let replaced = install::replace_unless(&data_dir, |dir| Ok(has_served(dir)), fill)?;
         let exists = || RecoveryError::from(ForceNewClusterError::Exists { dir: data_dir.clone() });
-        let ((state, from_etcd), kept) = replaced.ok_or_else(exists)?;
-        return Ok(RestoredCluster { state, data_dir, from_etcd, kept: Some(kept) });
+        let ((state, from_etcd), old_dir) = replaced.ok_or_else(exists)?;
+        return Ok(RestoredCluster { state, data_dir, from_etcd, old_dir: Some(old_dir) });
     }
 
     let marker = data_dir.join(UNFINISHED_RECOVERY);
-    let missing = place::missing_dirs(&marker);
-    let (state, from_etcd) = place::create(&data_dir, None, fill).inspect_err(|error| {
+    let missing = install::missing_dirs(&marker);
+    let (state, from_etcd) = install::create(&data_dir, None, fill).inspect_err(|error| {
         // A snapshot with a missing header is not recognised.
         let is_unknown = matches!(error, RestoreError::Backup(BackupError::NotABackup { .. }));
         if matches!(error, RestoreError::Etcd(..)) || (has_etcd_flags && is_unknown) {
-            place::remove_empty(&missing);
+            install::remove_empty(&missing);
         }
     })?;
-    Ok(RestoredCluster { state, data_dir, from_etcd, kept: None })
+    Ok(RestoredCluster { state, data_dir, from_etcd, old_dir: None })
 }
 
 /// Prevents the target node of a failed restore from starting without data.
@@ -126,7 +127,9 @@ fn mark_as_failed(config: &ClusterSpec, id: NodeId) {
     };
     if let Some(node) = target {
         // A directory that contains data is left unchanged.
-        drop(place::create(&node.data_dir, None, |_| Err::<(), _>(wrong_nodes(config, id.0))));
+        drop(install::create(&node.data_dir, None, |_| {
+            Err::<(), _>(not_first_node_error(config, id.0))
+        }));
     }
 }
 
@@ -137,18 +140,18 @@ impl RestoreError {
             SnapshotError::Unreadable(error) => {
                 BackupError::Storage(DiskError::new("read", name, error).into()).into()
             }
-            refusal => Self::Etcd(name.into(), refusal),
+            error => Self::Etcd(name.into(), error),
         }
     }
 
     /// A hint on how to resolve the error.
     pub(crate) fn hint(&self) -> Option<String> {
         let hint = match self {
-            Self::Place(RecoveryError::Refound(ForceNewClusterError::Exists { .. })) => {
+            Self::Target(RecoveryError::Refound(ForceNewClusterError::Exists { .. })) => {
                 "it contains a node's data. If an earlier restore succeeded there, start that \
                  node. Otherwise give the cluster a new name, and run `raft-server reset` first"
             }
-            Self::Place(error) => return error.hint(),
+            Self::Target(error) => return error.hint(),
             Self::Etcd(_, error) => error.hint()?,
             Self::Backup(error) => return hint_for(error).map(str::to_owned),
         };

@@ -17,10 +17,10 @@ pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<Exi
     if let Some(file) = open_etcd_snapshot::<S>(&source) {
         return super::etcd_snapshot::run(&*file, path, source.name(), format);
     }
-    let found = inspect_backup::<S>(&source, source.name());
-    let is_corrupt = matches!(&found, Err(BackupError::Storage(StorageError::Damaged(_))));
-    let shown = match &found {
-        Ok(backup) if format.is_set() => format!("{:#}\n", with_content(path, backup)),
+    let result = inspect_backup::<S>(&source, source.name());
+    let is_corrupt = matches!(&result, Err(BackupError::Storage(StorageError::Damaged(_))));
+    let output = match &result {
+        Ok(backup) if format.is_set() => format!("{:#}\n", to_json(path, backup)),
         Ok(backup) => text(source.name(), backup),
         Err(error) if is_corrupt && format.is_set() => {
             format!("{:#}\n", json!({"backup": path, "whole": false, "problem": error.to_string()}))
@@ -31,7 +31,7 @@ pub(super) fn run<S: StateMachine>(path: &Path, format: &JsonFlag) -> Result<Exi
             return Err(Failure::usage(error).maybe_hint(hint));
         }
     };
-    super::super::emit(&shown)?;
+    super::super::emit(&output)?;
     Ok(if is_corrupt { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
@@ -56,7 +56,7 @@ fn text(path: &Path, backup: &BackupInspection) -> String {
     )
 }
 
-fn with_content(path: &Path, backup: &BackupInspection) -> serde_json::Value {
+fn to_json(path: &Path, backup: &BackupInspection) -> serde_json::Value {
     let BackupInspection { meta, cluster_id, level, state_hash, items, sessions, .. } = backup;
     json!({
         "backup": path,

@@ -15,10 +15,10 @@ use super::{Report, json};
 use crate::service::Services;
 
 /// Longer keys and values are not shown. The output contains their length instead.
-const SHOWN_MAX: usize = 256;
+const PRINTED_BYTES_MAX: usize = 256;
 
-pub(super) fn show(report: &Report, services: Services) -> String {
-    let mut out = format!("{}\n", head(report));
+pub(super) fn render(report: &Report, services: Services) -> String {
+    let mut out = format!("{}\n", header(report));
     for entry in &report.inspection.log.entries {
         out.push_str(&line(entry, services).to_string());
         out.push('\n');
@@ -27,7 +27,7 @@ pub(super) fn show(report: &Report, services: Services) -> String {
 }
 
 /// The header line: the log's node, its index range, and whether it is intact.
-fn head(report: &Report) -> Value {
+fn header(report: &Report) -> Value {
     let Report { data_dir, user, inspection, cluster_id, rules: _ } = report;
     let log = &inspection.log;
     let named = inspection.snapshots.iter().find(|snapshot| snapshot.named == Some(true));
@@ -98,9 +98,12 @@ fn line(entry: &Entry, services: Services) -> Value {
                 put("sequence", session.sequence.into());
                 put("first_outstanding", session.first_outstanding.into());
             }
-            let bare = command.slice_ref(without_identity(&command));
-            let decoded =
-                (Command::decode(&bare), Request::decode(&bare), AuthChange::of_command(&bare));
+            let payload = command.slice_ref(without_identity(&command));
+            let decoded = (
+                Command::decode(&payload),
+                Request::decode(&payload),
+                AuthChange::of_command(&payload),
+            );
             match decoded {
                 _ if services != Services::WithKv => put_bytes(&mut fields, "data", Some(&command)),
                 (Ok(command), ..) => put_command(&mut fields, &command),
@@ -146,12 +149,14 @@ fn request_fields(request: &Request) -> Map<String, Value> {
         Request::Put(put) => put_fields(put),
         Request::DeleteRange(delete) => delete_fields(delete),
         Request::Txn(txn) => txn_fields(txn),
-        Request::Compact(compact) => fields_of("compact", [("revision", compact.revision.into())]),
-        Request::Grant(grant) => {
-            fields_of("lease_grant", [lease(grant.id), ("ttl_s", grant.ttl.into())])
+        Request::Compact(compact) => {
+            operation_fields("compact", [("revision", compact.revision.into())])
         }
-        Request::Renew(renew) => fields_of("lease_renew", [lease(renew.id)]),
-        Request::Revoke(revoke) => fields_of(
+        Request::Grant(grant) => {
+            operation_fields("lease_grant", [lease(grant.id), ("ttl_s", grant.ttl.into())])
+        }
+        Request::Renew(renew) => operation_fields("lease_renew", [lease(renew.id)]),
+        Request::Revoke(revoke) => operation_fields(
             "lease_revoke",
             [lease(revoke.id), ("is_expiry", revoke.serial.is_some().into())],
         ),
@@ -161,11 +166,11 @@ fn request_fields(request: &Request) -> Map<String, Value> {
 /// Omits the password hash.
 fn auth_fields(change: AuthChange) -> Map<String, Value> {
     let kind = ("change", format!("{:?}", change.kind()).into());
-    fields_of("auth", [kind, ("user", change.user.into()), ("role", change.role.into())])
+    operation_fields("auth", [kind, ("user", change.user.into()), ("role", change.role.into())])
 }
 
 fn put_fields(put: &PutRequest) -> Map<String, Value> {
-    let mut fields = fields_of("put", (put.lease != 0).then(|| lease(put.lease)));
+    let mut fields = operation_fields("put", (put.lease != 0).then(|| lease(put.lease)));
     put_bytes(&mut fields, "key", Some(&put.key));
     // A put that keeps the old value has none.
     put_bytes(&mut fields, "value", (!put.ignore_value).then_some(&*put.value));
@@ -173,7 +178,7 @@ fn put_fields(put: &PutRequest) -> Map<String, Value> {
 }
 
 fn delete_fields(delete: &DeleteRangeRequest) -> Map<String, Value> {
-    with_range(fields_of("delete_range", None), &delete.key, &delete.range_end)
+    with_range(operation_fields("delete_range", None), &delete.key, &delete.range_end)
 }
 
 fn txn_fields(txn: &TxnRequest) -> Map<String, Value> {
@@ -181,7 +186,7 @@ fn txn_fields(txn: &TxnRequest) -> Map<String, Value> {
         txn.compare.iter().map(|compare| with_range(Map::new(), &compare.key, &compare.range_end));
     let op_fields = |op: &RequestOp| match &op.request {
         Some(Op::RequestRange(range)) => {
-            with_range(fields_of("range", None), &range.key, &range.range_end)
+            with_range(operation_fields("range", None), &range.key, &range.range_end)
         }
         Some(Op::RequestPut(put)) => put_fields(put),
         Some(Op::RequestDeleteRange(delete)) => delete_fields(delete),
@@ -190,10 +195,13 @@ fn txn_fields(txn: &TxnRequest) -> Map<String, Value> {
     };
     let success: Value = txn.success.iter().map(op_fields).collect();
     let failure: Value = txn.failure.iter().map(op_fields).collect();
-    fields_of("txn", [("compare", compared.collect()), ("success", success), ("failure", failure)])
+    operation_fields(
+        "txn",
+        [("compare", compared.collect()), ("success", success), ("failure", failure)],
+    )
 }
 
-fn fields_of(
+fn operation_fields(
     op: &str,
     more: impl IntoIterator<Item = (&'static str, Value)>,
 ) -> Map<String, Value> {
@@ -219,7 +227,9 @@ fn with_range(mut fields: Map<String, Value>, key: &[u8], end: &[u8]) -> Map<Str
 fn put_bytes(fields: &mut Map<String, Value>, name: &str, bytes: Option<&[u8]>) {
     let (name, value) = match bytes {
         None => (name.to_owned(), Value::Null),
-        Some(bytes) if bytes.len() > SHOWN_MAX => (format!("{name}_bytes"), bytes.len().into()),
+        Some(bytes) if bytes.len() > PRINTED_BYTES_MAX => {
+            (format!("{name}_bytes"), bytes.len().into())
+        }
         Some(bytes) => match std::str::from_utf8(bytes) {
             Ok(text) => (name.to_owned(), text.into()),
             Err(_) => (format!("{name}_hex"), hex(bytes).into()),
@@ -244,7 +254,7 @@ mod tests {
 
     #[test]
     fn transactions_and_leases_are_shown() {
-        let shown = |request| Value::from(request_fields(&request));
+        let output = |request| Value::from(request_fields(&request));
         let put =
             PutRequest { key: "a".into(), value: "1".into(), lease: 255, ..PutRequest::default() };
         let delete = DeleteRangeRequest { key: "a".into(), range_end: "b".into(), prev_kv: false };
@@ -260,10 +270,10 @@ mod tests {
             "success": [{"op": "put", "key": "a", "value": "1", "lease": lease}],
             "failure": [{"op": "delete_range", "key": "a", "range_end": "b"}],
         });
-        assert_eq!(shown(Request::Txn(txn)), expected);
-        let grant = shown(Request::Grant(LeaseGrantRequest { ttl: 10, id: 255 }));
+        assert_eq!(output(Request::Txn(txn)), expected);
+        let grant = output(Request::Grant(LeaseGrantRequest { ttl: 10, id: 255 }));
         assert_eq!(grant, json!({"op": "lease_grant", "lease": lease, "ttl_s": 10}));
-        let expiry = shown(Request::Revoke(Revoke::expiry(255, 1)));
+        let expiry = output(Request::Revoke(Revoke::expiry(255, 1)));
         assert_eq!(expiry, json!({"op": "lease_revoke", "lease": lease, "is_expiry": true}));
     }
 }

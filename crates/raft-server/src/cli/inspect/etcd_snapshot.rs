@@ -11,7 +11,7 @@ use serde_json::json;
 use super::{Failure, JsonFlag};
 use crate::admin::recover::{importer, read_etcd_snapshot};
 use crate::memory::available::available;
-use crate::program::named;
+use crate::program::with_binary_name;
 
 /// `path` is the command-line argument, and `name` its display name.
 pub(super) fn run(
@@ -22,13 +22,13 @@ pub(super) fn run(
 ) -> Result<ExitCode, Failure> {
     // The default quota with one node per machine: a third of the memory.
     let strict = importer(available(1) / 3);
-    let mut found = read_etcd_snapshot(&strict, file);
+    let mut snapshot = read_etcd_snapshot(&strict, file);
     let mut problem = None;
-    if matches!(found, Err(SnapshotError::NoChecksum)) {
-        found = read_etcd_snapshot(&Importer { skips_checksum: true, ..strict }, file);
+    if matches!(snapshot, Err(SnapshotError::NoChecksum)) {
+        snapshot = read_etcd_snapshot(&Importer { skips_checksum: true, ..strict }, file);
         problem = Some(SnapshotError::NoChecksum);
     }
-    let found = match found {
+    let snapshot = match snapshot {
         Ok(imported) => Some(imported),
         Err(error) => {
             problem = Some(error);
@@ -41,12 +41,12 @@ pub(super) fn run(
     }
 
     let quota = |imported: &Imported| strict.bytes_of(&imported.store);
-    let shown = if format.is_set() {
+    let output = if format.is_set() {
         let mut json = json!({"backup": path, "format": "etcd", "whole": problem.is_none()});
         if let Some(message) = message {
             json["problem"] = message.into();
         }
-        if let Some(imported) = &found {
+        if let Some(imported) = &snapshot {
             json["revision"] = imported.store.revision().into();
             json["items"] = imported.store.len().into();
             json["leases"] = imported.store.lease_count().into();
@@ -58,16 +58,17 @@ pub(super) fn run(
         }
         format!("{json:#}\n")
     } else {
-        let content = found
+        let content = snapshot
             .as_ref()
             .map(|imported| text(name, imported, quota(imported)))
             .unwrap_or_default();
-        let intact = named("intact: `raft-server restore` can create a new cluster from it");
+        let intact =
+            with_binary_name("intact: `raft-server restore` can create a new cluster from it");
         let hint = problem.as_ref().and_then(SnapshotError::hint);
         let hint = hint.map(|hint| format!("hint: {hint}\n")).unwrap_or_default();
         format!("{content}{}\n{hint}", message.as_deref().unwrap_or(&intact))
     };
-    super::super::emit(&shown)?;
+    super::super::emit(&output)?;
     Ok(if problem.is_some() { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 

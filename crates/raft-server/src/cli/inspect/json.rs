@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::Report;
 
-pub(super) fn show(report: &Report) -> Value {
+pub(super) fn render(report: &Report) -> Value {
     let Report { data_dir, user, inspection, cluster_id, rules } = report;
     json!({
         "data_dir": data_dir,
@@ -32,8 +32,8 @@ pub(super) fn show(report: &Report) -> Value {
         "safe_up_to": inspection.safe_up_to().map(id),
         "log": log(inspection),
         "snapshots": inspection.snapshots.iter().map(snapshot).collect::<Vec<_>>(),
-        "arriving": inspection.arriving.as_ref().map(|(meta, there)| json!({
-            "last": id(meta.last), "bytes": meta.size, "bytes_there": there,
+        "arriving": inspection.arriving.as_ref().map(|(meta, received)| json!({
+            "last": id(meta.last), "bytes": meta.size, "bytes_there": received,
         })),
         "unfinished": inspection.leftovers.iter().chain(&inspection.log.spares).collect::<Vec<_>>(),
         "problems": inspection.problems.iter().map(problem).collect::<Vec<_>>(),
@@ -44,13 +44,13 @@ pub(super) fn show(report: &Report) -> Value {
 pub(super) fn hard_state(inspection: &Inspection) -> Value {
     let hard_state = &inspection.log.hard_state;
     let as_of_damage = inspection.log.broken;
-    let known = super::known(inspection)
+    let peer_incarnations = super::peer_incarnations(inspection)
         .into_iter()
         .map(|(node, incarnation)| json!({"node": node.0, "incarnation": incarnation.to_string()}));
     json!({
         "term": hard_state.term.0,
         "vote": hard_state.vote.map(|vote| vote.0),
-        "known": known.collect::<Vec<_>>(),
+        "known": peer_incarnations.collect::<Vec<_>>(),
         "as_of_damage": as_of_damage,
     })
 }
@@ -115,7 +115,7 @@ pub(super) fn problem(error: &StorageError) -> Value {
         "offset": offset,
         "whole_up_to": safe.map(id),
         "error": error.to_string(),
-        "hint": error.hint().map(crate::program::named),
+        "hint": error.hint().map(crate::program::with_binary_name),
     })
 }
 

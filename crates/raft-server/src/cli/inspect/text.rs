@@ -9,17 +9,17 @@ use raft_replica::disk::DirUser;
 use raft_replica::{Identity, Inspection, LogInspection, SegmentInspection, SnapshotInspection};
 
 use super::Report;
-use crate::program::named;
+use crate::program::with_binary_name;
 
 /// Explains when a node may start from an intact directory. A copy is indistinguishable from the
 /// original, so the text covers both.
-const WHO_CAN_START: &str = "a node can start from it if it is the original directory. Never start a node on a copy: \
+const START_ADVICE: &str = "a node can start from it if it is the original directory. Never start a node on a copy: \
      create a new cluster from it with `raft-server recover`";
 
 /// The prefix for values from a corrupt WAL, which were current at the point of corruption.
 const BEFORE_CORRUPTION: &str = "unknown; before the corruption: ";
 
-pub(super) fn show(report: &Report) -> String {
+pub(super) fn render(report: &Report) -> String {
     let mut out = String::new();
     write(&mut out, report).expect("writing to a String cannot fail");
     out
@@ -29,8 +29,9 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
     let Report { data_dir, user, inspection, cluster_id, rules } = report;
     let dir = data_dir.display();
     if let Some(DirUser { pid }) = user {
-        let who = pid.map_or_else(|| "another process".to_owned(), |pid| format!("process {pid}"));
-        writeln!(out, "{dir} is in use by {who}, so files may change during the check\n")?;
+        let holder =
+            pid.map_or_else(|| "another process".to_owned(), |pid| format!("process {pid}"));
+        writeln!(out, "{dir} is in use by {holder}, so files may change during the check\n")?;
     }
     match &inspection.identity {
         Some(identity) => write_identity(out, data_dir, identity, *cluster_id)?,
@@ -51,7 +52,11 @@ fn write(out: &mut String, report: &Report) -> fmt::Result {
     write_log(out, &inspection.log)?;
     write_snapshots(out, inspection)?;
     for path in inspection.leftovers.iter().chain(&inspection.log.spares) {
-        writeln!(out, "unfinished  {} (will be removed at the next start)", below(data_dir, path))?;
+        writeln!(
+            out,
+            "unfinished  {} (will be removed at the next start)",
+            relative_path(data_dir, path)
+        )?;
     }
     write_verdict(out, inspection)
 }
@@ -77,7 +82,7 @@ fn write_hard_state_and_members(out: &mut String, inspection: &Inspection) -> fm
         hard_state.vote.map_or_else(|| "not voted".to_owned(), |vote| format!("voted for {vote}"));
     let stale = if inspection.log.broken { BEFORE_CORRUPTION } else { "" };
     writeln!(out, "hard state  {stale}term {}, {vote}", hard_state.term)?;
-    for (node, incarnation) in super::known(inspection) {
+    for (node, incarnation) in super::peer_incarnations(inspection) {
         writeln!(out, "            knows {node} as incarnation {incarnation}")?;
     }
     match inspection.membership() {
@@ -121,14 +126,14 @@ fn write_log(out: &mut String, log: &LogInspection) -> fmt::Result {
         writeln!(out, "  {}  unknown: follows the corruption", name(path))?;
     }
     if let Some(cut) = &log.cut {
-        let what = if cut.torn {
+        let description = if cut.torn {
             "a torn write"
         } else {
             "stale data in a recycled segment, or corrupt writes"
         };
         writeln!(
             out,
-            "  {} at byte {}: {what}, which will be removed at the next start",
+            "  {} at byte {}: {description}, which will be removed at the next start",
             name(&cut.path),
             cut.offset
         )?;
@@ -156,22 +161,22 @@ fn write_snapshots(out: &mut String, inspection: &Inspection) -> fmt::Result {
             Members(membership)
         )?;
     }
-    if let Some((meta, there)) = &inspection.arriving {
+    if let Some((meta, received)) = &inspection.arriving {
         let last = meta.last;
         let size = meta.size;
-        writeln!(out, "receiving   a snapshot as of {last}: {there} of {size} bytes")?;
+        writeln!(out, "receiving   a snapshot as of {last}: {received} of {size} bytes")?;
     }
     Ok(())
 }
 
 fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
     if inspection.problems.is_empty() && inspection.flaws.is_empty() {
-        return writeln!(out, "\nintact: {}", named(WHO_CAN_START));
+        return writeln!(out, "\nintact: {}", with_binary_name(START_ADVICE));
     }
     writeln!(out)?;
     for problem in &inspection.problems {
         writeln!(out, "error: {problem}")?;
-        if let Some(hint) = problem.hint().map(named) {
+        if let Some(hint) = problem.hint().map(with_binary_name) {
             writeln!(out, "hint: {hint}")?;
         }
     }
@@ -179,7 +184,11 @@ fn write_verdict(out: &mut String, inspection: &Inspection) -> fmt::Result {
         writeln!(out, "warning: {flaw}")?;
     }
     if inspection.problems.is_empty() {
-        return writeln!(out, "the corrupt files are not needed: {}", named(WHO_CAN_START));
+        return writeln!(
+            out,
+            "the corrupt files are not needed: {}",
+            with_binary_name(START_ADVICE)
+        );
     }
     match inspection.safe_up_to() {
         Some(last) => writeln!(
@@ -223,6 +232,6 @@ fn name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-fn below(dir: &Path, path: &Path) -> String {
+fn relative_path(dir: &Path, path: &Path) -> String {
     path.strip_prefix(dir).unwrap_or(path).display().to_string()
 }

@@ -14,7 +14,7 @@ use crate::admin::recover::{has_served, missing_dirs, remove_empty};
 #[expect(clippy::doc_markdown, reason = "comments here are help texts")]
 #[derive(Debug, Default, PartialEq, clap::Args)]
 #[group(id = "etcd", conflicts_with = "config")]
-#[command(next_help_heading = "For a member that starts with etcd's flags")]
+#[command(next_help_heading = "etcd-compatible options")]
 pub(in crate::cli) struct EtcdFlags {
     /// The member name [default: default]
     #[arg(long)]

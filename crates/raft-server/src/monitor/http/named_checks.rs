@@ -29,7 +29,7 @@ const CHECKS: [(&str, &str, Check); 5] = [
 ];
 
 /// The checks selected by a path, with their names.
-pub(super) fn of(path: &str) -> Vec<(&'static str, Check)> {
+pub(super) fn for_path(path: &str) -> Vec<(&'static str, Check)> {
     let is_selected = |&(page, name, check): &(&str, &str, Check)| match path.strip_prefix(page) {
         Some("") => !matches!(check, Check::Voter),
         rest => rest.and_then(|rest| rest.strip_prefix('/')) == Some(name),
@@ -54,7 +54,7 @@ impl HealthService {
         if pairs().any(|(key, _)| key == "verbose") {
             lines.extend(checks.iter().zip(&results).map(|((name, _), result)| match result {
                 Ok(()) => format!("[+]{name} ok"),
-                Err(why) => format!("[-]{name} failed: {why}"),
+                Err(reason) => format!("[-]{name} failed: {reason}"),
             }));
         }
         lines.push(failure.map_or("ok", String::as_str).to_owned());

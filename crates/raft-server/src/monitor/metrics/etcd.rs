@@ -14,8 +14,8 @@ impl Instruments {
         let status = &health.status;
         let has_leader = u8::from(status.leader.is_some() && !health.is_excluded_from_majority);
         text.gauge("etcd_server_has_leader", "The same as raft_has_leader.", has_leader);
-        let leads = u8::from(status.leader == Some(status.id));
-        text.gauge("etcd_server_is_leader", "The same as raft_is_leader.", leads);
+        let is_leader = u8::from(status.leader == Some(status.id));
+        text.gauge("etcd_server_is_leader", "The same as raft_is_leader.", is_leader);
         text.counter(
             "etcd_server_leader_changes_seen_total",
             "The same as raft_leader_changes_total.",
@@ -28,7 +28,7 @@ impl Instruments {
         );
         let help = "The same as raft_state_quota_bytes.";
         text.gauge("etcd_server_quota_backend_bytes", help, node.budget.quota());
-        let [state, ..] = node.budget.parts();
+        let [state, ..] = node.budget.usage();
         for name in ["etcd_mvcc_db_total_size_in_bytes", "etcd_mvcc_db_total_size_in_use_in_bytes"]
         {
             text.gauge(name, "The same as raft_state_bytes.", state);
@@ -42,7 +42,7 @@ impl Instruments {
             ),
         ] {
             let times = stage.buckets();
-            text.begin(name, "histogram", help);
+            text.write_header(name, "histogram", help);
             text.histogram(name, &Labels::default(), stage_buckets(&times), times.sum);
         }
         write_member(text, health);
@@ -69,7 +69,7 @@ impl Instruments {
         let help = "Message bytes sent to this peer.";
         text.counters("etcd_network_peer_sent_bytes_total", help, per_peer(|link| link.sent_bytes));
         let name = "etcd_network_peer_round_trip_time_seconds";
-        text.begin(name, "histogram", "Heartbeat round-trip time to this peer.");
+        text.write_header(name, "histogram", "Heartbeat round-trip time to this peer.");
         for (to, link) in &links {
             let times = link.map(|link| link.round_trips).unwrap_or_default();
             text.histogram(name, to, stage_buckets(&times), times.sum);
@@ -143,7 +143,7 @@ fn write_calls(text: &mut MetricsText, methods: Vec<MethodCounts>) {
         }),
     );
     let name = "grpc_server_handling_seconds";
-    text.begin(name, "histogram", "The latency of etcd KV calls.");
+    text.write_header(name, "histogram", "The latency of etcd KV calls.");
     for method in methods {
         let labels = labels_of(&method);
         if let Some((buckets, sum)) = method.times {

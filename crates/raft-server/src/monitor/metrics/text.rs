@@ -27,13 +27,13 @@ impl Labels {
 impl MetricsText {
     /// Adds an unlabelled gauge.
     pub(super) fn gauge(&mut self, name: &str, help: &str, value: impl Display) {
-        self.begin(name, "gauge", help);
+        self.write_header(name, "gauge", help);
         self.line(format_args!("{name} {value}"));
     }
 
     /// Adds an unlabelled counter.
     pub(super) fn counter(&mut self, name: &str, help: &str, value: impl Display) {
-        self.begin(name, "counter", help);
+        self.write_header(name, "counter", help);
         self.line(format_args!("{name} {value}"));
     }
 
@@ -43,7 +43,7 @@ impl MetricsText {
         help: &str,
         samples: impl IntoIterator<Item = (Labels, V)>,
     ) {
-        self.begin(name, "gauge", help);
+        self.write_header(name, "gauge", help);
         self.samples(name, samples);
     }
 
@@ -53,12 +53,12 @@ impl MetricsText {
         help: &str,
         samples: impl IntoIterator<Item = (Labels, V)>,
     ) {
-        self.begin(name, "counter", help);
+        self.write_header(name, "counter", help);
         self.samples(name, samples);
     }
 
     /// Starts a metric of this type.
-    pub(super) fn begin(&mut self, name: &str, kind: &str, help: &str) {
+    pub(super) fn write_header(&mut self, name: &str, kind: &str, help: &str) {
         self.line(format_args!("# HELP {name} {help}"));
         self.line(format_args!("# TYPE {name} {kind}"));
     }

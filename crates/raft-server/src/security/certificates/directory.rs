@@ -21,17 +21,18 @@ pub(super) struct Directory {
     path: PathBuf,
     _lock: File,
     /// The staged file names and contents.
-    planned: Vec<(String, String)>,
+    staged: Vec<(String, String)>,
 }
 
 impl Directory {
     pub(super) fn open(path: &Path) -> Result<Self, IssueError> {
-        let lock = fs::create_dir_all(path).and_then(|()| File::open(path)).map_err(at(path))?;
-        lock.lock().map_err(at(path))?;
-        let mut directory = Self { path: path.to_owned(), _lock: lock, planned: Vec::new() };
+        let lock =
+            fs::create_dir_all(path).and_then(|()| File::open(path)).map_err(file_error(path))?;
+        lock.lock().map_err(file_error(path))?;
+        let mut directory = Self { path: path.to_owned(), _lock: lock, staged: Vec::new() };
         for owner in directory.stems_with_suffix(".key")? {
             if let Some(certificate) = directory.prepared_certificate(&owner) {
-                directory.plan(&format!("{owner}.crt"), certificate);
+                directory.stage(&format!("{owner}.crt"), certificate);
             }
         }
         Ok(directory)
@@ -40,11 +41,11 @@ impl Directory {
     /// Returns the staged certificate for a key, if an earlier run was interrupted between
     /// replacing the key and the certificate.
     fn prepared_certificate(&self, owner: &str) -> Option<String> {
-        let target = target_of(&self.path(&format!("{owner}.crt"))).ok()?;
+        let target = resolve_target(&self.path(&format!("{owner}.crt"))).ok()?;
         let prepared = read(&Replacement::temp_path(&target)).ok()??;
         let key = Key::read(&self.read(&format!("{owner}.key")).ok()??).ok()?;
-        let fits = key.belongs_to(StoredCertificate::all(&prepared).ok()?.first()?);
-        if fits { String::from_utf8(prepared).ok() } else { None }
+        let matches_key = key.belongs_to(StoredCertificate::all(&prepared).ok()?.first()?);
+        if matches_key { String::from_utf8(prepared).ok() } else { None }
     }
 
     pub(super) fn path(&self, name: &str) -> PathBuf {
@@ -53,9 +54,9 @@ impl Directory {
 
     /// The names of existing and staged files with this suffix, which is stripped.
     pub(super) fn stems_with_suffix(&self, suffix: &str) -> Result<BTreeSet<String>, IssueError> {
-        let mut names: Vec<String> = self.planned.iter().map(|(name, _)| name.clone()).collect();
-        for entry in fs::read_dir(&self.path).map_err(at(&self.path))? {
-            names.extend(entry.map_err(at(&self.path))?.file_name().into_string());
+        let mut names: Vec<String> = self.staged.iter().map(|(name, _)| name.clone()).collect();
+        for entry in fs::read_dir(&self.path).map_err(file_error(&self.path))? {
+            names.extend(entry.map_err(file_error(&self.path))?.file_name().into_string());
         }
         let owners = names.iter().filter_map(|name| name.strip_suffix(suffix));
         Ok(owners.filter(|name| !name.starts_with('.')).map(str::to_owned).collect())
@@ -63,7 +64,7 @@ impl Directory {
 
     /// Reads a file, including staged changes. Returns `None` if it does not exist.
     pub(super) fn read(&self, name: &str) -> Result<Option<Vec<u8>>, IssueError> {
-        match self.planned.iter().find(|(planned, _)| planned == name) {
+        match self.staged.iter().find(|(staged, _)| staged == name) {
             Some((_, content)) => Ok(Some(content.clone().into_bytes())),
             None => read(&self.path(name)),
         }
@@ -72,22 +73,22 @@ impl Directory {
     /// The certificates in a file. The result is empty only if the file is missing.
     pub(super) fn certificates(&self, name: &str) -> Result<Vec<StoredCertificate>, IssueError> {
         let Some(content) = self.read(name)? else { return Ok(Vec::new()) };
-        let corrupt = |why| IssueError::Corrupt { path: self.path(name), why };
+        let corrupt = |reason| IssueError::Corrupt { path: self.path(name), reason };
         match StoredCertificate::all(&content).map_err(corrupt)? {
             none if none.is_empty() => Err(corrupt("the file contains no certificate".to_owned())),
             found => Ok(found),
         }
     }
 
-    pub(super) fn plan(&mut self, name: &str, content: String) {
-        self.planned.retain(|(planned, _)| planned != name);
-        self.planned.push((name.to_owned(), content));
+    pub(super) fn stage(&mut self, name: &str, content: String) {
+        self.staged.retain(|(staged, _)| staged != name);
+        self.staged.push((name.to_owned(), content));
     }
 
     /// Writes the staged files, and returns their paths. Only private keys that match a certificate
     /// in `own` may be replaced.
     pub(super) fn commit(self, own: &[StoredCertificate]) -> Result<Vec<PathBuf>, IssueError> {
-        let paths: Vec<PathBuf> = self.planned.iter().map(|(name, _)| self.path(name)).collect();
+        let paths: Vec<PathBuf> = self.staged.iter().map(|(name, _)| self.path(name)).collect();
         for path in &paths {
             if read(path)?.is_some_and(|content| !has_only_keys_of(&content, own)) {
                 return Err(IssueError::ForeignKey { path: path.clone() });
@@ -96,13 +97,15 @@ impl Directory {
 
         let mut replacements: Vec<Replacement> = Vec::new();
         let ca = self.path(CA_KEY).canonicalize().ok();
-        for (path, (name, content)) in paths.iter().zip(&self.planned) {
-            let target = target_of(path).map_err(at(path))?;
+        for (path, (name, content)) in paths.iter().zip(&self.staged) {
+            let target = resolve_target(path).map_err(file_error(path))?;
             let is_ca_key = name != CA_KEY && ca.as_ref() == Some(&target);
             if is_ca_key || replacements.iter().any(|other| other.target == target) {
-                return Err(at(path)(io::Error::other("another path resolves to the same file")));
+                return Err(file_error(path)(io::Error::other(
+                    "another path resolves to the same file",
+                )));
             }
-            replacements.push(Replacement::prepare(target, content).map_err(at(path))?);
+            replacements.push(Replacement::prepare(target, content).map_err(file_error(path))?);
         }
 
         // If a key is replaced and its certificate is not, the next call needs the prepared one.
@@ -110,30 +113,30 @@ impl Directory {
             replacement.is_kept = true;
         }
         for replacement in &replacements {
-            replacement.finish().map_err(at(&replacement.target))?;
+            replacement.finish().map_err(file_error(&replacement.target))?;
         }
         Ok(paths)
     }
 }
 
-fn at(path: &Path) -> impl Fn(io::Error) -> IssueError {
+fn file_error(path: &Path) -> impl Fn(io::Error) -> IssueError {
     move |error| IssueError::File { path: path.to_owned(), error }
 }
 
 /// Resolves the file to overwrite. A symlink is followed rather than replaced, because it may point
 /// to a more secure disk.
-fn target_of(path: &Path) -> io::Result<PathBuf> {
+fn resolve_target(path: &Path) -> io::Result<PathBuf> {
     if path.is_symlink() || path.exists() { path.canonicalize() } else { Ok(path.to_owned()) }
 }
 
 fn read(path: &Path) -> Result<Option<Vec<u8>>, IssueError> {
     // Reading a pipe would block forever.
     if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
-        return Err(at(path)(io::Error::other("not a regular file")));
+        return Err(file_error(path)(io::Error::other("not a regular file")));
     }
     match fs::read(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        read => read.map(Some).map_err(at(path)),
+        read => read.map(Some).map_err(file_error(path)),
     }
 }
 
@@ -142,7 +145,8 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, IssueError> {
 pub(super) fn has_only_keys_of(content: &[u8], own: &[StoredCertificate]) -> bool {
     let Ok(Blocks { certificates, keys }) = Blocks::read(content) else { return false };
     let is_own = |key| {
-        Key::of(key).is_ok_and(|key| own.iter().any(|certificate| key.belongs_to(certificate)))
+        Key::from_der(key)
+            .is_ok_and(|key| own.iter().any(|certificate| key.belongs_to(certificate)))
     };
     !(certificates.is_empty() && keys.is_empty()) && keys.iter().all(is_own)
 }

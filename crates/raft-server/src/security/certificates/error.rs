@@ -10,14 +10,14 @@ use raft_core::NodeId;
 pub(crate) enum IssueError {
     #[error("{}: {error}", path.display())]
     File { path: PathBuf, error: io::Error },
-    #[error("{}: {why}", path.display())]
-    Corrupt { path: PathBuf, why: String },
+    #[error("{}: {reason}", path.display())]
+    Corrupt { path: PathBuf, reason: String },
     #[error("{} is missing, but is required to issue certificates", path.display())]
     NoKey { path: PathBuf },
     #[error("{} does not match the first CA in ca.crt", path.display())]
     WrongKey { path: PathBuf },
-    #[error("{}: {why}", path.display())]
-    UnusableKey { path: PathBuf, why: String },
+    #[error("{}: {reason}", path.display())]
+    UnusableKey { path: PathBuf, reason: String },
     #[error(
         "cannot overwrite {}: no certificate shows that this command created its private key",
         path.display()
@@ -25,8 +25,8 @@ pub(crate) enum IssueError {
     ForeignKey { path: PathBuf },
     #[error("the first CA in {} has expired or expires within 90 days", path.display())]
     ExpiringCa { path: PathBuf },
-    #[error("a certificate issued by the first CA in {} would be rejected: {why}", path.display())]
-    UnusableCa { path: PathBuf, why: String },
+    #[error("a certificate issued by the first CA in {} would be rejected: {reason}", path.display())]
+    UnusableCa { path: PathBuf, reason: String },
     #[error("{} does not contain the CA that issued the certificates in its directory", path.display())]
     WrongCaBundle { path: PathBuf },
     #[error("{} is not a certificate for cluster `{cluster}`", path.display())]

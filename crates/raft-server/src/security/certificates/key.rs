@@ -20,10 +20,10 @@ pub(super) struct Key {
 impl Key {
     /// Parses a PEM file that contains exactly one key.
     pub(super) fn read(pem: &[u8]) -> Result<Self, String> {
-        Self::of(Blocks::read(pem)?.key()?)
+        Self::from_der(Blocks::read(pem)?.key()?)
     }
 
-    pub(super) fn of(der: &PrivateKeyDer<'_>) -> Result<Self, String> {
+    pub(super) fn from_der(der: &PrivateKeyDer<'_>) -> Result<Self, String> {
         let key = signing_key(der)?;
         let algorithms = [
             (SignatureScheme::ECDSA_NISTP256_SHA256, &rcgen::PKCS_ECDSA_P256_SHA256),

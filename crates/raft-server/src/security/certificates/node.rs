@@ -47,8 +47,8 @@ pub(crate) enum CertificatesError {
     Unreadable { path: PathBuf, error: io::Error },
     #[error("{}: {error}", path.display())]
     Invalid { path: PathBuf, error: CredentialsError },
-    #[error("{}: peers or clients would reject this certificate: {why}", path.display())]
-    Untrusted { path: PathBuf, why: String },
+    #[error("{}: peers or clients would reject this certificate: {reason}", path.display())]
+    Untrusted { path: PathBuf, reason: String },
     #[error("{0}")]
     Protocols(String),
 }
@@ -128,7 +128,7 @@ impl NodeFiles {
                 return Err(self.rejected(lacks_name(names, name)));
             }
         }
-        credentials.try_handshake(&own_name).map_err(|why| self.rejected(why))?;
+        credentials.try_handshake(&own_name).map_err(|reason| self.rejected(reason))?;
         self.with_expiry(credentials)
     }
 
@@ -142,9 +142,9 @@ impl NodeFiles {
         CertificatesError::Invalid { path: path.clone(), error }
     }
 
-    pub(super) fn rejected(&self, why: String) -> CertificatesError {
+    pub(super) fn rejected(&self, reason: String) -> CertificatesError {
         let [chain, _key, _roots] = &self.paths;
-        CertificatesError::Untrusted { path: chain.clone(), why }
+        CertificatesError::Untrusted { path: chain.clone(), reason }
     }
 
     /// Determines when the certificates in these credentials expire.
@@ -154,9 +154,9 @@ impl NodeFiles {
     ) -> Result<NodeCertificates, CertificatesError> {
         let [chain, _, roots] = &self.contents;
         let [chain_path, _, roots_path] = &self.paths;
-        let chain = StoredCertificate::all(chain).map_err(|why| self.rejected(why))?;
+        let chain = StoredCertificate::all(chain).map_err(|reason| self.rejected(reason))?;
         let roots = StoredCertificate::all(roots);
-        let roots = roots.map_err(|why| self.invalid(CredentialsError::Authorities(why)))?;
+        let roots = roots.map_err(|reason| self.invalid(CredentialsError::Authorities(reason)))?;
         let (own, intermediates) = chain.split_first().expect("credentials have a certificate");
         // Our TLS library does not check this, but those of third-party gRPC clients do.
         if !own.may_sign {

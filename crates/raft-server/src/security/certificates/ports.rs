@@ -20,12 +20,12 @@ pub(crate) fn write_self_signed(path: &Path, hosts: Vec<String>) -> io::Result<(
     if fs::exists(path)? {
         return Ok(());
     }
-    let made = rcgen::generate_simple_self_signed(hosts).map_err(io::Error::other)?;
+    let generated = rcgen::generate_simple_self_signed(hosts).map_err(io::Error::other)?;
     let dir = path.parent().unwrap_or(path);
     DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
     // Only its owner can read this file.
     let mut file = tempfile::NamedTempFile::new_in(dir)?;
-    file.write_all((made.cert.pem() + &made.signing_key.serialize_pem()).as_bytes())?;
+    file.write_all((generated.cert.pem() + &generated.signing_key.serialize_pem()).as_bytes())?;
     file.as_file().sync_all()?;
     Ok(file.persist(path).map(drop)?)
 }
@@ -64,7 +64,7 @@ impl NodeFiles {
 impl NodeCertificates {
     /// The certificate as the other end sees it.
     pub(crate) fn presented(&self) -> Result<PresentedCertificate, CertificatesError> {
-        let invalid = |why| self.files.invalid(CredentialsError::Certificate(why));
+        let invalid = |reason| self.files.invalid(CredentialsError::Certificate(reason));
         let [chain_pem, _key, _roots] = &self.files.contents;
         let chain = Blocks::read(chain_pem).map_err(invalid)?.certificates;
         let own = chain.first().expect("credentials have a certificate");
@@ -82,13 +82,13 @@ pub(crate) fn check_as_peer(
     let no_host = || "it has no host name or IP address in subjectAltName".to_owned();
     let host = server.presented()?.hosts().first().map(|host| host.replace('*', "any"));
     let host = host.ok_or_else(|| server.files.rejected(no_host()))?;
-    if let Some(why) = client.credentials.flaw() {
-        return Err(client.files.rejected(why.to_owned()));
+    if let Some(reason) = client.credentials.flaw() {
+        return Err(client.files.rejected(reason.to_owned()));
     }
     let handshake = client.credentials.try_handshake_with(&server.credentials, &host);
-    handshake.map_err(|why| server.files.rejected(why))?;
+    handshake.map_err(|reason| server.files.rejected(reason))?;
     for end in [server, client] {
-        end.presented()?.check_allowed(port).map_err(|why| end.files.rejected(why))?;
+        end.presented()?.check_allowed(port).map_err(|reason| end.files.rejected(reason))?;
     }
     if client.presented()?.may_be_peer(port) {
         Ok(())

@@ -39,11 +39,13 @@ impl StoredCertificate {
     pub(super) fn all(pem: &[u8]) -> Result<Vec<Self>, String> {
         let numbered = (1..).zip(Blocks::read(pem)?.certificates);
         numbered
-            .map(|(number, der)| Self::of(&der).ok_or(format!("certificate {number} is corrupt")))
+            .map(|(number, der)| {
+                Self::from_der(&der).ok_or(format!("certificate {number} is corrupt"))
+            })
             .collect()
     }
 
-    fn of(der: &[u8]) -> Option<Self> {
+    fn from_der(der: &[u8]) -> Option<Self> {
         let (_, parsed) = X509Certificate::from_der(der).ok()?;
         // Ignore invalid extensions, which some old CAs in public bundles have.
         let alternatives = parsed.subject_alternative_name().ok().flatten();

@@ -5,12 +5,12 @@ use raft_api::reason::Reason;
 use raft_kv::auth::{ROOT, Rights, User};
 
 use super::*;
-use crate::security::access::{KeyAccess, need_of};
+use crate::security::access::{KeyAccess, requirement_for};
 
 /// The auth revision. The password of `web` was set at the previous revision.
 const REVISION: u64 = 5;
 
-/// One method for each `Need` variant.
+/// One method for each `Requirement` variant.
 const METHODS: [&str; 8] = [
     "/etcdserverpb.Auth/AuthStatus",
     "/etcdserverpb.KV/Range",
@@ -22,8 +22,12 @@ const METHODS: [&str; 8] = [
     "/etcdserverpb.KV/Compact",
 ];
 
-const RECENCIES: [Recency; 4] =
-    [Recency::Stale, Recency::Restarted, Recency::Running, Recency::Current];
+const FRESHNESS_LEVELS: [AuthFreshness; 4] = [
+    AuthFreshness::Stale,
+    AuthFreshness::Restarted,
+    AuthFreshness::Running,
+    AuthFreshness::Current,
+];
 
 fn auth(is_enabled: bool) -> Auth {
     let mut auth = Auth::at_revision(REVISION, is_enabled);
@@ -64,10 +68,10 @@ fn tokens() -> Vec<TokenState> {
     tokens
 }
 
-fn users(auth: &Auth, recency: Recency) -> Users<'_> {
+fn users(auth: &Auth, freshness: AuthFreshness) -> Users<'_> {
     Users {
         auth,
-        recency,
+        freshness,
         lacks_leader: false,
         root: RootState::Settled,
         trusts_certificates: true,
@@ -76,30 +80,30 @@ fn users(auth: &Auth, recency: Recency) -> Users<'_> {
 
 /// Every possible view of this auth state.
 fn views(auth: &Auth) -> impl Iterator<Item = Users<'_>> {
-    RECENCIES.into_iter().flat_map(move |recency| {
+    FRESHNESS_LEVELS.into_iter().flat_map(move |freshness| {
         let roots = [RootState::Awaited, RootState::Postponed, RootState::Settled];
         roots.into_iter().flat_map(move |root| {
             (0..4).map(move |bits| Users {
                 root,
                 lacks_leader: bits & 1 != 0,
                 trusts_certificates: bits & 2 != 0,
-                ..users(auth, recency)
+                ..users(auth, freshness)
             })
         })
     })
 }
 
 /// Checks that a rule holds for every combination.
-fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Need, Decision) -> bool) {
+fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Requirement, Decision) -> bool) {
     let auths = [auth(false), auth(true)];
     let tokens = tokens();
     for users in auths.iter().flat_map(views) {
         for access in &accesses() {
             for token in &tokens {
                 for method in METHODS {
-                    let need = need_of(method);
-                    let decision = decide(access, token, &users, &need);
-                    let holds = rule(access, token, &users, &need, decision.clone());
+                    let requirement = requirement_for(method);
+                    let decision = decide(access, token, &users, &requirement);
+                    let holds = rule(access, token, &users, &requirement, decision.clone());
                     assert!(holds, "{decision:?} for {access:?} {token:?} {method} {users:?}");
                 }
             }
@@ -110,10 +114,10 @@ fn assert_always(rule: impl Fn(&Access, &TokenState, &Users<'_>, &Need, Decision
 /// The decision table of an up-to-date node therefore also bounds what any other node admits.
 #[test]
 fn an_older_view_only_makes_calls_wait() {
-    assert_always(|access, token, users, need, decision| {
-        let current = Users { recency: Recency::Current, lacks_leader: false, ..*users };
+    assert_always(|access, token, users, requirement, decision| {
+        let current = Users { freshness: AuthFreshness::Current, lacks_leader: false, ..*users };
         matches!(decision, Decision::CatchUp(_))
-            || decision == decide(access, token, &current, need)
+            || decision == decide(access, token, &current, requirement)
     });
 }
 
@@ -121,7 +125,7 @@ fn an_older_view_only_makes_calls_wait() {
 fn a_node_tries_to_catch_up_before_rbac_denies_a_call() {
     assert_always(|_, _, users, _, decision| {
         !matches!(decision, Decision::Deny(GateError::Rbac(_)))
-            || users.recency == Recency::Current
+            || users.freshness == AuthFreshness::Current
             || users.lacks_leader
     });
 }
@@ -131,18 +135,22 @@ fn a_node_tries_to_catch_up_before_rbac_denies_a_call() {
 #[test]
 fn a_stale_view_decides_nothing() {
     let others = [auth(false), auth(true), Auth::at_revision(REVISION + 2, true)];
-    assert_always(|access, token, users, need, decision| {
+    assert_always(|access, token, users, requirement, decision| {
         let is_same = |auth| {
-            let other =
-                decide(access, token, &Users { auth, recency: Recency::Current, ..*users }, need);
+            let other = decide(
+                access,
+                token,
+                &Users { auth, freshness: AuthFreshness::Current, ..*users },
+                requirement,
+            );
             // These methods do not use the identity.
             let are_admitted = matches!(
-                (&decision, &other, need),
-                (Decision::Admit(_), Decision::Admit(_), Need::Nothing)
+                (&decision, &other, requirement),
+                (Decision::Admit(_), Decision::Admit(_), Requirement::Nothing)
             );
             decision == other || are_admitted
         };
-        users.recency != Recency::Stale
+        users.freshness != AuthFreshness::Stale
             || matches!(decision, Decision::CatchUp(_))
             || others.iter().all(is_same)
     });
@@ -157,38 +165,38 @@ fn the_gate_asks_for_nothing_that_the_node_has() {
         }
         Decision::CatchUp(Missing::TokenSignature) => matches!(token, TokenState::Unchecked { .. }),
         Decision::CatchUp(Missing::ChangesIfPossible) => {
-            users.recency != Recency::Current && !users.lacks_leader
+            users.freshness != AuthFreshness::Current && !users.lacks_leader
         }
-        Decision::CatchUp(Missing::Changes) => users.recency != Recency::Current,
+        Decision::CatchUp(Missing::Changes) => users.freshness != AuthFreshness::Current,
         Decision::Admit(_) | Decision::Deny(_) => true,
     });
 }
 
 #[test]
 fn only_listed_clients_pass_before_root_has_its_password() {
-    assert_always(|_, _, users, need, decision| {
+    assert_always(|_, _, users, requirement, decision| {
         let Decision::Admit(identity) = decision else { return true };
         let is_open = users.root == RootState::Awaited && !users.auth.is_enabled();
-        !is_open || identity.is_listed() || matches!(need, Need::Nothing)
+        !is_open || identity.is_listed() || matches!(requirement, Requirement::Nothing)
     });
 }
 
 #[test]
 fn postponing_root_concerns_only_unlisted_clients_while_authentication_is_off() {
-    assert_always(|access, token, users, need, decision| {
+    assert_always(|access, token, users, requirement, decision| {
         let usual = Users { root: RootState::Settled, ..*users };
         let may_differ = matches!(access, Access::Unlisted(_)) && !users.auth.is_enabled();
         users.root != RootState::Postponed
             || may_differ
-            || decision == decide(access, token, &usual, need)
+            || decision == decide(access, token, &usual, requirement)
     });
 }
 
 #[test]
 fn a_node_without_a_leader_waits_only_for_a_token_that_it_cannot_judge() {
     let auth = auth(true);
-    let users = Users { lacks_leader: true, ..users(&auth, Recency::Running) };
-    let decision = |token| decide(&Access::Open(None), &token, &users, &Need::Client);
+    let users = Users { lacks_leader: true, ..users(&auth, AuthFreshness::Running) };
+    let decision = |token| decide(&Access::Open(None), &token, &users, &Requirement::Client);
     let invalid = Decision::Deny(GateError::Rbac(StoreError::InvalidToken));
     assert!(matches!(decision(signed("web", REVISION)), Decision::Admit(_)));
     assert_eq!(decision(signed("web", REVISION - 2)), invalid);
@@ -201,14 +209,14 @@ fn a_node_without_a_leader_waits_only_for_a_token_that_it_cannot_judge() {
 #[test]
 fn a_cluster_without_users_delays_only_the_first_writes_of_a_named_client() {
     let auth = Auth::at_revision(1, false);
-    let waits = |access, recency, need| {
+    let waits = |access, freshness, requirement| {
         matches!(
-            decide(&access, &TokenState::Absent, &users(&auth, recency), &need),
+            decide(&access, &TokenState::Absent, &users(&auth, freshness), &requirement),
             Decision::CatchUp(_)
         )
     };
-    assert!(waits(Access::Full, Recency::Restarted, Need::SomeWrite));
-    assert!(!waits(Access::Full, Recency::Restarted, Need::Client));
-    assert!(!waits(Access::Full, Recency::Running, Need::SomeWrite));
-    assert!(!waits(Access::Open(None), Recency::Restarted, Need::SomeWrite));
+    assert!(waits(Access::Full, AuthFreshness::Restarted, Requirement::SomeWrite));
+    assert!(!waits(Access::Full, AuthFreshness::Restarted, Requirement::Client));
+    assert!(!waits(Access::Full, AuthFreshness::Running, Requirement::SomeWrite));
+    assert!(!waits(Access::Open(None), AuthFreshness::Restarted, Requirement::SomeWrite));
 }

@@ -15,14 +15,14 @@ pub(in crate::service) struct ForwardError {
     pub(super) header: pb::Header,
     pub(super) reason: Reason,
     /// Whether the request is a write that may still take effect.
-    pub(super) in_doubt: bool,
+    pub(super) maybe_applied: bool,
 }
 
 impl ForwardError {
     /// Returns the error header and reason. If any attempt may have taken effect, the outcome is
     /// unknown.
-    pub(in crate::service) fn into_refusal(mut self) -> (pb::Header, Reason) {
-        if self.in_doubt {
+    pub(in crate::service) fn into_header(mut self) -> (pb::Header, Reason) {
+        if self.maybe_applied {
             self.header.set_refusal(pb::Refusal::OutcomeUnknown);
             self.reason = Reason::Other;
         }
@@ -32,14 +32,14 @@ impl ForwardError {
     /// Converts to a gRPC status, with the header in the trailers. UNAVAILABLE always means that
     /// the request had no effect, because gRPC clients retry it automatically.
     pub(in crate::service) fn into_status(self, deadline: Instant) -> Status {
-        let in_doubt = self.in_doubt;
-        let (mut header, reason) = self.into_refusal();
-        let code = if in_doubt {
+        let maybe_applied = self.maybe_applied;
+        let (mut header, reason) = self.into_header();
+        let code = if maybe_applied {
             header.message =
                 format!("the write may or may not have been applied: {}", header.message);
             if deadline <= Instant::now() { Code::DeadlineExceeded } else { Code::Unknown }
         } else {
-            code_of(header.refusal())
+            status_code(header.refusal())
         };
         let mut metadata = MetadataMap::new();
         let value = MetadataValue::from_bytes(&prost::Message::encode_to_vec(&header));
@@ -49,7 +49,7 @@ impl ForwardError {
 }
 
 /// The status code for a rejected request that had no effect.
-fn code_of(refusal: pb::Refusal) -> Code {
+fn status_code(refusal: pb::Refusal) -> Code {
     match refusal {
         pb::Refusal::Overloaded | pb::Refusal::DiskFull => Code::ResourceExhausted,
         pb::Refusal::Invalid | pb::Refusal::TooLarge => Code::InvalidArgument,

@@ -13,18 +13,18 @@ use raft_rpc::BidiStream;
 use tokio::time::timeout;
 use tonic::codegen::http::uri::PathAndQuery;
 
-use super::{RESPONSE_BYTES_MAX, settled};
+use super::{RESPONSE_BYTES_MAX, committed_status};
 use crate::service::{ServiceContext, peer};
 use crate::transport::greeting;
 use crate::transport::security::Security;
 
-/// How long a node waits for the request, and then for its leader, unless the election timeout is
-/// longer.
+/// How long a node waits for the request, and then for its leader. The election timeout is used
+/// instead if it is longer.
 const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The timeout for [`ask`], unless two election timeouts are longer. A call takes up to six round
-/// trips.
-const ASK_TIMEOUT: Duration = Duration::from_secs(2);
+/// The timeout for [`fetch_members`]. It is raised to at least two election timeouts. A call takes
+/// up to six round trips.
+const FETCH_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Describes a possibly stale configuration.
 pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> ClusterMembers {
@@ -42,14 +42,14 @@ pub(crate) fn describe(context: &ServiceContext, membership: &Membership) -> Clu
     }
 }
 
-/// Serves [`ask`]. A node without a leader responds immediately, so as not to delay an initial
-/// member's startup.
+/// Serves [`fetch_members`]. A node without a leader responds immediately, so as not to delay an
+/// initial member's startup.
 pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: BidiStream) {
     let limit = SERVE_TIMEOUT.max(context.election_timeout());
     drop(timeout(limit, stream.message()).await);
     let mut status = None;
     if context.handle.view().leader.is_some() {
-        status = timeout(limit, settled(&context)).await.ok().flatten();
+        status = timeout(limit, committed_status(&context)).await.ok().flatten();
     }
     let is_current = status.is_some();
     if !is_current {
@@ -62,18 +62,18 @@ pub(in crate::service) async fn serve_list(context: ServiceContext, mut stream: 
 
 /// Requests the member list from these addresses, preferring a current list to a stale one. Fails
 /// if no node returns one.
-pub(crate) async fn ask(
+pub(crate) async fn fetch_members(
     config: &ClusterSpec,
     security: &Security,
     addresses: &[String],
 ) -> Result<ClusterMembers, String> {
-    let limit = ASK_TIMEOUT.max(2 * config.raft.election_timeout.min());
+    let limit = FETCH_TIMEOUT.max(2 * config.raft.election_timeout.min());
     let mut calls = FuturesUnordered::new();
     for address in addresses {
         calls.push(async move {
-            let response = timeout(limit, ask_at(security, address)).await;
+            let response = timeout(limit, fetch_from(security, address)).await;
             let response = response.unwrap_or_else(|_elapsed| Err("timeout".to_owned()));
-            response.map_err(|why| format!("{address}: {why}"))
+            response.map_err(|reason| format!("{address}: {reason}"))
         });
     }
     let mut stale = None;
@@ -82,7 +82,7 @@ pub(crate) async fn ask(
         match response {
             Ok(cluster) if cluster.is_current => return Ok(cluster),
             Ok(cluster) => stale = Some(cluster),
-            Err(why) => errors.push(why),
+            Err(reason) => errors.push(reason),
         }
     }
     stale.ok_or_else(|| errors.join("; "))
@@ -98,18 +98,18 @@ pub(in crate::service) async fn find_without_access(
         return Vec::new();
     }
     let others = node.address_book.members().into_iter().filter(|id| *id != node.id);
-    let if_lacking = async |id: NodeId| {
+    let id_if_no_access = async |id: NodeId| {
         let addresses = node.address_book.peer_addresses(id);
-        let lacks_access = match ask(&node.config, &node.security, &addresses).await {
+        let lacks_access = match fetch_members(&node.config, &node.security, &addresses).await {
             Ok(response) => response.cluster == node.config.name && response.lacks_access,
             Err(_) => earlier.contains(&id.0),
         };
         lacks_access.then_some(id.0)
     };
-    join_all(others.map(if_lacking)).await.into_iter().flatten().collect()
+    join_all(others.map(id_if_no_access)).await.into_iter().flatten().collect()
 }
 
-async fn ask_at(security: &Security, address: &str) -> Result<ClusterMembers, String> {
+async fn fetch_from(security: &Security, address: &str) -> Result<ClusterMembers, String> {
     let socket = security.connect(address, None).await.map_err(|error| error.to_string())?;
     let channel = greeting::channel(socket, address).await.map_err(|error| error.to_string())?;
     let path = PathAndQuery::from_static(peer::LIST_MEMBERS);

@@ -42,7 +42,7 @@ pub(super) fn target(
     commit: Index,
 ) -> Result<(NodeId, Membership), MemberError> {
     let kind = change.kind();
-    let given = &change.record;
+    let requested = &change.record;
     let mut target = current.clone();
     let mut id = NodeId(change.id);
     if kind == ChangeKind::Add {
@@ -59,16 +59,19 @@ pub(super) fn target(
     let old = MemberRecord::of(current, id);
     let is_learner = !current.is_voter(id);
     let record = match kind {
-        ChangeKind::Add => {
-            with_peer_urls(MemberRecord { wants_vote: given.wants_vote, ..old }, given, id, listed)?
-        }
-        ChangeKind::Update => with_peer_urls(old, given, id, listed)?,
+        ChangeKind::Add => with_peer_urls(
+            MemberRecord { wants_vote: requested.wants_vote, ..old },
+            requested,
+            id,
+            listed,
+        )?,
+        ChangeKind::Update => with_peer_urls(old, requested, id, listed)?,
         ChangeKind::Promote if !is_learner || old.wants_vote => {
             return Err(MemberError::NotLearner);
         }
         // A requested voter is promoted first, and is named when it publishes again. Clients take
         // the name as a sign that the member is voting.
-        ChangeKind::Publish if !is_learner || !old.wants_vote => published(current, id, given),
+        ChangeKind::Publish if !is_learner || !old.wants_vote => published(current, id, requested),
         ChangeKind::Promote | ChangeKind::Publish => {
             target.learners.remove(&id);
             target.voters.insert(id);
@@ -105,10 +108,10 @@ pub(crate) fn published(current: &Membership, id: NodeId, own: &MemberRecord) ->
     MemberRecord { peer, peer_urls, wants_vote: false, ..own.clone() }
 }
 
-/// Sets the peer URLs of member `id` to those in `given`. Peers dial the first one.
+/// Sets the peer URLs of member `id` to those in `requested`. Peers dial the first one.
 fn with_peer_urls(
     record: MemberRecord,
-    given: &MemberRecord,
+    requested: &MemberRecord,
     id: NodeId,
     listed: &[Member],
 ) -> Result<MemberRecord, MemberError> {
@@ -116,13 +119,16 @@ fn with_peer_urls(
     let peer_urls = others.map(|member| &member.peer_ur_ls);
     let client_urls = listed.iter().map(|member| &member.client_ur_ls);
     // Addresses in a cluster file must be unique after this normalisation.
-    let normal = |address: &str| address.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
-    let mut taken = peer_urls.chain(client_urls).flat_map(|urls| addresses_of(urls)).map(normal);
-    if taken.any(|address| addresses_of(&given.peer_urls).any(|new| normal(new) == address)) {
+    let normalise =
+        |address: &str| address.to_ascii_lowercase().replace("localhost:", "127.0.0.1:");
+    let mut taken = peer_urls.chain(client_urls).flat_map(|urls| addresses_of(urls)).map(normalise);
+    if taken.any(|address| addresses_of(&requested.peer_urls).any(|new| normalise(new) == address))
+    {
         return Err(MemberError::UrlExists);
     }
-    let peer = addresses_of(&given.peer_urls).next().ok_or(MemberError::InvalidUrls)?.to_owned();
-    Ok(MemberRecord { peer, peer_urls: given.peer_urls.clone(), ..record })
+    let peer =
+        addresses_of(&requested.peer_urls).next().ok_or(MemberError::InvalidUrls)?.to_owned();
+    Ok(MemberRecord { peer, peer_urls: requested.peer_urls.clone(), ..record })
 }
 
 fn addresses_of(urls: &[String]) -> impl Iterator<Item = &str> {

@@ -20,7 +20,7 @@ pub(in crate::service) trait StreamedRequest: Send + Sized + 'static {
 
     /// Converts a message from `sender`. A node has no `identity`, because its messages carry those
     /// of its clients.
-    fn of(
+    fn from_message(
         message: Self::Message,
         context: &ServiceContext,
         sender: &Owner,
@@ -37,7 +37,7 @@ impl StreamedRequest for Write {
     const KIND: OperationKind = OperationKind::Write;
     const LOST: Refused = Refused::OutcomeUnknown;
 
-    fn of(
+    fn from_message(
         message: ForwardedRequest,
         context: &ServiceContext,
         sender: &Owner,
@@ -69,7 +69,7 @@ impl StreamedRequest for Read {
     const KIND: OperationKind = OperationKind::Read;
     const LOST: Refused = Refused::Overloaded;
 
-    fn of(
+    fn from_message(
         message: pb::QueryRequest,
         context: &ServiceContext,
         _sender: &Owner,

@@ -29,15 +29,15 @@ impl Source {
     /// Returns the control if the file has changed. An invalid file is reported only if the next
     /// read finds the same content, and only once.
     pub(super) fn poll(&mut self) -> Result<Option<Control>, String> {
-        let now = self.read()?;
-        let same = now == self.last_content;
-        self.last_content = now;
-        let is_already_handled = same && !self.has_unreported_error;
+        let content = self.read()?;
+        let is_unchanged = content == self.last_content;
+        self.last_content = content;
+        let is_already_handled = is_unchanged && !self.has_unreported_error;
         if self.last_content.is_empty() || is_already_handled {
             return Ok(None);
         }
         let parsed = self.parse();
-        self.has_unreported_error = parsed.is_err() && !same;
+        self.has_unreported_error = parsed.is_err() && !is_unchanged;
         match parsed {
             Ok(control) => Ok(Some(control)),
             Err(_) if self.has_unreported_error => Ok(None),
@@ -54,7 +54,7 @@ impl Source {
 
     fn parse(&self) -> Result<Control, String> {
         let read = serde_json::from_slice(&self.last_content).map_err(|error| error.to_string());
-        read.and_then(check).map_err(|what| format!("{}: {what}", self.path.display()))
+        read.and_then(check).map_err(|reason| format!("{}: {reason}", self.path.display()))
     }
 }
 
@@ -64,8 +64,8 @@ fn check(control: Control) -> Result<Control, String> {
     }
     match control {
         Control { generation: None, .. } => Err("`generation` is missing".to_owned()),
-        Control { slow_sync_ms: Some([least, most]), .. } if most < least => {
-            Err(format!("`slow_sync_ms` cannot be [{least},{most}]"))
+        Control { slow_sync_ms: Some([min, max]), .. } if max < min => {
+            Err(format!("`slow_sync_ms` cannot be [{min},{max}]"))
         }
         Control { writeback, .. } if !(0.0..=1.0).contains(&writeback) => {
             Err(format!("`writeback` cannot be {writeback}"))

@@ -36,7 +36,7 @@ impl LedgerFile {
         Ok(ledger)
     }
 
-    pub(super) fn note(&mut self, change: impl FnOnce(&mut Ledger)) {
+    pub(super) fn record(&mut self, change: impl FnOnce(&mut Ledger)) {
         let before = self.counts;
         change(&mut self.counts);
         if self.counts == before {

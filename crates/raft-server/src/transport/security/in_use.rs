@@ -23,7 +23,7 @@ pub(super) enum Naming {
 
 /// The certificates for each connection type. `None` means that it does not use TLS.
 #[derive(Clone, Debug, Default)]
-pub(super) struct InUse {
+pub(super) struct ActiveCertificates {
     pub(super) clients: Option<Arc<NodeCertificates>>,
     pub(super) peers: Option<Arc<NodeCertificates>>,
     pub(super) dialing: Option<Arc<NodeCertificates>>,
@@ -33,7 +33,7 @@ pub(super) struct InUse {
 
 impl Naming {
     /// Returns `None` if no port uses TLS.
-    pub(super) fn of(mode: &TlsMode) -> Option<Self> {
+    pub(super) fn from_mode(mode: &TlsMode) -> Option<Self> {
         match mode {
             TlsMode::On(files) => Some(Self::Cluster(files.clone())),
             TlsMode::Ports(ports) => Some(Self::Hosts(ports.clone())),
@@ -51,7 +51,7 @@ impl Naming {
     }
 }
 
-impl InUse {
+impl ActiveCertificates {
     /// Reloads and validates all files. Returns `None` if nothing has changed.
     pub(super) fn reload(
         &self,
@@ -92,12 +92,12 @@ impl InUse {
     fn read_ports(&self, ports: &TlsPorts) -> Result<Option<Self>, CertificatesError> {
         let mut new = self.clone();
         let mut has_changed = false;
-        for (current, wanted) in [
+        for (current, configured) in [
             (&mut new.clients, ports.clients.as_ref().map(|port| (&port.server, port))),
             (&mut new.peers, ports.peers.as_ref().map(|port| (&port.server, port))),
             (&mut new.dialing, ports.peers.as_ref().map(|port| (&port.client, port))),
         ] {
-            let Some((pair, port)) = wanted else { continue };
+            let Some((pair, port)) = configured else { continue };
             let files = NodeFiles::read_pair(pair, port)?;
             if current.as_ref().is_none_or(|current| current.files != files) {
                 *current = Some(Arc::new(files.check_pair(port)?));

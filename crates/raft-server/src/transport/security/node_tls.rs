@@ -17,8 +17,8 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::PortRole;
-use super::in_use::{InUse, Naming};
-use crate::security::access::checksum_of;
+use super::in_use::{ActiveCertificates, Naming};
+use crate::security::access::access_checksum;
 use crate::security::certificates::node::{CertificatesError, NodeCertificates};
 use crate::security::presented::PresentedCertificate;
 
@@ -33,7 +33,7 @@ pub(crate) struct NodeTls {
     access_file: Option<PathBuf>,
     /// Whether the node was started with a root password file.
     has_root_password: bool,
-    certificates: RwLock<InUse>,
+    certificates: RwLock<ActiveCertificates>,
     /// Clients whose expiring certificates have been logged in this reminder interval.
     expiring: Mutex<BTreeSet<String>>,
     /// The client permissions. `None` if every client has full access.
@@ -47,7 +47,7 @@ pub(crate) struct NodeTls {
 }
 
 /// How often the warning about an expiring client certificate is repeated.
-const REMINDER: Duration = Duration::from_hours(24);
+const REMINDER_INTERVAL: Duration = Duration::from_hours(24);
 
 /// The maximum number of clients to warn about per interval.
 const EXPIRING_MAX: usize = 256;
@@ -56,7 +56,7 @@ const EXPIRING_MAX: usize = 256;
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A reload that takes longer than this is reported as stalled.
-const READ_MAX: Duration = Duration::from_secs(4);
+const RELOAD_STALL_THRESHOLD: Duration = Duration::from_secs(4);
 
 impl NodeTls {
     /// Reads the certificates.
@@ -65,7 +65,7 @@ impl NodeTls {
         naming: Naming,
         id: NodeId,
     ) -> Result<Self, CertificatesError> {
-        let in_use = InUse::default().reload(&naming, id)?.unwrap_or_default();
+        let in_use = ActiveCertificates::default().reload(&naming, id)?.unwrap_or_default();
         Ok(Self {
             id,
             cluster: config.name.clone(),
@@ -90,12 +90,12 @@ impl NodeTls {
     ) -> Result<(TlsStream<T>, Option<PresentedCertificate>), TlsError> {
         let credentials = self.in_use().accepting(role).expect("the port uses TLS");
         let secured = credentials.accept(stream).await?;
-        let certificate = PresentedCertificate::of(&secured);
+        let certificate = PresentedCertificate::from_stream(&secured);
         if let Some(certificate) = &certificate {
             if let Some(port) = self.naming.port(role) {
                 certificate.check_allowed(port).map_err(TlsError::Untrusted)?;
             }
-            self.note_expiry(certificate, secured.remote_expires_at());
+            self.warn_of_client_expiry(certificate, secured.remote_expires_at());
         }
         Ok((secured, certificate))
     }
@@ -108,10 +108,10 @@ impl NodeTls {
     /// Reloads the files periodically until the node stops.
     pub(super) async fn watch_files(self: Arc<Self>) {
         let mut warned = None;
-        let mut reminded = Instant::now();
+        let mut reminded_at = Instant::now();
         loop {
-            if reminded.elapsed() > REMINDER {
-                reminded = Instant::now();
+            if reminded_at.elapsed() > REMINDER_INTERVAL {
+                reminded_at = Instant::now();
                 self.expiring.lock().clear();
             }
             warned = self.warn_of_expiry(warned.as_ref());
@@ -119,17 +119,17 @@ impl NodeTls {
             let reader = Arc::clone(&self);
             // Use a blocking thread, because the files may be on an unresponsive network disk.
             let mut reading = spawn_blocking(move || reader.reload());
-            let read = match timeout(READ_MAX, &mut reading).await {
+            let read = match timeout(RELOAD_STALL_THRESHOLD, &mut reading).await {
                 Ok(read) => read,
-                Err(_late) => {
+                Err(_elapsed) => {
                     let file =
                         self.access_file.as_ref().map(|path| format!("{} or ", path.display()));
-                    let place = match &self.naming {
+                    let location = match &self.naming {
                         Naming::Cluster(files) => format!("a file in {}", files.dir.display()),
                         Naming::Hosts(_) => "a certificate file".to_owned(),
                     };
                     let file = file.unwrap_or_default();
-                    self.note_reload(format!("reading {file}{place} has stalled"));
+                    self.set_reload_error(format!("reading {file}{location} has stalled"));
                     reading.await
                 }
             };
@@ -137,11 +137,11 @@ impl NodeTls {
             if has_changed {
                 tracing::info!(node = %self.id, "reloaded certificates or client permissions");
             }
-            self.note_reload(error);
+            self.set_reload_error(error);
         }
     }
 
-    pub(super) fn in_use(&self) -> InUse {
+    pub(super) fn in_use(&self) -> ActiveCertificates {
         self.certificates.read().clone()
     }
 
@@ -172,7 +172,7 @@ impl NodeTls {
 
     /// Warns once a day about an expiring client certificate, because most applications do not
     /// check their own.
-    fn note_expiry(&self, certificate: &PresentedCertificate, expires_at: Option<i64>) {
+    fn warn_of_client_expiry(&self, certificate: &PresentedCertificate, expires_at: Option<i64>) {
         let Some(days) = expires_at.and_then(few_days_until) else { return };
         let client = match self.naming {
             Naming::Cluster(_) => {
@@ -188,7 +188,7 @@ impl NodeTls {
     }
 
     /// Records the reload error, and logs it if it is new. `error` is empty on success.
-    fn note_reload(&self, error: String) {
+    fn set_reload_error(&self, error: String) {
         let mut last_error = self.reload_error.lock();
         if !error.is_empty() && *last_error != error {
             tracing::warn!(node = %self.id, error, "reload failed: keeping the old certificates or permissions");
@@ -290,7 +290,7 @@ impl NodeTls {
 
     /// A checksum of the client permissions, for comparison across nodes.
     pub(crate) fn rights_checksum(&self) -> u32 {
-        checksum_of(self.rules.read().as_ref())
+        access_checksum(self.rules.read().as_ref())
     }
 
     /// Why the last reload failed. Empty if it succeeded.

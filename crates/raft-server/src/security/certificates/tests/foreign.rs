@@ -18,7 +18,7 @@ impl Pair {
     ) -> Self {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).unwrap();
         let mut params = CertificateParams::default();
-        params.distinguished_name = named(common_name);
+        params.distinguished_name = distinguished_name(common_name);
         params.not_after = in_days(365);
         change(&mut params);
         let certificate = match issuer {
@@ -255,9 +255,9 @@ fn old_certificates_of_this_command_are_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let write = |name, content: String| fs::write(dir.path().join(name), content).unwrap();
     let root = Pair::ca("authority of demo 0123abcd", None, 10);
-    let node = root.node(|params| params.distinguished_name = named("n1 of demo"));
+    let node = root.node(|params| params.distinguished_name = distinguished_name("n1 of demo"));
     let web = Pair::new("web of demo", Some(&root), |params| {
-        set_names(params, &[&of_client("demo", "web")])
+        set_names(params, &[&of_client("demo", "web")]);
     });
     write(CA_KEY, root.key + &root.certificate);
     write("web.pem", web.certificate + &web.key + &root.certificate);

@@ -21,7 +21,7 @@ use crate::process::private_files;
 /// The file that marks a directory as a node's data directory.
 const IDENTITY: &str = "IDENTITY";
 
-const ROOT: u32 = 0;
+const ROOT_UID: u32 = 0;
 
 /// Everything else in a new data directory.
 const CONTENT: [&str; 2] = ["snapshots", "wal"];
@@ -41,31 +41,31 @@ pub(super) fn create<T, E: From<RecoveryError>>(
     old: Option<&Path>,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<T, E> {
-    let above = dir.ancestors().skip(1).find(|dir| dir.exists()).unwrap_or(dir);
+    let existing_ancestor = dir.ancestors().skip(1).find(|dir| dir.exists()).unwrap_or(dir);
     let missing = missing_dirs(dir);
-    let done = create_in(dir, |unfinished| {
+    let result = create_in(dir, |staging| {
         // Set the owner first, because a retry finds `dir` and preserves its owner.
         let mut owner = metadata(dir)?;
-        if !missing.is_empty() || owner.uid() == ROOT {
-            owner = metadata(old.unwrap_or(above))?;
-            if owner.uid() == ROOT {
-                owner = metadata(above)?;
+        if !missing.is_empty() || owner.uid() == ROOT_UID {
+            owner = metadata(old.unwrap_or(existing_ancestor))?;
+            if owner.uid() == ROOT_UID {
+                owner = metadata(existing_ancestor)?;
             }
             missing.iter().chain([&dir]).try_for_each(|dir| set_owner(dir, &owner))?;
         }
         // This can fail for a mount point, but the contents are still private.
         drop(private_files::restrict_one(dir));
-        let filled = fill(unfinished);
+        let filled = fill(staging);
         // The owner must be able to rerun the command after a failure.
-        let owner_set = set_owner_of_all(unfinished, &owner);
-        let done = filled?;
+        let owner_set = set_owner_recursive(staging, &owner);
+        let result = filled?;
         owner_set?;
-        Ok(done)
+        Ok(result)
     });
-    if done.is_err() {
+    if result.is_err() {
         remove_empty(&missing);
     }
-    done
+    result
 }
 
 /// Returns the missing directories among `dir` and its ancestors.
@@ -99,25 +99,25 @@ fn create_in<T, E: From<RecoveryError>>(
     clear(dir)?;
     reject_other_files(dir)?;
 
-    let unfinished = dir.join(UNFINISHED_RECOVERY);
+    let staging = dir.join(UNFINISHED_RECOVERY);
     // `fill` may read for a long time before it writes. If the process dies meanwhile, this marker
     // prevents a node from starting without data.
-    make(&unfinished)?;
+    make(&staging)?;
     // The directories exist, so this only syncs their directory entries.
-    for path in unfinished.ancestors().take(missing.len() + 2) {
+    for path in staging.ancestors().take(missing.len() + 2) {
         create_dir_all(&RealDisk, path)
             .map_err(|error| disk_error(error.op, &error.path, error.source))?;
     }
 
-    let done = fill(&unfinished).and_then(|done| {
-        publish(&unfinished, dir)?;
-        Ok(done)
+    let result = fill(&staging).and_then(|result| {
+        publish(&staging, dir)?;
+        Ok(result)
     });
-    if done.is_err() {
+    if result.is_err() {
         // If this fails, the next recovery tries again.
         drop(clear(dir));
     }
-    done
+    result
 }
 
 pub(super) fn has_identity(dir: &Path) -> bool {
@@ -133,8 +133,8 @@ fn reject_complete(dir: &Path) -> Result<(), RecoveryError> {
 
 fn reject_other_files(dir: &Path) -> Result<(), RecoveryError> {
     let names = RealDisk.list(dir).map_err(|error| disk_error("read", dir, error))?;
-    let harmless = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
-    match names.into_iter().find(|name| !harmless.contains(&name.as_str())) {
+    let allowed = [LOCK_FILE, UNFINISHED_RECOVERY, "lost+found"];
+    match names.into_iter().find(|name| !allowed.contains(&name.as_str())) {
         None => Ok(()),
         Some(found) => {
             Err(ForceNewClusterError::from(StorageError::NotOurs { dir: dir.into(), found }).into())
@@ -142,15 +142,15 @@ fn reject_other_files(dir: &Path) -> Result<(), RecoveryError> {
     }
 }
 
-/// Moves the finished contents of `unfinished` to `dir`.
-fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
+/// Moves the finished contents of `staging` to `dir`.
+fn publish(staging: &Path, dir: &Path) -> Result<(), RecoveryError> {
     let sync = || RealDisk.sync_dir(dir).map_err(|error| disk_error("sync", dir, error));
     // A node waiting to join has no snapshots.
-    for name in CONTENT.into_iter().filter(|name| unfinished.join(name).exists()) {
-        rename(&unfinished.join(name), &dir.join(name))?;
+    for name in CONTENT.into_iter().filter(|name| staging.join(name).exists()) {
+        rename(&staging.join(name), &dir.join(name))?;
     }
     sync()?;
-    let from = unfinished.join(IDENTITY);
+    let from = staging.join(IDENTITY);
     let to = dir.join(IDENTITY);
     rename(&from, &to)?;
     if let Err(error) = sync() {
@@ -158,25 +158,23 @@ fn publish(unfinished: &Path, dir: &Path) -> Result<(), RecoveryError> {
         return Err(error);
     }
     // The data directory is complete, and a leftover empty subdirectory is harmless.
-    drop(fs::remove_dir(unfinished));
+    drop(fs::remove_dir(staging));
     Ok(())
 }
 
 /// Removes the files of an incomplete recovery from `dir`, but keeps the marker directory.
 fn clear(dir: &Path) -> Result<(), RecoveryError> {
-    let unfinished = dir.join(UNFINISHED_RECOVERY);
+    let staging = dir.join(UNFINISHED_RECOVERY);
     // While `IDENTITY` is still staged, the contents of `dir` can only have come from `publish`.
-    if unfinished.join(IDENTITY).exists() {
+    if staging.join(IDENTITY).exists() {
         CONTENT.iter().try_for_each(|name| remove(&dir.join(name)))?;
         RealDisk.sync_dir(dir).map_err(|error| disk_error("sync", dir, error))?;
     }
-    if !fs::symlink_metadata(&unfinished).is_ok_and(|metadata| metadata.is_dir()) {
-        return remove(&unfinished);
+    if !fs::symlink_metadata(&staging).is_ok_and(|metadata| metadata.is_dir()) {
+        return remove(&staging);
     }
-    for name in
-        RealDisk.list(&unfinished).map_err(|error| disk_error("read", &unfinished, error))?
-    {
-        let path = unfinished.join(name);
+    for name in RealDisk.list(&staging).map_err(|error| disk_error("read", &staging, error))? {
+        let path = staging.join(name);
         fs::remove_file(&path).or_else(|_| remove(&path))?;
     }
     Ok(())
@@ -190,37 +188,37 @@ pub(super) fn replace<T, E: From<RecoveryError>>(
 ) -> Result<(T, PathBuf), E> {
     reject_mount_points(dir)?;
     // This name is reserved for staging, so the directory is safe to remove.
-    let unfinished = sibling(dir, &format!(".{UNFINISHED_RECOVERY}"));
-    remove(&unfinished)?;
-    let done = fill(&unfinished).and_then(|done| {
+    let staging = sibling(dir, &format!(".{UNFINISHED_RECOVERY}"));
+    remove(&staging)?;
+    let result = fill(&staging).and_then(|result| {
         let old = metadata(dir)?;
-        set_owner_of_all(&unfinished, &old)?;
-        let backup = swap(&unfinished, dir)?;
+        set_owner_recursive(&staging, &old)?;
+        let backup = swap(&staging, dir)?;
         // Startup normally fixes the mode, but no node will start in the old directory again.
         drop(private_files::restrict_one(&backup));
-        Ok((done, backup))
+        Ok((result, backup))
     });
-    if done.is_err() {
-        drop(remove(&unfinished));
+    if result.is_err() {
+        drop(remove(&staging));
     }
-    done
+    result
 }
 
 /// Like [`replace`], for a directory that the caller has not locked. Returns `None` and changes
-/// nothing if `must_stay` returns true.
+/// nothing if `should_keep` returns true.
 pub(super) fn replace_unless<T, E: From<RecoveryError>>(
     dir: &Path,
-    must_stay: impl Fn(&Path) -> Result<bool, E>,
+    should_keep: impl Fn(&Path) -> Result<bool, E>,
     fill: impl FnOnce(&Path) -> Result<T, E>,
 ) -> Result<Option<(T, PathBuf)>, E> {
     // Check before locking: if the directory must stay, a running node is not an error.
-    if must_stay(dir)? {
+    if should_keep(dir)? {
         return Ok(None);
     }
     // Canonicalise the path so that sibling directories can be created.
     let dir = dir.canonicalize().map_err(|error| disk_error("read", dir, error))?;
     let _lock = ReadOnlyDisk::hold(&dir).map_err(RecoveryError::from)?;
-    if must_stay(&dir)? {
+    if should_keep(&dir)? {
         return Ok(None);
     }
     replace(&dir, fill).map(Some)
@@ -262,20 +260,20 @@ fn swap(new: &Path, dir: &Path) -> Result<PathBuf, RecoveryError> {
     Ok(backup)
 }
 
-/// Recursively changes the owner of `path` to that of `like`. This command often runs as root,
+/// Recursively changes the owner of `path` to that of `reference`. This command often runs as root,
 /// while the node runs as another user.
-fn set_owner_of_all(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
+fn set_owner_recursive(path: &Path, reference: &Metadata) -> Result<(), RecoveryError> {
     if path.is_dir() {
         for name in RealDisk.list(path).map_err(|error| disk_error("read", path, error))? {
-            set_owner_of_all(&path.join(name), like)?;
+            set_owner_recursive(&path.join(name), reference)?;
         }
     }
     // Change the directory last, so that its new owner cannot modify it in the meantime.
-    set_owner(path, like)
+    set_owner(path, reference)
 }
 
-fn set_owner(path: &Path, like: &Metadata) -> Result<(), RecoveryError> {
-    match lchown(path, Some(like.uid()), Some(like.gid())) {
+fn set_owner(path: &Path, reference: &Metadata) -> Result<(), RecoveryError> {
+    match lchown(path, Some(reference.uid()), Some(reference.gid())) {
         // Only root can do this, and in some containers not even root. The files then belong to the
         // user who runs this command.
         Err(error)
@@ -376,11 +374,11 @@ mod tests {
         for moved in 0..=CONTENT.len() {
             let root = tempfile::tempdir().unwrap();
             let dir = root.path();
-            let unfinished = root.path().join(UNFINISHED_RECOVERY);
-            fill(&unfinished).unwrap();
-            fs::write(unfinished.join("wal/leftover"), "").unwrap();
+            let staging = root.path().join(UNFINISHED_RECOVERY);
+            fill(&staging).unwrap();
+            fs::write(staging.join("wal/leftover"), "").unwrap();
             for name in &CONTENT[..moved] {
-                fs::rename(unfinished.join(name), dir.join(name)).unwrap();
+                fs::rename(staging.join(name), dir.join(name)).unwrap();
             }
             clear(dir).unwrap();
             assert_eq!(
